@@ -24,7 +24,7 @@ import { Live, type LiveServices } from './live/live.ts';
 import { parse } from './live/parsers.ts';
 import { closedError, Members } from './connection/members.ts';
 import { Mirrors } from './mirrors/mirrors.ts';
-import type { CallOptions, Consistency } from './calls/options.ts';
+import type { Consistency } from './calls/options.ts';
 import { Pipeline } from './pipeline/pipeline.ts';
 import { Session } from './pipeline/session.ts';
 import { queuedMsMax } from './connection/queued-attempts.ts';
@@ -271,7 +271,6 @@ export class Client {
     const following = { ...this.parts, environments: this.environments, random: Math.random };
     const services: LiveServices = {
       follow: (parts) => new LiveFollower({ ...parts, services: following }).run(),
-      status: (call: CallOptions) => this.cluster.status(call),
       addresses: this.#addresses,
       onEnded: (ended: { close(): Promise<void> }) => this.#liveEnvironments.delete(ended),
     };

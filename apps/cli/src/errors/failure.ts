@@ -127,9 +127,9 @@ const messageFormatters: Partial<Record<Reason, MessageFormatter>> = {
       : `${creator} created the token ${token} of service:${service}, and is not known to have these rights. Run 'env-cli token delete ${shellWord(token)}' and create a new token yourself. If you trust ${creator} with the rights, ${extend}.`;
   },
   UNREACHABLE: ({ message, details }) => {
-    const { cause } = details.metadata;
+    const { cause, history } = details.metadata;
     if (cause === 'regions') return `${message}. Check each region with 'env-cli cluster status --context NAME'.`;
-    if (cause === 'tls') return sentences(message);
+    if (cause === 'tls' || history !== undefined) return sentences(message);
     if (cause === 'dns') return `${message}. Check the name servers of this machine, or wait longer with --timeout 30s.`;
     return `${message}. Check that the cluster is running and that --endpoint or ENV_CLI_ENDPOINT is correct. To start a trial cluster, run 'env-cli start'.`;
   },

@@ -1,5 +1,5 @@
-/** A healthy copy is up to 3 s behind its home. */
-const healthyLagMsMax = 5000;
+import { currentLagMsMax } from '@env-cli/wire';
+
 /** A member sends progress every 10 to 20 s. A connection that is cut reports no error for a longer time. */
 const healthySilenceMsMax = 30_000;
 
@@ -27,6 +27,6 @@ export class Freshness {
   /** Like {@link elapsedMs}, but 0 while a healthy sender reports each change. */
   ageMs(isFollowing: boolean): number {
     const { elapsedMs } = this;
-    return isFollowing && this.#lagMs < healthyLagMsMax && elapsedMs < healthySilenceMsMax ? 0 : elapsedMs;
+    return isFollowing && this.#lagMs < currentLagMsMax && elapsedMs < healthySilenceMsMax ? 0 : elapsedMs;
   }
 }

@@ -61,11 +61,16 @@ export function lostAccess(refusal: EnvCliError): EnvCliError {
   );
 }
 
-/** Which of the errors above this is. */
-export type HistoryProblem = 'replaced-cluster' | 'empty-cluster' | 'lost-access';
+const problems = ['replaced-cluster', 'empty-cluster', 'lost-access'] as const;
+export type HistoryProblem = (typeof problems)[number];
+
+/** Which of the outages above an error is. */
+export function historyProblemOf({ details }: EnvCliError): HistoryProblem | undefined {
+  return problems.find((problem) => problem === details.metadata['cause']);
+}
 
 /** The message contains the next step, because logs show only the message. */
 function outage(problem: HistoryProblem, message: string, next: string, cause?: EnvCliError): EnvCliError {
-  const details = { ...noDetails, metadata: { cause: problem } };
+  const details = { ...noDetails, metadata: { cause: problem, history: 'other' } };
   return new EnvCliError({ reason: 'UNREACHABLE', message: `${message}. ${next}`, next, details, cause });
 }

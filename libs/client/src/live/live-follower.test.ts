@@ -21,6 +21,7 @@ async function attemptsS(reason: EnvCliError['reason'], handover?: Handover, isI
   const ended = new LiveFollower({
     services: {
       environments: { get: refuse, watch: refuse },
+      members: { current: null, failed: ignore },
       backoff: { initialMs: 50, maxMs: 2_000 },
       random: () => 1,
       hasIssuedToken: () => isIssued,
@@ -32,7 +33,7 @@ async function attemptsS(reason: EnvCliError['reason'], handover?: Handover, isI
       onDeleted: ignore,
       onConfirmed: ignore,
       onUnavailable: ignore,
-      onHistoryReset: ignore,
+      onHistory: ignore,
     },
     signal: stop.signal,
   }).run();

@@ -22,13 +22,14 @@ export interface LiveCacheOptions {
   readonly ageMsMax?: number;
   /**
    * Without a change, the file is not written again for this many milliseconds. This spares flash memory. After a restart, its age
-   * can be too high by this time. Defaults to 0: the file is written at the start, at the end and every 10 minutes.
+   * can be too high by this time. Defaults to 0: the file is written at the start, at the end, and every 10 minutes or each
+   * tenth of `ageMsMax`.
    */
   readonly confirmMs?: number;
   /**
    * The id of the cluster (`env-cli cluster status`). If it is set, the client rejects the file of another cluster even while no
    * member is available. If it is not set, the client accepts a file that was written through at least one of the current
-   * addresses. With access control, this option needs the right to see the status of the cluster.
+   * addresses.
    */
   readonly clusterId?: string;
 }
@@ -52,6 +53,12 @@ export interface LiveOptions extends CallOptions {
   readonly signal?: AbortSignal;
   /** @internal */
   readonly handover?: Handover;
+  /**
+   * The `origin` of earlier live environments whose values are still in use.
+   *
+   * @internal
+   */
+  readonly continues?: readonly string[];
 }
 
 /**
@@ -60,6 +67,8 @@ export interface LiveOptions extends CallOptions {
  */
 export interface Handover {
   readonly environment: Environment;
+  /** The token of that read. */
+  readonly token?: string;
   /** Pause after the first denial. It doubles up to the usual pause. */
   readonly firstDeniedPauseMs: number;
 }
@@ -74,11 +83,14 @@ export type LiveSource = 'cluster' | 'cache';
 
 /** The status of a live environment. */
 export interface LiveStatus {
-  /** `away`: the cluster does not respond or returns errors. The client keeps trying. */
+  /** `away`: the cluster does not respond, returns errors or has a copy that falls behind. The client keeps trying. */
   readonly state: 'starting' | 'following' | 'away' | 'ended';
   /** Null before values are available. */
   readonly source: LiveSource | null;
-  /** Milliseconds since the cluster last confirmed the values; 0 while `following`. Null before values are available. */
+  /**
+   * Milliseconds since the cluster last confirmed the values, plus the lag of a copy behind its home. 0 while a healthy member
+   * reports each change. Null before values are available.
+   */
   readonly ageMs: number | null;
   /** The revision of the values; 0 before values are available. */
   readonly revision: number;

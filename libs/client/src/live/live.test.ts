@@ -667,7 +667,7 @@ describe('a program can start from the cache while the cluster is not available'
         /it has format version 254, and this client supports version 1/,
       ],
       ['encrypted with another key', () => undefined, { key: randomBytes(32) }, /encrypted with another key/],
-      ['of another cluster', () => undefined, { clusterId: 'cluster-2' }, /it belongs to cluster cluster-1, not to cluster-2/],
+      ['of another cluster', () => undefined, { clusterId: 'cluster-2' }, /it belongs to cluster 1{32}, not to cluster-2/],
       ['too old', () => undefined, { ageMsMax: 0 }, /s old, and the maximum is 0 s/],
       ['missing', (path) => rmSync(path), {}, /it does not exist yet/],
       ['too large', (path) => truncateSync(path, 64 * 1024 * 1024), {}, /it has 67108864 bytes, and the limit is 33554432 bytes/],
@@ -760,7 +760,7 @@ describe('a program can start from the cache while the cluster is not available'
     const fake = await memberOf({ A: '1' });
     const live = await (await impatientClientOf(fake.member.address)).live('shop/prod', options({ clusterId: 'cluster-2' }))
       .ready;
-    await seen(() => live.status.cache?.problem === 'the state is not cached: the cluster is cluster-1, not cluster-2');
+    await seen(() => live.status.cache?.problem === `the state is not cached: the cluster is ${fake.clusterId}, not cluster-2`);
     expect(readdirSync(folder)).toEqual([]);
   });
 });

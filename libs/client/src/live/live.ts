@@ -1,15 +1,19 @@
 import { boundsFrom, expiredError, onExpired, type Bounds } from '../calls/bounds.ts';
-import type { ClusterStatus } from '../cluster/cluster.ts';
 import { deferred } from '../calls/deferred.ts';
 import type { Environment } from '../environments/environment.ts';
+import type { Lag } from '../environments/lag.ts';
 import { EnvCliError, noDetails } from '../errors/error.ts';
 import { changedNames } from './apply-change.ts';
-import { LiveCache } from './cache/live-cache.ts';
-import type { Cached } from './cache/cache-file.ts';
+import { type ConfirmedState, LiveCache } from './cache/live-cache.ts';
+import { type Cached, revisionOf } from './cache/cache-file.ts';
 import { asError, isRevoked, isUnavailable } from './failure-rule.ts';
+import { Freshness } from './freshness.ts';
+import { lagError } from './history-guard.ts';
+import type { History } from './history.ts';
 import type { FollowerListener, FollowTarget } from './live-follower.ts';
 import type { LiveChange, LiveOptions, LiveSource, LiveStatus } from './live-options.ts';
 import { LiveReader } from './live-reader.ts';
+import { latestOrigin, type Origin, unknownClusterId } from './origin.ts';
 import { describeProblems, parseVariables, type StandardSchema, type VariableParsers, type VariableProblem } from './schema.ts';
 
 /** What a live environment needs from its client. */
@@ -19,7 +23,6 @@ export interface LiveServices {
     parts: { readonly target: FollowTarget; readonly listener: FollowerListener; readonly signal: AbortSignal },
     cached: Cached | null,
   ) => Promise<void>;
-  readonly status: (options: { readonly signal: AbortSignal }) => Promise<Pick<ClusterStatus, 'clusterId' | 'epoch'>>;
   readonly addresses: readonly string[];
   /** What a router has seen of the environment, for the cache. */
   readonly seen?: () => string | undefined;
@@ -36,8 +39,8 @@ export interface LiveSetup extends LiveOptions {
 }
 
 const cacheAfterMsDefault = 2000;
-/** How often the confirmation time in the cache file is updated, in milliseconds. */
-const confirmMs = 10 * 60_000;
+/** A file that looks too old is checked again, because the clock of a device can be wrong after its start. */
+const cacheRetryMs = 1000;
 
 /** The values and their source. */
 interface State<T> {
@@ -75,11 +78,9 @@ export class Live<T> implements AsyncIterable<LiveChange<T>> {
   #state: LiveStatus['state'] = 'starting';
   #deleted = false;
   #problem: EnvCliError | null = null;
-  /** When the cluster last confirmed the state, on the clock of `performance.now()`. */
-  #confirmedAtMs = 0;
+  readonly #freshness = new Freshness();
+  #history: History = { clusterId: unknownClusterId, epoch: 0 };
   #cache: LiveCache | null = null;
-  /** The content of the cache file at the start. Used only if the cluster is not available. */
-  #cached: Cached | null = null;
   #closing: Promise<void> | null = null;
 
   /** @internal */
@@ -135,6 +136,25 @@ export class Live<T> implements AsyncIterable<LiveChange<T>> {
   }
 
   /**
+   * Where the current values came from, for the option `continues`. Throws NOT_READY before `ready`.
+   *
+   * @internal
+   */
+  get origin(): string {
+    const state = this.#requireState();
+    return JSON.stringify(state.source === 'cache' ? this.#cache!.origin : this.#confirmed(state).origin);
+  }
+
+  /**
+   * Resolves when a later start can no longer find older values in the cache. Null if that is so.
+   *
+   * @internal
+   */
+  get saving(): Promise<void> | null {
+    return this.#cache?.saving ?? null;
+  }
+
+  /**
    * Iterates over all later changes. A slow consumer receives only the newest one. The iteration ends without an error when the
    * live environment closes.
    */
@@ -162,7 +182,6 @@ export class Live<T> implements AsyncIterable<LiveChange<T>> {
   }
 
   async #close(): Promise<void> {
-    if (this.#current?.source === 'cluster') await this.#cache?.waitForIdentity();
     this.#end(new EnvCliError({ reason: 'CANCELLED', message: `${this.name} was closed before it was ready` }));
     await this.#ended.promise;
     await this.#cache?.flush();
@@ -174,9 +193,8 @@ export class Live<T> implements AsyncIterable<LiveChange<T>> {
   }
 
   #ageMs({ source }: State<T>): number {
-    if (this.#state === 'following') return 0;
-    if (source === 'cluster') return performance.now() - this.#confirmedAtMs;
-    return Math.max(0, this.#cache!.clock.nowMs() - this.#cached!.confirmedMs);
+    if (source === 'cache') return this.#cache!.loadedAgeMs;
+    return this.#freshness.ageMs(this.#state === 'following' || this.#state === 'starting');
   }
 
   #isEnded(): boolean {
@@ -187,8 +205,9 @@ export class Live<T> implements AsyncIterable<LiveChange<T>> {
   async #run(bounds: Bounds): Promise<void> {
     try {
       this.#unbind.push(onExpired(bounds, () => this.#onStartExpired(bounds)));
-      await this.#openCache();
-      await this.#follow();
+      const provided = latestOrigin(this.#setup.continues ?? [], this.#services.addresses);
+      await this.#openCache(provided);
+      await this.#follow(this.#cache?.origin ?? provided);
     } catch (error) {
       this.#end(asError(error));
     } finally {
@@ -196,26 +215,26 @@ export class Live<T> implements AsyncIterable<LiveChange<T>> {
     }
   }
 
-  #follow(): Promise<void> {
+  #follow(origin: Origin | null): Promise<void> {
     const { namespace, view = 'full', consistency, token, handover } = this.#setup;
     return this.#services.follow(
       {
-        target: { name: this.name, namespace, view, consistency, token, handover },
+        target: { name: this.name, namespace, view, consistency, token, handover, origin },
         signal: this.#abort.signal,
         listener: {
           hasValues: () => this.#current !== null,
-          onState: (environment) => this.#onState(environment),
+          onState: (environment, lag) => this.#onState(environment, lag),
           onDeleted: () => this.#onDeleted(),
-          onConfirmed: () => this.#onConfirmed(),
+          onConfirmed: (lag) => this.#onConfirmed(lag),
           onUnavailable: (error) => this.#onUnavailable(error),
-          onHistoryReset: () => this.#cache?.resetIdentity(),
+          onHistory: (history) => (this.#history = history),
         },
       },
-      this.#cached,
+      this.#cache?.usable() ?? null,
     );
   }
 
-  async #openCache(): Promise<void> {
+  async #openCache(provided: Origin | null): Promise<void> {
     const { cache: options, namespace, view = 'full', schema } = this.#setup;
     if (options === undefined) return;
     this.#cache = await LiveCache.open({
@@ -223,15 +242,14 @@ export class Live<T> implements AsyncIterable<LiveChange<T>> {
       binding: { namespace, environment: this.name, view },
       schema,
       addresses: this.#services.addresses,
-      seen: this.#services.seen,
-      identify: () => this.#services.status({ signal: this.#abort.signal }),
+      provided,
     });
-    this.#cached = await this.#cache.load();
     if (this.#isEnded()) return;
-    const timer = setTimeout(() => this.#useCache(), options.afterMs ?? cacheAfterMsDefault);
+    const useCache = (): void => {
+      if (!this.#useCache() && this.#cache!.origin !== null) timer = setTimeout(useCache, cacheRetryMs);
+    };
+    let timer = setTimeout(useCache, options.afterMs ?? cacheAfterMsDefault);
     this.#unbind.push(() => clearTimeout(timer));
-    const confirming = setInterval(() => this.#saveToCache(), confirmMs).unref();
-    this.#abort.signal.addEventListener('abort', () => clearInterval(confirming), { once: true });
   }
 
   /** Handles the end of the start timeout, or the abort signal. */
@@ -251,8 +269,9 @@ export class Live<T> implements AsyncIterable<LiveChange<T>> {
 
   /** Uses the values of the cache file. Returns false if there are none, or if they are not needed. */
   #useCache(): boolean {
-    const cached = this.#cached;
-    if (this.#isEnded() || this.#current !== null || cached === null) return false;
+    if (this.#isEnded() || this.#current !== null) return false;
+    const cached = this.#cache?.usable() ?? null;
+    if (cached === null) return false;
     const parsed = parseVariables(cached.environment.variables, this.#setup.schema);
     if (parsed.kind === 'invalid') return false;
     this.#problem ??= new EnvCliError({ reason: 'UNREACHABLE', message: 'the cluster has not responded yet' });
@@ -262,19 +281,23 @@ export class Live<T> implements AsyncIterable<LiveChange<T>> {
   }
 
   /** Handles a state from the cluster. Throws VARIABLES_INVALID if the first state does not match the schema. */
-  #onState(environment: Environment): void {
+  #onState(environment: Environment, lag?: Lag): void {
     if (this.#isEnded()) return;
     const wasDeleted = this.#deleted;
     this.#deleted = false;
-    this.#confirmedAtMs = performance.now();
+    if (this.#current?.source !== 'cluster') this.#freshness.continueFrom(this.#cache?.loadedAgeMs ?? Infinity);
+    this.#freshness.confirm(lag);
     const parsed = parseVariables(environment.variables, this.#setup.schema);
     if (parsed.kind === 'invalid') {
       this.#onInvalid(environment, parsed.problems);
       return;
     }
-    this.#problem = null;
-    this.#setCurrent({ values: parsed.values as T, environment, source: 'cluster' }, wasDeleted);
-    this.#saveToCache();
+    this.#problem = lag?.problem == null ? null : lagError(lag.problem);
+    if (this.#problem !== null) this.#state = 'away';
+    const state = { values: parsed.values as T, environment, source: 'cluster' } as const;
+    // Listeners can wait for this write.
+    this.#cache?.store(this.#confirmed(state));
+    this.#setCurrent(state, wasDeleted);
   }
 
   /** `wasDeleted`: the last report was a deletion, so that the values are reported even if they are the same. */
@@ -314,11 +337,15 @@ export class Live<T> implements AsyncIterable<LiveChange<T>> {
     this.#notify({ kind: 'deleted' });
   }
 
-  #onConfirmed(): void {
-    this.#confirmedAtMs = performance.now();
+  #onConfirmed(lag?: Lag): void {
     if (this.#isEnded() || this.#current === null) return;
+    // The member has not reached the state of the cache.
+    if (this.#current.source === 'cache' && !this.#deleted && this.#problem?.reason !== 'VARIABLES_INVALID') return;
+    this.#freshness.confirm(lag);
+    if (lag?.problem != null) return this.#onUnavailable(lagError(lag.problem));
     this.#state = 'following';
     if (this.#problem?.reason !== 'VARIABLES_INVALID') this.#problem = null;
+    if (this.#cache?.isDue(this.#freshness.elapsedMs) === true) this.#confirmCache();
     this.onStatus?.();
   }
 
@@ -330,10 +357,16 @@ export class Live<T> implements AsyncIterable<LiveChange<T>> {
     this.onStatus?.();
   }
 
-  /** Writes the current state to the cache file if the cluster has confirmed it. */
-  #saveToCache(): void {
+  /** Writes the time of the last confirmation to the cache file. */
+  #confirmCache(): void {
     const isConfirmed = this.#current?.source === 'cluster' && !this.#deleted && this.#problem === null;
-    if (isConfirmed) this.#cache?.store(this.#current!.environment);
+    if (isConfirmed) this.#cache?.confirm(this.#confirmed(this.#current!));
+  }
+
+  #confirmed({ environment }: State<T>): ConfirmedState {
+    const { addresses, seen } = this.#services;
+    const origin = { ...this.#history, revision: revisionOf(environment), addresses: addresses.toSorted(), seen: seen?.() };
+    return { environment, origin, elapsedMs: this.#freshness.elapsedMs };
   }
 
   #notify(change: LiveChange<T>): void {
@@ -353,7 +386,7 @@ export class Live<T> implements AsyncIterable<LiveChange<T>> {
   #end(error: EnvCliError): void {
     if (this.#isEnded()) return;
     // Update the confirmation time in the cache file one last time.
-    if (this.#state === 'following') this.#saveToCache();
+    if (this.#state === 'following') this.#confirmCache();
     // Without the environment or the right to read it, the client must not start from the file during the next outage.
     if (isRevoked(error) || error.reason === 'ENVIRONMENT_NOT_FOUND') this.#cache?.remove();
     this.#state = 'ended';

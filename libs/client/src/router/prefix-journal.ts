@@ -4,6 +4,7 @@ import { join } from 'node:path';
 
 import { type Environment, withDates } from '../environments/environment.ts';
 import { afterFailedWrite, removeFile, replaceFile } from '../live/cache/replace-file.ts';
+import { WriteQueue } from '../live/cache/write-queue.ts';
 import { firstPosition, JournalRecords, type Position } from './prefix-journal-records.ts';
 import type { Scope } from './region-link.ts';
 import type { EnvironmentMap, ScopeUpdate } from './scope-update.ts';
@@ -35,9 +36,10 @@ export class PrefixJournal {
   #stored: EnvironmentMap = new Map();
   /** The end of the last complete write. Null: the next write replaces the file. */
   #end: (Position & { readonly firstBytes: number }) | null = null;
-  #pending: { readonly all: EnvironmentMap; readonly state: JournalState } | 'removal' | null = null;
+  /** The environments of the last `save`. */
+  #wanted: EnvironmentMap = new Map();
   readonly #dirty = new Set<string>();
-  #working: Promise<void> | null = null;
+  readonly #queue = new WriteQueue();
 
   constructor(directory: string, key: Uint8Array, { namespace, name }: Scope) {
     const binding = JSON.stringify(['prefix cache 1', namespace, name]);
@@ -45,9 +47,10 @@ export class PrefixJournal {
     this.#records = new JournalRecords(key, binding);
   }
 
-  /** Resolves when the requested writes are complete or have failed. Null if there are none. */
-  get pending(): Promise<void> | null {
-    return this.#working;
+  /** Resolves when the file has the saved state of this environment, or the write has failed. Null if that has happened. */
+  savingOf(name: string): Promise<void> | null {
+    const { pending } = this.#queue;
+    return pending === null || this.#stored.get(name) === this.#wanted.get(name) ? null : pending;
   }
 
   /** Returns the last complete state, if it was written through one of the addresses. */
@@ -81,19 +84,19 @@ export class PrefixJournal {
   /** `all` contains the update. Updates during a write share the next one. */
   save(all: EnvironmentMap, { changed, removed }: ScopeUpdate, state: JournalState): void {
     for (const name of [...changed.map((environment) => environment.name), ...removed]) this.#dirty.add(name);
-    // No environment has this name, so the write replaces the file.
-    if (this.#pending === 'removal') this.#dirty.add('');
-    this.#pending = { all, state };
-    this.#working ??= this.#run();
+    this.#wanted = all;
+    this.#queue.add(() => this.#update(new Map(all), state));
   }
 
   remove(): void {
-    this.#pending = 'removal';
-    this.#working ??= this.#run();
+    // No environment has this name, so the next write replaces the file.
+    this.#dirty.add('');
+    this.#wanted = new Map();
+    this.#queue.add(() => this.#update(new Map(), null));
   }
 
-  async flush(): Promise<void> {
-    await this.#working;
+  flush(): Promise<void> {
+    return this.#queue.flush();
   }
 
   async #read(
@@ -119,24 +122,20 @@ export class PrefixJournal {
     return { state: isIntact ? state : null, hasRemovedSecrets };
   }
 
-  async #run(): Promise<void> {
-    for (let work = this.#pending; work !== null; work = this.#pending) {
-      const dirty = [...this.#dirty];
-      this.#dirty.clear();
-      this.#pending = null;
-      const all = new Map(work === 'removal' ? [] : work.all);
-      try {
-        await (work === 'removal' ? removeFile(this.path) : this.#write(all, dirty, work.state));
-        this.#stored = all;
-        this.problem = null;
-      } catch (error) {
-        const stored = this.#stored;
-        const isOutdated = all.size !== stored.size || [...all].some(([name, each]) => stored.get(name) !== each);
-        this.#end = null;
-        this.problem = await afterFailedWrite(this.path, error, isOutdated);
-      }
+  /** Without a state, removes the file. */
+  async #update(all: EnvironmentMap, state: JournalState | null): Promise<void> {
+    const dirty = [...this.#dirty];
+    this.#dirty.clear();
+    try {
+      await (state === null ? removeFile(this.path) : this.#write(all, dirty, state));
+      this.#stored = all;
+      this.problem = null;
+    } catch (error) {
+      const stored = this.#stored;
+      const isOutdated = all.size !== stored.size || [...all].some(([name, each]) => stored.get(name) !== each);
+      this.#end = null;
+      this.problem = await afterFailedWrite(this.path, error, isOutdated || state === null);
     }
-    this.#working = null;
   }
 
   async #write(all: EnvironmentMap, dirty: readonly string[], state: JournalState): Promise<void> {

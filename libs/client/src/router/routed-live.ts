@@ -1,5 +1,4 @@
 import { EnvCliError } from '../errors/error.ts';
-import { unknownClusterId } from '../live/cache/cache-file.ts';
 import { isUnavailable } from '../live/failure-rule.ts';
 import type { LiveServices } from '../live/live.ts';
 import type { Scope } from './region-link.ts';
@@ -9,13 +8,11 @@ import { ScopeFollower } from './scope-follower.ts';
 /** What a live environment needs to follow its name through all regions. */
 export function routedServices(routing: Routing, scope: Scope, onEnded: LiveServices['onEnded']): LiveServices {
   return {
-    // No single cluster orders the states in the cache.
-    status: () => Promise.resolve({ clusterId: unknownClusterId, epoch: 0 }),
     addresses: routing.links.flatMap(({ client }) => client.parts.addresses),
     seen: () => routing.save(scope),
     onEnded,
     follow: ({ target, listener, signal }, cached) => {
-      if (cached !== null) routing.restore(scope, cached);
+      if (target.origin != null) routing.restore(scope, target.origin);
       const follower: ScopeFollower = new ScopeFollower(routing, scope, {
         ...target,
         signal,

@@ -8,6 +8,7 @@ import {
   type Reason,
 } from '@env-cli/wire';
 
+import { FakeHistory } from './fake-history-member.ts';
 import { refusal, FakeMember, FakeClusterState, type WatchCallStream } from './fake-member.ts';
 
 type Response = MessageInitShape<typeof WatchResponseSchema>;
@@ -18,7 +19,7 @@ type Change = MessageInitShape<typeof ChangeSchema>;
 export class FakeEnvironmentMember {
   readonly name: string;
   member!: FakeMember;
-  clusterId = 'cluster-1';
+  clusterId = '1'.repeat(32);
   epoch = 1;
   revision = 0;
   /** The oldest revision at which a watch can start. */
@@ -75,9 +76,11 @@ export class FakeEnvironmentMember {
         this.#held.push(() => this.#watch(send, Number(startRevision), resumeToken));
         if (!this.holdsWatches) this.releaseWatches();
       },
-      unary: { 'Cluster.Status': () => ({ clusterId: this.clusterId, epoch: BigInt(this.epoch) }) },
     };
-    this.member = await FakeMember.start(new FakeClusterState(), script, address);
+    const state = new FakeClusterState();
+    const header = state.header();
+    state.header = () => ({ ...header, token: new FakeHistory({ clusterId: this.clusterId, epoch: this.epoch }).token(0) });
+    this.member = await FakeMember.start(state, script, address);
   }
 
   releaseWatches(): void {

@@ -7,6 +7,7 @@ import {
   grpcService,
   Mirrors,
   RetryInfoSchema,
+  Routes,
   Sessions,
   StatusSchema,
   type BatchGetResponseSchema,
@@ -188,6 +189,7 @@ export class FakeMember {
   /** Clients connect to this proxy, which forwards bytes until the test cuts it. */
   readonly #proxy: SocketServer;
   readonly #sockets = new Set<Socket>();
+  #refusesConnections = false;
 
   private constructor(state: FakeClusterState, script: FakeMemberScript) {
     this.state = state;
@@ -207,7 +209,7 @@ export class FakeMember {
       Pipeline: (stream: PipelineCallStream) => this.#onPipeline(stream),
       Watch: (stream: WatchCallStream) => this.#onWatch(stream),
     };
-    for (const service of [Environments, Sessions, Mirrors, Cluster]) {
+    for (const service of [Environments, Sessions, Mirrors, Cluster, Routes]) {
       const unary = Object.fromEntries(
         service.methods.map(({ name }) => [name, this.#unary(`${service.typeName.split('.').at(-1)}.${name}`)]),
       );
@@ -220,6 +222,10 @@ export class FakeMember {
       });
     });
     this.#proxy.on('connection', (socket) => {
+      if (this.#refusesConnections) {
+        socket.destroy();
+        return;
+      }
       const inner = connectSocket(serverPort, '127.0.0.1');
       for (const [from, to] of [
         [socket, inner],
@@ -245,6 +251,12 @@ export class FakeMember {
   /** Closes all connections. New connections are accepted. */
   cut(): void {
     for (const socket of this.#sockets) socket.destroy();
+  }
+
+  /** Closes all connections, and also new ones while `isOn`. */
+  refuseConnections(isOn: boolean): void {
+    this.#refusesConnections = isOn;
+    this.cut();
   }
 
   /** Stops responding on existing connections, like a suspended process. */

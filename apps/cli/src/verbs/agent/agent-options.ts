@@ -39,7 +39,7 @@ export interface AgentOptions {
 }
 
 const fileFlags = '--file, --variable-file or --template';
-const confirmMs = { min: 60_000, max: 86_400_000 } as const;
+const confirmMsMax = 86_400_000;
 const passwordLength = { min: 16, max: 1024 } as const;
 
 /** Checks the command line, and reads the password. */
@@ -90,7 +90,7 @@ export function agentOptionsOf(names: readonly string[], flags: AgentFlags): Age
 
 /** How often an unchanged cache records that it is current. Without that, it would look too old after a restart in an outage. */
 function confirmMsOf(ageMsMax: number): number {
-  return Math.min(confirmMs.max, Math.max(confirmMs.min, ageMsMax / 10));
+  return Math.min(confirmMsMax, ageMsMax / 10);
 }
 
 function listenOf({ listen, once = false, passwordFile }: AgentFlags): Address | null {

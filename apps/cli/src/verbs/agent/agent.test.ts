@@ -77,7 +77,7 @@ test('a response states revision, source and age, and the address for probes ser
   expect((await replyTo(request, site)).headers).toMatchObject({
     'x-env-cli-revision': '7',
     'x-env-cli-source': 'cache',
-    age: '2',
+    age: '3',
   });
   expect((await replyTo(request, { ...site, environments: null })).status).toBe(404);
 });

@@ -10,7 +10,7 @@ import { agentOptionsOf, readPassword, type AgentFlags, type AgentOptions } from
 import { FileRemover } from './file-remover.ts';
 import { FollowedEnvironment } from './followed-environment.ts';
 import { listen, type Listener } from './listener.ts';
-import { OutputFile } from './output-file.ts';
+import { originsOf, OutputFile } from './output-file.ts';
 import { Outputs } from './outputs.ts';
 import { Reloader } from './reloader.ts';
 import { writeOnce } from './write-once.ts';
@@ -66,7 +66,7 @@ async function serve(
   const { codeVariables, passwordFile, certificate } = options;
   const prefixes = options.prefixes.map((prefix) => new FollowedPrefix(prefix, options, log));
   const polls = new LongPolls();
-  const environments = options.environments.map((name) => new FollowedEnvironment(name, options));
+  const environments = options.environments.map((name) => new FollowedEnvironment(name, options, originsOf(files, name)));
   const outputs = new Outputs({
     environments,
     prefixes,

@@ -1,9 +1,9 @@
-import type { LiveCacheOptions } from '@env-cli/client';
+import type { LiveCacheOptions, LiveStatus } from '@env-cli/client';
 import type { Command } from 'commander';
 import { randomFileCommand } from '@env-cli/system';
 
 import { durationArgument } from '../../arguments/argument-parsers.ts';
-import { usageError } from '../../errors/cli-error.ts';
+import { CliError, exitCodes, usageError } from '../../errors/cli-error.ts';
 
 export interface CacheFlags {
   readonly cacheDir?: string;
@@ -23,6 +23,16 @@ export function addCacheOptions(command: Command): Command {
       'provide no values that the cluster has not confirmed for this time (default: 7d)',
       durationArgument,
     );
+}
+
+/** Throws if a copy that is behind its home has provided values beyond `--max-age`. */
+export function requireRecent(name: string, { source, ageMs, problem }: LiveStatus, ageMsMax: number): void {
+  if (source !== 'cluster' || ageMs! <= ageMsMax) return;
+  const cause = problem === null ? '' : `: ${problem.message.replace(/\.$/, '')}`;
+  throw new CliError(
+    exitCodes.unavailable,
+    `the values of ${name} can be older than --max-age${cause}. Use another region, or raise --max-age.`,
+  );
 }
 
 /** Null without a cache. */

@@ -4,10 +4,15 @@ import { basename, dirname, join } from 'node:path';
 
 import type { FileOptions } from './file-options.ts';
 
-const recordBytesMax = 4096;
+/** The origin of one environment of a template can have the marks of all regions. */
+const recordBytesMax = 1024 * 1024;
+
+/** Where the values of a file came from, by the name of the environment. */
+export type Origins = Readonly<Record<string, string>>;
 
 /**
- * A hidden file next to a file of the agent. It tells a later agent that it may remove the file.
+ * A hidden file next to a file of the agent. It tells a later agent that it may remove the file, and in a second line the origins of
+ * its values, which that agent must not replace by older ones.
  *
  * It identifies the file by its size. A hash would allow guesses at the secrets, and the inode and the time change when a volume is copied.
  */
@@ -25,18 +30,27 @@ export class FileRecord {
   /** `unknown`: there is no record. */
   async writerOf(stats: Stats): Promise<'agent' | 'other' | 'unknown'> {
     const records = [this.#saved, await this.#read()];
-    if (records.includes(this.#textOf(stats))) return 'agent';
+    if (records.some((record) => record?.startsWith(this.#textOf(stats)))) return 'agent';
     return records.every((record) => record === null) ? 'unknown' : 'other';
   }
 
+  async origins(): Promise<Origins> {
+    try {
+      const found = JSON.parse((await this.#read())?.split('\n')[1] ?? '') as object;
+      return Object.fromEntries(Object.entries(found).filter(([, origin]) => typeof origin === 'string'));
+    } catch {
+      return {};
+    }
+  }
+
   /** Returns false if the record cannot be written. */
-  async save(stats: Stats): Promise<boolean> {
-    this.#saved = this.#textOf(stats);
+  async save(stats: Stats, origins: Origins): Promise<boolean> {
+    this.#saved = `${this.#textOf(stats)}${JSON.stringify(origins)}\n`;
     if ((await this.#read()) === this.#saved) return true;
     try {
       // The exclusive creation follows no link.
       await rm(this.#path, { force: true });
-      await writeFile(this.#path, this.#saved, { flag: 'wx', mode: this.#file.mode });
+      await writeFile(this.#path, this.#saved, { flag: 'wx', mode: this.#file.mode, flush: true });
       return true;
     } catch {
       return false;

@@ -23,11 +23,15 @@ export class FollowedEnvironment implements ServedEnvironment {
   readonly name: string;
   readonly #options: AgentOptions;
   readonly #startMs: number = performance.now();
+  readonly #origins: readonly string[];
   #live: Live<unknown> | null = null;
+  #hasServed = false;
   /** The last refusal of the cluster. An outage after it does not replace it. */
   #refusal: NoValues | null = null;
 
-  constructor(name: string, options: AgentOptions) {
+  /** `origins`: of the files that an earlier agent has written. */
+  constructor(name: string, options: AgentOptions, origins: readonly string[] = []) {
+    this.#origins = origins;
     this.name = name;
     this.#options = options;
   }
@@ -35,15 +39,22 @@ export class FollowedEnvironment implements ServedEnvironment {
   get served(): Served {
     if (this.#live === null) return waiting;
     const { source, ageMs, deleted, problem } = this.#live.status;
-    if (source === null || ageMs === null) return this.#withoutValues(problem);
+    if (source === null || ageMs === null) return this.#withoutValues(problem?.message ?? waiting.why);
     if (deleted) return this.#refusal ?? { kind: 'missing', why: 'the environment was deleted' };
-    if (ageMs > this.#options.ageMsMax) return expired;
-    return valuesOf(this.#live.environment, source, ageMs);
+    // A copy that is far behind says nothing about the files of a previous agent.
+    if (ageMs > this.#options.ageMsMax) return this.#hasServed ? expired : this.#withoutValues(problem?.message ?? expired.why);
+    this.#hasServed = true;
+    return valuesOf(this.#live.environment, source, ageMs, this.#live.saving);
+  }
+
+  /** Where the served values came from. */
+  get origin(): string {
+    return this.#live!.origin;
   }
 
   /** The files of a previous agent expire too. */
-  #withoutValues(problem: EnvCliError | null): NoValues {
-    const state = this.#refusal ?? { ...waiting, why: problem?.message ?? waiting.why };
+  #withoutValues(why: string): NoValues {
+    const state = this.#refusal ?? { ...waiting, why };
     return state.kind === 'waiting' && performance.now() - this.#startMs > this.#options.ageMsMax
       ? { ...state, kind: 'expired' }
       : state;
@@ -60,16 +71,16 @@ export class FollowedEnvironment implements ServedEnvironment {
     return this.#live?.status.cache ?? null;
   }
 
-  /** Why the served values get no updates, or null. */
+  /** Why there are no updates, or null. */
   get outage(): EnvCliError | null {
     const { state, problem = null } = this.#live?.status ?? {};
-    return state === 'away' ? problem : null;
+    return state === 'away' || state === 'starting' ? problem : null;
   }
 
   /** Runs until `signal` aborts. Rejects if the name or the key of the cache is invalid. */
   async run(router: TrafficRouter, signal: AbortSignal, onChange: () => void): Promise<void> {
     while (!signal.aborted) {
-      const live = router.live(this.name, { ...this.#options.live, timeoutMs: Infinity, signal });
+      const live = router.live(this.name, { ...this.#options.live, continues: this.#origins, timeoutMs: Infinity, signal });
       this.#live = live;
       for await (const change of live) {
         this.#refusal = change.kind === 'deleted' ? withdrawalOf(live.status.problem) : null;

@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 
-import type { LivePrefix, TrafficRouter } from '@env-cli/client';
+import type { EnvCliError, LivePrefix, TrafficRouter } from '@env-cli/client';
 
 import { refusedError } from '../../errors/cli-error.ts';
 import { FrozenNotices } from '../../output/frozen-notices.ts';
@@ -46,6 +46,11 @@ export class FollowedPrefix implements ServedPrefix {
     return valuesOf(environment, status.source!, status.ageMs);
   }
 
+  /** Why there are no updates, or null. */
+  get outage(): EnvCliError | null {
+    return this.#live?.status.problem ?? null;
+  }
+
   /** The state for the log. */
   get description(): string {
     const { lack } = this;
@@ -61,9 +66,9 @@ export class FollowedPrefix implements ServedPrefix {
     const live = await router.follow(this.prefix, {
       ...(cache && { cache: { ...cache, afterMs: cacheAfterMs } }),
       onChange: (names) => {
-        const problem = this.#live?.status.problem ?? null;
+        const problem = this.outage;
         if (problem === null) this.#notices.resumed();
-        else if (this.lack === null) this.#notices.stopped(problem);
+        else if (this.lack === null || this.lack === expired) this.#notices.stopped(problem);
         this.#noteFrozen(names);
         onChange(names);
       },

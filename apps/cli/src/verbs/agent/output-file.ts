@@ -10,7 +10,7 @@ import type { CodeVariableRule } from '../run/code-variables.ts';
 import { contentOf, type FileContent, type FileValues, isVariableGone } from './file-content.ts';
 import type { FileOptions } from './file-options.ts';
 import type { Owner } from './file-owner.ts';
-import { FileRecord } from './file-record.ts';
+import { FileRecord, type Origins } from './file-record.ts';
 
 /** `kept`: nothing shows that an agent wrote the file. */
 export type Removal = 'removed' | 'absent' | 'kept';
@@ -20,9 +20,18 @@ export function describeRemoval({ path, environment }: FileOptions, removal: Exc
   return `${path}: not removed, because nothing shows that an agent wrote it for ${environment}. Remove it if it contains values of that environment`;
 }
 
+/** Where the values of an environment in these files came from. The files must be prepared. */
+export function originsOf(files: readonly OutputFile[], environment: string): string[] {
+  return files.flatMap(({ earlierOrigins }) =>
+    Object.hasOwn(earlierOrigins, environment) ? [earlierOrigins[environment]!] : [],
+  );
+}
+
 /** A file that the agent keeps up to date. Methods throw a refusal if the file system fails. */
 export class OutputFile {
   readonly options: FileOptions;
+  /** Those of the file that `prepare` has found. */
+  earlierOrigins: Origins = {};
   readonly #record: FileRecord;
   readonly #onChanged: () => void;
   readonly #temporaryPrefix: string;
@@ -43,7 +52,9 @@ export class OutputFile {
     const { path } = this.options;
     return this.#withPath(async () => {
       // A rename would replace a link or a device such as /dev/stdout.
-      if ((await this.#stats())?.isFile() === false) throw new Error('it is not a regular file. Use another path');
+      const stats = await this.#stats();
+      if (stats?.isFile() === false) throw new Error('it is not a regular file. Use another path');
+      if (stats !== null) this.earlierOrigins = await this.#record.origins();
       await this.#makeDirectory();
       for (const name of await readdir(dirname(path))) {
         if (name.startsWith(this.#temporaryPrefix)) await rm(join(dirname(path), name), { force: true });
@@ -62,13 +73,13 @@ export class OutputFile {
   }
 
   /** Replaces the file atomically, and returns warnings. An equal file stays, so that a program that watches it does not reload. */
-  replace(text: FileContent['text']): Promise<readonly string[]> {
+  replace(text: FileContent['text'], origins: Origins = {}): Promise<readonly string[]> {
     const { owner, endingWarning } = this.options;
     return this.#withPath(async () => {
       const before = await this.#stats();
       if (before?.isFile() === true && this.#ownerWarning === null) this.#previousOwner = before;
       const isEqual = before !== null && (owner === null || isSameOwner(before, owner)) && (await this.contains(text));
-      const isRecorded = await this.#record.save(isEqual ? before : await this.#write(text));
+      const isRecorded = await this.#record.save(isEqual ? before : await this.#write(text), origins);
       const recordWarning = isRecorded
         ? null
         : 'its record cannot be written, so a later agent will not remove it after a revocation';

@@ -3,6 +3,7 @@ import { FormatError, type RevealedVariable } from '@env-cli/formats';
 import { CliError } from '../../errors/cli-error.ts';
 import { codeVariableNotice, type CodeVariableRule } from '../run/code-variables.ts';
 import { UpdateNotices } from '../run/update-notices.ts';
+import { cacheWait } from './cache-wait.ts';
 import { environmentsOf } from './file-options.ts';
 import type { FileRemover } from './file-remover.ts';
 import type { FollowedEnvironment } from './followed-environment.ts';
@@ -25,6 +26,8 @@ export interface OutputParts {
 interface CheckedState extends Pick<FollowedEnvironment, 'served' | 'description' | 'outage'> {
   readonly environment: FollowedEnvironment;
   readonly codeNotice: string | null;
+  /** Empty without values. */
+  readonly origin: string;
 }
 
 /** Keeps the files equal to the environments, and logs each change of their state once. */
@@ -82,16 +85,18 @@ export class Outputs {
     for (const environment of environments) {
       const { name, served, description, outage } = environment;
       const codeNotice = served.kind === 'values' ? codeVariableNotice(name, served.variables, codeVariables) : null;
-      states.set(name, { environment, served, description, outage, codeNotice });
+      const origin = served.kind === 'values' ? environment.origin : '';
+      states.set(name, { environment, served, description, outage, codeNotice, origin });
     }
+    await Promise.all([...states.values()].flatMap(({ served }) => (served.kind === 'values' && cacheWait(served.saving)) || []));
     for (const file of files) {
       const own = environmentsOf(file.options).map((name) => states.get(name)!);
       this.#report(file, await this.#update(file, own).catch((error: unknown) => this.#onFailure(file, error)));
     }
     for (const [name, { environment, served, description, outage, codeNotice }] of states) {
       this.#report(environment, [`${name}: ${description}`, ...(codeNotice === null ? [] : [codeNotice])]);
-      // Without values, the description states the cause.
-      if (served.kind !== 'values') continue;
+      // Other descriptions state the cause.
+      if (served.kind !== 'values' && (served.kind !== 'expired' || outage === null)) continue;
       if (outage === null) this.#notices.get(environment)!.resumed();
       else this.#notices.get(environment)!.stopped(outage);
     }
@@ -113,7 +118,8 @@ export class Outputs {
     if (values.size < states.length) return [];
     const { text, warnings } = await file.contentFrom(values, this.#parts.codeVariables);
     const isNew = (warning: string): boolean => states.every(({ codeNotice }) => codeNotice !== warning);
-    const lines = ['written', ...(await file.replace(text)), ...warnings.filter(isNew)];
+    const origins = Object.fromEntries(states.map(({ environment, origin }) => [environment.name, origin]));
+    const lines = ['written', ...(await file.replace(text, origins)), ...warnings.filter(isNew)];
     this.#written.add(file);
     return lines.map((line) => `${options.path}: ${line}`);
   }

@@ -16,6 +16,7 @@ import {
 
 import { CliError } from '../../errors/cli-error.ts';
 import { checkCodeVariables, type CodeVariableRule } from '../run/code-variables.ts';
+import { cacheWait } from './cache-wait.ts';
 import { requestProblem } from './request-guard.ts';
 import type { NoValues, ServedEnvironment, ServedPrefix, Values } from './served.ts';
 import { pollsMax, type LongPolls } from './long-polls.ts';
@@ -120,6 +121,7 @@ async function environmentReply(name: string, query: URLSearchParams, site: Site
     return errorReply(404, 'not-served', `the agent serves ${names.map((each) => valuesPath + each).join(', ')}`);
   }
   if (served.kind !== 'values') return errorReply(statusByKind[served.kind], served.kind, `${name}: ${served.why}`);
+  if (served.saving !== undefined) await cacheWait(served.saving);
   return await valuesReply(name, served, query, site.codeVariables ?? {});
 }
 
@@ -136,7 +138,7 @@ async function valuesReply(
     ...stateHeaders(revision, frozen),
     'content-type': contentTypeOf(selection),
     'x-env-cli-source': source,
-    age: String(Math.floor(ageMs / 1000)),
+    age: String(Math.ceil(ageMs / 1000)),
   };
   const { variable, format } = selection;
   try {

@@ -11,6 +11,8 @@ export interface Values {
   readonly ageMs: number;
   /** The environment does not follow its sources. */
   readonly frozen?: boolean;
+  /** Present while the cache still has earlier values. */
+  readonly saving?: Promise<void>;
 }
 
 export interface NoValues {
@@ -55,11 +57,24 @@ export function withdrawalOf(error: EnvCliError | null): NoValues | null {
 }
 
 /** An environment with masked secrets is not served, because it would look complete. */
-export function valuesOf({ variables, modifyRevision, links }: Environment, source: Values['source'], ageMs: number): Served {
+export function valuesOf(
+  { variables, modifyRevision, links }: Environment,
+  source: Values['source'],
+  ageMs: number,
+  saving: Promise<void> | null = null,
+): Served {
   const revealed = variables.flatMap(({ name, value }) => (value === null ? [] : [{ name, value }]));
   if (revealed.length < variables.length)
     return { kind: 'denied', why: 'the agent may not read the secrets. Give it the role consumer' };
-  return { kind: 'values', variables: revealed, revision: modifyRevision, source, ageMs, ...(links?.frozen && { frozen: true }) };
+  const values: Values = {
+    kind: 'values',
+    variables: revealed,
+    revision: modifyRevision,
+    source,
+    ageMs,
+    ...(links?.frozen && { frozen: true }),
+  };
+  return saving === null ? values : { ...values, saving };
 }
 
 /** A line for the log. It contains no value. */

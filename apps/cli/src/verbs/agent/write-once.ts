@@ -1,4 +1,4 @@
-import type { EnvCliError } from '@env-cli/client';
+import type { EnvCliError, LiveStatus } from '@env-cli/client';
 import type { RevealedVariable } from '@env-cli/formats';
 
 import { requireRevealed } from '../../formats/require-revealed.ts';
@@ -7,9 +7,10 @@ import { noteIfFrozen } from '../../output/frozen-notices.ts';
 import { printMessage } from '../../output/io.ts';
 import { oneLine } from '../../output/text.ts';
 import type { AgentOptions } from './agent-options.ts';
+import { requireRecent } from './cache-options.ts';
 import { environmentsOf } from './file-options.ts';
 import { FileRemover } from './file-remover.ts';
-import { describeRemoval, type OutputFile } from './output-file.ts';
+import { describeRemoval, originsOf, type OutputFile } from './output-file.ts';
 import { withdrawalOf } from './served.ts';
 import type { AgentConnection } from './agent-router.ts';
 
@@ -22,14 +23,18 @@ export async function writeOnce(
 ): Promise<void> {
   const print = (line: string): Promise<void> => printMessage(invocation.io, oneLine(line));
   const remover = await FileRemover.open(client, options);
-  const environments = options.environments.map((name) => router.live(name, options.live));
+  const environments = options.environments.map((name) =>
+    router.live(name, { ...options.live, continues: originsOf(files, name) }),
+  );
   const filesOf = (name: string): OutputFile[] => files.filter((file) => environmentsOf(file.options).includes(name));
   const lines: string[] = [];
+  const statuses = new Map<string, LiveStatus>();
   for (const live of environments) {
     const withdrawal = await live.ready.then(
       () => null,
       (error: EnvCliError) => withdrawalOf(error),
     );
+    statuses.set(live.name, live.status);
     await live.close();
     if (withdrawal === null) continue;
     for (const file of filesOf(live.name)) {
@@ -42,19 +47,22 @@ export async function writeOnce(
   for (const { name, ready } of environments) {
     invocation.attempt = { environment: name };
     values.set(name, requireRevealed(name, (await ready).environment.variables));
+    requireRecent(name, statuses.get(name)!, options.ageMsMax);
   }
   const pending = files.map(async (file) => ({ file, ...(await file.contentFrom(values, options.codeVariables)) }));
   // One failure must not interrupt the removal of another file.
   await Promise.allSettled(pending);
   for (const { file, text, warnings } of await Promise.all(pending)) {
-    for (const warning of [...(await file.replace(text)), ...warnings]) lines.push(`${file.options.path}: ${warning}`);
+    const own = environments.filter(({ name }) => environmentsOf(file.options).includes(name));
+    const origins = Object.fromEntries(own.map(({ name, origin }) => [name, origin]));
+    for (const warning of [...(await file.replace(text, origins)), ...warnings]) lines.push(`${file.options.path}: ${warning}`);
   }
   for (const line of lines) await print(line);
   for (const { name, status, environment } of environments) {
     await noteIfFrozen(invocation.io, environment);
-    const problem = status.cache?.problem ?? null;
+    const problems = [statuses.get(name)!.problem?.message, status.cache?.problem].flatMap((each) => each ?? []);
     await print(
-      `Wrote revision ${status.revision} of ${name} from the ${status.source}${problem === null ? '' : `; ${problem}`}.`,
+      `Wrote revision ${status.revision} of ${name} from the ${status.source}${problems.map((each) => `; ${each.replace(/\.$/, '')}`).join('')}.`,
     );
   }
 }

@@ -9,9 +9,11 @@ import { credentialsOf, noteIgnoredToken } from '../../settings/credentials.ts';
 import { readLogins } from '../../settings/logins.ts';
 import { requireContextFiles } from '../../settings/settings.ts';
 import { connectAgent } from '../agent/agent-router.ts';
+import { ageMsMaxDefault, requireRecent } from '../agent/cache-options.ts';
+import { cacheWait } from '../agent/cache-wait.ts';
 import { liveSource } from './live-source.ts';
 import type { Source } from './source.ts';
-import { printNotice } from './update-notices.ts';
+import { outdatedNotice, printNotice } from './update-notices.ts';
 
 /**
  * Runs `work` with environments from the cluster, or from the cache if the cluster is unavailable. They follow the cluster until `work`
@@ -40,7 +42,11 @@ export async function withCachedSources<T>(
     if (cached.length > 0) await refuseEndedLogin(invocation, cached);
     for (const { name, ready } of environments) {
       invocation.attempt = { environment: name };
-      await ready;
+      const { status, saving } = await ready;
+      requireRecent(name, status, cache.ageMsMax ?? ageMsMaxDefault);
+      if (status.source === 'cluster' && status.problem !== null)
+        await printNotice(io, outdatedNotice(name, status.problem.message));
+      await cacheWait(saving);
     }
     for (const { name, status } of cached) {
       const age = formatAge(new Date(io.now().getTime() - status.ageMs!), io.now());

@@ -1,11 +1,11 @@
-import type { Client, Environment, TrafficRouter } from '@env-cli/client';
+import type { Client, GetAnswer, TrafficRouter } from '@env-cli/client';
 
 import { type Invocation, readOptions, withClient } from '../../invocation.ts';
 import { FrozenNotices } from '../../output/frozen-notices.ts';
 import { withRouter } from '../../routing/router.ts';
 import { liveSource } from './live-source.ts';
 import { revealedVariables, type Source, type SourceState } from './source.ts';
-import { printNotice } from './update-notices.ts';
+import { outdatedNotice, printNotice } from './update-notices.ts';
 
 /** A user who corrects a grant often waits for the command. */
 const firstDeniedPauseMs = 1000;
@@ -13,7 +13,7 @@ const firstDeniedPauseMs = 1000;
 /** Reads each environment with one call, and closes the connection. */
 export function readSources(invocation: Invocation, names: readonly string[]): Promise<readonly SourceState[]> {
   return withEnvironments(invocation, names, (environments) =>
-    environments.map(({ name, variables }) => ({ name, variables: revealedVariables(name, variables) })),
+    environments.map(({ environment: { name, variables } }) => ({ name, variables: revealedVariables(name, variables) })),
   );
 }
 
@@ -25,8 +25,11 @@ export function withLiveSources<T>(
 ): Promise<T> {
   const { token } = invocation.settings;
   return withEnvironments(invocation, names, (environments, client, frozen) => {
-    const follow = (environment: Environment): Source => {
-      const options = { handover: { environment, firstDeniedPauseMs }, ...(token !== undefined && { token }) };
+    const follow = ({ environment, header }: GetAnswer): Source => {
+      const options = {
+        handover: { environment, token: header.token, firstDeniedPauseMs },
+        ...(token !== undefined && { token }),
+      };
       return liveSource(client.live(environment.name, options), frozen, { pollsHome: true });
     };
     return work(environments.map(follow));
@@ -36,7 +39,7 @@ export function withLiveSources<T>(
 function withEnvironments<T>(
   invocation: Invocation,
   names: readonly string[],
-  work: (environments: readonly Environment[], client: Client | TrafficRouter, frozen: FrozenNotices) => T | Promise<T>,
+  work: (environments: readonly GetAnswer[], client: Client | TrafficRouter, frozen: FrozenNotices) => T | Promise<T>,
 ): Promise<T> {
   const { io, settings } = invocation;
   const frozen = new FrozenNotices((sentence) => void printNotice(io, sentence));
@@ -45,9 +48,10 @@ function withEnvironments<T>(
     const environments = [];
     for (const name of names) {
       invocation.attempt = { environment: name, atRevision: settings.revision };
-      const { environment } = await reader.get(name, readOptions(invocation, 'full'));
-      frozen.update(environment);
-      environments.push(environment);
+      const answer = await reader.get(name, readOptions(invocation, 'full'));
+      frozen.update(answer.environment);
+      if (answer.lag?.problem != null) await printNotice(io, outdatedNotice(name, answer.lag.problem));
+      environments.push(answer);
     }
     return await work(environments, client, frozen);
   };

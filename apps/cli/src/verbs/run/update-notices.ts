@@ -17,10 +17,11 @@ export class UpdateNotices {
     this.#consequence = consequence;
   }
 
-  /** The errors of one outage vary with each attempt, so only a refusal that follows them is reported too. */
+  /** The errors of one outage vary with each attempt, so only a later error that needs another step is reported too. */
   stopped(error: unknown): void {
-    const { reason } = error as EnvCliError;
-    const kind = reason === 'TOKEN_UNAVAILABLE' ? reason : (withdrawalOf(error as EnvCliError)?.kind ?? 'outage');
+    const { reason, details } = error as Partial<EnvCliError>;
+    const ofHistory = details?.metadata['history'] === undefined ? undefined : details.metadata['cause'];
+    const kind = reason === 'TOKEN_UNAVAILABLE' ? reason : (ofHistory ?? withdrawalOf(error as EnvCliError)?.kind ?? 'outage');
     if (this.#reported.has(kind)) return;
     this.#reported.add(kind);
     const cause = failureOf(error, {}, new Date()).message.replace(/\.?$/, '.');
@@ -31,6 +32,10 @@ export class UpdateNotices {
     if (this.#reported.size > 0) this.#print('updates have resumed');
     this.#reported.clear();
   }
+}
+
+export function outdatedNotice(name: string, problem: string): string {
+  return `the values of ${name} can be outdated: ${problem}`;
 }
 
 /** The command of `run` continues if the reader of standard error has ended. */

@@ -3,23 +3,25 @@ import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 
 import { type Environment, withDates } from '../../environments/environment.ts';
+import { isLater, type Origin } from '../origin.ts';
 import { unseal, seal } from './seal.ts';
-import { removeFile, replaceFile } from './replace-file.ts';
-
-/** Replaces the id if the client may not read it. */
-export const unknownClusterId = 'unknown';
+import { afterFailedWrite, removeFile, replaceFile } from './replace-file.ts';
+import { WriteQueue } from './write-queue.ts';
 
 /** The content of a cache file. */
-export interface Cached {
-  readonly clusterId: string;
-  readonly epoch: number;
-  /** The cluster addresses when the file was written. */
-  readonly addresses: readonly string[];
+export interface Cached extends Omit<Origin, 'revision'> {
   readonly environment: Environment;
   /** When the cluster last confirmed the state, in milliseconds since 1970 on the clock of this machine. */
   readonly confirmedMs: number;
-  /** What a router has seen. */
-  readonly seen?: string | undefined;
+}
+
+export function originOf({ clusterId, epoch, addresses, seen, environment }: Cached): Origin {
+  return { clusterId, epoch, addresses, seen, revision: revisionOf(environment) };
+}
+
+/** 0 for a state from another region, whose revisions have no order with those of the cluster. */
+export function revisionOf({ home, modifyRevision }: Environment): number {
+  return home === undefined ? modifyRevision : 0;
 }
 
 /** What the encryption binds a file to. */
@@ -36,15 +38,15 @@ const fileBytesMax = 32 * 1024 * 1024;
 /**
  * Stores the last state of one environment in an encrypted file with mode 0600. Every write replaces the whole file.
  *
- * Writes run one after another, and only the newest waiting write is executed. Methods never reject; errors are reported as
- * `problem`.
+ * A file that cannot be updated is removed. Methods never reject; errors are reported as `problem`.
  */
 export class CacheFile {
   readonly path: string;
   readonly #key: Uint8Array;
   readonly #binding: string;
-  #next: (() => Promise<void>) | null = null;
-  #working: Promise<void> | null = null;
+  readonly #queue = new WriteQueue();
+  /** What this process has last loaded or written. */
+  #own: Cached | null = null;
   #problem: string | null = null;
   #confirmedMs: number | null = null;
 
@@ -68,6 +70,20 @@ export class CacheFile {
     return this.#confirmedMs;
   }
 
+  /** Resolves when the writes requested so far are complete or have failed. Null if there are none. */
+  get pending(): Promise<void> | null {
+    return this.#queue.pending;
+  }
+
+  markUsable({ confirmedMs }: Cached): void {
+    this.#problem = null;
+    this.#confirmedMs = confirmedMs;
+  }
+
+  markUnused(why: string): void {
+    this.markUnusable(`the cache file ${this.path} was not used: ${why}`);
+  }
+
   /** Records that the loaded content is not used. */
   markUnusable(why: string): void {
     this.#problem = why;
@@ -78,57 +94,49 @@ export class CacheFile {
   async load(rejectionReason: (cached: Cached) => string | null): Promise<Cached | null> {
     const loaded = await this.#read();
     const why = loaded.kind === 'refused' ? loaded.why : rejectionReason(loaded.cached);
-    if (loaded.kind === 'refused' || why !== null) {
-      this.markUnusable(`the cache file ${this.path} was not used: ${why}`);
-      return null;
-    }
-    this.#problem = null;
-    this.#confirmedMs = loaded.cached.confirmedMs;
-    return loaded.cached;
+    this.#own = loaded.kind === 'refused' ? null : loaded.cached;
+    if (why !== null) this.markUnused(why);
+    return why === null ? this.#own : null;
   }
 
-  /** Writes a state, unless the file has a later state of the same cluster. Another process can write the same file. */
+  /** Writes a state, unless another process has written a later one. */
   save(cached: Cached, confirmMs = 0): void {
-    this.#schedule(async () => {
-      const stored = await this.#read();
-      if (stored.kind === 'loaded' && isLater(stored.cached, cached)) return;
-      const isRecent = stored.kind === 'loaded' && Math.abs(cached.confirmedMs - stored.cached.confirmedMs) < confirmMs;
-      if (isRecent && isSameContent(stored.cached, cached)) return;
-      await replaceFile(this.path, (file) => file.writeFile(seal(JSON.stringify(cached), this.#key, this.#binding)));
-      this.#confirmedMs = cached.confirmedMs;
+    this.#queue.add(async () => {
+      const read = await this.#read();
+      const stored = read.kind === 'loaded' ? read.cached : null;
+      if (stored !== null) {
+        const isAhead = isLater(originOf(stored), originOf(cached)) && !isSameContent(stored, this.#own);
+        const isRecent = Math.abs(cached.confirmedMs - stored.confirmedMs) < confirmMs && isSameContent(stored, cached);
+        if (isAhead || isRecent) return this.markUsable(stored);
+      }
+      try {
+        await replaceFile(this.path, (file) => file.writeFile(seal(JSON.stringify(cached), this.#key, this.#binding)));
+        this.#own = cached;
+        this.markUsable(cached);
+      } catch (error) {
+        const isOutdated = JSON.stringify(stored?.environment) !== JSON.stringify(cached.environment);
+        await this.#onFailure(error, isOutdated);
+      }
     });
   }
 
   /** Removes the file of a deleted environment. */
   remove(): void {
-    this.#schedule(async () => {
-      await removeFile(this.path);
+    this.#queue.add(async () => {
       this.#confirmedMs = null;
+      this.#problem = null;
+      await removeFile(this.path).catch((error: unknown) => this.#onFailure(error, true));
     });
   }
 
   /** Resolves when all requested writes are complete or have failed. */
-  async flush(): Promise<void> {
-    while (this.#working !== null) await this.#working;
+  flush(): Promise<void> {
+    return this.#queue.flush();
   }
 
-  #schedule(work: () => Promise<void>): void {
-    this.#next = work;
-    this.#working ??= this.#run();
-  }
-
-  async #run(): Promise<void> {
-    for (let work = this.#next; work !== null; work = this.#next) {
-      this.#next = null;
-      try {
-        await work();
-        this.#problem = null;
-      } catch (error) {
-        const { code = 'unknown' } = error as NodeJS.ErrnoException;
-        this.#problem = `the cache file ${this.path} could not be written (${code})`;
-      }
-    }
-    this.#working = null;
+  async #onFailure(error: unknown, isOutdated: boolean): Promise<void> {
+    this.#problem = await afterFailedWrite(this.path, error, isOutdated);
+    if (isOutdated) this.#confirmedMs = null;
   }
 
   async #read(): Promise<Loaded> {
@@ -154,14 +162,6 @@ export class CacheFile {
   }
 }
 
-function isSameContent(a: Cached, b: Cached): boolean {
+function isSameContent(a: Cached, b: Cached | null): boolean {
   return JSON.stringify({ ...a, confirmedMs: 0 }) === JSON.stringify({ ...b, confirmedMs: 0 });
-}
-
-function isLater(stored: Cached, cached: Cached): boolean {
-  if (stored.clusterId !== cached.clusterId) return false;
-  // Without the epoch, a higher revision can be one from before a restore.
-  if (cached.clusterId === unknownClusterId) return false;
-  if (stored.epoch !== cached.epoch) return stored.epoch > cached.epoch;
-  return stored.environment.modifyRevision > cached.environment.modifyRevision;
 }

@@ -6,7 +6,7 @@ export class DeviceClock {
   #originMs = -Infinity;
 
   continueFrom(savedMs: number): void {
-    this.#originMs = Date.now() < savedMs ? savedMs - performance.now() : -Infinity;
+    this.#originMs = savedMs - performance.now();
   }
 
   /** Milliseconds since 1970. */

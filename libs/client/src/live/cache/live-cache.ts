@@ -1,14 +1,10 @@
-import { boundsFrom, expiredError, within } from '../../calls/bounds.ts';
-import { keyOf } from './cache-key.ts';
-import type { ClusterStatus } from '../../cluster/cluster.ts';
 import type { Environment } from '../../environments/environment.ts';
-import { EnvCliError } from '../../errors/error.ts';
-import { CacheFile, unknownClusterId, type CacheBinding, type Cached } from './cache-file.ts';
 import type { LiveCacheOptions, LiveCacheStatus } from '../live-options.ts';
+import { isLater, type Origin } from '../origin.ts';
 import { describeProblems, parseVariables, type StandardSchema, type VariableParsers } from '../schema.ts';
+import { CacheFile, originOf, type CacheBinding, type Cached } from './cache-file.ts';
+import { keyOf } from './cache-key.ts';
 import { DeviceClock } from './device-clock.ts';
-
-type Identity = Pick<ClusterStatus, 'clusterId' | 'epoch'>;
 
 /** Options and dependencies of a cache. */
 export interface LiveCacheSetup {
@@ -17,24 +13,29 @@ export interface LiveCacheSetup {
   readonly schema: VariableParsers | StandardSchema<unknown> | undefined;
   /** The addresses of the cluster. */
   readonly addresses: readonly string[];
-  readonly seen: (() => string | undefined) | undefined;
-  /** Reads the identity of the cluster. */
-  readonly identify: () => Promise<Identity>;
+  /** The origin of values that an earlier process has provided. */
+  readonly provided: Origin | null;
+}
+
+/** Values that the cluster has confirmed `elapsedMs` ago. */
+export interface ConfirmedState {
+  readonly environment: Environment;
+  readonly origin: Origin;
+  readonly elapsedMs: number;
 }
 
 const ageMsMaxDefault = 7 * 24 * 3_600_000;
-/** Maximum time in milliseconds that `close` waits for the identity of the cluster. Without it, the state cannot be cached. */
-const identifyMs = 1000;
+/** Without `confirmMs`, an unchanged file is confirmed after this time, or after a tenth of its maximum age. */
+const confirmMsMax = 10 * 60_000;
 
 /** The cache of one live environment. */
 export class LiveCache {
-  readonly clock = new DeviceClock();
+  readonly #clock = new DeviceClock();
   readonly #setup: LiveCacheSetup;
   readonly #file: CacheFile;
-  #identity: Identity | null = null;
-  #identifying: Promise<void> | null = null;
-  /** The state to write. */
-  #state: Environment | null = null;
+  /** The content of the file at the start. */
+  #loaded: Cached | null = null;
+  #saving: Promise<void> | null = null;
 
   private constructor(setup: LiveCacheSetup, file: CacheFile) {
     this.#setup = setup;
@@ -44,7 +45,10 @@ export class LiveCache {
   /** Rejects with INVALID_FIELD if the key is not valid, so that the error appears at the first start and not in an outage. */
   static async open(setup: LiveCacheSetup): Promise<LiveCache> {
     const { directory, key } = setup.options;
-    return new LiveCache(setup, new CacheFile(directory, await keyOf(key), setup.binding));
+    const cache = new LiveCache(setup, new CacheFile(directory, await keyOf(key), setup.binding));
+    cache.#loaded = await cache.#file.load((cached) => cache.#rejectionReason(cached));
+    if (cache.#loaded !== null) cache.#clock.continueFrom(cache.#loaded.confirmedMs);
+    return cache;
   }
 
   get status(): LiveCacheStatus {
@@ -52,61 +56,61 @@ export class LiveCache {
     return { path, confirmedTime: confirmedMs === null ? null : new Date(confirmedMs), problem };
   }
 
-  /** Returns the content of the file, or null if it cannot be used. `status` then states the cause. */
-  load(): Promise<Cached | null> {
-    return this.#file.load((cached) => this.#rejectionReason(cached));
+  /** The origin of the file at the start, even if its values are not usable. */
+  get origin(): Origin | null {
+    return this.#loaded && originOf(this.#loaded);
   }
 
-  #rejectionReason({ clusterId, addresses, confirmedMs, environment }: Cached): string | null {
-    const { clusterId: expectedClusterId, ageMsMax = ageMsMaxDefault } = this.#setup.options;
-    if (expectedClusterId !== undefined && expectedClusterId !== clusterId)
-      return `it belongs to cluster ${clusterId}, not to ${expectedClusterId}`;
-    if (expectedClusterId === undefined && !addresses.some((address) => this.#setup.addresses.includes(address))) {
-      return `it was written through ${addresses.join(', ')}, and none of these is a current address`;
-    }
-    this.clock.continueFrom(confirmedMs);
-    const ageMs = Date.now() - confirmedMs;
-    if (ageMs > ageMsMax) return `it is ${Math.round(ageMs / 1000)} s old, and the maximum is ${ageMsMax / 1000} s`;
-    const parsed = parseVariables(environment.variables, this.#setup.schema);
-    return parsed.kind === 'invalid' ? describeProblems(parsed.problems) : null;
+  /** The age of the file at the start. Infinity without one. */
+  get loadedAgeMs(): number {
+    return this.#loaded === null ? Infinity : Math.max(0, this.#clock.nowMs() - this.#loaded.confirmedMs);
   }
 
-  /** Writes a state that the cluster has just confirmed. Waits for the identity of the cluster if necessary. */
-  store(environment: Environment): void {
-    this.#state = environment;
-    if (this.#identity === null) {
-      this.#identifying ??= this.#identify();
-      return;
-    }
-    const { clusterId, epoch } = this.#identity;
-    const { addresses, seen, options } = this.#setup;
-    const cached = {
-      clusterId,
-      epoch,
-      addresses: addresses.toSorted(),
-      environment,
-      seen: seen?.(),
-      confirmedMs: this.clock.confirm(),
-    };
-    this.#file.save(cached, options.confirmMs);
+  /** Resolves when the file has the values of the last `store`, or the write has failed. Null if that has happened. */
+  get saving(): Promise<void> | null {
+    return this.#saving;
+  }
+
+  /** The content of the file at the start, if it can be used now. That can change when the clock is set. */
+  usable(): Cached | null {
+    const cached = this.#loaded;
+    if (cached === null) return null;
+    const { ageMsMax = ageMsMaxDefault } = this.#setup.options;
+    const ageMs = Date.now() - cached.confirmedMs;
+    const isTooOld = ageMs > ageMsMax;
+    if (isTooOld) this.#file.markUnused(`it is ${Math.round(ageMs / 1000)} s old, and the maximum is ${ageMsMax / 1000} s`);
+    else this.#file.markUsable(cached);
+    return isTooOld ? null : cached;
+  }
+
+  /** Writes new values. */
+  store(state: ConfirmedState): void {
+    this.confirm(state);
+    const saving = this.#file.pending?.finally(() => {
+      if (this.#saving === saving) this.#saving = null;
+    });
+    this.#saving = saving ?? null;
+  }
+
+  /** Whether the file needs the time of a confirmation `elapsedMs` ago, or the repetition of a failed write. */
+  isDue(elapsedMs: number): boolean {
+    const { confirmMs, ageMsMax = ageMsMaxDefault } = this.#setup.options;
+    const { confirmedMs, problem } = this.#file;
+    if (confirmedMs === null || problem !== null) return true;
+    return Math.abs(this.#confirmedMs(elapsedMs) - confirmedMs) >= (confirmMs || Math.min(confirmMsMax, ageMsMax / 10));
+  }
+
+  /** Writes that the values are still current. */
+  confirm({ environment, origin: { clusterId, epoch, addresses, seen }, elapsedMs }: ConfirmedState): void {
+    const { clusterId: expected = clusterId, confirmMs } = this.#setup.options;
+    if (expected !== clusterId) this.#file.markUnusable(`the state is not cached: the cluster is ${clusterId}, not ${expected}`);
+    else
+      this.#file.save({ clusterId, epoch, addresses, environment, seen, confirmedMs: this.#confirmedMs(elapsedMs) }, confirmMs);
   }
 
   /** Removes the file of a deleted environment. */
   remove(): void {
-    this.#state = null;
     this.#file.remove();
-  }
-
-  /** Reads the identity of the cluster again, because the cluster was restored or replaced. */
-  resetIdentity(): void {
-    this.#identity = null;
-  }
-
-  /** Resolves when the identity of the cluster is known, after at most one second. Never rejects. */
-  async waitForIdentity(): Promise<void> {
-    if (this.#identifying === null) return;
-    const bounds = boundsFrom(identifyMs, undefined);
-    await within(bounds, this.#identifying, () => expiredError(bounds, null, false)).catch(() => undefined);
   }
 
   /** Resolves when all writes are complete or have failed. Never rejects. */
@@ -114,30 +118,20 @@ export class LiveCache {
     return this.#file.flush();
   }
 
-  async #identify(): Promise<void> {
-    try {
-      const identity = await this.#setup.identify().catch(unknownIfDenied);
-      const { clusterId: expectedClusterId } = this.#setup.options;
-      if (expectedClusterId !== undefined && expectedClusterId !== identity.clusterId) {
-        const why =
-          identity.clusterId === unknownClusterId
-            ? '`cache.clusterId` needs the right to see the status of the cluster'
-            : `the cluster is ${identity.clusterId}, not ${expectedClusterId}`;
-        this.#file.markUnusable(`the state is not cached: ${why}`);
-        return;
-      }
-      this.#identity = identity;
-      if (this.#state !== null) this.store(this.#state);
-    } catch {
-      // The next `store` tries again.
-    } finally {
-      this.#identifying = null;
-    }
+  #confirmedMs(elapsedMs: number): number {
+    return Math.max(0, Math.floor(this.#clock.confirm() - elapsedMs));
   }
-}
 
-/** Most programs may read their environment, but not the status of the cluster. Only the addresses then bind the file to a cluster. */
-function unknownIfDenied(error: unknown): Identity {
-  if (error instanceof EnvCliError && error.reason === 'ACCESS_DENIED') return { clusterId: unknownClusterId, epoch: 0 };
-  throw error;
+  #rejectionReason(cached: Cached): string | null {
+    const { clusterId, addresses, environment } = cached;
+    const { options, provided, schema } = this.#setup;
+    if (options.clusterId !== undefined && options.clusterId !== clusterId)
+      return `it belongs to cluster ${clusterId}, not to ${options.clusterId}`;
+    if (options.clusterId === undefined && !addresses.some((address) => this.#setup.addresses.includes(address))) {
+      return `it was written through ${addresses.join(', ')}, and none of these is a current address`;
+    }
+    if (provided !== null && isLater(provided, originOf(cached))) return 'newer values are already in use';
+    const parsed = parseVariables(environment.variables, schema);
+    return parsed.kind === 'invalid' ? describeProblems(parsed.problems) : null;
+  }
 }

@@ -1,0 +1,63 @@
+import type { Lag } from '../environments/lag.ts';
+import { EnvCliError } from '../errors/error.ts';
+import { isOfOtherHistory } from '../errors/other-history.ts';
+import { emptyCluster, type History, historyOfToken, isReplaced, lostAccess, replacedCluster } from './history.ts';
+
+/**
+ * Decides for the values of one environment what a response of another history means: a restore that they follow, or an outage.
+ *
+ * @internal
+ */
+export class HistoryGuard {
+  #history: History | null;
+
+  /** `history`: that of the values so far. */
+  constructor(history: History | null = null) {
+    this.#history = history;
+  }
+
+  get history(): History | null {
+    return this.#history;
+  }
+
+  /**
+   * Accepts a response with a read token or a resume token, or throws an outage. Returns whether the history has changed.
+   *
+   * @internal
+   */
+  admit({
+    token,
+    lag,
+    hasEnvironment,
+  }: {
+    readonly token: string;
+    readonly lag?: Lag | undefined;
+    readonly hasEnvironment: boolean;
+  }): boolean {
+    const known = this.#history;
+    const found = historyOfToken(token);
+    if (found === null || (found.clusterId === known?.clusterId && found.epoch === known.epoch)) return false;
+    if (known !== null) {
+      if (isReplaced(found, known)) throw replacedCluster(found, known);
+      if (found.clusterId !== known.clusterId && !hasEnvironment) throw emptyCluster(found, known);
+      // A restored region gets the later writes back when it rejoins.
+      if (lag?.problem != null) throw lagError(lag.problem);
+    }
+    this.#history = found;
+    return known !== null;
+  }
+
+  /**
+   * Turns a refusal into an outage if a restore or a new cluster explains it.
+   *
+   * @internal
+   */
+  explain(error: EnvCliError): EnvCliError {
+    return this.#history !== null && isOfOtherHistory(error, this.#history) ? lostAccess(error) : error;
+  }
+}
+
+/** The outage while a member responds with a state that falls behind. */
+export function lagError(problem: string): EnvCliError {
+  return new EnvCliError({ reason: 'HOME_UNREACHED', message: problem });
+}
