@@ -36,6 +36,8 @@ export type {
 export type { Listing, Page } from './calls/listing.ts';
 export type { Watch, WatchEvent } from './watch/watch.ts';
 export type { Environments } from './environments/environments.ts';
+/** @internal */
+export { HistoryGuard } from './live/history-guard.ts';
 export type { Live } from './live/live.ts';
 export type {
   LiveCacheOptions,

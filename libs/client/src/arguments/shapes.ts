@@ -129,7 +129,7 @@ const environmentShape: Shape = {
     'deletion?': { properties: { principal: 'string', time: 'date' } },
   },
 };
-const handoverShape: Shape = { properties: { environment: environmentShape, firstDeniedPauseMs: 'number' } };
+const handoverShape: Shape = { properties: { environment: environmentShape, 'token?': 'string', firstDeniedPauseMs: 'number' } };
 const fileFormatShape: Shape = { values: ['dotenv', 'env-file', 'json'] };
 const mirrorLayoutShape: Shape = { values: ['blob', 'per-variable'] };
 const mirrorTargetShape: Shape = {
@@ -1128,6 +1128,7 @@ export const methodSignatures = {
                 'timeoutMs?': 'limit',
                 'signal?': 'signal',
                 'handover?': handoverShape,
+                'continues?': { items: 'string' },
                 'namespace?': 'string',
               },
             },
@@ -1141,6 +1142,7 @@ export const methodSignatures = {
                 'timeoutMs?': 'limit',
                 'signal?': 'signal',
                 'handover?': handoverShape,
+                'continues?': { items: 'string' },
                 'namespace?': 'string',
               },
             },
@@ -1153,6 +1155,7 @@ export const methodSignatures = {
                 'timeoutMs?': 'limit',
                 'signal?': 'signal',
                 'handover?': handoverShape,
+                'continues?': { items: 'string' },
                 'namespace?': 'string',
                 'schema?': 'absent',
               },
@@ -1660,6 +1663,7 @@ export const methodSignatures = {
                 'timeoutMs?': 'limit',
                 'signal?': 'signal',
                 'handover?': handoverShape,
+                'continues?': { items: 'string' },
                 'namespace?': 'string',
               },
             },
@@ -1673,6 +1677,7 @@ export const methodSignatures = {
                 'timeoutMs?': 'limit',
                 'signal?': 'signal',
                 'handover?': handoverShape,
+                'continues?': { items: 'string' },
                 'namespace?': 'string',
               },
             },
@@ -1685,6 +1690,7 @@ export const methodSignatures = {
                 'timeoutMs?': 'limit',
                 'signal?': 'signal',
                 'handover?': handoverShape,
+                'continues?': { items: 'string' },
                 'namespace?': 'string',
                 'schema?': 'absent',
               },
