@@ -140,7 +140,7 @@ export class FaultSequence {
           ({ status }) => status === 403 && !this.#agent.cacheFile && !this.#agent.fileValue,
         );
         [this.#hasValues, this.#hasCache] = [false, false];
-        return await this.#restart(() => this.#mend());
+        return await this.#restart(() => this.#endFault());
       case 'heal':
         return await this.#heal();
       default:
@@ -176,14 +176,14 @@ export class FaultSequence {
     this.#hasCache = false;
   }
 
-  async #mend(): Promise<void> {
+  async #endFault(): Promise<void> {
     this.#fault = 'none';
     Object.assign(this.#member, { history: this.#history, token: 'valid', behind: null });
     await this.#member.resume();
   }
 
   async #heal(): Promise<void> {
-    if (this.#fault !== 'none') await this.#mend();
+    if (this.#fault !== 'none') await this.#endFault();
     await this.#settle();
   }
 
