@@ -1,5 +1,5 @@
 import type { Lag } from '../environments/lag.ts';
-import { EnvCliError } from '../errors/error.ts';
+import { EnvCliError, noDetails } from '../errors/error.ts';
 import { isOfOtherHistory } from '../errors/other-history.ts';
 import { emptyCluster, type History, historyOfToken, isReplaced, lostAccess, replacedCluster } from './history.ts';
 
@@ -41,7 +41,7 @@ export class HistoryGuard {
       if (isReplaced(found, known)) throw replacedCluster(found, known);
       if (found.clusterId !== known.clusterId && !hasEnvironment) throw emptyCluster(found, known);
       // A restored region gets the later writes back when it rejoins.
-      if (lag?.problem != null) throw lagError(lag.problem);
+      if (lag?.problem != null) throw notRejoined(lag.problem);
     }
     this.#history = found;
     return known !== null;
@@ -60,4 +60,10 @@ export class HistoryGuard {
 /** The outage while a member responds with a state that falls behind. */
 export function lagError(problem: string): EnvCliError {
   return new EnvCliError({ reason: 'HOME_UNREACHED', message: problem });
+}
+
+/** The outage while a restored region can lack writes that the client has seen. It needs an operator, so logs show it in any outage. */
+export function notRejoined(problem: string): EnvCliError {
+  const details = { ...noDetails, metadata: { cause: 'not-rejoined', history: 'other' } };
+  return new EnvCliError({ reason: 'HOME_UNREACHED', message: problem, details });
 }
