@@ -2,7 +2,6 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { copyFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 
-import { until } from '@env-cli/support/testing';
 import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
 
 import { readContexts } from '../../apps/cli/src/settings/contexts.ts';
@@ -84,7 +83,9 @@ describeWhere('the cluster of docs/first-cluster.md', labMissing() ?? Seaweed.mi
     mkdirSync(path('safe'));
     writeFileSync(path('.env'), `STRIPE_KEY=${secret}\n`);
     writeFileSync(path('deploy.sh'), '#!/bin/sh\necho "$STRIPE_KEY"\n', { mode: 0o700 });
-    const credentials = Object.entries(store.env).map(([name, value]) => `${name}=${value}\n`);
+    const credentials = Object.entries(store.env).map(
+      ([name, value]) => `${name.includes('_KEY') ? 'ENV_CLI_BUCKET_' : ''}${name}=${value}\n`,
+    );
 
     for (const step of await withOwnPackage(lab, steps)) {
       const line = step
@@ -137,7 +138,7 @@ describeWhere('the cluster of docs/first-cluster.md', labMissing() ?? Seaweed.mi
   });
 
   test('a backup reaches the bucket, only root reads the keys, and no file or log shows the secret', async () => {
-    await until(async () => (await lab.run('env-cli backup list safe/prod')).stdout.includes('.backup'), 120_000);
+    expect(await lab.sh('env-cli backup drill safe/prod')).toContain('1 present');
     expect(await lab.sh('env-cli backup verify safe/prod')).toMatch(/^s3:.* is valid/);
     for (const machine of lab.machines) {
       expect(await machine.sh('cd /etc/env-cli; stat -c "%n %u %a" *key* *.env')).toBe(

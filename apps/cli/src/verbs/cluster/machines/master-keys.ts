@@ -2,7 +2,7 @@ import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { masterKeyFile, masterKeyOf, MasterKeyProblem, type OpenMasterKey } from '@env-cli/encryption';
-import { hexOf } from '@env-cli/support';
+import { hexOf, shellWord } from '@env-cli/support';
 
 import { refusedError } from '../../../errors/cli-error.ts';
 
@@ -27,7 +27,7 @@ export function masterKeysIn(folder: string): ReadonlyMap<string, FolderKey> {
     ...pathsIn(folder, /^master-until-.+\.key$/),
     ...pathsIn(join(folder, keptKeysFolder), /^[^.].*\.key$/),
   ].filter((file) => existsSync(file));
-  return new Map(files.flatMap((file) => keyLinesOf(file).map((line) => [idOfKey(line), { line, file }] as const)));
+  return new Map(files.flatMap((file) => keyLinesOf(file, folder).map((line) => [idOfKey(line), { line, file }] as const)));
 }
 
 /** The id under which the cluster and its backups name a key. */
@@ -35,11 +35,13 @@ export function idOfKey(line: string): string {
   return hexOf(masterKeyOf(Buffer.from(line, 'base64')).name);
 }
 
-function keyLinesOf(file: string): readonly string[] {
+function keyLinesOf(file: string, folder: string): readonly string[] {
   try {
     const keys = masterKeyFile(file, 'backup').keys() as readonly OpenMasterKey[];
     return keys.map(({ key }) => key.export().toString('base64'));
   } catch (error) {
-    throw error instanceof MasterKeyProblem ? refusedError(error.message) : error;
+    if (!(error instanceof MasterKeyProblem)) throw error;
+    // After a clone from Git, all keys of the folder are readable.
+    throw refusedError(error.message.replace(`chmod 0600 ${shellWord(file)}`, () => `chmod -R go= ${shellWord(folder)}`));
   }
 }

@@ -14,8 +14,6 @@ import { KeyMarks, keyTagOf } from './key-marks.ts';
 import type { ScheduleState } from './schedule-state.ts';
 import { type HiddenBackups, StoreUpkeep } from './store-upkeep.ts';
 
-export type { ScheduleState };
-
 export interface ScheduleOptions extends Retention, Destination {
   readonly storageBytes: () => number;
   readonly log: Pick<Log, 'error' | 'warn' | 'info'>;
