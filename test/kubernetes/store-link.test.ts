@@ -1,8 +1,11 @@
-import { mkdtempSync, rmSync } from 'node:fs';
+import { execFile } from 'node:child_process';
+import { mkdtempSync, renameSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 
 import { connect } from '@env-cli/client';
+import { until } from '@env-cli/support/testing';
 import { afterAll, expect, jest, test } from '@jest/globals';
 
 import { StoreLink } from '../../apps/operator/src/environments/store-link.ts';
@@ -11,6 +14,7 @@ import type { StoreAccess } from '../../apps/operator/src/stores/store-access.ts
 import { silentContext } from '../../apps/operator/src/testing/silent-context.ts';
 import { unpackBuild } from '../compat/packed-build.ts';
 import { LocalCluster } from '../support/cluster.ts';
+import { restoreInto } from '../support/restore.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'env-cli-store-link-'));
 let cluster: LocalCluster | undefined;
@@ -27,7 +31,8 @@ test('the operator watches only names, and also learns of changes from a release
   const { clusterId } = await client.cluster.status();
   const access = { endpoints: [cluster.addresses], clusterId } as unknown as StoreAccess;
   const [opened, changed] = [Promise.withResolvers<string>(), Promise.withResolvers<string>()];
-  const link = new StoreLink(silentContext(new AbortController().signal) as OperatorContext, 'env-cli/main', access, {
+  const context = { ...silentContext(new AbortController().signal), kube: { get: async () => null } };
+  const link = new StoreLink(context as unknown as OperatorContext, 'env-cli/main', access, {
     onStore: opened.resolve,
     onEnvironment: (_store, environment) => changed.resolve(environment),
     onReplication: () => {},
@@ -46,3 +51,47 @@ test('the operator watches only names, and also learns of changes from a release
     await client.close();
   }
 }, 120_000);
+
+test('the operator refuses a member from before a restore, also after its own restart, until its backup is restored', async () => {
+  await cluster?.close();
+  const members = (cluster = await LocalCluster.start({ memberCount: 1 }));
+  const client = await connect(members.addresses);
+  const { clusterId } = await client.cluster.status();
+  await client.close();
+  const record = { metadata: {}, data: { clusterId } };
+  const kube = {
+    get: async () => record,
+    patch: async (_kind: unknown, _name: unknown, { data }: typeof record) => Object.assign(record.data, data),
+  };
+  const context = { ...silentContext(new AbortController().signal), kube } as unknown as OperatorContext;
+  const access = { endpoints: [members.addresses], clusterId } as unknown as StoreAccess;
+  const listener = { onStore() {}, onEnvironment() {}, onReplication() {}, onRules() {} };
+  const stateAfterStart = async (): Promise<string> => {
+    const link = new StoreLink(context, 'env-cli/main', access, listener);
+    const running = link.run();
+    const state = await until(() => link.state);
+    link.close();
+    await running;
+    return 'client' in state ? 'open' : state.message;
+  };
+  const { dataDir } = members.member(1);
+  const replaceData = async (keptAs: string, fill: () => unknown): Promise<void> => {
+    await members.end(1, 'SIGTERM');
+    renameSync(dataDir, `${dataDir}.${keptAs}`);
+    await fill();
+    members.startMember(1);
+    await members.ready();
+  };
+  const restore = async (keptAs: string): Promise<void> => {
+    const backup = join(folder, `${keptAs}.backup`);
+    await promisify(execFile)(process.execPath, ['dist/lib/env-cli.js', 'backup', backup, '--endpoint', members.addresses]);
+    await replaceData(keptAs, () => restoreInto(members, backup));
+  };
+
+  await restore('first');
+  expect(await stateAfterStart()).toBe('open');
+  await replaceData('second', () => renameSync(`${dataDir}.first`, dataDir));
+  expect(await stateAfterStart()).toContain('create a backup of it and restore that');
+  await restore('third');
+  expect(await stateAfterStart()).toBe('open');
+}, 300_000);

@@ -2,11 +2,13 @@ import { isDeepStrictEqual } from 'node:util';
 import { type Client, connect, EnvCliError, type Watch } from '@env-cli/client';
 import { type Finding, unknown, type Replication } from '@env-cli/delivering';
 
+import { nameOfKey } from '../kube/resource.ts';
 import { backoffMs, pause } from '../running/backoff.ts';
 import type { OperatorContext } from '../running/context.ts';
 import { messageOf } from '../running/log.ts';
 import type { StoreAccess } from '../stores/store-access.ts';
 import { AccountClients } from './account-clients.ts';
+import { admitEpoch } from './epoch-record.ts';
 import { clusterChanged, Obstacle, unreachable } from './obstacle.ts';
 import { readReplication } from './replication.ts';
 
@@ -79,13 +81,16 @@ export class StoreLink {
 
   async #serve(): Promise<void> {
     const { endpoints, tls, clusterId } = this.access;
-    const client = await connect(endpoints, { tls, connectTimeoutMs });
+    // The first address can belong to a member from before a restore.
+    const first = this.#failures % endpoints.length;
+    const client = await connect([...endpoints.slice(first), ...endpoints.slice(0, first)], { tls, connectTimeoutMs });
     const accounts = new AccountClients(this.#context.kube, this.access);
     const ended = new AbortController();
     const signal = AbortSignal.any([ended.signal, this.#closed.signal]);
     try {
       const status = await client.cluster.status();
       if (status.clusterId !== clusterId) throw new Obstacle(clusterChanged);
+      await admitEpoch(this.#context.kube, nameOfKey(this.#key), status);
       const store = { client, accounts, clusterId, token: status.header.token };
       // With values, the member would decrypt each written variable for this watch.
       const changes = client.environments.watch({ namesOnly: true, home: false, signal });
