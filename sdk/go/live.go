@@ -3,6 +3,7 @@ package envcli
 import (
 	"context"
 	"iter"
+	"log/slog"
 	"strings"
 	"sync"
 	"time"
@@ -136,10 +137,14 @@ func (l *Live) follow(ctx context.Context, m *members, name, target string) {
 			time.Sleep(requestIntervalMin - time.Since(began))
 			continue
 		}
+		cause := historyCause(problem)
+		if cause != "" && cause != historyCause(s.status.Problem) {
+			slog.Warn(name + ": updates have stopped: " + problem.Message)
+		}
 		token, _ := m.config.credential()
 		s = s.failed(problem, token != "" && !strings.HasPrefix(token, "envcli_"), time.Now())
 		l.publish(s)
-		if s.status.State == Revoked {
+		if s.status.State == Revoked || cause == lostAccess {
 			revokedBackoff.pause(ctx, failures)
 		} else {
 			retryBackoff.pause(ctx, failures)

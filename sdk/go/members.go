@@ -38,13 +38,16 @@ func (m *members) round(ctx context.Context, r request) (*response, *Error) {
 	first, count := m.preferred.Load(), int64(len(m.config.Addresses))
 	for i := first; i < first+count && ctx.Err() == nil; i++ {
 		result, problem := m.send(ctx, m.config.Addresses[i%count], r)
+		if outage := historyOutage(m.config.Addresses[i%count], r.etag, result, problem); outage != nil {
+			problem = outage
+		}
 		if problem == nil {
 			m.preferred.Store(i % count)
 			return result, nil
 		}
 		m.preferred.Store((i + 1) % count)
 		switch {
-		case problem.Reason == "UNREACHABLE":
+		case problem.Reason == "UNREACHABLE" && historyCause(problem) == "":
 			causes = append(causes, problem.Message)
 		case problem.Reason == "CERTIFICATE_REFUSED":
 			certificate = problem

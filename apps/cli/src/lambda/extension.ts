@@ -6,7 +6,7 @@ import { listen } from '../verbs/agent/listener.ts';
 import { describeServed } from '../verbs/agent/served.ts';
 import { codeVariableNotice } from '../verbs/run/code-variables.ts';
 import type { ExtensionOptions } from './extension-options.ts';
-import { PolledEnvironment, type Readers } from './polled-environment.ts';
+import { PolledEnvironment, type Readers, readersOf } from './polled-environment.ts';
 
 /** The time of an extension counts toward the timeout of the function, so a refresh takes at most this share of it. */
 const refreshShareMax = 0.5;
@@ -61,8 +61,7 @@ export class Extension {
     // A connection does not survive a freeze, so each refresh has its own client.
     const client = await lazyClient(settings, credentials, { followLeader: false });
     const readers: Readers = {
-      cluster: async (name) =>
-        (await client.environments.get(name, { view: 'full', timeoutMs: Math.ceil(timeoutMs) })).environment,
+      ...readersOf(client, timeoutMs),
       mirror:
         fallbackPrefix === null
           ? null

@@ -53,7 +53,11 @@ export class HistoryGuard {
    * @internal
    */
   explain(error: EnvCliError): EnvCliError {
-    return this.#history !== null && isOfOtherHistory(error, this.#history) ? lostAccess(error) : error;
+    const known = this.#history;
+    if (known === null || !isOfOtherHistory(error, known)) return error;
+    const { cluster_id: clusterId = known.clusterId, epoch = known.epoch } = error.details.metadata;
+    const found = { clusterId, epoch: Number(epoch) };
+    return isReplaced(found, known) ? replacedCluster(found, known) : lostAccess(error);
   }
 }
 

@@ -51,8 +51,8 @@ export function emptyCluster(found: History, known: History): EnvCliError {
 export function lostAccess(refusal: EnvCliError): EnvCliError {
   const [lost, next] =
     refusal.reason === 'TOKEN_REJECTED'
-      ? ['token', "Repeat the grants of this client, and then give it a new token from 'env-cli token create'."]
-      : ['grant', "Repeat the grants of this client with 'env-cli access grant'."];
+      ? ['token', "Repeat its grants with 'env-cli access grant', and then give it a new token from 'env-cli token create'."]
+      : ['grant', "Repeat its grants with 'env-cli access grant'."];
   return outage(
     'lost-access',
     `the cluster was restored or replaced, and does not know the ${lost} of this client`,

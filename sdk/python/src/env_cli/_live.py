@@ -13,6 +13,7 @@ from typing import Literal
 
 from ._connection import Connection, Request
 from ._error import EnvCliError, invalid
+from ._history import history_cause
 from ._members import RETRY_BACKOFF, REVOKED_BACKOFF, Members
 from ._status import Snapshot, Status
 from ._values import Values, warn_if_frozen
@@ -159,7 +160,8 @@ class Live:
                     failures = 0
                     connection.ended.wait(began + REQUEST_INTERVAL_SECONDS_MIN - time.monotonic())
                 else:
-                    backoff = REVOKED_BACKOFF if snapshot.status.state == "revoked" else RETRY_BACKOFF
+                    is_refused = snapshot.status.state == "revoked" or history_cause(snapshot.status.problem) == "lost-access"
+                    backoff = REVOKED_BACKOFF if is_refused else RETRY_BACKOFF
                     connection.ended.wait(backoff.seconds(failures))
                     failures += 1
 
@@ -180,7 +182,7 @@ class Live:
         if not self._snapshot.values.frozen:
             warn_if_frozen(self._name, snapshot.values)
         self._snapshot = snapshot
-        if status.state != before.state:
+        if status.state != before.state or history_cause(status.problem) not in (None, history_cause(before.problem)):
             level = logging.WARNING if status.problem else logging.INFO
             logger.log(level, "%s: %s (%s)", self._name, status.state, status.problem or status.address)
         self._notify()

@@ -6,6 +6,7 @@ from dataclasses import dataclass, replace
 from ._config import Config
 from ._connection import Connection, Request
 from ._error import EnvCliError, is_temporary
+from ._history import history_cause, history_outage
 from ._response import Response
 
 
@@ -39,7 +40,9 @@ class Members:
         errors: list[EnvCliError] = []
         first, count = self._preferred, len(self.config.addresses)
         for index in range(first, first + count):
-            result = connection.send(self.config.addresses[index % count], request, deadline)
+            address = self.config.addresses[index % count]
+            result = connection.send(address, request, deadline)
+            result = history_outage(address, request.etag, result) or result
             if isinstance(result, Response):
                 self._preferred = index % count
                 return result
@@ -77,7 +80,7 @@ class Members:
 
 def _summary(errors: list[EnvCliError]) -> EnvCliError:
     for error in errors:
-        if error.reason not in ("UNREACHABLE", "CERTIFICATE_REFUSED"):
+        if error.reason not in ("UNREACHABLE", "CERTIFICATE_REFUSED") or history_cause(error):
             return error
     if all(error.reason == "CERTIFICATE_REFUSED" for error in errors):
         return errors[-1]
