@@ -56,7 +56,9 @@ describe('each use alone prevents the retirement, and is named', () => {
   test('a program that is behind, and has the password from a template of a dependent', async () => {
     const rotation = await started('behind');
     await cli('link grant behind/db behind/');
-    await admin.environments.create('behind/app', { variables: { URL: { template: 'db://${behind/db:DB_PASSWORD}' } } });
+    await admin.environments.create('behind/app', {
+      variables: { URL: { template: 'db://${behind/db:DB_USER}:${behind/db:DB_PASSWORD}' } },
+    });
     const { ENV_CLI_TOKEN: token, ENV_CLI_CA: caFile } = await serviceEnv('app', 'consumer', 'behind/app');
     const app = await connect(world.cluster.addresses, { tls: { caFile: caFile! }, credentials: async () => token! });
     try {
@@ -87,7 +89,7 @@ test('a command that fails is quoted without the password, and the next run cont
   expect(await rotation.failure()).toMatch(/^1 .*inspect: it must print JSON/);
 });
 
-test('a rollback stops the rotation, a viewer sees that in doctor and notify, and --repair starts again', async () => {
+test('a rollback stops the rotation, a viewer sees that in doctor and notify, and --repair keeps both passwords that work', async () => {
   const rotation = await started('rolled');
   const before = await revision();
   await rotation.due();
@@ -96,7 +98,10 @@ test('a rollback stops the rotation, a viewer sees that in doctor and notify, an
   expect(rotation.enabled).toBe('ab');
   const viewer = await serviceEnv('viewer', 'viewer', 'rolled/');
   expect((await examine(viewer)).found['rotations']).toBe('rotation-stuck no-right');
-  expect(await rotation.step('--repair')).toMatchObject({ phase: 'draining', generation: 3, user: 'b' });
+  const passwords = (): string => ['a', 'b'].map((user) => readFileSync(join(rotation.folder, `${user}.password`))).join();
+  const working = passwords();
+  expect(await rotation.step('--repair')).toMatchObject({ phase: 'draining', generation: 3, user: 'a' });
+  expect([passwords() === working, rotation.enabled]).toEqual([true, 'ab']);
   expect((await examine(viewer)).found['rotations']).toBe('no-right');
 });
 

@@ -1,12 +1,16 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
+import { until } from '@env-cli/support/testing';
 import { expect, test } from '@jest/globals';
 
 import { run } from '../../apps/cli/src/testing/run-program.ts';
 import { freePorts } from '../../apps/server/src/testing/free-ports.ts';
-import { client, describePostgres, server, started, wholeRotationTest } from './postgres-suite.ts';
+import { client, create, describePostgres, server, started, wholeRotationTest } from './postgres-suite.ts';
 import { dayMs } from './rotation.ts';
+
+/** How often the rotators have counted the connections. */
+const looks = (): number => server.log.split('GROUP BY 1').length;
 
 for (const version of [15, 18] as const)
   describePostgres(version, () => {
@@ -42,12 +46,13 @@ for (const version of [15, 18] as const)
       const rotation = await started('refused');
       const setup = (await rotation.run('--print-setup')).stdout;
       const published = await rotation.read(client);
+      const { version: stateVersion } = (await client.environments.get(rotation.state)).environment;
       const { postgres } = rotation.fields;
       writeFileSync(join(rotation.folder, 'wrong'), 'hush, but wrong');
       rotation.aheadMs = 30 * dayMs;
-      const expectRefusal = async (message: RegExp, ...flags: string[]): Promise<void> => {
-        expect(await rotation.failure(...flags)).toMatch(message);
-        expect((await client.environments.get(rotation.state)).environment.version).toBe(2);
+      const expectRefusal = async (message: RegExp): Promise<void> => {
+        expect(await rotation.failure()).toMatch(message);
+        expect((await client.environments.get(rotation.state)).environment.version).toBe(stateVersion);
         await (await server.connect(published)).end();
       };
       for (const [fields, message] of [
@@ -64,15 +69,14 @@ for (const version of [15, 18] as const)
         await expectRefusal(message);
         rotation.set({ postgres });
       }
-      for (const [statement, message, ...flags] of [
+      for (const [statement, message] of [
         ['ALTER ROLE refused_rotator NOCREATEROLE', /^1 .*needs CREATEROLE.*--print-setup/],
         ['DROP ROLE refused_b', /^1 .*refused_b does not exist/],
         ['ALTER ROLE refused_a RESET role', /^1 .*does not act as the owner/],
-        ['REVOKE pg_signal_backend FROM refused_rotator', /^1 .*pg_signal_backend/, '--now'],
         ...(version > 15 ? ([['REVOKE refused_b FROM refused_rotator', /^1 .*cannot change refused_b/]] as const) : []),
       ] as const) {
         await server.sql(statement);
-        await expectRefusal(message, ...flags);
+        await expectRefusal(message);
         await server.sql(setup);
       }
       expect((await rotation.step()).user).toBe('refused_b');
@@ -85,6 +89,99 @@ for (const version of [15, 18] as const)
       await server.sql("ALTER ROLE stopped_b NOLOGIN; ALTER ROLE stopped_a PASSWORD 'other'");
       expect(await rotation.failure()).toMatch(/^1 .*published credential does not work \(password authentication failed/);
       expect(await rotation.step('--repair')).toMatchObject({ user: 'stopped_b', phase: 'idle', trouble: null });
+    });
+
+    test('short connections of the old user keep its login for a whole drain after the last one', async () => {
+      const rotation = await started('short');
+      const first = await rotation.read(client);
+      rotation.set({ drain: '1h' });
+      await rotation.due();
+      await rotation.read(client);
+      await rotation.step('--status');
+      // It connects only after the run has looked once.
+      const before = looks();
+      const running = rotation.step();
+      await until(() => looks() > before + 1);
+      const session = await server.connect(first);
+      expect((await running).waitsFor.map(({ kind }) => kind)).toEqual(['connection']);
+      await session.end();
+      await until(async () => (await server.sql("SELECT FROM pg_stat_activity WHERE usename = 'short_a'")).length === 0);
+      rotation.aheadMs += dayMs / 2;
+      expect((await rotation.step()).waitsFor.map(({ kind }) => kind)).toEqual(['drain']);
+      rotation.aheadMs += 3_600_000;
+      expect((await rotation.step()).done).toEqual(['retire']);
+    });
+
+    test('the SQL and --repair refuse the users of another rotation, and a moved state keeps them', async () => {
+      const production = await started('twice');
+      const published = await production.read(client);
+      const staging = await create('staging');
+      staging.set({ users: production.fields['users'] });
+      await expect(server.sql((await staging.run('--print-setup')).stdout)).rejects.toThrow('belongs to another rotation');
+      await server.sql('GRANT twice_a, twice_b TO staging_rotator WITH ADMIN OPTION');
+      for (const flags of [[], ['--repair'], ['--repair', '--now']])
+        expect(await staging.failure(...flags)).toMatch(
+          /^1 .*twice_b belongs to another rotation .*state twice-state.*Name two other/,
+        );
+      await (await server.connect(published)).end();
+
+      await run(['move', 'twice-state', 'twice-moved'], { env: production.env });
+      production.set({ state: 'twice-moved' });
+      await production.step();
+      const refusal = await staging.failure('--repair');
+      expect(refusal).toContain('state twice-moved');
+      await server.sql(/COMMENT ON .* IS NULL/.exec(refusal)![0]);
+      expect((await staging.step('--repair')).user).toBe('twice_b');
+      await (await server.connect(published)).end();
+    });
+
+    test('the users get the settings of the owner, and a run does not publish a user that lacks a setting or a table', async () => {
+      const rotation = await create('settings');
+      await client.environments.set('settings', { DB_USER: 'payments', DB_PASSWORD: 'hush' });
+      await server.sql(`ALTER ROLE payments SET search_path = app, "Other one"; ALTER ROLE payments SET statement_timeout = '7min';
+        ALTER ROLE payments IN DATABASE payments SET app.key = 'a=b'`);
+      try {
+        const refusal = await rotation.failure('--repair');
+        expect(refusal).toMatch(/^1 .*settings_a lacks these settings of payments: app.key, search_path, statement_timeout\./);
+        await server.sql((await rotation.follow(refusal)).stdout);
+        await rotation.step('--repair');
+      } finally {
+        await server.sql('ALTER ROLE payments RESET ALL; ALTER ROLE payments IN DATABASE payments RESET ALL');
+      }
+      const session = await server.connect(await rotation.read(client));
+      const query = "SELECT current_setting(name) FROM unnest('{search_path,statement_timeout,app.key}'::text[]) name";
+      expect((await session.query({ text: query, rowMode: 'array' })).rows.flat()).toEqual(['app, "Other one"', '7min', 'a=b']);
+
+      await session.query(
+        "SET ROLE NONE; CREATE TABLE public.migrated (id int); ALTER ROLE settings_a SET statement_timeout = '8min'",
+      );
+      rotation.aheadMs = 30 * dayMs;
+      const { stdout, exitCode } = await rotation.run();
+      expect([exitCode, stdout]).toEqual([
+        1,
+        expect.stringMatching(/of settings_a: statement_timeout\.[^]*settings_a: table migrated\./),
+      ]);
+      await session.query(/REASSIGN .*/.exec(stdout)![0]);
+      await session.end();
+      await server.sql("ALTER ROLE settings_b SET statement_timeout = '8min'");
+      expect((await rotation.step()).user).toBe('settings_b');
+    });
+
+    test('an administrator with only CREATEROLE can run the SQL, and --now names the sessions that it cannot end', async () => {
+      await server.sql("CREATE ROLE manager LOGIN CREATEROLE PASSWORD 'manager'; GRANT payments TO manager WITH ADMIN OPTION");
+      const manager = await server.connect({ user: 'manager', password: 'manager' });
+      const rotation = await create('managed', (sql) => manager.query(sql));
+      await manager.end();
+      if (version === 15) await server.sql('REVOKE pg_signal_backend FROM managed_rotator');
+      await rotation.step();
+      const leaked = await rotation.read(client);
+      await server.connect(leaked);
+      const { exitCode, stdout, stderr } = await rotation.run('--now');
+      expect([exitCode, stdout]).toEqual([1, expect.stringMatching(/is disabled, but:\n.*managed_a still has 1 session/)]);
+      expect(stderr).not.toContain('ended its connections');
+      await expect(server.connect(leaked)).rejects.toThrow('not permitted to log in');
+      await server.sql(/SELECT .*/.exec(stdout)![0].replace(', 0)', ', 60000)'));
+      expect((await rotation.follow(stderr)).stderr).toContain('and ended its connections');
     });
 
     test('a new credential that cannot log in is not published', async () => {

@@ -7,7 +7,7 @@ import { postgresMissing, PostgresServer } from '../support/postgres-server.ts';
 import { generatedPassword, Rotation } from './rotation.ts';
 
 export let server: PostgresServer;
-let cluster: LocalCluster;
+export let cluster: LocalCluster;
 export let client: Client;
 
 /** Runs `tests` with a database and a member. */
@@ -28,10 +28,15 @@ export function describePostgres(version: 15 | 18, tests: () => void): void {
   });
 }
 
-export async function started(name: string): Promise<Rotation> {
+export async function create(name: string, runSql?: (sql: string) => Promise<unknown>): Promise<Rotation> {
   await client.environments.create(name);
   const rotation = new Rotation(cluster.directory, name, { ENV_CLI_ENDPOINT: cluster.addresses });
-  await rotation.usePostgres(server, name);
+  await rotation.usePostgres(server, name, runSql);
+  return rotation;
+}
+
+export async function started(name: string): Promise<Rotation> {
+  const rotation = await create(name);
   await rotation.step();
   return rotation;
 }
@@ -42,8 +47,9 @@ export function wholeRotationTest(): void {
     const first = await rotation.read(client);
     const old = await server.connect(first);
     await old.query('CREATE TABLE orders (id int)');
-    expect((await rotation.due()).waitsFor).toEqual([{ kind: 'connection', message: 'shop_a has 1 open connection' }]);
+    expect((await rotation.due()).waitsFor.map(({ kind }) => kind)).toEqual(['connection', 'reader']);
     const second = await rotation.read(client);
+    expect(await rotation.waits()).toEqual(['shop_a has 1 open connection']);
     const current = await server.connect(second);
     await current.query('ALTER TABLE orders ADD total int');
     await old.end();

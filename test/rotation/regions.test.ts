@@ -64,10 +64,11 @@ test('a copy prevents the retirement without a context, with a wrong one, and wi
   await subscribe(rotation, eu);
   await rotation.due();
   rotation.set({ regions: undefined });
-  expect(await rotation.waits()).toEqual(['the region us has a copy, but no context in the field regions']);
+  const reader = 'unauthenticated at 127.0.0.1 (copied/db in the region us) has read only the old password';
+  expect(await rotation.waits()).toEqual(['the region us has a copy, but no context in the field regions', reader]);
   for (const context of ['eu', 'absent']) {
     rotation.set({ regions: { us: context } });
-    expect(await rotation.waits()).toEqual([expect.stringMatching(/^the region us cannot be checked: .*context/)]);
+    expect(await rotation.waits()).toEqual([expect.stringMatching(/^the region us cannot be checked: .*context/), reader]);
   }
   rotation.set({ regions: { us: 'us' } });
   expect(await rotation.waits()).toEqual([
@@ -136,7 +137,7 @@ test('after a forced move that has lost a publication, the rotation stops and ch
     expect.stringMatching(/^1 .*later generation than the state/),
     'ab',
   ]);
-  expect(await rotation.step('--repair')).toMatchObject({ generation: 3, user: 'b' });
+  expect(await rotation.step('--repair')).toMatchObject({ generation: 3, user: 'a' });
   federation.heal();
 });
 

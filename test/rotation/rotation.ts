@@ -46,13 +46,17 @@ export class Rotation {
   }
 
   /** Changes the target, and creates the roles `NAME_a`, `NAME_b` and `NAME_rotator`. */
-  async usePostgres(server: PostgresServer, name: string): Promise<void> {
+  async usePostgres(
+    server: PostgresServer,
+    name: string,
+    runSql = (sql: string): Promise<unknown> => server.sql(sql),
+  ): Promise<void> {
     writeFileSync(join(this.folder, 'db-password'), `\uFEFFhush ü '${name}\r\n`);
     writeFileSync(join(this.folder, 'db-ca.pem'), server.ca);
     this.set({ users: [`${name}_a`, `${name}_b`], consumers: [], command: undefined });
     const place = { host: '127.0.0.1', port: server.port, database: 'payments' };
     this.setPostgres({ ...place, owner: 'payments', user: `${name}_rotator`, passwordFile: 'db-password', caFile: 'db-ca.pem' });
-    await server.sql((await this.run('--print-setup')).stdout);
+    await runSql((await this.run('--print-setup')).stdout);
   }
 
   /** Fails if the output contains a password. */
@@ -63,6 +67,13 @@ export class Rotation {
     });
     assert(!generatedPassword.test(result.stdout + result.stderr) && !(result.stdout + result.stderr).includes('hush'));
     return result;
+  }
+
+  /** Runs the first command that a message proposes. */
+  follow(message: string): Promise<RunResult> {
+    const [, path, flags] = /'env-cli rotate -f (\S+)([^']*)'/.exec(message) ?? assert.fail(`no command in: ${message}`);
+    assert.equal(path, this.path);
+    return this.run(...flags!.split(' ').filter(Boolean));
   }
 
   /** A run that must succeed. */

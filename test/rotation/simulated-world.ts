@@ -1,30 +1,36 @@
 import assert from 'node:assert/strict';
 
-import {
-  type Evidence,
-  nextStep,
-  otherUser,
-  type Plan,
-  type Request,
-  type Step,
-} from '../../apps/cli/src/verbs/rotate/next-step.ts';
+import { nextStep } from '../../apps/cli/src/verbs/rotate/next-step.ts';
+import { type Evidence, otherUser, type Plan, type Request, type Step } from '../../apps/cli/src/verbs/rotate/plan.ts';
 import { type Ports, runRotation, type Stored, type Update } from '../../apps/cli/src/verbs/rotate/rotator.ts';
 import type { Credential, Target } from '../../apps/cli/src/verbs/rotate/target.ts';
 import { Random } from '../support/random.ts';
 
-export const plan: Plan = { environment: 'db', users: ['a', 'b'], everyMs: 10, drainMs: 2, consumers: ['once'] };
+export const plan: Plan = {
+  environment: 'db',
+  variables: { user: 'U', password: 'P' },
+  users: ['a', 'b'],
+  everyMs: 10,
+  drainMs: 2,
+  consumers: ['once'],
+};
 
 /** A planted bug replaces parts of one rotator. */
 export type Bug = (ports: Ports) => { readonly ports?: Ports; readonly decide?: typeof nextStep };
 
-/** `watcher` is a subscribed instance, `once` is a named consumer, and only its connection shows `pool`. Nothing shows `batch`. */
-type Program = 'watcher' | 'once' | 'pool' | 'batch';
+/**
+ * `watcher` is a subscribed instance, `once` is a named consumer, and only its connection shows `pool`. Nothing shows `batch`.
+ * `plain` has read once, and connects now and then.
+ */
+type Program = 'watcher' | 'once' | 'pool' | 'batch' | 'plain';
 type Content = Pick<Stored, 'state' | 'published' | 'prepared'>;
 
 interface Cluster {
   content: Content;
   readonly programs: Map<Program, Credential>;
   isIncomplete: boolean;
+  /** Whether a member remembers the read of `plain`. */
+  knowsPlain: boolean;
   isLost: boolean;
 }
 
@@ -36,6 +42,8 @@ interface Rotator {
   hasSession: boolean;
   /** Whether an operator has accepted that programs fail. */
   isForced: boolean;
+  /** The time of the publication, as it has read it. */
+  sinceMs: number;
 }
 
 class Fault extends Error {}
@@ -64,11 +72,19 @@ export class World {
   readonly #installed = new Set<string>();
   readonly #rotators = new Set<Rotator>();
   readonly #history: Content[] = [{ state: null, published: null, prepared: null }];
-  #cluster: Cluster = { content: this.#history[0]!, programs: new Map(), isIncomplete: false, isLost: false };
+  #cluster: Cluster = { content: this.#history[0]!, programs: new Map(), isIncomplete: false, knowsPlain: true, isLost: false };
   /** The earlier home after a forced move. Its rotator still runs. */
   #former: Cluster | null = null;
   #holder: Rotator | null = null;
   #generation = 0;
+  #newest: string | undefined;
+  #isPlainConnected = false;
+  /** The credential of `batch`, once a repair has said that its login is drained. */
+  #announced: Credential | undefined;
+  /** The replica has the passwords up to this generation. */
+  #replicated = 0;
+  /** When a run that has stored its state last saw a connection of a credential. */
+  readonly #seenMs = new Map<Credential, number>();
   #passwordCount = 0;
   #tick = 0;
   #nowMs = 0;
@@ -93,6 +109,7 @@ export class World {
     this.#holder = null;
     this.#cluster.isIncomplete = false;
     this.#cluster.programs.delete('batch');
+    this.#isPlainConnected = false;
     await this.#runAlone({ kind: 'schedule' });
     if (this.#last?.kind === 'stop') {
       assert(this.#hasDisasters, 'a rotation has stopped without a cause');
@@ -100,7 +117,7 @@ export class World {
     }
     if (this.#cluster.content.state?.mode === 'held') await this.#runAlone({ kind: 'retire' });
     const before = this.publications;
-    for (let round = 0; round < 4; round++) await this.#runAlone({ kind: 'schedule' });
+    for (let round = 0; round < 6; round++) await this.#runAlone({ kind: 'schedule' });
     assert(this.publications > before && this.#works(this.#cluster.content.published!), 'the rotation makes no progress');
   }
 
@@ -108,7 +125,10 @@ export class World {
     this.#nowMs += plan.everyMs;
     for (const program of ['watcher', 'once', 'pool'] as const) this.#update(this.#cluster, program);
     const rotator = this.#start(this.#cluster, request);
-    while (this.#rotators.has(rotator)) await this.#advance(rotator);
+    while (this.#rotators.has(rotator)) {
+      this.#replicated = this.#generation;
+      await this.#advance(rotator);
+    }
   }
 
   async #act(): Promise<void> {
@@ -119,9 +139,14 @@ export class World {
     if (choice < 4) {
       if (this.#rotators.size < 3) this.#start(cluster, random.pick(requests));
     } else if (choice < 9) this.#update(cluster, random.pick(['watcher', 'once', 'pool'] as const));
-    else if (choice < 12) this.#nowMs += plan.everyMs;
+    else if (choice < 12) this.#nowMs += random.pick([1, 1, plan.drainMs, plan.everyMs]);
     else if (choice < 13) cluster.isIncomplete = random.fraction() < 0.3;
     else if (choice < 13.3) this.#disaster();
+    else if (choice > 99.5) this.#update(cluster, 'plain');
+    else if (choice > 99)
+      cluster.knowsPlain &&= cluster.content.state?.holders?.includes('plain') !== true || !this.#has(cluster, 'plain');
+    else if (choice > 96) this.#isPlainConnected = this.#hasLock && random.fraction() < 0.3;
+    else if (choice > 90) this.#replicated = this.#generation;
     else if (rotator === null) this.#start(cluster, random.pick(requests));
     else if (choice < 14) this.#end(rotator);
     else if (choice < 15) rotator.pausedUntil = this.#tick + random.span(0, 400);
@@ -132,7 +157,16 @@ export class World {
   #disaster(): void {
     if (!this.#hasDisasters) return;
     const old = this.#cluster;
-    const kind = this.#random.pick(['restore', 'forced move', 'by hand', 'by hand']);
+    const kind = this.#random.pick(['restore', 'forced move', 'rollback', 'by hand', 'by hand']);
+    if (kind === 'rollback') {
+      for (const rotator of this.#rotators) this.#end(rotator);
+      const { published } = this.#random.pick(this.#history.slice(-12));
+      if (published === null) return;
+      // Reads in between are no longer those of the password before the published one.
+      old.programs.delete('plain');
+      old.content = { ...old.content, published };
+      return;
+    }
     if (kind === 'by hand') {
       const { state } = old.content;
       if (state?.phase !== 'idle' || this.#rotators.size > 1 || this.#former !== null || this.#generation !== state.generation)
@@ -145,15 +179,21 @@ export class World {
       return;
     }
     if (this.#former !== null) this.#former.isLost = true;
-    old.programs.delete('batch');
-    this.#history.length = Math.max(1, this.#history.length - Math.floor(this.#random.span(0, 6)));
+    for (const program of ['batch', 'plain'] as const) old.programs.delete(program);
+    this.#history.length = Math.max(1, this.#history.length - Math.floor(this.#random.span(0, 14)));
     this.#cluster = { ...old, content: this.#history.at(-1)!, programs: new Map(old.programs) };
     old.isLost = kind === 'restore';
     this.#former = old.isLost ? null : old;
   }
 
-  #update({ content: { published }, programs }: Cluster, program: Program): void {
-    if (published !== null && (program !== 'pool' || this.#hasLock)) programs.set(program, published);
+  #update(cluster: Cluster, program: Program): void {
+    const { published } = cluster.content;
+    if (published !== null && (program !== 'pool' || this.#hasLock)) cluster.programs.set(program, { ...published });
+    cluster.knowsPlain ||= program === 'plain';
+  }
+
+  #has({ content, programs }: Cluster, program: Program): boolean {
+    return programs.get(program)?.password === content.published?.password;
   }
 
   #works({ user, password }: Credential): boolean {
@@ -161,7 +201,15 @@ export class World {
   }
 
   #start(cluster: Cluster, request: Request): Rotator {
-    const rotator: Rotator = { cluster, request, resume: () => undefined, pausedUntil: 0, hasSession: true, isForced: false };
+    const rotator: Rotator = {
+      cluster,
+      request,
+      resume: () => undefined,
+      pausedUntil: 0,
+      hasSession: true,
+      isForced: false,
+      sinceMs: 0,
+    };
     const correct = this.#portsOf(rotator);
     const { ports = correct, decide = nextStep } = this.#bug(correct);
     const end = (error?: Error): void => {
@@ -171,7 +219,7 @@ export class World {
     };
     rotator.resume = () =>
       void runRotation(plan, request, ports, decide)
-        .then((step) => void (this.#last = step))
+        .then(({ step }) => void (this.#last = step))
         .then(end, end);
     this.#rotators.add(rotator);
     return rotator;
@@ -207,22 +255,32 @@ export class World {
     const inCluster = <T>(effect: () => T): Promise<T> => call(() => !cluster.isLost, effect);
     const atTarget = <T>(effect: () => T, generation = Infinity): Promise<T> =>
       call(() => (this.#hasLock ? rotator.hasSession : generation >= this.#generation), effect);
+    let seen: Credential | undefined;
     const target: Target = {
       lock: async () => {
         while (this.#hasLock && this.#holder !== rotator) await atTarget(() => (this.#holder ??= rotator));
       },
       inspect: () =>
         atTarget(() => {
-          const pool = cluster.programs.get('pool');
-          return { generation: this.#generation, enabled: [...this.#enabled], connections: new Map(pool && [[pool.user, 1]]) };
+          seen = this.#isPlainConnected ? cluster.programs.get('plain') : undefined;
+          const connections = new Map(
+            [cluster.programs.get('pool'), seen].flatMap((each) => (each ? [[each.user, 1] as const] : [])),
+          );
+          const newest = this.#hasLock ? this.#newest : undefined;
+          return { generation: this.#generation, enabled: [...this.#enabled], connections, newest };
         }),
       login: (credential) => atTarget(() => (this.#works(credential) ? null : 'rejected')),
+      prove: (_credential, generation) =>
+        atTarget(() => (this.#replicated < generation ? [{ isPassing: true, message: '' }] : [])),
+      differences: async () => [],
+      claim: async () => undefined,
+      disconnect: (_user, generation) => atTarget(() => [], generation),
       install: ({ user, password }, generation) =>
         atTarget(() => {
           assert(this.#committed.has(password), 'the target got a password that is not committed');
           if (!this.#hasLock && generation === this.#generation) return;
-          if (this.#passwords.get(user) !== password) this.#assertUnused(rotator, user);
-          this.#generation = generation;
+          if (this.#passwords.get(user) !== password) this.#assertReplaceable(rotator, user);
+          [this.#generation, this.#newest] = [generation, user];
           this.#passwords.set(user, password);
           this.#enabled.add(user);
           this.#installed.add(password);
@@ -240,14 +298,21 @@ export class World {
       const { content } = cluster;
       const { state } = content;
       rotator.isForced = rotator.request.kind === 'retire' || state?.mode === 'urgent' || state?.isRepair === true;
+      rotator.sinceMs = state?.sinceMs ?? 0;
       const write = (update: Update): Promise<boolean> =>
-        inCluster(() => cluster.content === content && this.#write(cluster, update));
-      return { ...content, write, check: () => inCluster(() => cluster.content === content) };
+        inCluster(() => {
+          if (cluster.content !== content) return false;
+          if (seen !== undefined && state?.phase === 'draining' && rotator.request.kind === 'schedule')
+            this.#seenMs.set(seen, this.#nowMs);
+          return this.#write(cluster, update);
+        });
+      return { ...content, isUnverified: false, write, check: () => inCluster(() => cluster.content === content) };
     };
     return {
       target,
       read: () => inCluster(read),
       collectEvidence: () => inCluster(() => evidenceOf(cluster)),
+      findSplitUses: async () => [],
       nowMs: () => this.#nowMs,
       newPassword: () => `password ${this.#passwordCount++}`,
       report: async () => undefined,
@@ -256,9 +321,11 @@ export class World {
 
   #write(cluster: Cluster, { state, prepared, published }: Update): true {
     const before = cluster.content;
+    if (state.isRepair) this.#announced = cluster.programs.get('batch');
     if (prepared !== undefined) this.#committed.add(prepared.password);
     if (published !== undefined) {
       assert(this.#installed.has(published.password), 'a password was published before its installation');
+      assert(state.mode === 'urgent' || this.#replicated >= state.generation, 'the replica lacks the published password');
       this.publications++;
     }
     cluster.content = {
@@ -270,17 +337,35 @@ export class World {
     return true;
   }
 
-  #assertUnused({ cluster, isForced }: Rotator, user: string): void {
+  #assertReplaceable(rotator: Rotator, user: string): void {
+    const isLast = this.#enabled.has(user) && !this.#enabled.has(otherUser(plan, user));
+    const isInUse = [...rotator.cluster.programs.values()].some((each) => each.user === user && this.#works(each));
+    // Between two homes, the other rotator can disable a user after this one has chosen.
+    const mayEnd = rotator.cluster.content.state?.mode === 'urgent' || this.#former !== null;
+    assert(mayEnd || !isLast || !isInUse, 'the only working login was replaced');
+    this.#assertUnused(rotator, user);
+  }
+
+  #assertUnused({ cluster, isForced, sinceMs }: Rotator, user: string): void {
     const isHit = (credential: Credential | null): boolean => credential?.user === user && this.#works(credential);
     assert(!isHit(cluster.content.published), 'the published credential was changed');
-    for (const [program, credential] of cluster.programs)
-      assert(isForced || !isHit(credential), `the program ${program} lost its login`);
+    for (const [program, credential] of cluster.programs) {
+      if (isForced || !isHit(credential)) continue;
+      assert(program === 'plain' || credential === this.#announced, `the program ${program} lost its login`);
+      assert(this.#nowMs >= sinceMs + plan.everyMs, 'a reader lost its login before the next rotation was due');
+      assert(
+        this.#nowMs >= (this.#seenMs.get(credential) ?? -Infinity) + plan.drainMs,
+        'a login was retired within a drain of its use',
+      );
+    }
   }
 }
 
-function evidenceOf({ content, programs, isIncomplete }: Cluster): Evidence {
-  if (isIncomplete) return { waits: [{ kind: 'incomplete', message: '' }], received: [] };
+function evidenceOf({ content, programs, isIncomplete, knowsPlain }: Cluster): Evidence {
+  if (isIncomplete) return { waits: [{ kind: 'incomplete', message: '' }], received: [], holders: [], readers: [] };
   const isBehind = programs.has('watcher') && programs.get('watcher')!.password !== content.published?.password;
   const received = [...programs].filter(([, { password }]) => password === content.published?.password).map(([name]) => name);
-  return { waits: isBehind ? [{ kind: 'instance', message: '' }] : [], received };
+  const plain = knowsPlain && programs.has('plain') ? ['plain'] : [];
+  const [holders, readers] = received.includes('plain') ? [plain, []] : [[], plain];
+  return { waits: isBehind ? [{ kind: 'instance', message: '' }] : [], received, holders, readers };
 }

@@ -1,6 +1,7 @@
 import { expect, test } from '@jest/globals';
 
 import { nextStep } from '../../apps/cli/src/verbs/rotate/next-step.ts';
+import { otherUser } from '../../apps/cli/src/verbs/rotate/plan.ts';
 import type { Target } from '../../apps/cli/src/verbs/rotate/target.ts';
 import { isFullRun } from '../support/full-run.ts';
 import { type Bug, World } from './simulated-world.ts';
@@ -8,7 +9,7 @@ import { type Bug, World } from './simulated-world.ts';
 const seeds = Number(process.env['ROTATION_SEEDS'] ?? (isFullRun ? 10_000 : 100));
 const bugSeedsMax = 5_000;
 
-test('no schedule of kills, pauses, further rotators, restores and forced moves breaks a login that is in use', async () => {
+test('no schedule of kills, pauses, further rotators, restores, rollbacks and forced moves breaks a login that is in use', async () => {
   let publications = 0;
   for (let seed = 0; seed < seeds; seed++) {
     const world = new World(seed);
@@ -38,7 +39,7 @@ const bugs: readonly (readonly [name: string, broken: RegExp, bug: Bug])[] = [
         read: async () => {
           const stored = await ports.read();
           const write: typeof stored.write = async (update) => {
-            if (update.prepared) await ports.target.install(update.prepared, update.state.generation);
+            if (update.prepared) await ports.target.install(update.prepared, update.state.generation, false);
             return await stored.write(update);
           };
           return { ...stored, write };
@@ -89,9 +90,48 @@ const bugs: readonly (readonly [name: string, broken: RegExp, bug: Bug])[] = [
       ports: {
         ...ports,
         collectEvidence: async () => {
-          const { waits, received } = await ports.collectEvidence();
-          return { waits: waits.filter(({ kind }) => kind !== 'incomplete'), received };
+          const { waits, ...rest } = await ports.collectEvidence();
+          return { waits: waits.filter(({ kind }) => kind !== 'incomplete'), ...rest };
         },
+      },
+    }),
+  ],
+  [
+    'readers that do not count',
+    /a reader lost its login/,
+    (ports) => ({
+      ports: { ...ports, collectEvidence: async () => ({ ...(await ports.collectEvidence()), readers: [], holders: [] }) },
+    }),
+  ],
+  [
+    'readers that only the members remember',
+    /a reader lost its login/,
+    () => ({
+      decide: (plan, request, facts) =>
+        nextStep(plan, request, { ...facts, state: facts.state && { ...facts.state, readers: [] } }),
+    }),
+  ],
+  [
+    'a drain that does not begin again after a connection',
+    /within a drain of its use/,
+    () => ({
+      decide: (plan, request, facts) =>
+        nextStep(plan, request, { ...facts, state: facts.state && { ...facts.state, quietMs: 1 } }),
+    }),
+  ],
+  [
+    'no login at the replica',
+    /replica lacks/,
+    (ports) => ({ ports: { ...ports, target: { ...ports.target, prove: async () => [] } } }),
+  ],
+  [
+    'a repair that always takes the user that is not published',
+    /only working login/,
+    () => ({
+      decide: (plan, request, facts) => {
+        const step = nextStep(plan, request, facts);
+        if (step.kind !== 'prepare' || facts.published === null) return step;
+        return { kind: 'prepare', state: { ...step.state, user: otherUser(plan, facts.published.user) } };
       },
     }),
   ],

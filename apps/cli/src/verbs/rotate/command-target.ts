@@ -44,12 +44,28 @@ export class CommandTarget implements Target {
     return isAccepted ? null : 'the command has rejected the login';
   }
 
+  /** The step `login` of the program covers all addresses. */
+  async prove(): Promise<[]> {
+    return [];
+  }
+
+  async differences(): Promise<[]> {
+    return [];
+  }
+
+  async claim(): Promise<void> {}
+
   async install(credential: Credential, generation: number): Promise<void> {
     this.#run({ step: 'install', generation, ...credential });
   }
 
   async change(step: string, user: string, generation: number): Promise<void> {
     this.#run({ step, generation, user });
+  }
+
+  async disconnect(user: string, generation: number): Promise<[]> {
+    await this.change('disconnect', user, generation);
+    return [];
   }
 
   async close(): Promise<void> {}

@@ -1,4 +1,4 @@
-import { type Client, EnvCliError, type Use } from '@env-cli/client';
+import { type Client, EnvCliError, type Instance, type Use } from '@env-cli/client';
 import { shellWord } from '@env-cli/support';
 
 import { refusedError } from '../../errors/cli-error.ts';
@@ -6,11 +6,11 @@ import { failureOf } from '../../errors/failure.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
 import { formatCount } from '../../output/text.ts';
 import { readOwnSettings } from '../../settings/settings.ts';
-import type { Evidence, Wait } from './next-step.ts';
+import type { Evidence, Wait } from './plan.ts';
 import type { RotationFile } from './rotation-file.ts';
 
 /** The number of environments whose instances are listed at the same time. */
-const parallelListsMax = 16;
+export const parallelListsMax = 16;
 const pageSize = 1_000;
 
 /** Finds what may still have the old password, in the home and in each region of `copies`. A failure is a reason to wait. */
@@ -24,12 +24,50 @@ export async function collectEvidence(
   const holders = await search.dependents(home);
   await search.mirrorsAndInstances(home, holders, '');
   for (const region of copies) await search.inCopy(region, holders);
-  return { waits: search.waits, received: [...search.received] };
+  return {
+    waits: search.waits,
+    received: [...search.received],
+    holders: [...search.holders],
+    readers: [...search.readers],
+    followers: search.followers,
+  };
+}
+
+/** The environments that contain a variable of the published one. */
+export async function usesOf(
+  client: Client,
+  { environment, variable }: { readonly environment: string; readonly variable: string },
+  consistency: 'strong' | 'eventual',
+): Promise<{ readonly uses: Use[]; readonly hidden: number }> {
+  const uses: Use[] = [];
+  let hidden = 0;
+  for await (const page of client.links.uses(environment, { variable, consistency, home: false, pageSize }).pages()) {
+    uses.push(...page.items);
+    hidden += page.hidden;
+  }
+  return { uses, hidden };
+}
+
+/** What the instances of all environments in one region are compared with. */
+interface Region {
+  /** Ends a message. Empty for the home. */
+  readonly place: string;
+  /** The revision that brought the old password. An earlier read has a password that no longer works. */
+  readonly oldArrival: number;
+  /** Rotators read the password too, also with the identity of an administrator. They are the instances of the state. */
+  readonly rotators: ReadonlySet<string>;
+}
+
+function nameOf({ principal, host }: Instance): string {
+  return host === '' ? principal : `${principal} at ${host}`;
 }
 
 class Search {
   readonly waits: Wait[] = [];
   readonly received = new Set<string>();
+  readonly holders = new Set<string>();
+  readonly readers = new Set<string>();
+  readonly followers: string[] = [];
   readonly #file: RotationFile;
   readonly #invocation: Invocation;
   readonly #principal: string;
@@ -85,11 +123,33 @@ class Search {
     for (const { environment, mirrors } of holders)
       for (const { mirror } of mirrors.filter(({ delivered }) => !delivered))
         this.#wait('mirror', `the mirror ${mirror}${place} has not delivered ${environment}`);
+    // Without these two facts, more instances count as readers.
+    const [oldArrival, rotators] = await Promise.all([
+      this.#oldArrival(client).catch(() => 0),
+      client.instances.list(this.#file.state).then(
+        ({ instances }) => instances.map(nameOf),
+        () => [],
+      ),
+    ]);
+    const region = { place, oldArrival, rotators: new Set(rotators) };
     for (let at = 0; at < holders.length; at += parallelListsMax)
-      await Promise.all(holders.slice(at, at + parallelListsMax).map((use) => this.#instances(client, use, place)));
+      await Promise.all(holders.slice(at, at + parallelListsMax).map((use) => this.#instances(client, use, region)));
   }
 
-  async #instances(client: Client, { environment: name, variables }: Use, place: string): Promise<void> {
+  async #oldArrival(client: Client): Promise<number> {
+    const arrival = async (state: { readonly revision: number } | { readonly consistency: 'strong' }): Promise<number> => {
+      const options = { ...state, variables: [this.#file.variables.password], home: false } as const;
+      return (await client.environments.get(this.#file.environment, options)).environment.variables[0]?.modifyRevision ?? 0;
+    };
+    const newArrival = await arrival({ consistency: 'strong' });
+    return newArrival > 1 ? await arrival({ revision: newArrival - 1 }) : 0;
+  }
+
+  async #instances(
+    client: Client,
+    { environment: name, variables }: Use,
+    { place, oldArrival, rotators }: Region,
+  ): Promise<void> {
     const incomplete = (cause: string): void =>
       this.#wait('incomplete', `the list of instances of ${name}${place} is incomplete: ${cause}`);
     try {
@@ -99,28 +159,26 @@ class Search {
       const arrival = Math.max(...environment.variables.map(({ modifyRevision }) => modifyRevision));
       const list = await client.instances.list(name);
       if (list.incomplete.length > 0) incomplete(list.incomplete.join('; '));
-      for (const { principal, host, revision, subscribed, partial } of list.instances) {
-        // The rotator reads the password too, and is no consumer.
-        if (principal === this.#principal && !subscribed) continue;
+      for (const instance of list.instances) {
+        const { principal, host, revision, subscribed, partial = false } = instance;
+        const isOwn = principal === this.#principal;
+        if (partial && !subscribed && (isOwn || rotators.has(nameOf(instance)))) continue;
         // A read of selected variables need not contain the password.
-        if (revision >= arrival && partial !== true) this.received.add(principal.replace(/ via \S+$/, ''));
-        if (revision < arrival && subscribed)
+        if (revision >= arrival && !partial && (subscribed || !isOwn)) this.received.add(principal.replace(/ via \S+$/, ''));
+        const reader = `${nameOf(instance)} (${name}${place})`;
+        if (revision >= arrival) this.holders.add(reader);
+        else if (subscribed) {
+          this.followers.push(reader);
           this.#wait('instance', `${principal} at ${host} has an earlier revision of ${name}${place}`);
+        } else if (revision >= oldArrival) this.readers.add(reader);
       }
     } catch (error) {
       incomplete(this.#problemOf(error));
     }
   }
 
-  async #uses(client: Client, consistency: 'strong' | 'eventual'): Promise<{ readonly uses: Use[]; readonly hidden: number }> {
-    const options = { variable: this.#file.variables.password, consistency, home: false, pageSize } as const;
-    const uses: Use[] = [];
-    let hidden = 0;
-    for await (const page of client.links.uses(this.#file.environment, options).pages()) {
-      uses.push(...page.items);
-      hidden += page.hidden;
-    }
-    return { uses, hidden };
+  #uses(client: Client, consistency: 'strong' | 'eventual'): ReturnType<typeof usesOf> {
+    return usesOf(client, { environment: this.#file.environment, variable: this.#file.variables.password }, consistency);
   }
 
   #wait(kind: Wait['kind'], message: string): void {

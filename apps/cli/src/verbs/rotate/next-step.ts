@@ -1,169 +1,142 @@
 import { createHash } from 'node:crypto';
 
 import type { RotationState, StopCause } from '@env-cli/editing';
+import { durationUnitsMs } from '@env-cli/support';
 
 import { formatCount, formatTime } from '../../output/text.ts';
-import type { Credential, TargetFacts } from './target.ts';
+import { drain, remembered, retire, unknownReader } from './drain.ts';
+import { effectOf, nextUser, repairChoice } from './next-user.ts';
+import { type Facts, otherUser, type Plan, type Request, type Step } from './plan.ts';
+import type { Credential } from './target.ts';
 
-/** The part of the rotation file that decides the steps. */
-export interface Plan {
-  readonly environment: string;
-  readonly users: readonly [string, string];
-  readonly everyMs: number;
-  readonly drainMs: number;
-  readonly consumers: readonly string[];
-}
-
-/** What the operator asks for. `finish` continues a rotation, and starts none. */
-export type Request =
-  | { readonly kind: 'schedule' | 'finish' | 'retire' | 'unretire' }
-  | { readonly kind: 'start'; readonly isUrgent: boolean; readonly isRepair: boolean };
-
-/** A reason not to retire the old login. */
-export interface Wait {
-  readonly kind: 'drain' | 'held' | 'connection' | 'consumer' | 'dependent' | 'mirror' | 'instance' | 'region' | 'incomplete';
-  readonly message: string;
-}
-
-/** What the clusters know about the published password. */
-export interface Evidence {
-  readonly waits: readonly Wait[];
-  /** The principals that have received it. */
-  readonly received: readonly string[];
-}
-
-export interface Facts {
-  readonly nowMs: number;
-  /** Null before the first rotation. */
-  readonly state: RotationState | null;
-  /** Null if the variables are absent or empty. */
-  readonly published: Credential | null;
-  /** Only in the phase `prepared`. */
-  readonly prepared: Credential | null;
-  readonly target: TargetFacts;
-  /** Why a login has failed. Null if it has worked, or if there is no such credential at the target. */
-  readonly loginProblems: { readonly published: string | null; readonly prepared: string | null };
-  /** Null unless a drain waits for it. */
-  readonly evidence: Evidence | null;
-}
-
-export type Action = 'prepare' | 'install' | 'publish' | 'retire' | 'unretire';
-
-/** `state` is the state after the step. The last three kinds end a run. */
-export type Step =
-  | { readonly kind: Action; readonly state: RotationState }
-  | { readonly kind: 'wait'; readonly state: RotationState | null; readonly waits: readonly Wait[] }
-  | { readonly kind: 'stop'; readonly state: RotationState | null; readonly cause: StopCause; readonly detail: string }
-  | { readonly kind: 'refuse'; readonly state: RotationState | null; readonly problem: string };
+/** Replicas that the file does not name get `drain`, but at most this time, to receive a password. */
+const unnamedLagMsMax = 5 * durationUnitsMs.m;
+const generatedPassword = /^[A-Za-z0-9]{43}$/;
 
 /** All rules of a rotation. It has no clock and no I/O. */
 export function nextStep(plan: Plan, request: Request, facts: Facts): Step {
-  const state = facts.state && {
-    ...facts.state,
-    environment: plan.environment,
-    everyMs: plan.everyMs,
-    drainMs: plan.drainMs,
-    stop: null,
-  };
+  const state = facts.state && { ...facts.state, ...fieldsOfRun(plan) };
   const stop = (cause: StopCause, detail = ''): Step => ({
     kind: 'stop',
     state: state && { ...state, stop: cause },
     cause,
     detail,
   });
-  if (request.kind === 'start' && request.isRepair) return prepare(plan, facts, request);
+  const { nowMs, target, loginProblems, evidence } = facts;
   const doubt = doubtOf(plan, facts);
-  if (doubt !== null) return stop(doubt, doubt === 'login-failed' ? facts.loginProblems.published! : '');
+  // A state that fits the target proves that the mark is from an earlier name of this rotation.
+  if (target.otherRotation !== undefined && (doubt !== null || state?.generation !== target.generation))
+    return { kind: 'refuse', state: facts.state, problem: target.otherRotation };
+  if (request.kind === 'start' && request.isRepair) return prepare(plan, facts, request);
+  if (doubt !== null) return stop(doubt, doubt === 'login-failed' ? loginProblems.published! : '');
   if (request.kind === 'start') return prepare(plan, facts, request);
   if (request.kind === 'retire' || request.kind === 'unretire') return byHand(request.kind, state, facts);
-  const { nowMs, target, loginProblems } = facts;
-  if (state === null || state.phase === 'idle') {
+  const noted = state && { ...state, holders: remembered(state.holders, evidence?.holders) };
+  if (noted === null || noted.phase === 'idle') {
     if (target.enabled.includes(nextUser(plan, facts))) return stop('other-enabled');
-    const isDue = request.kind === 'schedule' && (state === null || nowMs >= state.sinceMs + plan.everyMs);
-    return isDue ? prepare(plan, facts, { isUrgent: false, isRepair: false }) : { kind: 'wait', state, waits: [] };
+    const isDue = request.kind === 'schedule' && (noted === null || nowMs >= noted.sinceMs + plan.everyMs);
+    if (!isDue) return { kind: 'wait', state: noted, waits: [] };
+    return prepare(plan, { ...facts, state: noted }, { isUrgent: false, isRepair: false });
   }
-  if (state.phase === 'draining') return drain(plan, state, facts);
-  if (target.generation < state.generation) {
-    const mayBeInUse = target.enabled.includes(state.user) && !state.isRepair && state.mode !== 'urgent';
-    return mayBeInUse ? stop('other-enabled') : { kind: 'install', state };
+  if (noted.phase === 'draining') return drain(plan, noted, facts);
+  if (target.generation < noted.generation) {
+    const mayBeInUse = target.enabled.includes(noted.user) && !noted.isRepair && noted.mode !== 'urgent';
+    return mayBeInUse ? stop('other-enabled') : { kind: 'install', state: noted };
   }
-  if (loginProblems.prepared !== null) return stop('install-failed', loginProblems.prepared);
-  // An old user that is disabled can still have connections, which `--now` must end.
-  const phase = target.enabled.includes(otherUser(plan, state.user)) || state.mode === 'urgent' ? 'draining' : 'idle';
-  return { kind: 'publish', state: { ...state, phase, isRepair: false, digest: digestOf(facts.prepared!), sinceMs: nowMs } };
+  const rejection = noted.mode === 'urgent' ? undefined : facts.unready.find(({ isPassing }) => !isPassing);
+  const problem = loginProblems.prepared ?? rejection?.message;
+  return problem === undefined ? publish(plan, noted, facts) : stop('install-failed', problem);
 }
 
-export function otherUser({ users: [first, second] }: Plan, user: string | undefined): string {
-  return user === first ? second : first;
+/** The fields that each run sets again. */
+function fieldsOfRun({ environment, everyMs, drainMs, variables }: Plan) {
+  return { environment, everyMs, drainMs, variables: [variables.user, variables.password], stop: null, obstacle: '' };
 }
 
 function digestOf({ user, password }: Credential): string {
   return createHash('sha256').update(`${user}\0${password}`).digest('base64url');
 }
 
+/** Whether a repair has taken over the published credential. */
+export function isKept({ published, prepared }: Pick<Facts, 'published' | 'prepared'>): boolean {
+  return prepared !== null && published?.user === prepared.user && published.password === prepared.password;
+}
+
 /** A sign that the state does not describe what programs use. */
-function doubtOf({ users }: Plan, { state, published, target, loginProblems }: Facts): StopCause | null {
+function doubtOf({ users }: Plan, facts: Facts): StopCause | null {
+  const { state, published, target, loginProblems } = facts;
   if (target.generation > (state?.generation ?? 0)) return 'lost-step';
   if (state !== null && !users.includes(state.user)) return 'foreign-user';
-  if (state?.phase === 'prepared' && published?.user === state.user) return 'variables-changed';
+  if (state?.phase === 'prepared' && published?.user === state.user)
+    return state.isRepair && isKept(facts) === (loginProblems.published === null) ? null : 'variables-changed';
   if (state?.isRepair === true) return null;
   if (state !== null && state.digest !== '' && state.digest !== (published && digestOf(published))) return 'variables-changed';
+  if (state !== null && state.phase !== 'prepared' && published?.user !== state.user) return 'variables-changed';
   if (published !== null && !users.includes(published.user)) return 'foreign-user';
   return loginProblems.published === null ? null : 'login-failed';
 }
 
-/** Never the published user. If that is a foreign one, programs may still have the last user that the rotator has published. */
-function nextUser(plan: Plan, { state, published }: Facts): string {
-  if (published !== null && plan.users.includes(published.user)) return otherUser(plan, published.user);
-  return state?.phase === 'prepared' && plan.users.includes(state.user) ? state.user : otherUser(plan, state?.user);
+/** A repair must not turn the unfinished answer to a leak into an ordinary drain. */
+function isUrgentAfter(state: RotationState | null, isAsked: boolean): boolean {
+  return isAsked || (state?.mode === 'urgent' && state.phase !== 'idle');
+}
+
+/** What `--repair` would do now. It completes "The repair". */
+export function repairEffect(plan: Plan, facts: Facts, isAskedNow: boolean): string {
+  const isUrgent = isUrgentAfter(facts.state, isAskedNow);
+  return effectOf(plan, facts, repairChoice(plan, facts, { doubt: doubtOf(plan, facts), isUrgent }), isUrgent);
 }
 
 function prepare(plan: Plan, facts: Facts, request: { readonly isUrgent: boolean; readonly isRepair: boolean }): Step {
   const { state, target, nowMs } = facts;
-  const { environment, everyMs, drainMs } = plan;
-  // A repair must not turn the unfinished answer to a leak into an ordinary drain.
-  const isUrgent = request.isUrgent || (state?.mode === 'urgent' && state.phase !== 'idle');
+  const isUrgent = isUrgentAfter(state, request.isUrgent);
   const isRepair = request.isRepair || state?.isRepair === true;
+  const doubt = doubtOf(plan, facts);
+  const choice = isRepair ? repairChoice(plan, facts, { doubt, isUrgent }) : { user: nextUser(plan, facts), isKept: false };
+  const hasUnknownReaders = isRepair && (choice.isKept || (doubt !== null && doubt !== 'login-failed'));
   return {
     kind: 'prepare',
+    isKept: choice.isKept,
     state: {
-      environment,
+      ...fieldsOfRun(plan),
       phase: 'prepared',
       generation: Math.max(state?.generation ?? 0, target.generation) + 1,
-      user: nextUser(plan, facts),
+      user: choice.user,
       mode: isUrgent ? 'urgent' : 'scheduled',
       isRepair,
       digest: isRepair ? '' : (state?.digest ?? ''),
       sinceMs: nowMs,
       received: [],
-      everyMs,
-      drainMs,
-      stop: null,
+      holders: [],
+      readers: remembered(hasUnknownReaders ? [unknownReader] : [], state?.holders, state?.readers),
     },
   };
+}
+
+function publish(plan: Plan, state: RotationState, facts: Facts): Step {
+  const { nowMs, target, published } = facts;
+  const { unnamedReplicas = 0 } = target;
+  const problems = facts.unready.map(({ message }) => message);
+  const endMs = state.sinceMs + Math.min(plan.drainMs, unnamedLagMsMax);
+  // Without a working credential, programs gain nothing from this delay.
+  if (unnamedReplicas > 0 && nowMs < endMs && published !== null && !state.isRepair && state.mode !== 'urgent')
+    problems.push(
+      `${formatCount(unnamedReplicas, 'replica')} that postgres.replicas lacks can lag until ${formatTime(new Date(endMs))}`,
+    );
+  if (problems.length > 0 && state.mode !== 'urgent')
+    return { kind: 'wait', state, waits: problems.map((message) => ({ kind: 'replica', message })) };
+  // An old user that is disabled can still have connections, which `--now` must end.
+  const isDrained = !target.enabled.includes(otherUser(plan, state.user)) && state.mode !== 'urgent';
+  const digest = isKept(facts) && !generatedPassword.test(published!.password) ? '' : digestOf(facts.prepared!);
+  const next = isDrained ? ({ phase: 'idle', readers: [] } as const) : ({ phase: 'draining' } as const);
+  return { kind: 'publish', state: { ...state, ...next, isRepair: false, digest, sinceMs: nowMs }, warnings: problems };
 }
 
 function byHand(kind: 'retire' | 'unretire', state: RotationState | null, facts: Facts): Step {
   const refuse = (problem: string): Step => ({ kind: 'refuse', state: facts.state, problem });
   if (state === null || state.phase === 'prepared') return refuse(`there is no old login. Run the command without --${kind}`);
-  if (kind === 'retire') return { kind, state: { ...state, phase: 'idle' } };
+  if (kind === 'retire') return retire(state);
   if (state.mode === 'urgent')
     return refuse('the old password was replaced with --now, so it counts as leaked and stays disabled');
   return { kind, state: { ...state, phase: 'draining', mode: 'held' } };
-}
-
-function drain(plan: Plan, before: RotationState, { nowMs, target, evidence }: Facts): Step {
-  if (before.mode === 'urgent') return { kind: 'retire', state: { ...before, phase: 'idle' } };
-  const received = plan.consumers.filter((name) => before.received.includes(name) || evidence!.received.includes(name));
-  const state = { ...before, received };
-  const old = otherUser(plan, state.user);
-  const [endMs, connections] = [state.sinceMs + plan.drainMs, target.connections.get(old) ?? 0];
-  const waits: Wait[] = [];
-  if (state.mode === 'held') waits.push({ kind: 'held', message: '--unretire keeps the old login enabled until --retire' });
-  if (nowMs < endMs) waits.push({ kind: 'drain', message: `the drain lasts until ${formatTime(new Date(endMs))}` });
-  if (connections > 0) waits.push({ kind: 'connection', message: `${old} has ${formatCount(connections, 'open connection')}` });
-  for (const name of plan.consumers.filter((consumer) => !received.includes(consumer)))
-    waits.push({ kind: 'consumer', message: `the consumer ${name} has not received the new password` });
-  const all = [...waits, ...evidence!.waits];
-  return all.length > 0 ? { kind: 'wait', state, waits: all } : { kind: 'retire', state: { ...state, phase: 'idle' } };
 }

@@ -20,7 +20,7 @@ export function addRotateVerb(program: Command, state: ProgramState): void {
     .addOption(option('--now', 'after a leak: rotate at once, disable the old login and end its connections'))
     .addOption(option('--retire', 'disable the old login without further waiting', 'now', 'repair', 'unretire'))
     .addOption(option('--unretire', 'enable the old login again, until --retire', 'now', 'repair'))
-    .addOption(option('--repair', 'start a stopped rotation again, with a new password for the user that is not published'));
+    .addOption(option('--repair', 'start a stopped rotation again; with --dry-run, show the effect on each login'));
   addExamples(
     addOutputOption(rotate),
     [

@@ -7,7 +7,7 @@ import { durationUnitsMs, parseDurationMs } from '@env-cli/support';
 import { Field } from '../manifests/field.ts';
 import { refusedAt, type Source } from '../manifests/manifest.ts';
 import { environmentRule, type NameRule, variableRule } from '../manifests/name-rules.ts';
-import type { Plan } from './next-step.ts';
+import type { Plan } from './plan.ts';
 
 /** A file that the rotation file names, with the line that names it. */
 export interface NamedFile {
@@ -15,17 +15,24 @@ export interface NamedFile {
   readonly source: Source;
 }
 
-export interface PostgresOptions {
-  readonly kind: 'postgres';
+/** A server or a pooler. */
+export interface Address {
   readonly host: string;
   readonly port: number;
   readonly database: string;
+  readonly tls: boolean;
+}
+
+export interface PostgresOptions extends Address {
+  readonly kind: 'postgres';
+  /** Null if the file lacks the field. */
+  readonly replicas: readonly Address[] | null;
+  readonly poolers: readonly Address[];
   /** The role that owns the tables. Both users act as this role. */
   readonly owner: string;
   /** The role of the rotator. */
   readonly user: string;
   readonly passwordFile: NamedFile;
-  readonly tls: boolean;
   /** Null: the CAs of Node.js. */
   readonly caFile: NamedFile | null;
   /** The database ends the connection of a rotator that is silent for this time, and with it the lock. */
@@ -41,13 +48,13 @@ export interface CommandOptions {
 export interface RotationFile extends Plan {
   /** The environment with the state. */
   readonly state: string;
-  readonly variables: { readonly user: string; readonly password: string };
   /** The context for each region with a copy. */
   readonly regions: ReadonlyMap<string, string>;
   readonly target: PostgresOptions | CommandOptions;
 }
 
 const yamlLimit = { tokensMax: 10_000, advice: 'Check that this is the rotation file' };
+const addressesMax = 32;
 const { s: secondMs, m: minuteMs, h: hourMs, d: dayMs } = durationUnitsMs;
 
 /** PostgreSQL cuts longer names. The statements rely on the absence of quotes and of `$`. */
@@ -111,26 +118,44 @@ function commandOf(field: Field, directory: string): CommandOptions {
 }
 
 function postgresOf(field: Field, users: readonly string[], directory: string): PostgresOptions {
-  field.only('host', 'port', 'database', 'owner', 'user', 'passwordFile', 'tls', 'caFile', 'idleTimeout');
+  field.only('host', 'port', 'database', 'owner', 'user', 'passwordFile', 'tls', 'caFile', 'idleTimeout', 'replicas', 'poolers');
   const fileOf = (name: Field): NamedFile => ({ path: resolve(directory, name.name(lineRule)), source: name.source });
-  const port = Number(field.optional('port')?.name({ pattern: /^[1-9]\d*$/, allowed: 'a number from 1 to 65535' }) ?? 5432);
-  if (port > 65_535) throw field.required('port').refused('must be a number from 1 to 65535');
   const [owner, user] = [field.required('owner').name(userRule), field.required('user').name(userRule)];
   if (users.includes(owner)) throw field.required('owner').refused('must not be one of the users');
   if (users.includes(user)) throw field.required('user').refused('is the role of the rotator, and must not be one of the users');
-  const [tls, caFile] = [field.optional('tls')?.boolean() ?? true, field.optional('caFile')];
-  if (!tls && caFile !== undefined) throw caFile.refused('has no effect with tls: false. Remove one of them');
+  const primary = addressOf(field, { port: 5432, database: field.required('database').name(lineRule), tls: true });
+  const [replicas, poolers] = ['replicas', 'poolers'].map((name) => {
+    const items = field.optional(name)?.items();
+    if (items !== undefined && items.length > addressesMax)
+      throw field.required(name).refused(`must have at most ${addressesMax} items`);
+    return items?.map((item) => addressOf(item.only('host', 'port', 'database', 'tls'), primary));
+  });
+  const caFile = field.optional('caFile');
+  if (caFile !== undefined && ![primary, ...(replicas ?? []), ...(poolers ?? [])].some(({ tls }) => tls))
+    throw caFile.refused('has no effect with tls: false. Remove one of them');
   return {
     kind: 'postgres',
-    host: field.required('host').name(hostRule),
-    port,
-    database: field.required('database').name(lineRule),
+    ...primary,
+    replicas: replicas ?? null,
+    poolers: poolers ?? [],
     owner,
     user,
     passwordFile: fileOf(field.required('passwordFile')),
-    tls,
     caFile: caFile === undefined ? null : fileOf(caFile),
     idleTimeoutMs: durationOf(field.optional('idleTimeout'), secondMs, hourMs, 'from 1s to 1h') ?? minuteMs,
+  };
+}
+
+function addressOf(field: Field, defaults: Omit<Address, 'host'>): Address {
+  const port = Number(
+    field.optional('port')?.name({ pattern: /^[1-9]\d*$/, allowed: 'a number from 1 to 65535' }) ?? defaults.port,
+  );
+  if (port > 65_535) throw field.required('port').refused('must be a number from 1 to 65535');
+  return {
+    host: field.required('host').name(hostRule),
+    port,
+    database: field.optional('database')?.name(lineRule) ?? defaults.database,
+    tls: field.optional('tls')?.boolean() ?? defaults.tls,
   };
 }
 

@@ -1,5 +1,5 @@
 import { type Client, type Condition, EnvCliError, type Environment, type Operation, type WriteAnswer } from '@env-cli/client';
-import { encodeState, type RotationState, stateIn, stateLabel, stateVariable } from '@env-cli/editing';
+import { changeSinceRun, encodeState, type RotationState, stateIn, stateLabel, stateVariable } from '@env-cli/editing';
 import { shellWord } from '@env-cli/support';
 
 import { CliError, exitCodes, refusedError } from '../../errors/cli-error.ts';
@@ -31,7 +31,8 @@ export async function readStored(client: Client, file: RotationFile, isRepair: b
     throw refusedError(
       `${file.state} contains the rotation of ${oneLine(state.environment)}. Name a new environment in the field state.`,
     );
-  const missing = names.find((name) => !environment.variables.some((each) => each.name === name));
+  const present = environment.variables.map(({ name }) => name);
+  const missing = names.find((name) => !present.includes(name));
   // A repair would later disable a login that is still published under another name.
   if (isRepair && missing !== undefined && state !== null && state.digest !== '')
     throw refusedError(
@@ -68,6 +69,7 @@ export async function readStored(client: Client, file: RotationFile, isRepair: b
   };
   return {
     state,
+    isUnverified: own !== null && changeSinceRun(own, present, environment) !== null,
     published: user === '' && password === '' ? null : { user, password },
     prepared: state?.phase === 'prepared' ? { user: state.user, password: valueIn(own!, preparedVariable) } : null,
     check: (update) => send(update, true),
@@ -75,9 +77,16 @@ export async function readStored(client: Client, file: RotationFile, isRepair: b
   };
 }
 
-async function find(client: Client, name: string, variables: readonly string[]): Promise<Environment | null> {
+/** `revision` is that of the cluster. */
+async function find(
+  client: Client,
+  name: string,
+  variables: readonly string[],
+): Promise<(Environment & { readonly revision: number }) | null> {
   try {
-    return (await client.environments.get(name, { variables, view: 'full', consistency: 'strong', home: false })).environment;
+    const options = { variables, view: 'full', consistency: 'strong', home: false } as const;
+    const { environment, header } = await client.environments.get(name, options);
+    return { ...environment, revision: header.revision };
   } catch (error) {
     if (error instanceof EnvCliError && error.reason === 'ENVIRONMENT_NOT_FOUND') return null;
     throw error;

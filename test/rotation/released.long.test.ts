@@ -1,0 +1,50 @@
+import { until } from '@env-cli/support/testing';
+import { afterAll, beforeAll, expect, test } from '@jest/globals';
+
+import { UpgradedMember } from '../compat/upgraded-member.ts';
+import { describeWhere } from '../support/capability.ts';
+import { postgresMissing, PostgresServer } from '../support/postgres-server.ts';
+import { Rotation } from './rotation.ts';
+
+describeWhere('version 0.5.0', postgresMissing(15), () => {
+  const [member, server] = [new UpgradedMember('level-5-5b21c1f'), new PostgresServer()];
+  beforeAll(() => Promise.all([member.start(), server.start(15)]), 120_000);
+  afterAll(() => Promise.all([member.close(), server.close()]));
+
+  test('the rotators of 0.5.0 and of this version continue the rotation of each other, on a member of 0.5.0', async () => {
+    await member.released('create db');
+    const rotation = new Rotation(member.folder, 'db', member.env);
+    const released = async (flags = ''): Promise<unknown> =>
+      JSON.parse(await member.released(`rotate -f ${rotation.path} -o json${flags}`));
+    await rotation.usePostgres(server, 'shop', async () =>
+      server.sql(await member.released(`rotate -f ${rotation.path} --print-setup`)),
+    );
+    const comments = async (): Promise<unknown[]> =>
+      await server.sql(
+        "SELECT shobj_description(oid, 'pg_authid') AS text FROM pg_roles WHERE rolname ~ '^shop_.$' ORDER BY rolname",
+      );
+    rotation.set({ every: '1s', drain: '1h' });
+    await until(async () => ((await released()) as { generation: number }).generation === 2, 60_000);
+
+    // The state does not say whether the earlier runs have seen a use, so the drain begins again.
+    rotation.aheadMs = 7_200_000;
+    expect(await rotation.step()).toMatchObject({ phase: 'draining', generation: 2, waitsFor: [{ kind: 'drain' }] });
+    expect(await comments()).toEqual([
+      { text: expect.stringContaining('state db-state') },
+      { text: 'env-cli rotate: generation 2' },
+    ]);
+    rotation.aheadMs += 3_600_000;
+    expect((await rotation.step()).done).toEqual(['retire']);
+    rotation.aheadMs = 0;
+    await until(async () => (await rotation.step()).generation === 3, 60_000);
+
+    rotation.set({ every: '30d' });
+    expect(await released(' --retire')).toMatchObject({ generation: 3, done: ['retire'], stop: null, trouble: null });
+    expect(await released(' --now')).toMatchObject({ generation: 4, user: 'shop_b', phase: 'idle' });
+    expect(await rotation.due()).toMatchObject({ generation: 5, user: 'shop_a' });
+
+    // It reads the generation beside the mark, and so still notices a state that is behind.
+    await server.sql("COMMENT ON ROLE shop_a IS 'env-cli rotate: generation 6'");
+    await expect(released()).rejects.toThrow('later generation');
+  }, 180_000);
+});
