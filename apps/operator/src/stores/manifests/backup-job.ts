@@ -1,4 +1,5 @@
 import type { Manifest } from '../../kube/kube.ts';
+import type { ObjectName } from '../../kube/resource.ts';
 import { labels, metadataOf, partName, ports, serviceHost } from '../names.ts';
 import type { Store } from '../store-access.ts';
 import { claimVolume, jobPod } from './job.ts';
@@ -8,6 +9,7 @@ const backupsMount = '/backups';
 /** A Job that hangs prevents all later ones. */
 const jobMinutesMax = 240;
 const retriesMax = 2;
+const keyJobKeepSeconds = 86_400;
 
 const prune = 'ls "$STORE".*."$ENV_CLI_SERVER_CLUSTER_ID".backup 2>/dev/null | head -n "-$KEEP_COUNT" | xargs -r rm -f';
 
@@ -54,6 +56,19 @@ export function backupJob(store: Store, clusterId: string): Manifest {
     metadata: metadataOf(metadata, partName(metadata, 'backup-first'), { [labels.task]: 'backup' }),
     spec: { template, backoffLimit: retriesMax, activeDeadlineSeconds: jobMinutesMax * 60 },
   };
+}
+
+/** The backup that follows a change of the master key. */
+export function keyBackupJob(store: Store, clusterId: string, masterKey: string): Manifest {
+  const { metadata, spec } = backupJob(store, clusterId);
+  return {
+    metadata: { ...metadata, ...keyBackupName(store, masterKey) },
+    spec: { ...(spec as object), ttlSecondsAfterFinished: keyJobKeepSeconds },
+  };
+}
+
+export function keyBackupName({ metadata }: Store, masterKey: string): ObjectName {
+  return partName(metadata, `key-${masterKey.slice(0, 8)}`);
 }
 
 export function backupCronJob(store: Store, clusterId: string): Manifest {

@@ -31,3 +31,25 @@ test.each([
 ])('the condition BackedUp says why a Job does not run (%#)', async (podStatus, proved, message) => {
   expect(await keepBackups(turnWith(podStatus, proved), true)).toMatchObject({ status: 'False', message });
 });
+
+test('one Job follows a change of the master key, after the running Job has ended', async () => {
+  const base = turnWith(running, '2026-02-01T00:00:00Z');
+  const data: Record<string, string> = { clusterId: 'c1' };
+  const created: string[] = [];
+  const turn = (masterKey: string, jobs: readonly object[] = []) =>
+    ({
+      ...base,
+      objects: { jobs },
+      leader: { cluster: { keys: async () => ({ masterKey }) } },
+      record: { get: (key: string) => data[key] ?? '', write: async (fields: object) => Object.assign(data, fields) },
+      kube: {
+        get: async ({ kind }: Resource) => (kind.endsWith('Job') ? null : base.store),
+        apply: async () => base.store,
+        create: async (_: Resource, { metadata }: { metadata: { name: string } }) => created.push(metadata.name),
+      },
+    }) as unknown as Turn;
+  for (const each of [turn('aaaaaaaa11'), turn('bbbbbbbb22', base.objects.jobs)]) await keepBackups(each, true);
+  expect(created).toEqual([]);
+  for (const each of [turn('bbbbbbbb22'), turn('bbbbbbbb22')]) await keepBackups(each, true);
+  expect(created).toEqual([`${base.store.metadata.name}-key-bbbbbbbb`]);
+});

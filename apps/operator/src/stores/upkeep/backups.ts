@@ -1,6 +1,6 @@
 import { type Finding, met, unmet } from '../conditions.ts';
 import { ensure } from '../ensure.ts';
-import { backupClaimName, backupCronJob, backupJob } from '../manifests/backup-job.ts';
+import { backupClaimName, backupCronJob, backupJob, keyBackupJob, keyBackupName } from '../manifests/backup-job.ts';
 import { claimSpec } from '../manifests/claim.ts';
 import { labels, partName } from '../names.ts';
 import { jobObstacle, jobProblem } from '../observing/pod-facts.ts';
@@ -10,6 +10,7 @@ import { durationMs } from '../units.ts';
 
 /** The age of the last backup, in intervals, that counts as a failure. */
 const intervalsMax = 2;
+const keysTimeoutMs = 3_000;
 
 /** Keeps the CronJob, and starts the first backup when the Store is `ready`. */
 export async function keepBackups(turn: Turn, ready: boolean): Promise<Finding | null> {
@@ -31,15 +32,36 @@ export async function keepBackups(turn: Turn, ready: boolean): Promise<Finding |
   await ensure(kube, cronJobs, backupCronJob(store, clusterId));
   const proved = lastRestoreProved(turn);
   if (ready && !proved && backupJobs(turn).length === 0) await kube.create(jobs, backupJob(store, clusterId));
+  if (ready) await followMasterKey(turn);
 
   const failed = backupJobs(turn).findLast((job) => endOf(job, 'Failed') > proved);
   if (failed) return unmet('BackupFailed', await jobProblem(kube, failed));
   if (turn.seen.nowMs - Date.parse(proved) <= intervalsMax * durationMs(spec.backup.interval)) return met('RestoreProved');
-  const unfinished = backupJobs(turn).find((job) => !holds(job, 'Complete') && !holds(job, 'Failed'));
+  const unfinished = backupJobs(turn).find(isUnfinished);
   const obstacle = unfinished ? await jobObstacle(kube, unfinished) : '';
   return proved
     ? unmet('BackupOld', `The last backup is from ${proved}. ${obstacle || 'See the Jobs of this Store.'}`)
     : unmet('NoBackupYet', `The first backup is not complete. ${obstacle}`.trim());
+}
+
+/** Starts a Job when the id of the master key differs from the recorded one. */
+async function followMasterKey(turn: Turn): Promise<void> {
+  const { kube, store, record, leader } = turn;
+  // The next turn repeats a failed call. A key command has no id.
+  const { masterKey = '' } = (await leader?.cluster.keys({ timeoutMs: keysTimeoutMs }).catch(() => null)) ?? {};
+  const recorded = record.get('backupKey');
+  if (masterKey === '' || masterKey === recorded) return;
+  if (recorded !== '') {
+    // A running Job can have the earlier key, and uses the volume.
+    if (backupJobs(turn).some(isUnfinished)) return;
+    if (!(await kube.get(jobs, keyBackupName(store, masterKey))))
+      await kube.create(jobs, keyBackupJob(store, record.get('clusterId'), masterKey));
+  }
+  await record.write({ backupKey: masterKey });
+}
+
+function isUnfinished(job: Conditioned): boolean {
+  return !holds(job, 'Complete') && !holds(job, 'Failed');
 }
 
 /** The end of the last successful Job; empty if there was none. */
