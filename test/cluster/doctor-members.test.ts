@@ -107,7 +107,10 @@ describeWhere('a production cluster that gets one problem after the other', Seaw
     await cli(`certs member 1 3 --renew --for 29d --directory ${folder}`);
     await expectFindings({
       exitCode: 1,
-      findings: [{ id: 'certificate-ends', message: expect.stringContaining('Members 1, 3: ') }],
+      findings: [
+        { id: 'certificate-ends', message: expect.stringContaining('Members 1, 3: ') },
+        { id: 'client-certificate-ends', message: expect.stringContaining('carol') },
+      ],
     });
     expect((await cli('cluster status')).stderr).toContain('Warning: Members 1, 3: The member certificate ends on');
   });
@@ -132,6 +135,8 @@ describeWhere('a production cluster that gets one problem after the other', Seaw
       found: { mirrors: 'mirror-failed mirror-paused', environments: 'environment-frozen' },
     });
     expect(findings.map(({ next }) => next)).toContain('env-cli check a/child --namespace team');
+    await cli(findings.find(({ id }) => id === 'mirror-paused')!.next.replace('env-cli ', ''));
+    await expectFindings({ found: { mirrors: 'mirror-failed mirror-paused' } });
   });
 
   test('doctor finds a wrong master key at a follower, a dry run and a quota that is almost used', async () => {

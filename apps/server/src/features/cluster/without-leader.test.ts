@@ -51,7 +51,7 @@ test.each([
   ['transferLeader', {}],
 ] as const)('without a leader, %s reports before the client deadline that nothing was proposed', async (method, request) => {
   const error = await client.call(Cluster, method, request, { deadlineMs: 5_000 }).catch((failed: CallFailed) => failed);
-  expect(error).toMatchObject({ reason: 'NO_LEADER', message: expect.stringContaining('nothing was proposed') });
+  expect(error).toMatchObject({ reason: 'NO_LEADER', message: expect.stringMatching(/nothing was proposed.*"A lost majority"/) });
 });
 
 test('a joining member reports if no member in --members responds', async () => {
