@@ -62,10 +62,22 @@ describeWhere('a production cluster that gets one problem after the other', Seaw
       ],
     });
     env = { ENV_CLI_ENDPOINT: cluster.addresses, ENV_CLI_CA: path('ca.pem'), ...user('admin') };
+    await eventually(
+      'the first backup',
+      async () => (await cli('cluster status -o json')).stdout.includes('"newestRevision": 0'),
+      60_000,
+    );
     for (const line of ['access grant admin admin', 'access on --force', 'create infra/db HOST=a', 'create shop/a A=1'])
       await cli(line);
   });
   afterAll(() => Promise.all([cluster?.close(), store?.stop()]));
+
+  test('doctor warns of a first backup without data, and then counts the revisions since the proposed one', async () => {
+    const { findings } = await expectFindings({ found: { backups: 'backup-empty' } });
+    await cli(findings.find(({ id }) => id === 'backup-empty')!.next.replace('env-cli ', ''));
+    await cli('set shop/a A=2');
+    expect((await cli('doctor --timeout 30s')).stdout).toMatch(/^ok +backups .*, 1 revision since$/m);
+  });
 
   test('a healthy cluster passes on one screen, also through the address of one follower', async () => {
     await cli('cluster transfer-leader 1');

@@ -38,10 +38,15 @@ test('each command that doctor can propose parses, and the manual lists each fin
   ]);
   const source = files.map((file) => readFileSync(file, 'utf8')).join('');
   const commands = new Set(source.match(/(?<=['`])env-cli [^'`]+/g));
-  const ids = source.match(/(?<=(?:problem|warning|notChecked)(?:\)?\(|, )\s*')[a-z-]+/g)!;
+  const ids = source.match(/(?<=kind: ')[a-z-]+|(?<=(?:problem|warning|notChecked)(?:\)?\(|, )\s*')[a-z-]+/g)!;
   expect(Math.min(commands.size, ids.length)).toBeGreaterThan(25);
   for (const command of commands)
-    parseProposal(command.replace('${shellWord(destination)}', 's3://bucket').replaceAll(/\$\{[^}]+\}/g, '1'));
+    parseProposal(
+      command
+        .replace('${shellWord(destination)}', 's3://bucket')
+        .replace('${flag}', '')
+        .replaceAll(/\$\{[^}]+\}/g, '1'),
+    );
   const manual = readFileSync('docs/doctor.md', 'utf8');
   expect(ids.filter((id) => !manual.includes(`\`${id}\``))).toEqual([]);
 });

@@ -49,10 +49,12 @@ function statusOf(status: ClusterStatusResponse): MemberStatus {
       },
       disk: health.diskBytes === 0n ? null : { freeBytes: Number(health.diskFreeBytes), totalBytes: Number(health.diskBytes) },
       certificates: health.certificates.map(({ endTime }) => ({ endTime: timestampDate(endTime!) })),
-      backups: health.backups.map(({ destination, interval, newestTime }) => ({
+      backups: health.backups.map(({ destination, interval, newestTime, newestRevision, hiddenCount }) => ({
         destination,
         intervalMs: durationMs(interval!),
         newestTime: dateOf(newestTime),
+        newestRevision: newestRevision === undefined ? undefined : Number(newestRevision),
+        hiddenCount,
       })),
     },
   };

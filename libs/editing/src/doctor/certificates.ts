@@ -1,7 +1,7 @@
-import { formatAge, shellWord } from '@env-cli/support';
+import { shellWord } from '@env-cli/support';
 
 import type { ClientCertificate, Facts, MemberDetails } from './facts.ts';
-import { type Check, dayMs, type Finding, formatDay, notChecked, warning } from './finding.ts';
+import { type Check, dayMs, type Finding, formatDay, formatMinute, notChecked, warning } from './finding.ts';
 import { reportedBy } from './member-warnings.ts';
 import { detailsOf, seenStatuses } from './seen-members.ts';
 
@@ -19,7 +19,7 @@ export function* certificates(facts: Facts): Check {
   if (first === undefined) return 'The members use none.';
   // A member forgets its clients at a restart.
   const since = details.flatMap(({ clientsSinceTime }) => clientsSinceTime ?? []).toSorted((a, b) => a.getTime() - b.getTime());
-  const clients = since.length === 0 ? '' : ` Clients were seen from ${formatAge(since.at(-1)!, facts.now)}.`;
+  const clients = since.length === 0 ? '' : ` Clients are known since ${formatMinute(since.at(-1)!)}.`;
   return `The first one ends on ${formatDay(first)}.${clients}`;
 }
 

@@ -1,11 +1,12 @@
 import { access, tokens } from './access.ts';
+import { backups } from './backups.ts';
 import { certificates } from './certificates.ts';
 import { alarms, quota, versions } from './cluster.ts';
 import { environments, mirrors, regions, rotations } from './data.ts';
 import type { Facts } from './facts.ts';
 import type { Check } from './finding.ts';
 import { issuers } from './issuers.ts';
-import { backups, clocks, disks, keys } from './machines.ts';
+import { clocks, disks, keys } from './machines.ts';
 import { members, quorum } from './members.ts';
 
 /** By their ids, in the order of the output. To add a subject, add its facts and one function. */

@@ -21,7 +21,13 @@ export interface MemberHealth {
   readonly time: Date;
   readonly disk: { readonly freeBytes: number; readonly totalBytes: number } | null;
   readonly certificates: readonly { readonly endTime: Date }[];
-  readonly backups: readonly { readonly destination: string; readonly intervalMs: number; readonly newestTime: Date | null }[];
+  readonly backups: readonly {
+    readonly destination: string;
+    readonly intervalMs: number;
+    readonly newestTime: Date | null;
+    readonly newestRevision?: number | undefined;
+    readonly hiddenCount?: number;
+  }[];
   readonly masterKeyProblem: string;
   readonly mirrorsDisabled: boolean;
   readonly warnings: readonly Readonly<Record<'kind' | 'description' | 'command', string>>[];
@@ -53,7 +59,7 @@ type Numbers<Name extends string> = Readonly<Record<Name, number>>;
 
 export interface MemberStatus
   extends
-    Numbers<'memberId' | 'leaderId' | 'term' | 'commitIndex' | 'appliedIndex' | 'missingVoters'>,
+    Numbers<'memberId' | 'leaderId' | 'term' | 'commitIndex' | 'appliedIndex' | 'revision' | 'missingVoters'>,
     Numbers<'featureLevel' | 'featureLevelMax' | 'storeBytes' | 'stateBytes' | 'quotaBytes'> {
   readonly role: string;
   readonly version: string;

@@ -59,3 +59,7 @@ export function namespaceFlag(facts: Pick<Facts, 'namespace'>, namespace: string
 export function formatDay(time: Date): string {
   return time.toISOString().slice(0, 10);
 }
+
+export function formatMinute(time: Date): string {
+  return `${time.toISOString().slice(0, 16).replace('T', ' ')}Z`;
+}

@@ -1,7 +1,7 @@
 import { formatCount } from '@env-cli/support';
 
 import type { Facts } from './facts.ts';
-import { type Check, notChecked, problem, warning } from './finding.ts';
+import { type Check, formatMinute, notChecked, problem, warning } from './finding.ts';
 import { formatMembers } from './member-warnings.ts';
 import { detailsOf, seenStatuses } from './seen-members.ts';
 
@@ -15,11 +15,8 @@ export function* issuers(facts: Facts): Check {
     if (failed[0] !== undefined) {
       const endMs = Math.min(...failed.map(({ keysEndTime }) => keysEndTime?.getTime() ?? 0));
       const end = failed.find(({ keysEndTime }) => keysEndTime?.getTime() === endMs)?.keysEndTime;
-      const effect =
-        end && end > facts.now
-          ? `Its tokens are accepted until ${end.toISOString().slice(0, 16).replace('T', ' ')}Z.`
-          : 'Its tokens are refused.';
-      yield (endMs > facts.now.getTime() ? warning : problem)(
+      const effect = end && end > facts.now ? `Its tokens are accepted until ${formatMinute(end)}.` : 'Its tokens are refused.';
+      yield (end && end > facts.now ? warning : problem)(
         'issuer-unreachable',
         `${formatMembers(failed)}: The keys of ${name} cannot be loaded: ${failed[0].problem.replace(/\.$/, '')}. ${effect}`,
         'env-cli issuer list',

@@ -1,8 +1,8 @@
-import { formatAge, formatDuration, formatSize } from '@env-cli/support';
+import { formatDuration, formatSize } from '@env-cli/support';
 
 import type { Facts, MemberStatus } from './facts.ts';
 import { type Check, notChecked, problem, unseen, warning } from './finding.ts';
-import { formatMembers, reportedBy } from './member-warnings.ts';
+import { reportedBy } from './member-warnings.ts';
 import { isReplaceable } from './members.ts';
 import { detailsOf, seenHealth, seenStatuses, statusesOf } from './seen-members.ts';
 
@@ -94,35 +94,12 @@ export function* keys(facts: Facts): Check {
     );
   if (keyHolders.length > 0) return 'Each member names a key service that holds the master key.';
   if (masterKeysHere.slice(0, -1).includes(masterKey) && masterKeysHere.at(-1) !== masterKey)
-    yield warning('master-key-unused', 'A newer master key is installed, but not in use.', 'env-cli cluster keys list');
+    yield warning(
+      'master-key-unused',
+      'A newer master key is installed, but not in use. If a rotation was interrupted, run its command again.',
+      'env-cli cluster keys list',
+    );
   return masterKey === ''
     ? 'Each member has a command for the master key.'
     : `Each member has loaded the master key ${masterKey}.`;
-}
-
-export function* backups(facts: Facts): Check {
-  const voters = (yield* seenHealth(facts)).filter(({ role }) => role !== 'learner');
-  const reported = reportedBy(facts, 'backup');
-  yield* reported;
-  // Each voter can become the leader, and then uses its own options.
-  const without = voters.filter((voter) => voter.backups.length === 0);
-  const local = voters.filter(
-    (voter) => !without.includes(voter) && !voter.backups.some(({ destination }) => destination.includes('://')),
-  );
-  if (without.length > 0)
-    yield warning('backups-off', `${formatMembers(without)}: No backups are scheduled. Set backup.url.`, apply);
-  if (local.length > 0)
-    yield warning('backups-local', `${formatMembers(local)}: Backups stay on the machine. Set backup.url.`, apply);
-  if (without.length === voters.length || reported.length > 0) return undefined;
-  const leader = voters.find(({ role }) => role === 'leader');
-  if (leader === undefined)
-    return yield notChecked('backup-age-unknown', 'No leader reported the age of the backups.', 'env-cli cluster status');
-  const ages: string[] = [];
-  for (const { destination, newestTime, intervalMs } of leader.backups) {
-    const ageMs = leader.time.getTime() - (newestTime?.getTime() ?? 0);
-    if (newestTime === null || ageMs > 2 * intervalMs)
-      yield notChecked('backup-age-unknown', `The leader has not finished its first backup to ${destination}.`, 'env-cli doctor');
-    else ages.push(`${formatAge(newestTime, leader.time)} to ${destination}`);
-  }
-  return ages.join('; ');
 }

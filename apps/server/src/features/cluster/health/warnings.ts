@@ -29,6 +29,8 @@ const overdueIntervals = 2;
 /** The time that a new leader gets for its first backup. */
 const firstBackupMsMax = 3_600_000;
 
+const storeNow = 'env-cli backup --now';
+
 const certificateUses = {
   member: ['The member certificate', 'env-cli cluster renew FOLDER'],
   ca: ['A trusted CA', 'env-cli cluster renew FOLDER --new-ca'],
@@ -81,7 +83,7 @@ export function backupWarnings(schedule: ScheduleState, nowMs: number): Warning[
   const warnings = scheduleWarnings(schedule, nowMs);
   if (hasEarlierKey === true) {
     const description = `The newest backup in ${destination} is from before the last change of the master key.`;
-    warnings.push({ kind: 'backups-earlier-key', description, command: 'env-cli backup --now' });
+    warnings.push({ kind: 'backups-earlier-key', description, command: storeNow });
   }
   if (hidden?.expires === false) {
     const unknown = hidden.problem && ` The leader cannot read the rules: ${hidden.problem.replace(`${destination}: `, '')}.`;
@@ -106,10 +108,13 @@ function scheduleWarnings(schedule: ScheduleState, nowMs: number): Warning[] {
   if (isOverdue || isStuck) {
     const newest = newestMs ? `the newest is from ${timeOf(newestMs)}` : 'none is known';
     const description = `The backup to ${destination} is overdue: ${newest}.${problem && ` The last attempt failed: ${causeOf(problem)}`}`;
-    return [{ kind: 'backup-overdue', description, command }];
+    return [{ kind: 'backup-overdue', description, command: storeNow }];
   }
   const warn = (kind: Warning['kind'], description: string): Warning[] => [{ kind, description, command }];
-  if (problem !== '') return warn('backup-failed', `The last backup to ${destination} failed: ${causeOf(problem)}`);
+  if (problem !== '')
+    return [
+      { kind: 'backup-failed', description: `The last backup to ${destination} failed: ${causeOf(problem)}`, command: storeNow },
+    ];
   if (hasRival === true)
     return warn(
       'backup-conflict',
