@@ -2,7 +2,7 @@
 import { existsSync, lstatSync, readFileSync, statSync } from 'node:fs';
 
 import { nextPackage, packageIn } from './packages.mjs';
-import { isRunning, startedMs } from './service.mjs';
+import { isEnabled, isRunning, startedMs } from './service.mjs';
 import {
   dataDirOf,
   etc,
@@ -28,11 +28,13 @@ export function installedHashes() {
 
 export async function inspect() {
   const configuration = textOf(`${etc}/member.toml`);
-  const data = dataDirOf(configuration ?? textOf(`${etc}.next/member.toml`) ?? 'data_dir = "/var/lib/env-cli"');
+  const nextConfiguration = textOf(`${etc}.next/member.toml`);
+  const data = dataDirOf(configuration ?? nextConfiguration ?? 'data_dir = "/var/lib/env-cli"');
   const hashes = installedHashes();
   const sinceMs = (await startedMs()) ?? Infinity;
   return {
     configuration,
+    nextConfiguration,
     certificate: certificatesIn('member.pem'),
     authorities: certificatesIn('ca.pem'),
     hashes,
@@ -43,6 +45,7 @@ export async function inspect() {
     hasData: existsSync(`${data}/identity`),
     hasPermit: existsSync(`${data}/new-cluster`),
     isRunning: await isRunning(),
+    isEnabled: await isEnabled(),
   };
 }
 

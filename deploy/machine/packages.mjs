@@ -1,6 +1,7 @@
 // The package in /opt/env-cli, and those beside it: `.next` is complete and waits for its turn, and `.previous` allows a rollback.
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { gzipSync } from 'node:zlib';
 
 import { addDependencies } from './dependencies.mjs';
 import { hashOf, mustRun, opt, remove, textOf } from './system.mjs';
@@ -16,18 +17,33 @@ const unfinished = `${opt}.new`;
 export function packageIn(root) {
   const manifest = textOf(`${root}/package.json`);
   if (manifest === null) return null;
-  /** @type {Record<string, string>} */
-  const hashes = {};
-  /** @param {string} directory */
-  const visit = (directory) => {
-    for (const entry of readdirSync(`${root}/${directory}`, { withFileTypes: true })) {
-      const path = `${directory}/${entry.name}`;
-      if (entry.isDirectory()) visit(path);
-      else if (entry.isFile()) hashes[path] = hashOf(readFileSync(`${root}/${path}`));
-    }
-  };
-  if (existsSync(`${root}/dist`)) visit('dist');
+  const paths = existsSync(`${root}/dist`) ? pathsIn(root, 'dist/') : [];
+  const hashes = Object.fromEntries(paths.map((path) => [path, hashOf(readFileSync(`${root}/${path}`))]));
   return { version: JSON.parse(manifest).version, hashes };
+}
+
+/**
+ * Writes the installed package to a file, as `stagePackage` of a session gets it.
+ * @param {string} file
+ */
+export function archivePackage(file) {
+  const files = Object.fromEntries(pathsIn(opt, '').map((path) => [path, readFileSync(`${opt}/${path}`, 'base64')]));
+  writeFileSync(file, gzipSync(JSON.stringify(files), { level: 1 }));
+}
+
+/**
+ * The plain files below a prefix, without those that npm has added.
+ * @param {string} root
+ * @param {string} prefix
+ * @returns {string[]}
+ */
+function pathsIn(root, prefix) {
+  return readdirSync(`${root}/${prefix}`, { withFileTypes: true })
+    .filter(({ name }) => !['node_modules', 'package-lock.json'].includes(name))
+    .flatMap((entry) => {
+      if (entry.isDirectory()) return pathsIn(root, `${prefix}${entry.name}/`);
+      return entry.isFile() ? [`${prefix}${entry.name}`] : [];
+    });
 }
 
 /**

@@ -27,6 +27,15 @@ export async function isRunning() {
   return (await run(['systemctl', 'is-active', '--quiet', service])).code === 0;
 }
 
+/** Whether the member starts after a reboot. `enabled-runtime` does not outlast one. */
+export async function isEnabled() {
+  return (await run(['systemctl', 'is-enabled', service])).stdout.trim() === 'enabled';
+}
+
+export function enable() {
+  return mustRun('systemctl', 'enable', '--now', service);
+}
+
 /** The time of the last start since the boot, or null. */
 export async function startedMs() {
   const { stdout } = await run(['systemctl', 'show', '--timestamp=us+utc', '--property=InactiveExitTimestamp', service]);

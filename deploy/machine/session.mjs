@@ -7,8 +7,9 @@ import { gunzipSync } from 'node:zlib';
 import { activate, completeActivation, keepCopies, stageFiles, stagePermit, writeRecord } from './activation.mjs';
 import { checkConfiguration, checkEmptyMachine } from './checks.mjs';
 import { inspect, installedHashes } from './inspection.mjs';
-import { nextPackage, stagePackage, writeTree } from './packages.mjs';
-import { isRunning, journal, start } from './service.mjs';
+import { archivePackage, nextPackage, stagePackage, writeTree } from './packages.mjs';
+import { enable, isRunning, journal, start } from './service.mjs';
+import { chunkOf, disable, hasMember, installedFiles, setAside } from './survivor.mjs';
 import { etc, opt, remove, run } from './system.mjs';
 
 /** The lock that refuses a second job. The lock on descriptor 9 makes the next job wait until this process has ended. */
@@ -21,10 +22,11 @@ const decoded = (files) => Object.fromEntries(Object.entries(files).map(([name, 
 
 /**
  * The fields of all requests. Each operation gets those that it names.
- * @typedef {Record<'configuration' | 'permit' | 'archive' | 'digest' | 'keptIn' | 'script' | 'path' | 'bytes', string>
+ * @typedef {Record<'configuration' | 'permit' | 'archive' | 'digest' | 'keptIn' | 'script' | 'path' | 'bytes' | 'host' | 'suffix', string>
  *   & Record<'files' | 'expected', Record<string, string>>
- *   & Record<'removed' | 'kept', string[]>
- *   & { withNextPackage: boolean, limitMs: number }} Input
+ *   & Record<'removed' | 'kept' | 'names', string[]>
+ *   & Record<'limitMs' | 'port' | 'offset' | 'bytesMax', number>
+ *   & { withNextPackage: boolean }} Input
  */
 
 /** @type {Record<string, (input: Input) => unknown>} */
@@ -32,6 +34,13 @@ const operations = {
   inspect: () => completeActivation().then(inspect),
   isRunning,
   journal,
+  enable,
+  disable,
+  hasMember: ({ host, port }) => hasMember(host, port),
+  setAside: ({ suffix }) => setAside(suffix),
+  installedFiles: ({ names, bytesMax }) => installedFiles(names, bytesMax),
+  archivePackage: ({ path }) => archivePackage(path),
+  read: ({ path, offset }) => chunkOf(path, offset),
   checkEmpty: ({ configuration }) => checkEmptyMachine(configuration),
   checkFiles: ({ files, removed, withNextPackage }) =>
     checkConfiguration(withNextPackage ? nextPackage : opt, decoded(files), removed),

@@ -31,6 +31,12 @@ describeWhere('a folder and a member of 0.5.0', labMissing(), () => {
   });
   afterAll(() => lab.close());
 
+  test('a folder that was fetched from a member of 0.5.0 needs no change, also for that version', async () => {
+    await lab.sh('env-cli cluster fetch fetched --machines 10.0.0.1');
+    for (const program of ['env-cli', 'env-cli-0.5.0'])
+      expect(await lab.sh(`${program} cluster apply fetched ${flags} --dry-run`)).toContain('no change');
+  });
+
   test('an upgrade refuses an altered package, and the member of 0.5.0 keeps running', async () => {
     // npm may have chosen the locked versions for 0.5.0. The upgrade would then download nothing.
     const record = '/opt/env-cli/node_modules/.package-lock.json';
@@ -62,11 +68,15 @@ describeWhere('a folder and a member of 0.5.0', labMissing(), () => {
     expect(installed()).toEqual(locked);
   });
 
-  test('a folder and a backup of 0.5.0 restore a lost machine, which can then be upgraded', async () => {
+  test('a folder and a backup of 0.5.0 restore a lost machine, which is then a survivor, and is upgraded', async () => {
     await lab.machine(1).destroy();
     await lab.machine(1).powerOn();
     await lab.sh(`env-cli cluster restore released --from released.backup ${flags}`);
     await expectService('0.5.0');
+    await lab.sh(`env-cli-0.5.0 set shop LATER=1 && env-cli cluster restore released ${flags} 2>&1 | grep 'has a leader'`);
+    await lab.machine(1).sh('systemctl stop env-cli-server');
+    await lab.sh(`env-cli cluster restore released ${flags}`);
+    expect(await lab.sh('env-cli get shop LATER')).toBe('1\n');
     await lab.sh(`env-cli cluster upgrade released ${flags}`);
     await expectService(softwareVersion());
   });

@@ -63,9 +63,10 @@ describeWhere('the recovery of a cluster from an object store', labMissing() ?? 
   test('a dry run and each refusal of a restore change nothing', async () => {
     const before = await folderState();
     await Promise.all([lab.machine(1).destroy(), lab.machine(2).destroy()]);
-    await expect(lab.sh(restore)).rejects.toThrow(lab.local('still responds at 10.0.0.3:7371'));
+    await expect(lab.sh(restore)).rejects.toThrow('two clusters could serve at once');
     await lab.machine(3).sh('systemctl kill -s KILL env-cli-server; systemctl stop env-cli-server');
-    await expect(lab.sh(restore)).rejects.toThrow(lab.local('10.0.0.3 has the data of a member'));
+    expect(await lab.sh(`${restore} --dry-run`)).toMatch(/the newest of: the data on \S+\.3, s3:/);
+    expect(await lab.sh(`${restore} --dry-run --from first.backup`)).toContain(lab.local('the data on 10.0.0.3 can be newer'));
     await lab.machine(3).destroy();
     await lab.machine(3).powerOn();
     await lab.sh('XDG_CONFIG_HOME=$PWD/other-config env-cli cluster init other --machines 10.0.0.4 --admin bob');
@@ -99,5 +100,21 @@ describeWhere('the recovery of a cluster from an object store', labMissing() ?? 
     );
     await drillOpens(2);
     expect((await lab.sh('env-cli cluster apply prod --dry-run')).match(/: no change/g)).toHaveLength(3);
+  });
+
+  test('a restore takes the stored backup if the survivor has older data', async () => {
+    await lab.machine(3).sh('systemctl stop env-cli-server');
+    await lab.sh('env-cli set app THIRD=later --secret --timeout 1m');
+    await drillOpens(3);
+    await Promise.all(
+      [4, 5].map((number) =>
+        lab
+          .machine(number)
+          .destroy()
+          .then(() => lab.machine(number).powerOn()),
+      ),
+    );
+    expect(await lab.run(restore)).toMatchObject({ exitCode: 0, stderr: expect.stringContaining('is restored from s3:') });
+    expect(await lab.sh('env-cli get app THIRD --reveal')).toBe('later\n');
   });
 });

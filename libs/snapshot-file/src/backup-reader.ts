@@ -86,6 +86,12 @@ export class BackupReader {
     return this.#source.header.clusterId;
   }
 
+  /** The last log entry in the backup. */
+  get lastEntry(): { readonly term: number; readonly index: number } {
+    const { appliedTerm, appliedIndex } = this.#source.header.position;
+    return { term: appliedTerm, index: appliedIndex };
+  }
+
   get sizeBytes(): number {
     return this.#source.sizeBytes;
   }

@@ -15,7 +15,7 @@ import { setAction, type ProgramState } from '../../verb-action.ts';
 import { addSnapshotVerb } from '../backup/backup-commands.ts';
 import type { InitFlags } from './init/cluster-plan.ts';
 import { addKeyVerbs } from './key-commands.ts';
-import { addApplyVerb, addUpgradeVerb } from './machines/apply-commands.ts';
+import { addApplyVerb, addFetchVerb, addUpgradeVerb } from './machines/apply-commands.ts';
 import { addReplaceVerb, addRestoreVerb } from './machines/rebuild/rebuild-commands.ts';
 
 /** Registers `env-cli cluster …`. */
@@ -26,6 +26,7 @@ export function addClusterVerbs(program: Command, state: ProgramState): void {
   addUpgradeVerb(cluster, state);
   addReplaceVerb(cluster, state);
   addRestoreVerb(cluster, state);
+  addFetchVerb(cluster, state);
   addStatusVerb(cluster, state);
   addSnapshotVerb(cluster, state);
   addTransferLeaderVerb(cluster, state);

@@ -71,10 +71,10 @@ export class CertificateFolder {
 
   /** The new CA as soon as `ca.pem` contains it, so that the certificate of a user outlasts the old CA. */
   authorityOfUsers(): Credential {
-    const present = this.authority();
-    if (!this.has(nextAuthorityName)) return present;
+    if (!this.has(this.#ca) || !this.has(nextAuthorityName)) return this.authority();
     const next = new CertificateFolder(this.path, nextAuthorityName).authority();
-    return present.certificate.includes(next.certificate) ? next : present;
+    // The key of the old CA can be lost.
+    return this.#read(this.#ca, 'Restore the file').includes(next.certificate) ? next : this.authority();
   }
 
   async createAuthority(): Promise<Credential> {

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 
 import { afterEach, beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
 import { readAccessRules } from '@env-cli/access';
+import { encodeState, stateLabel, stateVariable } from '@env-cli/editing';
 import { type MemoryTables, readProgress } from '@env-cli/keyspace';
 import { checkBackup } from '@env-cli/snapshot-file';
 import { DataDirectory, DataDirectoryRefused, openState, spool } from '@env-cli/store-lmdb';
@@ -322,6 +323,28 @@ test('a restore on a terminal shows a progress bar and removes it at the end', a
   const lines = output.split('\r\u001B[2K');
   expect(lines.at(-2)).toBe(`${'█'.repeat(30)} 100 %  of ${backup}`);
   expect(lines.at(-1)).toMatch(/^member 1 is restored in /);
+});
+
+test('a restore names the rotations to run, and the lost tokens', async () => {
+  const rotated = FakeMember.alone();
+  const times = { sinceMs: 1, everyMs: 1, drainMs: 1 };
+  const step = { phase: 'idle', generation: 1, user: 'a', mode: 'scheduled', isRepair: false, digest: '', stop: null } as const;
+  const state = encodeState({ ...times, ...step, environment: 'shop/db', received: [] });
+  const label = { kind: 'label', environment: 'rotations/db', set: [{ key: stateLabel, value: 'true' }], remove: [] } as const;
+  for (const proposal of [
+    setProposal('rotations/db', stateVariable, state),
+    setProposal('unlabelled', 'TEXT', stateLabel),
+    { ...setProposal('', '', ''), body: { kind: 'write', conditions: [], operations: [label] } } as const,
+  ])
+    await rotated.propose(proposal, testDeadline());
+  rmSync(backup);
+  await rotated.backUp(backup);
+  const words = ['--member-id=1', `--data-dir=${dataDir}`, '--map-size=256MiB'];
+  let output = '';
+  await runRestore(backup, readOptions({ args: words, env: {}, readFile: () => '' }).values, {
+    write: (text) => (output += text),
+  });
+  expect(output).toMatch(/\nTokens that .* are lost.*\n.*'env-cli rotate -f FILE'.*\n {2}shop\/db \(state rotations\/db\)\n$/);
 });
 
 describe('a backup of a cluster with access control', () => {

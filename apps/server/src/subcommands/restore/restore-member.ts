@@ -1,5 +1,6 @@
 import { createHash, randomBytes } from 'node:crypto';
 
+import type { RotationEnvironment } from '@env-cli/editing';
 import { featureLevelMax, RestoredState } from '@env-cli/environments';
 import type { ReadTables } from '@env-cli/keyspace';
 import { type MirrorRow, readMirrors } from '@env-cli/mirroring';
@@ -14,6 +15,7 @@ import type { KnownCluster } from '../../member/bootstrap/known-cluster.ts';
 import { encodeRestoredMark, restoreBootstrapIdOf } from '../../member/bootstrap/restored-mark.ts';
 import { storePositionOf } from '../../member/snapshots/store-position.ts';
 import { checkRestoredRegion } from './restored-region.ts';
+import { rotationIn } from './restored-rotations.ts';
 
 export interface RestoreMemberOptions {
   /** The backup file. */
@@ -52,6 +54,7 @@ export interface RestoreResult {
   /** The name of the restored region, which must rejoin its federation. Null if the cluster belongs to none. */
   readonly region: string | null;
   readonly mirrors: readonly MirrorRow[];
+  readonly rotations: readonly RotationEnvironment[];
 }
 
 /**
@@ -73,6 +76,7 @@ export async function restoreMember(options: RestoreMemberOptions): Promise<Rest
     options.knownCluster?.expect(reader.clusterId, from);
     const access = options.access ?? null;
     const state = new RestoredState(access?.kind === 'admin' ? access.name : null);
+    const rotations: RotationEnvironment[] = [];
     let restored: RestoreResult | null = null;
     await restoreDirectory(dataDir, {
       owner: { clusterId: reader.clusterId, memberId },
@@ -85,6 +89,8 @@ export async function restoreMember(options: RestoreMemberOptions): Promise<Rest
               for (const { table, key, value } of rows) {
                 const after = state.row(table, key, value);
                 if (after !== null) tables.append(table, key, after);
+                const rotation = table === 'environments' ? rotationIn(key, value) : null;
+                if (rotation !== null) rotations.push(rotation);
               }
             }),
           );
@@ -100,7 +106,7 @@ export async function restoreMember(options: RestoreMemberOptions): Promise<Rest
           for (const { key, value } of meta) tables.append('meta', key, value);
           for (const { key, value } of rules) tables.append('access', key, value);
           const region = checkRestoredRegion(from, tables, options.region ?? null);
-          restored = { backup, revision, region, mirrors: readMirrors(tables, null) };
+          restored = { backup, revision, region, mirrors: readMirrors(tables, null), rotations };
           keyring = reader.decodeRows(() => readHeldKeyring(tables));
         });
         if (keyring !== null) await options.checkKeys?.(keyring, reader.clusterId);

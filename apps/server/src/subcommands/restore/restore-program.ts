@@ -1,3 +1,4 @@
+import { notesAfterRestore } from '@env-cli/editing';
 import type { MirrorRow } from '@env-cli/mirroring';
 import { BackupStoreError, withStoredBackup } from '@env-cli/provider-registry';
 import { BackupRefused } from '@env-cli/snapshot-file';
@@ -58,7 +59,7 @@ async function restoreFile(
   let percent = -1;
   let aboutKeys = '';
   try {
-    const { backup, revision, region, mirrors } = await restoreMember({
+    const { backup, revision, region, mirrors, rotations } = await restoreMember({
       from,
       dataDir,
       memberId,
@@ -92,6 +93,7 @@ async function restoreFile(
     output.write(aboutKeys + (isDrill ? aboutDrill : aboutTargets(mirrors)));
     const rejoin = isDrill ? "'env-cli region rejoin --alone' in this drill of" : "'env-cli region rejoin' in";
     if (region !== null) output.write(`Then run ${rejoin} the region ${region}. Until then, it is the home of no placement.\n`);
+    if (!isDrill) output.write(`${notesAfterRestore(rotations).join('\n')}\n`);
   } catch (error) {
     if (percent >= 0) output.write('\r\u001B[2K');
     if (error instanceof StoreFailed)

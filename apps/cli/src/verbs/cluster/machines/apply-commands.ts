@@ -1,8 +1,10 @@
 import type { Command } from 'commander';
 
+import { filledNamesArgument } from '../../../arguments/argument-parsers.ts';
 import { addExamples } from '../../../arguments/command-options.ts';
 import { type ProgramState, setAction } from '../../../verb-action.ts';
-import { addJobOptions, type JobFlags } from './job-options.ts';
+import type { FetchFlags } from './fetch/fetch.ts';
+import { addConnectionOptions, addJobOptions, type JobFlags } from './job-options.ts';
 import type { UpgradeFlags } from './upgrade/upgrade.ts';
 
 const folderText = "the folder that 'cluster init' wrote";
@@ -19,6 +21,22 @@ export function addApplyVerb(cluster: Command, state: ProgramState): void {
   );
   setAction<JobFlags>(apply, state, async (invocation, { one }, flags) => {
     await (await import('./apply.ts')).apply(invocation, one(0), flags);
+  });
+}
+
+export function addFetchVerb(cluster: Command, state: ProgramState): void {
+  const fetch = cluster
+    .command('fetch')
+    .description('Write a lost folder again, or update an outdated one, from the machines')
+    .argument('<folder>', 'the folder to write or to update')
+    .option('--machines <hosts>', 'hosts of members, separated by commas (default: those of the folder)', filledNamesArgument);
+  addExamples(
+    addConnectionOptions(fetch),
+    ['env-cli cluster fetch prod --machines 10.0.0.1,10.0.0.2,10.0.0.3', 'env-cli cluster fetch prod --dry-run'],
+    'It changes no machine, and keeps a copy of each file that it replaces. See docs/maintenance.md.',
+  );
+  setAction<FetchFlags>(fetch, state, async (invocation, { one }, flags) => {
+    await (await import('./fetch/fetch.ts')).fetchFolder(invocation, one(0), flags);
   });
 }
 

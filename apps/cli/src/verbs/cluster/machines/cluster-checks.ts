@@ -10,6 +10,7 @@ import type { ClusterFolder } from './cluster-folder.ts';
 import type { JobConnections } from './job-connections.ts';
 import { printable } from './machine.ts';
 import { idOfKey } from './master-keys.ts';
+import { requireOpenPort } from './majority.ts';
 import type { MemberPlan, Plan } from './plan.ts';
 
 export interface ClusterScope {
@@ -47,6 +48,11 @@ export async function checkCluster(job: JobConnections, members: readonly Member
     return { members, isOutage: true, interruptsService: size === 1 && restarted.length > 0, omitted: [] };
   }
   checkCertificates(members, serving);
+  if (seen.length === 0)
+    await requireOpenPort(
+      job,
+      serving.map(({ wanted }) => wanted.member),
+    );
   const deadlineMs = performance.now() + Math.min(recoveryMsMax, rollLimitsOf(job.flags).waitMs);
   const obstacleOf = (): string | null => (restarted.length === 0 ? null : rollObstacle(seen, restarted, idle));
   while (obstacleOf() !== null && performance.now() < deadlineMs) {
@@ -63,7 +69,7 @@ export async function checkCluster(job: JobConnections, members: readonly Member
     );
   }
   if (seen.length > 0) {
-    requireMembership(old, seen);
+    requireMembership(job, old, seen);
     await requireMasterKey(job, folder, members);
   } else if (job.flags.overwrite !== true) requireSameMasterKeys(old);
   const omitted = seen
@@ -96,10 +102,12 @@ export async function journalOf(job: JobConnections, { wanted: { member } }: Mem
   return `The journal on ${member.host} ends with:\n  ${printable(await machine.call<string>('journal'))}`;
 }
 
-function requireMembership(members: readonly MemberPlan[], seen: readonly RollMember[]): void {
+function requireMembership(job: JobConnections, members: readonly MemberPlan[], seen: readonly RollMember[]): void {
   const removed = members.map(idOf).find((id) => !seen.some(({ memberId }) => memberId === id));
   if (removed !== undefined)
-    throw refusedError(`the cluster has no member ${removed}. Use the newest copy of the folder, or correct its file 'machines'`);
+    throw refusedError(
+      `the cluster has no member ${removed}. Use the newest copy of the folder, or run '${job.command('fetch')}'`,
+    );
 }
 
 async function requireMasterKey(job: JobConnections, folder: ClusterFolder, members: readonly MemberPlan[]): Promise<void> {
@@ -117,7 +125,7 @@ async function requireMasterKey(job: JobConnections, folder: ClusterFolder, memb
     const lines = bytes.length === keyBytes ? [bytes.toString('base64')] : String(bytes).split('\n');
     if (!lines.some((line) => /^[\w+/]{43}=$/.test(line.trim()) && idOfKey(line) === masterKey))
       throw refusedError(
-        `${wanted.member.name}/master.key lacks the master key ${masterKey} of the cluster. Copy /etc/env-cli/master.key from a running member into the folder, and keep the other key for earlier backups`,
+        `${wanted.member.name}/master.key lacks the master key ${masterKey} of the cluster. Run '${job.command('fetch')}', which keeps the other key for earlier backups`,
       );
   }
 }

@@ -2,6 +2,7 @@ import { existsSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs
 import { dirname, join, posix, resolve } from 'node:path';
 
 import type { Credential } from '@env-cli/certificates';
+import { shellWord } from '@env-cli/support';
 import { syncDirectory } from '@env-cli/system';
 
 import { refusedError, usageError } from '../../../errors/cli-error.ts';
@@ -29,6 +30,11 @@ export interface JobMarker {
 
 const markerFile = 'unfinished-job.json';
 const requiredFiles = ['machines', 'certs/ca.pem'];
+/** Has the digest of each state that the folder has sent. A machine with another digest got it from another copy of the folder. */
+const historyFile = 'sent-states';
+const historyLinesMax = 1000;
+/** Has the last `--ssh-user`. */
+export const sshUserFile = 'ssh-user';
 /** Exists while `write` runs. */
 export const journalFile = '.edits.json';
 
@@ -60,13 +66,22 @@ export class ClusterFolder {
     return requiredFiles.every((file) => existsSync(resolve(path, file)));
   }
 
-  /** Refuses other folders. Completes an interrupted `write`. */
-  static open(path: string): ClusterFolder {
+  /** The folder can be incomplete or absent. Completes an interrupted `write`. */
+  static unchecked(path: string): ClusterFolder {
     const folder = new ClusterFolder(resolve(path), {});
+    if (folder.has(journalFile)) folder.#complete(folder.#readJson(journalFile) as FolderEdits);
+    return folder;
+  }
+
+  /** Refuses other folders. */
+  static open(path: string): ClusterFolder {
+    const folder = ClusterFolder.unchecked(path);
     const missing = requiredFiles.find((file) => !folder.has(file));
     const problem = existsSync(folder.path) ? `has no file '${missing}'` : 'does not exist';
-    if (missing !== undefined) throw refusedError(`${folder.path} ${problem}. Name the folder that 'env-cli cluster init' wrote`);
-    if (folder.has(journalFile)) folder.#complete(folder.#readJson(journalFile) as FolderEdits);
+    if (missing !== undefined)
+      throw refusedError(
+        `${folder.path} ${problem}. Name the folder that 'env-cli cluster init' wrote. If it is lost, run 'env-cli cluster fetch ${shellWord(path)} --machines HOSTS'`,
+      );
     return folder;
   }
 
@@ -142,14 +157,43 @@ export class ClusterFolder {
     return this.has(markerFile) ? (this.#readJson(markerFile) as JobMarker) : null;
   }
 
+  get sentStates(): readonly string[] {
+    return this.has(historyFile) ? this.read(historyFile).trim().split('\n') : [];
+  }
+
+  /** Empty if the folder knows all these digests. */
+  sentStatesEdit(digests: readonly string[]): FolderEdits {
+    const known = this.sentStates;
+    const added = digests.filter((digest) => !known.includes(digest));
+    return added.length === 0 ? {} : { [historyFile]: `${[...known, ...added].slice(-historyLinesMax).join('\n')}\n` };
+  }
+
+  /** Whether other users have a right to a key file, as after a clone from Git. */
+  get hasOpenKeys(): boolean {
+    if (process.platform === 'win32') return false;
+    const directories = readdirSync(this.path, { withFileTypes: true }).filter((entry) => entry.isDirectory());
+    return directories
+      .filter(({ name }) => /^(certs|master-keys|member-\d+)$/.test(name))
+      .flatMap(({ name }) => this.list(name).map((file) => `${name}/${file}`))
+      .some((file) => /(-key\.pem|\.key)$/.test(file) && (statSync(this.pathOf(file)).mode & 0o077) !== 0);
+  }
+
   configurationOf({ name }: FolderMember): MemberConfiguration {
     return parseConfiguration(this.read(`${name}/member.toml`), this.pathOf(`${name}/member.toml`));
   }
 
   /** The user of `--admin`, or the first administrator. */
   adminName(flag: string | undefined): string {
+    const name = this.wantedAdmin(flag);
+    if (this.has(`certs/user-${name}.pem`)) return name;
+    const renew = this.has('certs/ca-key.pem') ? '' : `, or run 'env-cli cluster renew ${shellWord(this.path)} --new-ca'`;
+    throw usageError(`set --admin to an administrator who has a certificate user-NAME.pem in ${this.pathOf('certs')}${renew}`);
+  }
+
+  /** Like `adminName`, but the folder can lack the certificate. */
+  wantedAdmin(flag: string | undefined): string {
     const name = flag ?? this.configurationOf(this.members[0]!).options.get('security.first_admin');
-    if (typeof name === 'string' && this.has(`certs/user-${name}.pem`)) return name;
+    if (typeof name === 'string' && !/[/\\]/.test(name)) return name;
     throw usageError(`set --admin to an administrator who has a certificate user-NAME.pem in ${this.pathOf('certs')}`);
   }
 

@@ -2,12 +2,14 @@ import { randomUUID } from 'node:crypto';
 import { readdirSync, rmSync } from 'node:fs';
 
 import type { Client } from '@env-cli/client';
+import { shellWord } from '@env-cli/support';
 
+import { usageError } from '../../../errors/cli-error.ts';
 import { type Invocation, lazyClient } from '../../../invocation.ts';
 import { writePrivateFile } from '../../../settings/private-file.ts';
 import type { Settings } from '../../../settings/settings.ts';
 import { ClusterObserver } from '../../deploy/cluster-observer.ts';
-import { type ClusterFolder, journalFile } from './cluster-folder.ts';
+import { type ClusterFolder, type FolderEdits, journalFile, sshUserFile } from './cluster-folder.ts';
 import type { JobFlags } from './job-options.ts';
 import { Machine } from './machine.ts';
 
@@ -18,6 +20,7 @@ export class JobConnections {
   readonly invocation: Invocation;
   readonly folder: ClusterFolder;
   readonly flags: JobFlags;
+  readonly sshUser: string;
   readonly #machines = new Map<string, Promise<Machine>>();
   readonly #clients: Client[] = [];
   readonly #temporary = `${temporaryPrefix}${randomUUID()}`;
@@ -26,11 +29,33 @@ export class JobConnections {
     this.invocation = invocation;
     this.folder = folder;
     this.flags = flags;
+    this.sshUser = flags.sshUser ?? this.#storedUser();
+    if (!/^\w[\w.@-]*$/.test(this.sshUser))
+      throw usageError(
+        `invalid ${flags.sshUser === undefined ? folder.pathOf(sshUserFile) : '--ssh-user'}. Write only the name of the user`,
+      );
+  }
+
+  /** Lets later jobs omit `--ssh-user`. */
+  sshUserEdit(): FolderEdits {
+    return this.sshUser === this.#storedUser() ? {} : { [sshUserFile]: `${this.sshUser}\n` };
+  }
+
+  /** A command for this folder, with the options without which it could not connect. */
+  command(verb: string, ...words: readonly string[]): string {
+    const user = this.sshUser === this.#storedUser() ? [] : ['--ssh-user', this.sshUser];
+    const admin = this.flags.admin === undefined ? [] : ['--admin', this.flags.admin];
+    return `env-cli cluster ${[verb, this.folder.path, ...words, ...user, ...admin].map((word) => shellWord(word)).join(' ')}`;
+  }
+
+  /** A command that runs `systemctl` for the member on a machine. */
+  systemctlCommand(host: string, action: 'enable' | 'disable'): string {
+    return `ssh ${shellWord(`${this.sshUser}@${host}`)} ${this.sshUser === 'root' ? '' : 'sudo '}systemctl ${action} --now env-cli-server`;
   }
 
   /** Locks the machine until the job ends. */
   machine(host: string): Promise<Machine> {
-    const machine = this.#machines.get(host) ?? Machine.connect(host, this.flags.sshUser ?? 'root', this.invocation.io.env);
+    const machine = this.#machines.get(host) ?? Machine.connect(host, this.sshUser, this.invocation.io.env);
     this.#machines.set(host, machine);
     return machine;
   }
@@ -68,6 +93,10 @@ export class JobConnections {
   async close(): Promise<void> {
     await Promise.allSettled([...this.#clients, ...this.#machines.values()].map(async (each) => (await each).close()));
     rmSync(this.folder.pathOf(this.#temporary), { recursive: true, force: true });
+  }
+
+  #storedUser(): string {
+    return this.folder.has(sshUserFile) ? this.folder.read(sshUserFile).trim() : 'root';
   }
 
   /** The SDK reads certificates only from files. A key that exists only in a view must not leave the folder. */

@@ -3,7 +3,7 @@ import { gzipSync } from 'node:zlib';
 import { shellWord } from '@env-cli/support';
 
 import { confirm, hasUser } from '../../../arguments/confirm.ts';
-import { CliError, exitCodes, usageError } from '../../../errors/cli-error.ts';
+import { CliError, exitCodes, refusedError } from '../../../errors/cli-error.ts';
 import { requireFullPackage } from '../../../installation.ts';
 import type { Invocation } from '../../../invocation.ts';
 import { printData, printMessage } from '../../../output/io.ts';
@@ -14,6 +14,7 @@ import { ClusterFolder, type FolderMember } from './cluster-folder.ts';
 import { JobConnections } from './job-connections.ts';
 import type { JobFlags } from './job-options.ts';
 import type { Machine } from './machine.ts';
+import { explainedLoss } from './majority.ts';
 import { type MachineState, type MemberPlan, type Plan, planLines, planMembers } from './plan.ts';
 import { filesInputOf, Restarts } from './restarts.ts';
 import {
@@ -42,6 +43,8 @@ export interface CheckOptions extends JobScope {
   readonly folder?: ClusterFolder;
   /** A new job accepts a stopped member, and starts it first. A continued job always does. */
   readonly repairs?: boolean;
+  /** The hosts that the verb is going to make empty. */
+  readonly vacated?: readonly string[];
 }
 
 export interface ApplyOptions extends JobScope {
@@ -51,10 +54,6 @@ export interface ApplyOptions extends JobScope {
   readonly awaitsHealth?: boolean;
 }
 
-/** Has the digest of each state that the folder has sent. A machine with another digest got it from another copy of the folder. */
-const historyFile = 'sent-states';
-const historyLinesMax = 1000;
-
 /** Opens the folder, and closes all connections after `work`. */
 export async function runJob<T>(
   invocation: Invocation,
@@ -63,8 +62,12 @@ export async function runJob<T>(
 ): Promise<T> {
   requireFullPackage(`'cluster ${verb}'`);
   rollLimitsOf(flags);
-  if (!/^\w[\w.@-]*$/.test(flags.sshUser ?? 'root')) throw usageError('invalid --ssh-user. Write only the name of the user');
   const folder = ClusterFolder.open(path);
+  if (folder.hasOpenKeys)
+    await printMessage(
+      invocation.io,
+      `Warning: other users have rights to keys in the folder. Run: chmod -R go= ${shellWord(folder.path)}`,
+    );
   const { marker } = folder;
   // No other job can end while a machine is lost.
   const takesOver = verb === 'restore' || verb === 'replace';
@@ -93,35 +96,40 @@ export class Job extends JobConnections {
     const states = folder.members
       .filter(({ id }) => only?.includes(id) ?? true)
       .map((member) => wantedStateOf(folder, member, options.package ?? readPackage(packagePathOf(folder, member))));
-    const comparisons = await inParallel(states, async (wanted) => ({
-      wanted,
-      found: await this.#inspect(wanted),
-    }));
-    const members = planMembers(comparisons, {
+    const isVacated = ({ member }: WantedState): boolean => options.vacated?.includes(member.host) === true;
+    const rules = {
       folderPath: folder.path,
-      history: this.#history(),
+      history: this.folder.sentStates,
       newMembers,
       overwrites: this.flags.overwrite === true,
       isUpgrade: options.package !== undefined,
-    });
+    };
+    const members = await inParallel(states, async (wanted) => ({
+      wanted,
+      found: await this.#inspect(wanted, isVacated(wanted)),
+    }))
+      .then((comparisons) => planMembers(comparisons, rules))
+      .catch(async (error: unknown) => {
+        throw newMembers.length === 0 ? await explainedLoss(this, error) : error;
+      });
     const plan = await checkCluster(this, members, { folder, newMembers, outage });
     if (!repairs && !plan.isOutage) this.#requireRunning(members);
     await inParallel(members, async (each) => {
-      if (each.action === 'install')
+      if (each.action === 'install' && !isVacated(each.wanted))
         await this.#call(each, 'checkEmpty', { configuration: String(each.wanted.files['member.toml']) });
       if (each.action !== 'none' && !lacksPackage(each)) await this.#checkFiles(each);
     });
     return plan;
   }
 
-  /** Shows the plan, and asks on a terminal. Returns false for a dry run. */
-  async confirm(plan: Plan | null, extraLines: readonly string[] = []): Promise<boolean> {
-    if (!(await this.#ask(plan, extraLines))) return false;
+  /** Shows the plan, and asks on a terminal. Without one, `doubt` is the refusal unless `--yes` is set. Returns false for a dry run. */
+  async confirm(plan: Plan | null, extraLines: readonly string[] = [], doubt: string | null = null): Promise<boolean> {
+    if (!(await this.#ask(plan, extraLines, doubt))) return false;
     await inParallel([...this.#extendedRecords], async ([host, record]) => (await this.machine(host)).call('record', record));
     return true;
   }
 
-  async #ask(plan: Plan | null, extraLines: readonly string[]): Promise<boolean> {
+  async #ask(plan: Plan | null, extraLines: readonly string[], doubt: string | null): Promise<boolean> {
     const { io } = this.invocation;
     const interrupts = plan?.interruptsService === true;
     const warnings = interrupts ? ['With fewer than three voters, the cluster is unavailable while a voter restarts.'] : [];
@@ -134,6 +142,7 @@ export class Job extends JobConnections {
     const isEmpty = extraLines.length === 0 && plan?.members.every(({ action }) => action === 'none') === true;
     if (this.flags.yes === true || isEmpty) return true;
     if (hasUser(io)) await confirm(io, 'Continue?');
+    else if (doubt !== null) throw refusedError(doubt);
     else if (interrupts)
       throw new CliError(
         exitCodes.refused,
@@ -169,14 +178,19 @@ export class Job extends JobConnections {
     if (empty.length > 0) await this.step(`Preparing ${empty.map(({ wanted }) => wanted.member.host).join(', ')}.`);
     await inParallel(empty, (each) => this.#prepare(each, scope.newMembers ?? []));
     await this.#record(plan);
+    for (const each of plan.members.filter(({ action, found }) => action === 'none' && !found.isEnabled)) {
+      await this.step(`Enabling the unit on ${each.wanted.member.host}.`);
+      await this.#call(each, 'enable', {});
+    }
     for (const { wanted } of empty) await beforeStart?.(wanted.member, await this.machine(wanted.member.host));
     await new Restarts(this, (line) => this.step(line)).run(plan, awaitsHealth);
   }
 
   /** A file that was copied by hand to both the machine and the folder is no edit, even if the verb is going to replace it. */
-  async #inspect({ member, package: wantedPackage }: WantedState): Promise<MachineState> {
+  async #inspect({ member, package: wantedPackage }: WantedState, isVacated: boolean): Promise<MachineState> {
     const found = await (await this.machine(member.host)).inspect();
     this.#extendedRecords.delete(member.host);
+    if (isVacated) return { ...found, configuration: null, package: null, hasData: false, isRunning: false };
     if (found.configuration === null || !this.folder.has(`${member.name}/member.toml`)) return found;
     const copied = Object.entries(wantedStateOf(this.folder, member, wantedPackage).hashes).filter(
       ([name, hash]) => found.hashes[name] === hash && found.record.hashes[name] !== hash,
@@ -212,22 +226,14 @@ export class Job extends JobConnections {
 
   /** The folder knows each digest before a machine has it, and loses its permits before a member can use one. */
   async #record({ members }: Plan): Promise<void> {
-    const history = this.#history();
-    const digests = members.map(({ wanted }) => wanted.digest).filter((digest) => !history.includes(digest));
     const permits = members
       .filter(({ wanted }) => wanted.hasPermit)
       .map(({ wanted }) => [`${wanted.member.name}/new-cluster`, null] as const);
-    if (digests.length + permits.length > 0)
-      this.folder.write({
-        [historyFile]: `${[...history, ...digests].slice(-historyLinesMax).join('\n')}\n`,
-        ...Object.fromEntries(permits),
-      });
+    const digests = members.map(({ wanted }) => wanted.digest);
+    const edits = { ...this.folder.sentStatesEdit(digests), ...Object.fromEntries(permits), ...this.sshUserEdit() };
+    if (Object.keys(edits).length > 0) this.folder.write(edits);
     const adopted = members.filter(({ action, found, wanted }) => action === 'none' && found.record.digest !== wanted.digest);
     await inParallel(adopted, (each) => this.#call(each, 'record', { hashes: each.wanted.hashes, digest: each.wanted.digest }));
-  }
-
-  #history(): readonly string[] {
-    return this.folder.has(historyFile) ? this.folder.read(historyFile).trim().split('\n') : [];
   }
 
   async #call({ wanted }: MemberPlan, operation: string, input: object): Promise<void> {

@@ -21,11 +21,27 @@ const closeMsMax = 2000;
 /** `job`: sshd needs a moment to notice a killed client. `work`: the last operation of that client can be an installation. */
 const lockSecondsMax = { job: 3, work: 900 } as const;
 const lockedExitCode = 75;
+/** ssh itself has failed. Other codes come from the machine. */
+const sshExitCode = 255;
 const responseCharactersMax = 16 * 1024 * 1024;
 const messageCharactersMax = 2000;
 const uploadBytesMax = 1024 * 1024;
 /** Start-up files of a shell can print other lines. */
 const responsePrefix = 'env-cli ';
+
+/** A session has failed. */
+export class Unreachable extends CliError {
+  /** The message without its advice. */
+  readonly problem: string;
+  /** The machine has responded, and refused the session. */
+  readonly isAlive: boolean;
+
+  constructor(problem: string, advice: string, isAlive: boolean) {
+    super(exitCodes.unavailable, `${problem}\n${advice}`);
+    this.problem = problem;
+    this.isAlive = isAlive;
+  }
+}
 
 /** One line for sh. It takes the locks, which end with their process, and starts deploy/machine/session.mjs. */
 function startScript(): string {
@@ -105,6 +121,15 @@ export class Machine {
     await this.call('append', { path, bytes: rest.toString('base64') });
   }
 
+  async *download(path: string): AsyncGenerator<Buffer> {
+    for (let offset = 0; ;) {
+      const chunk = Buffer.from(await this.call<string>('read', { path, offset }), 'base64');
+      if (chunk.length === 0) return;
+      offset += chunk.length;
+      yield chunk;
+    }
+  }
+
   async close(): Promise<void> {
     this.#ssh.stdin.end();
     const limit = setTimeout(() => {
@@ -153,12 +178,22 @@ export function printable(text: string): string {
     .join('\n  ');
 }
 
-function failureOf(code: number | null, messages: string, host: string, user: string): CliError {
+export function failureOf(code: number | null, messages: string, host: string, user: string): CliError {
   if (code === lockedExitCode)
     return new CliError(exitCodes.conflict, `another job works on ${host}. Wait for its end, and run the command again`);
   const trial = `ssh ${shellWord(`${user}@${host}`)} ${user === 'root' ? '' : 'sudo -n '}node --version`;
-  return new CliError(
-    exitCodes.unavailable,
-    `cannot reach ${host}: ${printable(messages) || 'ssh has ended'}\nCheck that '${trial}' asks nothing and shows 18 or newer, or set --ssh-user. For a lost machine, run 'env-cli cluster replace'`,
-  );
+  const check = `Check that '${trial}' asks nothing and shows 18 or newer`;
+  const said = printable(messages) || 'ssh has ended';
+  if (/Permission denied \(|Too many authentication failures/.test(messages))
+    return new Unreachable(`${host} refuses the login of ${user}: ${said}`, `Add your key, or set --ssh-user. ${check}`, true);
+  if (messages.includes('Host key verification failed'))
+    return new Unreachable(`ssh does not trust the key of ${host}: ${said}`, `Correct your file known_hosts. ${check}`, false);
+  if (/^sudo: |sudoers/m.test(messages) && code !== sshExitCode)
+    return new Unreachable(
+      `sudo fails for ${user} on ${host}: ${said}`,
+      `Allow sudo without a password, or set --ssh-user. ${check}`,
+      true,
+    );
+  if (code !== sshExitCode && code !== null) return new Unreachable(`the job cannot run on ${host}: ${said}`, check, code > 0);
+  return new Unreachable(`cannot reach ${host}: ${said}`, `${check}, or set --ssh-user`, false);
 }

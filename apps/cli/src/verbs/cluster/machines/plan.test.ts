@@ -18,7 +18,7 @@ function compared(wanted: Partial<WantedState>, found: Partial<MachineState>): C
   const running = { certificate: '', authorities: '', changedSinceStart: [], nextPackage: null, hasData: true, isRunning: true };
   return {
     wanted: { ...both, member, configuration: parseConfiguration(toml, ''), files: {}, digest: 'wanted', ...wanted },
-    found: { ...both, ...running, configuration: toml, record, ...found },
+    found: { ...both, ...running, isEnabled: true, nextConfiguration: null, configuration: toml, record, ...found },
   };
 }
 

@@ -9,6 +9,8 @@ import { type Hashes, isSamePackage, type PackageFacts, unitName, type WantedSta
 export interface MachineState {
   /** The file `member.toml`. Null if no member is installed. */
   readonly configuration: string | null;
+  /** The file that an interrupted job has staged. */
+  readonly nextConfiguration: string | null;
   readonly certificate: string;
   readonly authorities: string;
   /** Of the unit and the files in /etc/env-cli. */
@@ -22,6 +24,8 @@ export interface MachineState {
   readonly hasData: boolean;
   readonly hasPermit: boolean;
   readonly isRunning: boolean;
+  /** The member starts after a reboot. */
+  readonly isEnabled: boolean;
 }
 
 export interface Comparison {
@@ -69,7 +73,7 @@ export function planMembers(comparisons: readonly Comparison[], rules: PlanRules
     if (action === 'install' ? wanted.hasPermit && !isBootstrapped : found.hasData) continue;
     const folder = shellWord(rules.folderPath);
     throw refusedError(
-      `${host} does not have member ${id} with its data, and an empty member must not start under that id. Run 'env-cli cluster replace ${folder} ${id} ${shellWord(host)}'. If a majority is lost, see 'env-cli cluster restore --help'`,
+      `${host} does not have member ${id} with its data, and an empty member must not start under that id. Run 'env-cli cluster replace ${folder} ${id} ${shellWord(host)}'`,
     );
   }
   return plans;
@@ -92,7 +96,7 @@ function changeOf(comparison: Comparison, rules: PlanRules): MemberPlan {
   if (isOutdated && !rules.overwrites)
     throw new CliError(
       exitCodes.conflict,
-      `${rules.folderPath} is outdated: another copy of the folder has changed ${wanted.member.host}. Use that copy. If it is lost, copy the files of /etc/env-cli into this folder, or undo the changes with --overwrite`,
+      `${rules.folderPath} is outdated: another copy of the folder has changed ${wanted.member.host}. Use that copy, or run 'env-cli cluster fetch ${shellWord(rules.folderPath)}'. To undo its changes, add --overwrite`,
     );
   if (edited.length > 0 && !rules.overwrites) throw editedError(wanted, edited, rules);
   if (changesPackage && !rules.isUpgrade) requireRepair(comparison, rules);
@@ -164,8 +168,9 @@ export function planLines({ members, omitted }: Pick<Plan, 'members' | 'omitted'
       'edited since the member started':
         action === 'restart' ? found.changedSinceStart.filter((name) => name in wanted.hashes) : [],
     };
+    const unchanged = found.isEnabled ? 'no change' : 'enable the unit';
     return [
-      `member ${wanted.member.id} on ${wanted.member.host}: ${action === 'none' ? 'no change' : action}`,
+      `member ${wanted.member.id} on ${wanted.member.host}: ${action === 'none' ? unchanged : action}`,
       ...Object.entries(details).flatMap(([title, names]) =>
         names.length === 0 ? [] : `  ${title}: ${oneLine(names.join(', '))}`,
       ),

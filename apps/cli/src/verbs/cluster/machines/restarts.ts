@@ -8,6 +8,7 @@ import type { ClusterObserver } from '../../deploy/cluster-observer.ts';
 import { noMember, type RollLimits, rollLimitsOf, rollMembers, type RollPorts } from '../../deploy/rolling-update.ts';
 import { healthPollMs, idOf, isServing, journalOf, missingLeaderReason } from './cluster-checks.ts';
 import type { JobConnections } from './job-connections.ts';
+import { requireOpenPort } from './majority.ts';
 import type { MemberPlan, Plan } from './plan.ts';
 import { encoded } from './wanted-state.ts';
 
@@ -114,6 +115,11 @@ export class Restarts {
       const isSlow = isLate || performance.now() >= slowFromMs;
       const state = `${obstacle} ${isSlow}`;
       if (state === reported && !isLate) continue;
+      if (seen.length === 0 && isSlow)
+        await requireOpenPort(
+          this.#job,
+          members.map(({ wanted }) => wanted.member),
+        );
       const why = seen.length === 0 && isSlow ? await missingLeaderReason(this.#job, this.#job.folder) : obstacle;
       if (isLate) throw new CliError(exitCodes.unavailable, `the time of --wait has ended: ${why}`);
       await this.#report(`Waiting: ${why}.`);

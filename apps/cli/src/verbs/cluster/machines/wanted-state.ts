@@ -35,8 +35,8 @@ export interface WantedState {
 export const unitName = 'env-cli-server.service';
 const requiredNames = ['member.toml', 'ca.pem', 'member.pem', 'member-key.pem', unitName];
 /** Also the leftovers of editors, of file managers and of an interrupted write. */
-const unsentNames = /^(install|new-cluster|Thumbs\.db|desktop\.ini)$|^[.#]|(~|\.(bak|orig|swp|\d{2,}))$/;
-const fileBytesMax = 1024 * 1024;
+export const unsentNames = /^(install|new-cluster|Thumbs\.db|desktop\.ini)$|^[.#]|(~|\.(bak|orig|swp|\d{2,}))$/;
+export const fileBytesMax = 1024 * 1024;
 
 function hashOf(content: Buffer | string): string {
   return createHash('sha256').update(content).digest('hex');
@@ -48,6 +48,10 @@ function hashesOf(files: readonly (readonly [string, Buffer])[]): Hashes {
 
 export function encoded(files: Files): Record<string, string> {
   return Object.fromEntries(Object.entries(files).map(([name, bytes]) => [name, bytes.toString('base64')]));
+}
+
+export function decoded(files: Readonly<Record<string, string>>): Files {
+  return Object.fromEntries(Object.entries(files).map(([name, text]) => [name, Buffer.from(text, 'base64')]));
 }
 
 export function readPackage(root: string): Package {

@@ -1,14 +1,14 @@
 import { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
 
-import { hostsOf, issue, usualFormOf } from '@env-cli/certificates';
+import { type Credential, hostsOf, issue, usualFormOf } from '@env-cli/certificates';
 
 import { refusedError, usageError } from '../../../../errors/cli-error.ts';
 import { oneLine } from '../../../../output/text.ts';
-import { CertificateFolder } from '../../../program/certificate-folder.ts';
 import { addressOf, isHost } from '../../init/cluster-plan.ts';
 import { memberEdits } from '../../init/member-folder.ts';
 import type { ClusterFolder, FolderEdits, FolderMember } from '../cluster-folder.ts';
+import { authorityIn } from '../renew/authorities.ts';
 import { type OptionChanges, withOptions } from './edited-configuration.ts';
 
 /** A member of the folder, and the member that takes its settings to another machine. */
@@ -58,8 +58,13 @@ export function regionAddressChanges(folder: ClusterFolder, member: FolderMember
   return after.join() === before.join() ? {} : { 'distributed.region_advertise': after };
 }
 
-/** The configuration and a new certificate for `move.to`. */
-export async function movedMemberEdits(folder: ClusterFolder, move: Move, changes: OptionChanges): Promise<FolderEdits> {
+/** The configuration and a new certificate for `move.to`. The signer is the CA of the folder by default. */
+export async function movedMemberEdits(
+  folder: ClusterFolder,
+  move: Move,
+  changes: OptionChanges,
+  signer?: Credential,
+): Promise<FolderEdits> {
   const { from, to } = move;
   const configuration = withOptions(folder.read(`${from.name}/member.toml`), {
     'server.member_id': to.id,
@@ -68,7 +73,7 @@ export async function movedMemberEdits(folder: ClusterFolder, move: Move, change
   });
   const { hosts, days } = certifiedIn(folder, `${from.name}/member.pem`);
   const holder = { memberId: to.id, hosts: [...new Set([to.host, ...hosts.filter((host) => host !== from.host)])] };
-  const credential = await issue(new CertificateFolder(folder.pathOf('certs')).authority(), holder, days);
+  const credential = await issue(signer ?? authorityIn(folder, 'ca'), holder, days);
   return memberEdits({ id: to.id, configuration, credential, shared: {} });
 }
 

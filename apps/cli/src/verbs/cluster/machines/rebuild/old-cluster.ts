@@ -1,32 +1,116 @@
-import { once } from 'node:events';
-import { connect } from 'node:tls';
-
 import { CliError, exitCodes } from '../../../../errors/cli-error.ts';
-import { hostIn, portIn } from './moved-member.ts';
+import { oneLine } from '../../../../output/text.ts';
+import type { ClusterFolder } from '../cluster-folder.ts';
+import type { Job } from '../job.ts';
+import { belongsTo, type Reached, type Survey, surveyMachines } from '../machine-survey.ts';
+import { isMajority, strongReadFailure } from '../majority.ts';
+import { probeMember } from '../member-probe.ts';
+import { hostIn, peerAddressOf, portIn } from './moved-member.ts';
 
-const handshakeMsMax = 5000;
+/** What a restore knows about the machines of the cluster that it replaces. */
+export interface OldCluster {
+  /** The machines that have a member of this cluster, with or without data. */
+  readonly survivors: readonly Reached[];
+  /** The machines that ssh has not reached, so their members can run, or start again. */
+  readonly unchecked: Survey['unreached'];
+  /** The addresses that have not responded at all. */
+  readonly silent: readonly string[];
+  /** The members that are not known to be lost could elect a leader. */
+  readonly canHaveMajority: boolean;
+}
 
-/** Refuses if a member runs at one of the addresses. A handshake shows that without a leader and without rights. */
-export async function requireStopped(addresses: readonly string[]): Promise<void> {
-  const results = await Promise.all(addresses.map(hasMember));
-  const running = addresses.filter((_, at) => results[at]);
-  if (running.length === 0) return;
-  throw new CliError(
-    exitCodes.conflict,
-    `the cluster still responds at ${running.join(', ')}. Nothing was changed. If it has a leader, use 'env-cli cluster replace'. ` +
-      "Otherwise run 'systemctl disable --now env-cli-server' there, and see docs/operating.md: its data can be newer than the backup",
+/** Refuses if the old cluster serves, or has a running member that the restore cannot stop. Changes nothing. */
+export async function examineOldCluster(
+  job: Job,
+  folder: ClusterFolder,
+  { addresses, otherHosts }: { readonly addresses: readonly string[]; readonly otherHosts: readonly string[] },
+): Promise<OldCluster> {
+  const hostOf = (address: string): string =>
+    folder.members.find((member) => folder.configurationOf(member).apiAddress === address)?.host ?? hostIn(address);
+  const [survey, results] = await Promise.all([
+    surveyMachines(job, [...addresses.map(hostOf), ...otherHosts]),
+    Promise.all(addresses.map((address) => probeMember(address))),
+  ]);
+  const survivors = survey.reached.filter((each) => belongsTo(folder.clusterId, each));
+  const unchecked = survey.unreached.filter(({ host }) => addresses.map(hostOf).includes(host));
+  const isUnchecked = (host: string): boolean => unchecked.some((each) => each.host === host);
+  const responding = addresses.filter((_, at) => results[at] === 'member');
+  const running = survivors.filter(({ found }) => found.isRunning && found.hasData).map(({ host }) => host);
+  if (responding.length > 0) await requireNoLeader(job, folder);
+  if (isMajority(running.length, folder.members))
+    throw conflict(
+      `the cluster still responds: a majority of its members runs, on ${running.join(', ')}. Nothing was changed. To find out why it does not serve, run 'env-cli doctor'. To give it up, first run ${stopCommands(job, running)}`,
+    );
+  const seen = [...responding.map(hostOf).filter(isUnchecked), ...(await seenByMachines(job, folder, survey))];
+  const unstoppable = unchecked.find(({ host }) => seen.includes(host));
+  if (unstoppable !== undefined)
+    throw conflict(
+      `the cluster still responds on ${unstoppable.host}, and the restore cannot stop that member or take its data. Nothing was changed.\n${unstoppable.error.message}`,
+    );
+  return {
+    survivors,
+    unchecked,
+    silent: addresses.filter((address, at) => results[at] === 'silent' && isUnchecked(hostOf(address))),
+    canHaveMajority: isMajority(survivors.filter(({ found }) => found.hasData).length + unchecked.length, folder.members),
+  };
+}
+
+/** For a restore that continues. Returns the addresses that have not responded. */
+export async function requireStopped(job: Job, addresses: readonly string[]): Promise<readonly string[]> {
+  const results = await Promise.all(addresses.map((address) => probeMember(address)));
+  const running = addresses.filter((_, at) => results[at] === 'member');
+  if (running.length === 0) return addresses.filter((_, at) => results[at] === 'silent');
+  throw conflict(
+    `the old cluster still responds at ${running.join(', ')}, and its data can be newer. Nothing was changed. To continue without it, run ${stopCommands(job, running.map(hostIn))}, and then the command again`,
   );
 }
 
-async function hasMember(address: string): Promise<boolean> {
-  // An old copy of the folder can lack the present CA. Nothing is sent over this connection.
-  const socket = connect({ host: hostIn(address), port: portIn(address), rejectUnauthorized: false, ALPNProtocols: ['h2'] });
-  try {
-    await once(socket, 'secureConnect', { signal: AbortSignal.timeout(handshakeMsMax) });
-    return socket.getPeerCertificate().subjectaltname?.includes('URI:env-cli://member/') === true;
-  } catch {
-    return false;
-  } finally {
-    socket.on('error', () => undefined).destroy();
-  }
+export function silenceLines(silent: readonly string[]): string[] {
+  return silent.length === 0
+    ? []
+    : [`Warning: ${silent.join(', ')} did not respond. A member can still serve other clients there.`];
+}
+
+export function uncheckedLines({ unchecked, silent }: OldCluster): string[] {
+  return [
+    ...unchecked.map(({ host, error }) => `Not checked: ${host} (${oneLine(error.problem.split('\n')[0]!)}).`),
+    ...silenceLines(silent),
+    ...(unchecked.length === 0
+      ? []
+      : ['The restore takes no data from these machines. Make sure that they are off, and stay off.']),
+  ];
+}
+
+async function requireNoLeader(job: Job, folder: ClusterFolder): Promise<void> {
+  if (!folder.has(`certs/user-${folder.wantedAdmin(job.flags.admin)}.pem`)) return;
+  const client = await job.client({ folder });
+  if ((await strongReadFailure(client)) !== null || (await client.cluster.status()).clusterId !== folder.clusterId) return;
+  throw conflict(
+    `the cluster still responds, and has a leader. Nothing was changed. For a lost machine, run '${job.command('replace', 'ID', 'HOST')}'. To give up its data, first run ${stopCommands(
+      job,
+      folder.members.map(({ host }) => host),
+    )}`,
+  );
+}
+
+/** The unreached hosts whose members respond to one of the reached machines. */
+async function seenByMachines(job: Job, folder: ClusterFolder, { reached, unreached }: Survey): Promise<string[]> {
+  const members = folder.members.filter(({ host }) => unreached.some((each) => each.host === host));
+  const seen = await Promise.all(
+    reached.flatMap(({ host }) =>
+      members.map(async (member) => {
+        const port = portIn(peerAddressOf(folder, { from: member, to: member }));
+        return (await (await job.machine(host)).call<boolean>('hasMember', { host: member.host, port })) ? [member.host] : [];
+      }),
+    ),
+  );
+  return seen.flat();
+}
+
+function stopCommands(job: Job, hosts: readonly string[]): string {
+  return hosts.map((host) => `'${job.systemctlCommand(host, 'disable')}'`).join(', ');
+}
+
+function conflict(message: string): CliError {
+  return new CliError(exitCodes.conflict, message);
 }

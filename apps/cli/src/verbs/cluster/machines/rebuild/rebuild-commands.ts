@@ -33,15 +33,21 @@ export function addReplaceVerb(cluster: Command, state: ProgramState): void {
 export function addRestoreVerb(cluster: Command, state: ProgramState): void {
   const restore = cluster
     .command('restore')
-    .description('Rebuild a lost cluster from a backup on empty machines')
+    .description('Rebuild a cluster that has lost its majority, from its survivors or a backup')
     .argument('<folder>', folderHelp)
-    .option('--from <source>', 'a backup, or a URL or directory with backups (default: backup.url)')
+    .option(
+      '--from <source>',
+      'a backup, or a URL or directory with backups (default: the newest data of the survivors and at backup.url)',
+    )
     .option('--machines <hosts>', 'one host for each member, separated by commas (default: the old hosts)', filledNamesArgument)
     .option('--access-admin <name>', 'replace the access rules of the backup by this administrator');
   addExamples(
     addJobOptions(restore),
-    ['env-cli cluster restore prod --from s3://acme-backups/prod --machines 10.0.0.4,10.0.0.5,10.0.0.6'],
-    "The restored cluster takes the targets of all mirrors. For a test, use 'env-cli backup drill'.",
+    [
+      'env-cli cluster restore prod --machines 10.0.0.4,10.0.0.5,10.0.0.3',
+      'env-cli cluster restore prod --from s3://acme-backups/prod --machines 10.0.0.4,10.0.0.5,10.0.0.6',
+    ],
+    "A machine is empty, or a survivor, whose data is moved aside.\nThe restored cluster takes the targets of all mirrors. For a test, use 'env-cli backup drill'.",
   );
   setAction<RestoreFlags>(restore, state, async (invocation, { one }, flags) => {
     await (await import('./restore.ts')).restore(invocation, one(0), flags);

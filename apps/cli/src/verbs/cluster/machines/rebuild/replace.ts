@@ -8,13 +8,15 @@ import { locationsOf } from '../../init/locations.ts';
 import { type ClusterFolder, type FolderEdits, type FolderMember, markerEdit } from '../cluster-folder.ts';
 import type { JobFlags } from '../job-options.ts';
 import { type Job, runJob } from '../job.ts';
+import { surveyMachines } from '../machine-survey.ts';
+import { requireMajority } from '../majority.ts';
 import { cancel, isCancellation } from './cancel-replacement.ts';
 import { updateClients } from './client-addresses.ts';
 import { withOptions } from './edited-configuration.ts';
 import { leftoverEdits, moveInheritedFiles, withInheritedFiles } from './inherited-files.ts';
 import { checkedHost, machinesEdit } from './moved-member.ts';
 import { packageUpdateFor } from './outdated-package.ts';
-import { hasVote, lockReachable, requireCompleteFolder, requireMasterKey, requireSurvival } from './replacement-checks.ts';
+import { hasVote, requireCompleteFolder, requireMasterKey, requireSurvival } from './replacement-checks.ts';
 import { begunReplacement, locationChanges, planReplacement, type Replacement } from './replacement-plan.ts';
 import { retireMachine } from './retire-machine.ts';
 import { hasInstallationOf, uninstall } from './reused-machine.ts';
@@ -43,9 +45,14 @@ export async function replace(
   if (flags.location !== undefined) locationsOf({ locations: [flags.location] }, 1);
   await runJob(invocation, { verb: 'replace', path, flags }, async (job) => {
     const { folder } = job;
-    const reached = await lockReachable(job);
     const begun = begunReplacement(folder);
-    const client = await job.client({ folder: withOldMember(folder, begun?.leaving[0]) });
+    const all = withOldMember(folder, begun?.leaving[0]);
+    const survey = await surveyMachines(
+      job,
+      all.members.map(({ host }) => host),
+    );
+    const client = await job.client({ folder: all });
+    await requireMajority(job, client, survey, request);
     const known = await membersAtLeader(folder, client);
     const isMember = (memberId: number): boolean => known.members.some((member) => member.memberId === memberId);
     const there = folder.members.find(({ host }) => host === request.host);
@@ -59,7 +66,7 @@ export async function replace(
     const reused = replacement.leaving.findLast(({ host }) => host === request.host);
     const uninstalls = installs && reused !== undefined && (await hasInstallationOf(job, reused));
     const view = withInheritedFiles(folder.with(edits), replacement);
-    if (begun === null && flags.overwrite !== true) requireCompleteFolder(folder, reached, id);
+    if (begun === null && flags.overwrite !== true) requireCompleteFolder(job, survey.reached, [id]);
     if (uninstalls) await requireMasterKey(view, replacement.joining, client);
     if (installs) requireSurvival(known, replacement, flags);
     const update = installs ? packageUpdateFor(folder, known.level) : null;
@@ -98,7 +105,6 @@ async function membersAtLeader(
     throw refusedError(
       `the machines of ${path} run the cluster ${status.clusterId}, not ${clusterId}. Use the folder of that cluster`,
     );
-  // Only a leader returns the level, so this call also refuses a cluster that has lost its majority.
   const { members, level } = await cluster.level();
   return { ...(await cluster.members()), members, level };
 }
@@ -137,7 +143,7 @@ function replaceable(folder: ClusterFolder, members: readonly MemberInfo[], id: 
   );
   if (stranger !== undefined)
     throw refusedError(
-      `the cluster has the voter ${stranger.memberId}, which ${folder.pathOf('machines')} lacks. Use the newest copy of the folder`,
+      `the cluster has the voter ${stranger.memberId}, which ${folder.pathOf('machines')} lacks. Use the newest copy of the folder, or run 'env-cli cluster fetch ${shellWord(folder.path)}'`,
     );
   if (members.some(({ memberId, role }) => memberId === id && role === 'learner'))
     throw refusedError(

@@ -1,49 +1,35 @@
 import type { Client, MembersAnswer } from '@env-cli/client';
 import { endedSurvival, type LocatedMember, loseRedundancyConfirmation } from '@env-cli/operating';
+import { shellWord } from '@env-cli/support';
 
 import { CliError, exitCodes, refusedError } from '../../../../errors/cli-error.ts';
 import { oneLine } from '../../../../output/text.ts';
 import type { ClusterFolder, FolderMember } from '../cluster-folder.ts';
-import type { Job } from '../job.ts';
+import type { JobConnections } from '../job-connections.ts';
+import type { Reached } from '../machine-survey.ts';
 import { idOfKey } from '../master-keys.ts';
-import type { MachineState } from '../plan.ts';
 import { packagePathOf, readPackage, wantedStateOf } from '../wanted-state.ts';
 import type { Replacement } from './replacement-plan.ts';
 
-interface Reached {
-  readonly member: FolderMember;
-  readonly found: MachineState;
-}
-
-/** Refuses while another job works on any machine of the cluster. */
-export async function lockReachable(job: Job): Promise<readonly Reached[]> {
-  const reach = async (member: FolderMember): Promise<Reached[]> => {
-    try {
-      return [{ member, found: await (await job.machine(member.host)).inspect() }];
-    } catch (error) {
-      if (error instanceof CliError && error.exitCode !== exitCodes.conflict) return [];
-      throw error;
-    }
-  };
-  return (await Promise.all(job.folder.members.map(reach))).flat();
-}
-
-/** The new member gets only what the folder has. Refuses an outdated folder, and edits on the machine of member `id`. */
-export function requireCompleteFolder(folder: ClusterFolder, reached: readonly Reached[], id: number): void {
-  const sent = folder.has('sent-states') ? folder.read('sent-states') : '';
-  for (const { member, found } of reached.filter((each) => each.found.configuration?.includes(folder.clusterId))) {
+/** The new member gets only what the folder has. Refuses an outdated folder, and edits on the machines of the members `ids`. */
+export function requireCompleteFolder(job: JobConnections, reached: readonly Reached[], ids: readonly number[]): void {
+  const { folder } = job;
+  const sent = folder.sentStates;
+  for (const member of folder.members) {
+    const found = reached.find(({ host }) => host === member.host)?.found;
+    if (found?.configuration?.includes(folder.clusterId) !== true) continue;
     const wanted = wantedStateOf(folder, member, readPackage(packagePathOf(folder, member)));
     const { digest, hashes } = found.record;
     if (digest !== null && digest !== wanted.digest && !sent.includes(digest))
       throw new CliError(
         exitCodes.conflict,
-        `${folder.path} is outdated: another copy of the folder has changed ${member.host}. Use that copy, or add --overwrite`,
+        `${folder.path} is outdated: another copy of the folder has changed ${member.host}. Nothing was changed. Use that copy, or run '${job.command('fetch')}'. To undo its changes, add --overwrite`,
       );
     const edited = Object.keys(found.hashes).filter((name) => ![hashes[name], wanted.hashes[name]].includes(found.hashes[name]));
-    if (member.id === id && edited.length > 0)
+    if (ids.includes(member.id) && edited.length > 0)
       throw new CliError(
         exitCodes.conflict,
-        `${member.host} has edits that the new member would lack: ${oneLine(edited.join(', '))}. Copy these files into ${folder.pathOf(member.name)}, or add --overwrite to give them up`,
+        `${member.host} has edits that the new member would lack: ${oneLine(edited.join(', '))}. To keep them, run '${job.command('fetch')}'. To give them up, add --overwrite`,
       );
   }
 }
@@ -56,7 +42,7 @@ export async function requireMasterKey(folder: ClusterFolder, { name }: FolderMe
   if (masterKey === '' || keyHolders.length > 0 || text.match(/^[\w+/]{43}=/gm)?.some((line) => idOfKey(line) === masterKey))
     return;
   throw refusedError(
-    `${folder.path} lacks the master key ${masterKey} of the cluster. Nothing was changed. Copy /etc/env-cli/master.key from a running member into the folder of each member`,
+    `${folder.path} lacks the master key ${masterKey} of the cluster. Nothing was changed. Run 'env-cli cluster fetch ${shellWord(folder.path)}'`,
   );
 }
 

@@ -4,6 +4,7 @@ import type { ClusterFolder, FolderEdits } from '../cluster-folder.ts';
 import { type FolderKey, keptKeysFolder, masterKeysIn } from '../master-keys.ts';
 import { authorityIn } from '../renew/authorities.ts';
 import { adminEdits, regionCertificatesIn, regionEdits } from '../renew/certificate-edits.ts';
+import { replacementAtOnce } from '../renew/stages.ts';
 import { checkedHost, machinesEdit, type Move, movedMemberEdits, peerAddressOf, regionAddressChanges } from './moved-member.ts';
 
 const renewedDays = 365;
@@ -30,16 +31,19 @@ export async function restoredMemberEdits(folder: ClusterFolder, moves: readonly
   return edits;
 }
 
-/** Renews expired certificates of the administrator and the region, because `cluster renew` needs the lost machines. */
-export async function expiredCertificateEdits(folder: ClusterFolder, admin: string, now: Date): Promise<FolderEdits> {
+/** Renews expired certificates, and replaces a CA without its key, because `cluster renew` needs the lost machines. */
+export async function certificateEdits(folder: ClusterFolder, admin: string, now: Date): Promise<FolderEdits> {
   const renewal = { admin, days: renewedDays, isContinued: false, federation: folder };
-  const ofAdmin = hasExpired(folder.read(`certs/user-${admin}.pem`), now);
+  const hasKey = folder.has('certs/ca-key.pem');
+  const ofAdmin = hasKey && hasExpired(folder.read(`certs/user-${admin}.pem`), now);
   const ofRegion = [...regionCertificatesIn(folder).keys()].some((certificate) => hasExpired(certificate, now));
   if (ofRegion && !folder.has('certs/federation-ca-key.pem'))
     throw refusedError(
       `the certificate of the region has expired. Nothing was changed. For this restore, copy federation-ca-key.pem from the folder of the first region to ${folder.pathOf('certs')}`,
     );
   return {
+    ...(!hasKey &&
+      (await replacementAtOnce(folder, { ...renewal, federation: null, lost: folder.members.map(({ id }) => id) })).edits),
     ...(ofAdmin && (await adminEdits(folder, authorityIn(folder, 'ca'), renewal))),
     ...(ofRegion && (await regionEdits(folder, renewal))),
   };

@@ -1,26 +1,29 @@
-import { EnvCliError } from '@env-cli/client';
-import type { BackupFacts } from '@env-cli/snapshot-file';
-import { shellWord } from '@env-cli/support';
-
 import { CliError, exitCodes, refusedError } from '../../../../errors/cli-error.ts';
 import type { Invocation } from '../../../../invocation.ts';
 import { printMessage } from '../../../../output/io.ts';
-import { formatAge, formatCount, oneLine } from '../../../../output/text.ts';
-import { replaceContextFiles } from '../../../../settings/context-files.ts';
+import { oneLine } from '../../../../output/text.ts';
 import { withBackupFile } from '../../../backup/stored-backups.ts';
-import { type ClusterFolder, type FolderEdits, markerEdit } from '../cluster-folder.ts';
+import type { ClusterFolder, FolderEdits } from '../cluster-folder.ts';
 import { FolderBackups } from '../folder-backups.ts';
 import type { JobFlags } from '../job-options.ts';
 import { type Job, runJob } from '../job.ts';
-import { outdatedContexts } from '../renew/own-contexts.ts';
-import { apiAddressesOf, updateClients } from './client-addresses.ts';
+import { belongsTo, type Reached } from '../machine-survey.ts';
+import type { Plan } from '../plan.ts';
+import { presentAuthority } from '../renew/authorities.ts';
+import { distrustingContexts } from '../renew/own-contexts.ts';
+import { apiAddressesOf } from './client-addresses.ts';
 import { leftoverEdits, moveInheritedFiles, withInheritedFiles } from './inherited-files.ts';
 import type { Move } from './moved-member.ts';
-import { requireStopped } from './old-cluster.ts';
+import { newestData, recoveredFile } from './newest-data.ts';
+import { examineOldCluster, type OldCluster, requireStopped, silenceLines, uncheckedLines } from './old-cluster.ts';
 import { packageUpdateFor } from './outdated-package.ts';
+import { requireCompleteFolder } from './replacement-checks.ts';
 import { begunReplacement } from './replacement-plan.ts';
+import { finishRestore } from './restore-ending.ts';
+import { authorityLines, backupLines, consequenceLines, doubtOf, survivorLines } from './restore-lines.ts';
 import { restoreMachine } from './restore-machine.ts';
-import { expiredCertificateEdits, masterKeyEdits, movesOf, restoredMemberEdits } from './restore-plan.ts';
+import { begunRestore, noteProgress, type Restore, restoreEdit } from './restore-marker.ts';
+import { certificateEdits, masterKeyEdits, movesOf, restoredMemberEdits } from './restore-plan.ts';
 
 export interface RestoreFlags extends JobFlags {
   readonly from?: string;
@@ -29,90 +32,224 @@ export interface RestoreFlags extends JobFlags {
 }
 
 interface Request {
-  readonly source: string;
+  /** Undefined: the newest data of the survivors and at `backup.url`. */
+  readonly from: string | undefined;
   readonly moves: readonly Move[];
   readonly accessAdmin: string | undefined;
-  /** Another request begins a new restore. */
-  readonly words: readonly string[];
 }
 
-/** The marker of the job contains it, so that all machines get the same backup. */
-interface Restore {
-  readonly origin: string;
-  readonly digest: string;
+/** The part of the plan that does not depend on the data. */
+interface Outline {
+  readonly request: Request;
+  /** Without an unfinished replacement. */
+  readonly folder: ClusterFolder;
+  readonly old: OldCluster;
   readonly earlierAddresses: readonly string[];
-  readonly hasEarlierKey: boolean;
-  /** All machines have had their data. A member may have voted since, so none gets the backup again. */
-  readonly isWritten: boolean;
+  /** The survivors that get a member of the new cluster. */
+  readonly vacated: readonly string[];
+  readonly edits: FolderEdits;
 }
 
 /** `env-cli cluster restore FOLDER`. */
 export async function restore(invocation: Invocation, path: string, given: RestoreFlags): Promise<void> {
-  const { accessAdmin } = given;
+  const { from, accessAdmin } = given;
   const flags = accessAdmin === undefined ? given : { ...given, admin: accessAdmin };
   await runJob(invocation, { verb: 'restore', path, flags }, async (job) => {
     const { folder } = job;
-    folder.adminName(flags.admin);
-    const source = flags.from ?? new FolderBackups(folder).url();
-    const moves = movesOf(folder, flags.machines);
-    const words = ['--from', source, '--machines', moves.map(({ to }) => to.host).join(',')];
-    if (accessAdmin !== undefined) words.push('--access-admin', accessAdmin);
-    const request = { source, moves, accessAdmin, words };
+    if (folder.has('certs/ca-key.pem')) folder.adminName(flags.admin);
+    const request = { from, moves: movesOf(folder, flags.machines), accessAdmin };
     const begun = begunRestore(folder);
-    const isSame = begun !== null && folder.marker!.words.join(' ') === words.join(' ');
-    if (await (isSame ? resume(job, request, begun) : begin(job, request))) await finish(job, begunRestore(folder)!);
+    // Version 0.5.0 wrote the default of --from into the marker. Another request begins a new restore.
+    const forms = [request, { ...request, from: from ?? backupUrlOf(folder) ?? undefined }];
+    const isSame = begun !== null && forms.some((form) => wordsOf(form).join(' ') === folder.marker!.words.join(' '));
+    if (await (isSame ? resume(job, request, begun) : begin(job, request))) await finishRestore(job, begunRestore(folder)!);
   });
 }
 
-function begunRestore({ marker }: ClusterFolder): Restore | null {
-  return marker?.verb === 'restore' ? (JSON.parse(marker.data!['restore']!) as Restore) : null;
+function wordsOf({ from, moves, accessAdmin }: Request): string[] {
+  const options = { '--from': from, '--machines': moves.map(({ to }) => to.host).join(','), '--access-admin': accessAdmin };
+  return Object.entries(options).flatMap(([name, value]) => (value === undefined ? [] : [name, value]));
+}
+
+function backupUrlOf(folder: ClusterFolder): string | null {
+  try {
+    return new FolderBackups(folder).url();
+  } catch (error) {
+    if (error instanceof CliError && error.exitCode === exitCodes.usage) return null;
+    throw error;
+  }
+}
+
+function idsOf({ moves }: Request): number[] {
+  return moves.map(({ to }) => to.id);
 }
 
 /** Returns false for a dry run. */
 async function begin(job: Job, request: Request): Promise<boolean> {
-  const { source, moves, words } = request;
+  const outline = await outlineOf(job, request);
+  const { folder, old, vacated, edits } = outline;
+  const backups = new FolderBackups(folder);
+  const withData = old.survivors.filter(({ found }) => found.hasData && found.configuration !== null);
+  const takesSurvivors = request.from === undefined && (withData.length > 0 || folder.has(recoveredFile));
+  if (job.flags.overwrite !== true && (takesSurvivors || vacated.length > 0) && begunRestore(folder) === null) {
+    const reused = folder.members.filter(({ host }) => vacated.includes(host)).map(({ id }) => id);
+    requireCompleteFolder(
+      job,
+      takesSurvivors ? old.survivors : old.survivors.filter(({ host }) => vacated.includes(host)),
+      reused,
+    );
+  }
+  if (!takesSurvivors)
+    return await withBackupFile(job.invocation, request.from ?? backups.url(), backups.sourceOptions(), async (file, origin) => {
+      const { plan, lines, write } = await planWith(job, outline, { file, origin, description: origin });
+      const newer = withData.map(
+        ({ host }) => `Warning: the data on ${host} can be newer. Without --from, the restore takes it.`,
+      );
+      if (!(await confirm(job, outline, plan, [...lines, ...newer]))) return false;
+      await job.sendPackages(plan);
+      await whileStopped(job, old.survivors, write);
+      await install(job, request, file);
+      return true;
+    });
+
+  const url = backupUrlOf(folder);
+  const sources = [
+    ...withData.map(({ host }) => `the data on ${host}`),
+    ...(folder.has(recoveredFile) ? [folder.pathOf(recoveredFile)] : []),
+  ];
+  const line = `The members start from the newest of: ${[...sources, ...(url === null ? [] : [oneLine(url)])].join(', ')}.`;
+  const plan = await job.check({ folder: folder.with(edits), newMembers: idsOf(request), vacated });
+  if (!(await confirm(job, outline, plan, [line, 'Writes that only the lost machines had are lost.']))) return false;
+  // The survivors still serve eventual reads, so they run until the new machines have accepted their files.
+  await job.sendPackages(plan);
+  const commandWith = (from: string): string => job.command('restore', ...wordsOf({ ...request, from }));
+  const source = await whileStopped(job, old.survivors, async () => {
+    const newest = await newestData(job, backups, withData, { url, commandWith });
+    await withBackupFile(job.invocation, newest.source, backups.sourceOptions(), async (file, origin) => {
+      const { lines, write } = await planWith(job, outline, { file, origin, description: newest.description });
+      for (const each of lines) await printMessage(job.invocation.io, each);
+      await write();
+    });
+    return newest.source;
+  });
+  await withBackupFile(job.invocation, source, backups.sourceOptions(), (file) => install(job, request, file));
+  return true;
+}
+
+async function outlineOf(job: Job, request: Request): Promise<Outline> {
   const replacement = begunReplacement(job.folder);
   const folder = replacement === null ? job.folder : withInheritedFiles(job.folder, replacement);
   const earlierAddresses = [
     ...new Set([...((replacement ?? begunRestore(folder))?.earlierAddresses ?? []), ...apiAddressesOf(folder)]),
   ];
-  await requireStopped(earlierAddresses);
-  for (const move of moves) await requireEmpty(job, move);
+  const targets = request.moves.map(({ to }) => to.host);
+  const old = await examineOldCluster(job, folder, { addresses: earlierAddresses, otherHosts: targets });
+  for (const host of targets) await requireUsable(job, host);
+  const vacated = targets.filter((host) => old.survivors.some((each) => each.host === host));
+  const certified = await certificateEdits(folder, folder.wantedAdmin(job.flags.admin), job.invocation.io.now());
+  const edits = { ...certified, ...(await restoredMemberEdits(folder.with(certified), request.moves)) };
+  return { request, folder, old, earlierAddresses, vacated, edits };
+}
+
+async function requireUsable(job: Job, host: string): Promise<void> {
+  const found = await (await job.machine(host)).inspect();
+  if ((!found.hasData && found.configuration === null) || belongsTo(job.folder.clusterId, { host, found })) return;
+  const what =
+    found.configuration === null
+      ? 'the data of a member in /var/lib/private/env-cli'
+      : 'a member of another cluster in /etc/env-cli';
+  throw new CliError(exitCodes.conflict, `${host} has ${what}. Nothing was changed. Name another machine with --machines`);
+}
+
+function confirm(
+  job: Job,
+  { request, folder, old, vacated, earlierAddresses }: Outline,
+  plan: Plan,
+  dataLines: readonly string[],
+): Promise<boolean> {
+  const distrusting = distrustingContexts(job.invocation.io.env, folder, earlierAddresses);
+  const lines = [
+    ...dataLines,
+    ...survivorLines(old, vacated),
+    ...uncheckedLines(old),
+    ...authorityLines(folder, distrusting),
+    ...consequenceLines(request.accessAdmin),
+  ];
+  const doubt = doubtOf(folder, old, { vacated, distrusting, takesNewest: request.from === undefined });
+  const command = job.command('restore', ...wordsOf(request), ...(job.flags.overwrite === true ? ['--overwrite'] : []), '--yes');
+  return job.confirm(plan, lines, doubt && `${doubt}. Nothing was changed. If the plan is right, run '${command}'`);
+}
+
+/** Makes the refusals that depend on the data. After `write`, only a restore can continue with the folder. */
+async function planWith(
+  job: Job,
+  { request, folder, old, earlierAddresses, vacated, edits }: Outline,
+  { file, origin, description }: { readonly file: string; readonly origin: string; readonly description: string },
+): Promise<{ readonly plan: Plan; readonly lines: readonly string[]; readonly write: () => Promise<void> }> {
   const backups = new FolderBackups(folder);
-  return await withBackupFile(job.invocation, source, backups.sourceOptions(), async (file, origin) => {
-    const backup = await backups.check(file);
-    const keyEdits = masterKeyEdits(folder, backups.keyOf(backup, origin));
-    const hasEarlierKey = Object.keys(keyEdits).length > 0;
-    const begun: Restore = { origin, digest: backup.facts.digest, earlierAddresses, hasEarlierKey, isWritten: false };
-    const edits: FolderEdits = {
-      ...keyEdits,
-      ...(await expiredCertificateEdits(folder, folder.adminName(job.flags.admin), job.invocation.io.now())),
-      ...(await restoredMemberEdits(folder, moves)),
-      ...markerEdit({ verb: 'restore', words, data: { restore: JSON.stringify(begun) } }),
-    };
-    const update = packageUpdateFor(job.folder, backup.facts.featureLevel);
-    const plan = await job.check({
-      folder: folder.with(edits),
-      newMembers: idsOf(request),
-      ...(update && { package: update.package }),
-    });
-    if (!(await job.confirm(plan, [...planLines(origin, backup.facts, request), ...(update ? [update.line] : [])]))) return false;
-    await job.step('Writing the machines and their certificates into the folder');
-    if (replacement !== null) moveInheritedFiles(job.folder, replacement);
-    update?.write();
-    job.folder.write({ ...edits, ...(replacement && leftoverEdits(replacement)) });
-    await install(job, request, file);
-    return true;
+  const backup = await backups.check(file);
+  const keyEdits = masterKeyEdits(folder, backups.keyOf(backup, description));
+  const suffix = `.before-${job.invocation.io.now().toISOString().replace(/[:.]/g, '')}`;
+  const marker = restoreEdit(wordsOf(request), {
+    origin,
+    description,
+    digest: backup.facts.digest,
+    earlierAddresses,
+    hasEarlierKey: Object.keys(keyEdits).length > 0,
+    isWritten: false,
+    aside: { hosts: vacated, suffix, isDone: false },
+    retired: folder.has('certs/ca-key.pem') ? (begunRestore(folder)?.retired ?? '') : presentAuthority(folder),
+    unchecked: old.unchecked.map(({ host }) => host),
   });
+  const allEdits = { ...edits, ...keyEdits, ...marker };
+  const update = packageUpdateFor(job.folder, backup.facts.featureLevel);
+  const scope = { folder: folder.with(allEdits), newMembers: idsOf(request), vacated };
+  return {
+    plan: await job.check({ ...scope, ...(update && { package: update.package }) }),
+    lines: [...backupLines(description, backup.facts, origin !== folder.pathOf(recoveredFile)), ...(update ? [update.line] : [])],
+    write: async () => {
+      const replacement = begunReplacement(job.folder);
+      await job.step('Writing the machines and their certificates into the folder');
+      if (replacement !== null) moveInheritedFiles(job.folder, replacement);
+      update?.write();
+      job.folder.write({ ...allEdits, ...(replacement && leftoverEdits(replacement)) });
+    },
+  };
+}
+
+/** Disables all survivors, so that none can help the old cluster to a majority. Those that ran start again if `work` fails. */
+async function whileStopped<T>(job: Job, survivors: readonly Reached[], work: () => Promise<T>): Promise<T> {
+  try {
+    for (const { host } of survivors) {
+      await job.step(`Stopping and disabling the old member on ${host}`);
+      await (await job.machine(host)).call('disable');
+    }
+    return await work();
+  } catch (error) {
+    for (const { host } of survivors.filter(({ found }) => found.isRunning)) {
+      await job.step(`Starting the old member on ${host} again`);
+      await (
+        await job.machine(host)
+      )
+        .call('enable')
+        .catch((failure: Error) => printMessage(job.invocation.io, `Warning: ${failure.message}`));
+    }
+    throw error;
+  }
 }
 
 /** Returns false for a dry run. */
-async function resume(job: Job, request: Request, { origin, digest, earlierAddresses, isWritten }: Restore): Promise<boolean> {
+async function resume(job: Job, request: Request, begun: Restore): Promise<boolean> {
+  const { origin, description = origin, digest, earlierAddresses, isWritten, aside } = begun;
   const { folder } = job;
-  await requireStopped(earlierAddresses.filter((address) => !apiAddressesOf(folder).includes(address)));
+  const silent = await requireStopped(
+    job,
+    earlierAddresses.filter((address) => !apiAddressesOf(folder).includes(address)),
+  );
   if (isWritten) await requireData(job);
   const newMembers = idsOf(request);
-  if (!(await job.confirm(await job.check({ newMembers }), [`The restore of ${oneLine(origin)} continues.`]))) return false;
+  const plan = await job.check({ newMembers, vacated: aside?.isDone === false ? aside.hosts : [] });
+  if (!(await job.confirm(plan, [`The restore of ${oneLine(description)} continues.`, ...silenceLines(silent)]))) return false;
   if (isWritten) {
     await job.apply({ newMembers });
     return true;
@@ -120,9 +257,7 @@ async function resume(job: Job, request: Request, { origin, digest, earlierAddre
   const backups = new FolderBackups(folder);
   await withBackupFile(job.invocation, origin, backups.sourceOptions(), async (file) => {
     if ((await backups.check(file)).facts.digest !== digest)
-      throw refusedError(
-        `${origin} has changed since the restore began. Put the first file back, or use another name and empty machines`,
-      );
+      throw refusedError(`${origin} has changed since the restore began. Put the first file back, or use another name`);
     await install(job, request, file);
   });
   return true;
@@ -132,73 +267,25 @@ async function requireData(job: Job): Promise<void> {
   for (const { id, host } of job.folder.members) {
     if ((await (await job.machine(host)).inspect()).hasData) continue;
     throw refusedError(
-      `${host} has lost the restored data of member ${id}. If the cluster has a leader, run 'env-cli cluster replace ${shellWord(job.folder.path)} ${id} ${shellWord(host)}'. Otherwise delete ${job.folder.pathOf('unfinished-job.json')}, and restore on empty machines`,
+      `${host} has lost the restored data of member ${id}. If the cluster has a leader, run '${job.command('replace', String(id), host)}'. Otherwise delete ${job.folder.pathOf('unfinished-job.json')}, and run the command again`,
     );
   }
 }
 
-function idsOf({ moves }: Request): number[] {
-  return moves.map(({ to }) => to.id);
-}
-
-async function requireEmpty(job: Job, { to: { host } }: Move): Promise<void> {
-  const { configuration, hasData } = await (await job.machine(host)).inspect();
-  if (!hasData && configuration === null) return;
-  const found = hasData ? 'the data of a member' : 'an installed member';
-  throw new CliError(exitCodes.conflict, `${host} has ${found}. Nothing was changed. Name empty machines with --machines`);
-}
-
-function planLines(origin: string, { revision, environments, takenAtMs }: BackupFacts, { accessAdmin }: Request): string[] {
-  return [
-    `The members start from ${oneLine(origin)}.`,
-    `It has ${formatCount(environments, 'environment')} at revision ${revision}, and was taken ${formatAge(new Date(takenAtMs), new Date())}.`,
-    'Mirrors overwrite their targets with the values of the backup.',
-    accessAdmin === undefined
-      ? 'The access rules are those of the backup, including rights that were revoked since. --access-admin NAME discards them.'
-      : `All access rules are replaced by the administrator ${accessAdmin}.`,
-  ];
-}
-
-function install(job: Job, request: Request, file: string): Promise<void> {
-  return job.apply({
+async function install(job: Job, request: Request, file: string): Promise<void> {
+  const { aside } = begunRestore(job.folder)!;
+  if (aside?.isDone === false) {
+    for (const host of aside.hosts) {
+      await job.step(`Moving the old data and files on ${host} aside`);
+      await (await job.machine(host)).call('setAside', { suffix: aside.suffix });
+    }
+    noteProgress(job.folder, { aside: { ...aside, isDone: true } });
+  }
+  await job.apply({
     newMembers: idsOf(request),
     beforeStart: async (member) => {
       await restoreMachine(job, member, file, request.accessAdmin);
-      if (member.id !== idsOf(request).at(-1)) return;
-      const data = { restore: JSON.stringify({ ...begunRestore(job.folder), isWritten: true }) };
-      job.folder.write(markerEdit({ verb: 'restore', words: request.words, data }));
+      if (member.id === idsOf(request).at(-1)) noteProgress(job.folder, { isWritten: true });
     },
   });
-}
-
-async function finish(job: Job, { origin, earlierAddresses, hasEarlierKey }: Restore): Promise<void> {
-  const { folder } = job;
-  const { io } = job.invocation;
-  await job.step('Updating the contexts');
-  await updateClients(io, folder, earlierAddresses);
-  const outdated = outdatedContexts(io.env, folder, { admin: folder.adminName(job.flags.admin), retired: '' });
-  for (const [name, files] of outdated) replaceContextFiles(io.env, name, files);
-  await rejoin(job);
-  folder.write(markerEdit(null));
-  await printMessage(io, `The cluster is restored from ${oneLine(origin)}. Make sure that its old machines do not start again.`);
-  if (hasEarlierKey)
-    await printMessage(
-      io,
-      `It uses the earlier master key of that backup. For a new one, run: env-cli cluster rotate-master-key ${shellWord(folder.path)}`,
-    );
-}
-
-async function rejoin(job: Job): Promise<void> {
-  const { regions } = await job.client();
-  if ((await regions.list()).regions.length === 0) return;
-  const { region, alarms } = await regions.status();
-  if (!alarms.some((alarm) => alarm.kind === 'restored' && alarm.region === region)) return;
-  await job.step(`Rejoining the federation as the region ${region}`);
-  try {
-    await regions.rejoin();
-  } catch (error) {
-    if (!(error instanceof EnvCliError)) throw error;
-    const next = "Run the command again. If another region is lost too, first run 'env-cli region rejoin --alone' in this one";
-    throw new CliError(exitCodes.unavailable, `the members run, but ${region} has not rejoined (${error.message}). ${next}`);
-  }
 }

@@ -12,6 +12,8 @@ export interface Renewal {
   readonly isContinued: boolean;
   /** The folder with the key of the CA of regions, or null. */
   readonly federation: ClusterFolder | null;
+  /** The members whose machines are left out. After `cluster fetch`, the folder has only a stand-in for their certificates. */
+  readonly lost?: readonly number[];
 }
 
 /** A name such as `certs/ca` stands for `certs/ca.pem` and `certs/ca-key.pem`. Null deletes both. */
@@ -28,7 +30,7 @@ export async function memberEdits(folder: ClusterFolder, signer: Credential, ren
   const edits = {};
   for (const { id, name } of folder.members) {
     const present = folder.read(`${name}/member.pem`);
-    if (!isSignedBy(present, folder.read('certs/ca.pem')))
+    if (renewal.lost?.includes(id) !== true && !isSignedBy(present, folder.read('certs/ca.pem')))
       throw refusedError(
         `${folder.pathOf(`${name}/member.pem`)} is not a certificate of the CA in certs/ca.pem. Nothing was changed. Restore the file. With your own CA, replace it, and run 'env-cli cluster apply'`,
       );
@@ -42,8 +44,8 @@ export async function memberEdits(folder: ClusterFolder, signer: Credential, ren
 /** Leaves a certificate of a separate CA for clients as it is. */
 export async function adminEdits(folder: ClusterFolder, signer: Credential, renewal: Renewal): Promise<FolderEdits> {
   const name = `certs/user-${renewal.admin}`;
-  const present = folder.read(`${name}.pem`);
-  if (isKept(present, signer, renewal) || !isSignedBy(present, folder.read('certs/ca.pem'))) return {};
+  const present = folder.has(`${name}.pem`) ? folder.read(`${name}.pem`) : null;
+  if (present !== null && (isKept(present, signer, renewal) || !isSignedBy(present, folder.read('certs/ca.pem')))) return {};
   return credentialEdits([name], await issue(signer, { user: renewal.admin }, renewal.days));
 }
 

@@ -2,7 +2,7 @@ import { shellWord } from '@env-cli/support';
 
 import { nextAuthorityName } from '../../../program/certificate-folder.ts';
 import type { ClusterFolder } from '../cluster-folder.ts';
-import { authorityIn, endMsOf, isSignedBy } from './authorities.ts';
+import { authorityIn, endMsOf, isSignedBy, presentAuthority } from './authorities.ts';
 import { regionCertificatesIn, type Renewal } from './certificate-edits.ts';
 
 const dayMs = 86_400_000;
@@ -23,7 +23,7 @@ function endsFirst(authority: string, { days }: Renewal): boolean {
 
 function authorityTasks(folder: ClusterFolder, renewal: Renewal): readonly string[] {
   const command = `env-cli cluster renew ${shellWord(folder.path)}`;
-  const { certificate } = authorityIn(folder, 'ca');
+  const certificate = presentAuthority(folder);
   if (folder.has(`certs/${nextAuthorityName}.pem`))
     return [
       `Give ${folder.pathOf('certs/ca.pem')}, with both CAs, to all programs, agents, CI jobs and browsers.`,

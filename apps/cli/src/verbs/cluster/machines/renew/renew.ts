@@ -13,9 +13,9 @@ import { omissionWarnings } from '../plan.ts';
 import { endMsOf } from './authorities.ts';
 import type { Renewal } from './certificate-edits.ts';
 import { lostMembers } from './lost-members.ts';
-import { outdatedContexts } from './own-contexts.ts';
+import { contextTasks, outdatedContexts } from './own-contexts.ts';
 import { endDayOf, remainingTasks, userTasks } from './remaining-tasks.ts';
-import { type RenewalKind, type Stage, stagesOf } from './stages.ts';
+import { lacksAdministrator, type RenewalKind, type Stage, stagesOf } from './stages.ts';
 
 export interface RenewFlags extends JobFlags {
   readonly days: number;
@@ -33,7 +33,8 @@ const summaries: Readonly<Record<RenewalKind | 'expired-ca' | 'kept-ca', string>
     'The members already trust a new CA, so no other one is created. If its key has leaked, finish with --retire-old-ca, and replace the CA again.',
   'retire-old-ca':
     'Each member restarts twice. Clients that lack the new CA, or have a certificate of the old CA, lose their access.',
-  'expired-ca': 'The CA has expired, so a new CA replaces it at once. All clients need the new certs/ca.pem.',
+  'expired-ca':
+    'The CA has expired or cannot renew expired certificates, so a new CA replaces it at once. All clients need the new certs/ca.pem.',
 };
 
 /** `env-cli cluster renew FOLDER`. */
@@ -41,14 +42,18 @@ export async function renew(invocation: Invocation, path: string, flags: RenewFl
   await runJob(invocation, { verb, path, flags }, async (job) => {
     const { folder } = job;
     const kind = kindOf(folder, flags);
-    const renewal = renewalOf(folder, flags);
+    const lost = await lostMembers(job, (folder.marker?.data?.['lost'] ?? '') !== '');
+    const renewal = { ...renewalOf(folder, flags), lost: lost.map(({ id }) => id) };
     let retired = folder.marker?.data?.['retired'] ?? '';
     // After the removal of the old CA, the folder only has to reach the machines.
     const stages = await stagesOf(folder, retired === '' ? kind : 'same-ca', renewal);
     const removedFirst = stages[0]!.retired ?? retired;
-    const lost = await lostMembers(job, (folder.marker?.data?.['lost'] ?? '') !== '');
+    const hasExpiredCa = removedFirst !== '' && endMsOf(removedFirst) < Date.now();
+    // Without the old key, the job cannot wait until it can watch the members, or until the cluster can spare one.
+    const needsInterruption = !folder.has('certs/ca-key.pem') && (lost.length > 0 || lacksAdministrator(folder, renewal.admin));
+    const isUnwatched = needsInterruption || folder.marker?.data?.['unwatched'] === 'true';
     const scope = {
-      outage: removedFirst !== '' && endMsOf(removedFirst) < Date.now(),
+      outage: hasExpiredCa || isUnwatched,
       only: folder.members.filter((member) => !lost.some(({ id }) => id === member.id)).map(({ id }) => id),
     };
     const leftOut = lost.map(
@@ -60,17 +65,24 @@ export async function renew(invocation: Invocation, path: string, flags: RenewFl
     const plan = await job.check({ ...scope, folder: planned });
     if (kind !== 'same-ca' && !plan.isOutage) await requireAllMembers(job, planned);
     const keepsNextCa = kind === 'new-ca' && folder.marker === null && folder.has(`certs/${nextAuthorityName}.pem`);
-    const summary = summaries[scope.outage ? 'expired-ca' : keepsNextCa ? 'kept-ca' : kind];
-    if (!(await job.confirm(plan, [summary, ...lockedOut, ...leftOut]))) return;
+    const summary = summaries[hasExpiredCa || stages[0]!.retired !== undefined ? 'expired-ca' : keepsNextCa ? 'kept-ca' : kind];
+    const interruption = isUnwatched
+      ? ['The members restart without waiting for each other, so the cluster is briefly unavailable.']
+      : [];
+    const words = kind === 'same-ca' ? [] : [`--${kind}`];
+    const doubt =
+      needsInterruption && folder.marker === null
+        ? `the restarts interrupt the service. Nothing was changed. To accept that, run '${job.command(verb, ...words, '--yes')}'`
+        : null;
+    if (!(await job.confirm(plan, [summary, ...interruption, ...lockedOut, ...leftOut], doubt))) return;
 
     for (const stage of stages) {
       retired = stage.retired ?? retired;
       if (changesFolder(folder, stage)) {
         await job.step(stage.step);
-        const words = kind === 'same-ca' ? [] : [`--${kind}`];
         folder.write({
           ...stage.edits,
-          ...markerEdit({ verb, words, data: { kind, retired, lost: lost.map(({ id }) => id).join() } }),
+          ...markerEdit({ verb, words, data: { kind, retired, lost: renewal.lost.join(), unwatched: String(isUnwatched) } }),
         });
       }
       await updateContexts(job, renewal, retired);
@@ -84,6 +96,7 @@ export async function renew(invocation: Invocation, path: string, flags: RenewFl
         : [`The old CA is retired. Clients trust it until they get the new ${folder.pathOf('certs/ca.pem')}.`]),
       ...leftOut,
       ...omissionWarnings(plan),
+      ...(isUnwatched ? contextTasks(invocation.io.env, folder, renewal.admin, []) : []),
       ...remainingTasks(folder, renewal),
     ];
     for (const line of lines) await printMessage(invocation.io, line);
@@ -101,7 +114,7 @@ function kindOf({ marker, path }: ClusterFolder, { newCa = false, retireOldCa = 
 function renewalOf(folder: ClusterFolder, { admin, days, federation }: RenewFlags): Renewal {
   const own = folder.has('certs/federation-ca-key.pem') ? folder : null;
   return {
-    admin: folder.adminName(admin),
+    admin: folder.has('certs/ca-key.pem') ? folder.adminName(admin) : folder.wantedAdmin(admin),
     days,
     isContinued: folder.marker !== null,
     federation: federation === undefined ? own : ClusterFolder.open(federation),

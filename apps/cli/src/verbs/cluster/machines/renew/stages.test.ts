@@ -76,6 +76,27 @@ test('with two CAs, the new one signs for users and the old one for members', as
   expect([signs(folder.read('certs/next-ca.pem'), 'certs/user-bob'), signs(old, 'certs/member-2')]).toEqual([true, true]);
 });
 
+test('a change of the CA needs no old key, and users get certificates between its two steps', async () => {
+  const old = folder.read('certs/ca.pem');
+  folder.write({ 'certs/ca-key.pem': null });
+  await expect(stagesOf(folder, 'same-ca', renewal)).rejects.toThrow('--new-ca');
+  await pass('new-ca');
+  const next = folder.credential('next-ca');
+  await run(['certs', 'user', 'bob', '--renew', '--directory', folder.pathOf('certs')]);
+  expect([signs(next.certificate, 'certs/user-bob'), signs(old, 'member-1/member')]).toEqual([true, true]);
+  await expect(stagesOf(folder, 'same-ca', renewal)).rejects.toThrow('--retire-old-ca');
+  await pass('retire-old-ca');
+  expect([folder.credential('ca'), folder.read('member-1/ca.pem')]).toEqual([next, next.certificate]);
+});
+
+test('a CA without its key is replaced at once after the certificates of the members have expired', async () => {
+  folder.write({ 'certs/ca-key.pem': null });
+  jest.spyOn(Date, 'now').mockReturnValue(Date.now() + 10 * dayMs);
+  folder.write((await stagesOf(folder, 'new-ca', renewal))[0]!.edits);
+  const { certificate } = folder.credential('ca');
+  expect([signs(certificate, 'member-1/member'), signs(certificate, 'certs/user-alice')]).toEqual([true, true]);
+});
+
 test('the old CA cannot be retired before all members trust the new one', async () => {
   folder.write((await stagesOf(folder, 'new-ca', renewal))[0]!.edits);
   await expect(stagesOf(folder, 'retire-old-ca', renewal)).rejects.toThrow("--new-ca' first");

@@ -14,7 +14,7 @@ import { shellWord } from '@env-cli/support';
 import { refusedError } from '../../../../errors/cli-error.ts';
 import { nextAuthorityName } from '../../../program/certificate-folder.ts';
 import type { ClusterFolder, FolderEdits } from '../cluster-folder.ts';
-import { authorityIn, changedTrust, containsAny, endMsOf } from './authorities.ts';
+import { authorityIn, changedTrust, containsAny, endMsOf, presentAuthority } from './authorities.ts';
 import { adminEdits, credentialEdits, memberEdits, regionEdits, type Renewal } from './certificate-edits.ts';
 
 export type RenewalKind = 'same-ca' | 'new-ca' | 'retire-old-ca';
@@ -31,45 +31,74 @@ const nextName = `certs/${nextAuthorityName}`;
 
 /** The remaining stages, at least one. Writes nothing. */
 export async function stagesOf(folder: ClusterFolder, kind: RenewalKind, renewal: Renewal): Promise<readonly Stage[]> {
-  const present = authorityIn(folder, 'ca');
-  const next = folder.has(`${nextName}.pem`) ? authorityIn(folder, nextAuthorityName) : null;
+  const present = presentAuthority(folder);
+  const signer = kind === 'same-ca' || folder.has('certs/ca-key.pem') ? authorityIn(folder, 'ca') : null;
+  const next = nextAuthorityIn(folder);
   const isNextTrusted = next !== null && containsAny(folder.read('certs/ca.pem'), next.certificate);
   const runNewCa = `Nothing was changed. Run 'env-cli cluster renew ${shellWord(folder.path)} --new-ca'`;
-  const issued = async (forMembers: Credential, forAdmin: Credential): Promise<FolderEdits> => ({
-    ...(await memberEdits(folder, forMembers, renewal)),
-    ...(await adminEdits(folder, forAdmin, renewal)),
-    ...(await regionEdits(folder, renewal)),
-  });
 
-  if (endMsOf(present.certificate) < Date.now()) {
+  if (hasEnded(present) || (signer === null && folder.members.some(({ name }) => hasEnded(folder.read(`${name}/member.pem`))))) {
     if (kind === 'same-ca') throw refusedError(`the CA in ${folder.pathOf('certs/ca.pem')} has expired. ${runNewCa}`);
     // No connection works any more, so a period with both CAs would help no client.
-    const successor = next ?? (await createAuthority());
-    const last = retirement(folder, present, successor);
-    return [{ ...last, edits: { ...(await issued(successor, successor)), ...last.edits } }];
+    return [await replacementAtOnce(folder, renewal)];
   }
   if (kind === 'retire-old-ca') {
     if (!isNextTrusted)
       throw refusedError(`${folder.pathOf('certs/ca.pem')} has no new CA beside the present one. ${runNewCa} first`);
     return [
-      { step: 'Writing certificates of the new CA to the folder', edits: await issued(next, next) },
+      { step: 'Writing certificates of the new CA to the folder', edits: await issued(folder, next, next, renewal) },
       retirement(folder, present, next),
     ];
   }
-  const renewed = await issued(present, isNextTrusted ? next : present);
+  const renewed = await issued(folder, signer, isNextTrusted ? next : signer, renewal);
   if (kind === 'same-ca' || isNextTrusted) return [{ step: 'Writing new certificates to the folder', edits: renewed }];
   const successor = next ?? (await createAuthority());
   const { 'certs/ca.pem': forClients, ...forMembers } = trustEdits(folder, { add: successor.certificate });
-  return [
-    { step: 'Writing the new CA to the folder', edits: { ...renewed, ...credentialEdits([nextName], successor), ...forMembers } },
-    {
-      step: 'Adding the new CA to the trust file for clients',
-      edits: { 'certs/ca.pem': forClients!, ...(await adminEdits(folder, successor, renewal)) },
-    },
-  ];
+  const first = {
+    step: 'Writing the new CA to the folder',
+    edits: { ...renewed, ...credentialEdits([nextName], successor), ...forMembers },
+  };
+  const last = { 'certs/ca.pem': forClients!, ...(await adminEdits(folder, successor, renewal)) };
+  if (lacksAdministrator(folder, renewal.admin)) return [{ ...first, edits: { ...first.edits, ...last } }];
+  return [first, { step: 'Adding the new CA to the trust file for clients', edits: last }];
 }
 
-function retirement(folder: ClusterFolder, { certificate: retired }: Credential, next: Credential): Stage {
+/** The administrator gets a certificate only from a new CA, and so cannot watch the members until they trust it. */
+export function lacksAdministrator(folder: ClusterFolder, admin: string): boolean {
+  const file = `certs/user-${admin}.pem`;
+  return !folder.has('certs/ca-key.pem') && (!folder.has(file) || hasEnded(folder.read(file)));
+}
+
+/** Replaces the CA in one stage, for a cluster that serves no client. */
+export async function replacementAtOnce(folder: ClusterFolder, renewal: Renewal): Promise<Stage> {
+  const successor = nextAuthorityIn(folder) ?? (await createAuthority());
+  const last = retirement(folder, presentAuthority(folder), successor);
+  return { ...last, edits: { ...(await issued(folder, successor, successor, renewal)), ...last.edits } };
+}
+
+function hasEnded(pem: string): boolean {
+  return endMsOf(pem) < Date.now();
+}
+
+function nextAuthorityIn(folder: ClusterFolder): Credential | null {
+  return folder.has(`${nextName}.pem`) ? authorityIn(folder, nextAuthorityName) : null;
+}
+
+/** Without a signer, the present certificates stay. */
+async function issued(
+  folder: ClusterFolder,
+  forMembers: Credential | null,
+  forAdmin: Credential | null,
+  renewal: Renewal,
+): Promise<FolderEdits> {
+  return {
+    ...(forMembers && (await memberEdits(folder, forMembers, renewal))),
+    ...(forAdmin && (await adminEdits(folder, forAdmin, renewal))),
+    ...(await regionEdits(folder, renewal)),
+  };
+}
+
+function retirement(folder: ClusterFolder, retired: string, next: Credential): Stage {
   const edits = {
     ...trustEdits(folder, { add: next.certificate, remove: retired }),
     // Other commands sign with the first certificate of this file.
