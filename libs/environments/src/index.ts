@@ -58,6 +58,7 @@ export {
   ciphersLevel,
   linksLevel,
   regionsLevel,
+  levelOfProtections,
   requestsLevel,
   undeclaredLevel,
   returnsLevel,

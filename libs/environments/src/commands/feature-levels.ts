@@ -3,6 +3,7 @@ import { adoptionLevel, type MirrorDefinition, type MirrorOption } from '@env-cl
 import { containsFailover } from '@env-cli/regions';
 
 import type { AlarmKind } from '../integrity/integrity-row.ts';
+import type { Protection } from '../protections/protection.ts';
 import type { CommandBody, WriteBody } from './command.ts';
 import type { Condition, VariableInput } from './operation.ts';
 
@@ -100,9 +101,16 @@ export function commandLevel(body: CommandBody): number {
   if ((body.kind === 'raise-alarm' || body.kind === 'clear-alarm') && alarmsOfLevel3.has(body.alarm)) return 3;
   if ('alarm' in body && body.alarm === 'frozen') return linksLevel;
   if ('alarm' in body && (body.alarm === 'emergency-write' || body.alarm === 'protection-changed')) return requestsLevel;
-  if (body.kind === 'take-policies' && body.policies.some(({ kind }) => kind === 'protection')) return requestsLevel;
+  if (body.kind === 'take-policies' && body.policies.some(({ kind }) => kind === 'protection'))
+    return levelOfProtections(body.policies.filter((policy) => policy.kind === 'protection'));
+  if (body.kind === 'set-protections') return levelOfProtections(body.put);
   if (body.kind === 'take-changes' && body.changes.some(({ links }) => links?.frozen)) return correctionsLevel;
   return levelOfKind.get(body.kind) ?? 1;
+}
+
+/** A member below level 6 refuses self-approval with exempt principals. */
+export function levelOfProtections(protections: readonly Protection[]): number {
+  return protections.some(({ isSelfApproved, exempt }) => isSelfApproved && exempt.length > 0) ? 6 : requestsLevel;
 }
 
 /** A member at a lower level cannot decode the role `developer`, and would omit the client secret of an issuer from logins. */
