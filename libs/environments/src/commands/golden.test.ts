@@ -19,6 +19,7 @@ import type { CommandResult } from '../results/command-result.ts';
 import { commandOf, input, setOf, writeOf } from '../testing/commands.ts';
 import { formatGolden, parseGolden } from '../testing/golden.ts';
 import { sampleBodies, sampleLimits } from '../testing/sample-bodies.ts';
+import { encodeReverts } from '../temporary/revert-rows.ts';
 import { TestMember } from '../testing/test-member.ts';
 
 const at = (revision: number): Revision => revision as Revision;
@@ -32,7 +33,12 @@ const parts = {
   session: { session: fill(16, 5), sequence: 400, firstIncomplete: 399 },
   reason: encodeUtf8('Störung'),
 };
-const commands = Object.fromEntries(Object.entries(sampleBodies).map(([name, body]) => [name, commandOf(body, parts)]));
+const bodiesOfLevel6: Record<string, CommandBody> = {
+  'mark-resealed, with a round': { kind: 'mark-resealed', id: 2, round: 300 },
+  'reseal, of a stored row': { kind: 'reseal', values: [], row: 'vrteam\0a' },
+  'write, permanent': { kind: 'write', conditions: [], operations: [], options: { isAtomic: false, freezes: false, checks: [], isPermanent: true } },
+};
+const commands = Object.fromEntries(Object.entries({ ...sampleBodies, ...bodiesOfLevel6 }).map(([name, body]) => [name, commandOf(body, parts)]));
 const integrity: Integrity = {
   marks: [
     { index: 1000, reports: [] },
@@ -127,6 +133,11 @@ for (const [name, result] of Object.entries(results)) samples[`result, ${name} (
 for (const level of [4, 5]) samples[`author of a schema, level ${level} (set-policy.ts)`] = authorRowAt(level);
 samples['property frozen (link-properties.ts)'] = withFrozenMark(PropertySection.none, true).get('frozen')!;
 Object.assign(samples, rowsOfRequests());
+samples['keyring row with a round (keyring-row.ts)'] = encodeKeyring({ ...keyring, scanRound: 300 });
+samples['reverts with an obstacle (revert-rows.ts)'] = encodeReverts([
+  { variable: 'A', endMs: 1, dueMs: 2, principal: 'bob', previous: null },
+  { variable: 'B', endMs: 1, dueMs: 2, principal: 'bob', previous: null, obstacle: { code: 'c', environment: 'a', variable: 'V' } },
+]);
 
 const file = new URL('./golden/commands-1.hex', import.meta.url);
 if (env['GOLDEN'] === 'write') writeFileSync(file, formatGolden(samples));

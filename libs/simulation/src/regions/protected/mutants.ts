@@ -84,7 +84,7 @@ export const requestMutants: readonly RegionMutant[] = [
   bug(
     'a revert replaces a later value',
     'environments cancelReverts',
-    '!keepsValue(change, environment)',
+    '!keepsValue(change, environment, carried)',
     'change.after === null',
   ),
   bug('a revert ignores the removal of the expiry', 'environments keepsValue', 'one?.expireMs === other?.expireMs', 'true'),
