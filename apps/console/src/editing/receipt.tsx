@@ -29,10 +29,6 @@ export function Receipt(): ReactNode {
   useEffect(() => closeReceipt(), [route]);
   if (submission !== null) return <Submission request={submission.request} />;
   if (names.length === 0 && notes.length === 0) return null;
-  const close = (): void => {
-    returnNotes.set([]);
-    closeReceipt();
-  };
   return (
     <aside className="receipt stack tight" aria-label="Last save" aria-live="polite">
       <div className="line">
@@ -61,6 +57,11 @@ export function Receipt(): ReactNode {
       {(dependents || data.some(({ grants }) => grants.length > 0)) && <DependentDeliveries sources={data} />}
     </aside>
   );
+}
+
+function close(): void {
+  returnNotes.set([]);
+  closeReceipt();
 }
 
 function Submission({ request }: { readonly request: ChangeRequest | undefined }): ReactNode {

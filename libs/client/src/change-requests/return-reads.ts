@@ -1,15 +1,16 @@
-import type { CallOptions } from '../calls/options.ts';
+import type { CallOptions, ReadOptions } from '../calls/options.ts';
 import type { Environment, Variable } from '../environments/environment.ts';
-import type { Environments } from '../environments/environments.ts';
 import type { EnvCliError } from '../errors/error.ts';
-import type { ChangeRequests } from './change-requests.ts';
+import type { TemporaryValue } from './change-request.ts';
 import type { ReturnNote } from './return-note.ts';
 
 export type Return = Omit<ReturnNote, 'effect'>;
 
 export interface ReturnReaders {
-  readonly environments: Pick<Environments, 'batchGet'>;
-  readonly requests: Pick<ChangeRequests, 'temporaryValues'>;
+  readonly environments: {
+    batchGet(names: readonly string[], options: ReadOptions): Promise<{ readonly environments: readonly Environment[] }>;
+  };
+  readonly requests: { temporaryValues(options: CallOptions & { readonly scope: string }): AsyncIterable<TemporaryValue> };
 }
 
 /** More environments are listed by their common folder, and the cluster then foresees no obstacles. */

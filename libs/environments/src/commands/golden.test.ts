@@ -36,9 +36,16 @@ const parts = {
 const bodiesOfLevel6: Record<string, CommandBody> = {
   'mark-resealed, with a round': { kind: 'mark-resealed', id: 2, round: 300 },
   'reseal, of a stored row': { kind: 'reseal', values: [], row: 'vrteam\0a' },
-  'write, permanent': { kind: 'write', conditions: [], operations: [], options: { isAtomic: false, freezes: false, checks: [], isPermanent: true } },
+  'write, permanent': {
+    kind: 'write',
+    conditions: [],
+    operations: [],
+    options: { isAtomic: false, freezes: false, checks: [], isPermanent: true },
+  },
 };
-const commands = Object.fromEntries(Object.entries({ ...sampleBodies, ...bodiesOfLevel6 }).map(([name, body]) => [name, commandOf(body, parts)]));
+const commands = Object.fromEntries(
+  Object.entries({ ...sampleBodies, ...bodiesOfLevel6 }).map(([name, body]) => [name, commandOf(body, parts)]),
+);
 const integrity: Integrity = {
   marks: [
     { index: 1000, reports: [] },
@@ -136,7 +143,14 @@ Object.assign(samples, rowsOfRequests());
 samples['keyring row with a round (keyring-row.ts)'] = encodeKeyring({ ...keyring, scanRound: 300 });
 samples['reverts with an obstacle (revert-rows.ts)'] = encodeReverts([
   { variable: 'A', endMs: 1, dueMs: 2, principal: 'bob', previous: null },
-  { variable: 'B', endMs: 1, dueMs: 2, principal: 'bob', previous: null, obstacle: { code: 'c', environment: 'a', variable: 'V' } },
+  {
+    variable: 'B',
+    endMs: 1,
+    dueMs: 2,
+    principal: 'bob',
+    previous: null,
+    obstacle: { code: 'c', environment: 'a', variable: 'V' },
+  },
 ]);
 
 const file = new URL('./golden/commands-1.hex', import.meta.url);

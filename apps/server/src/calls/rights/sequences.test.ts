@@ -328,8 +328,8 @@ test('no sequence of calls shows or changes more than the documented roles of it
         await scenario.checkPreviews();
         expect(scenario.violations).toEqual([]);
       } finally {
-// A sequence can block a return, which the worker logs with its problem.
-app.warnings.push(...app.warnings.splice(0).filter((fields) => !Object.hasOwn(fields as object, 'problem')));
+        // A sequence can block a return, which the worker logs with its problem.
+        app.warnings.push(...app.warnings.splice(0).filter((fields) => !Object.hasOwn(fields as object, 'problem')));
         await app.close();
       }
     }),
