@@ -85,7 +85,7 @@ for (const Kind of [Seaweed, Azurite, FakeGcs]) {
         masterKey: { secretKeyRef: { name: 'keys', key: 'master.key' } },
       });
       const env = Object.entries(server.env).map(([name, value]) => ({
-        name,
+        name: /_KEY|_CLIENT_/.test(name) ? `ENV_CLI_BUCKET_${name}` : name,
         value: value.startsWith('/') ? relative('.', value) : value,
       }));
       const job = restoreJob({ ...store, spec: { ...store.spec, env } }, 1, { metadata: { ...store.metadata, name: 'volume' } });

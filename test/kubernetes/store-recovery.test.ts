@@ -1,9 +1,11 @@
+import { randomBytes } from 'node:crypto';
 import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { eventually } from '@env-cli/support/testing';
 import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
 
+import { run } from '../../apps/cli/src/testing/run-program.ts';
 import { StoreUnderTest, testMsMax } from './store-under-test.ts';
 import { describeKubernetes } from './support/requirements.ts';
 
@@ -32,6 +34,19 @@ describeKubernetes('the recovery of a Store', { nodes: true }, () => {
     await store.cluster.condition('Job', 'env-cli/now', 'Complete');
     expect(readdirSync(folder)).toEqual(['main.20200101T000000Z.other.backup', expect.stringMatching(/\.backup$/)]);
     expect(readdirSync(folder)).not.toContain(first);
+  });
+
+  test('a backup Job follows a change of the master key', async () => {
+    const old = atob(await store.kubectl('get secret main-master-key -o jsonpath={.data.master\\.key}'));
+    const data = { 'master.key': btoa(`${old.trim()}\n${randomBytes(32).toString('base64')}\n`) };
+    await store.kubectl(`patch secret main-master-key -p ${JSON.stringify({ data })}`);
+    const { masterKey } = JSON.parse(
+      await eventually('the rotation', () => store.cli('cluster rotate-master-key -o json'), testMsMax / 2),
+    );
+    const job = `main-key-${masterKey.slice(0, 8)}`;
+    await eventually('the Job', async () => (await store.names('Job')).includes(job), testMsMax / 2);
+    await store.cluster.condition('Job', `env-cli/${job}`, 'Complete');
+    expect((await run(['backup', 'verify', join(folder, readdirSync(folder).at(-1)!)])).stdout).toContain(masterKey);
   });
 
   test('a restore waits for the deletion of the StatefulSets, and reports a damaged file', async () => {

@@ -14,7 +14,10 @@ describeWhere('an object store', Seaweed.missing(), () => {
     let store: StoreUnderTest;
     beforeAll(async () => {
       objects = await Seaweed.start();
-      const env = Object.entries({ ...objects.env, AWS_EC2_METADATA_DISABLED: 'true' }).map(([name, value]) => ({ name, value }));
+      const env = Object.entries({ ...objects.env, AWS_EC2_METADATA_DISABLED: 'true' }).map(([name, value]) => ({
+        name: name.includes('_KEY') ? `ENV_CLI_BUCKET_${name}` : name,
+        value,
+      }));
       store = await StoreUnderTest.start({ members: 1, backup: { enabled: false }, env });
       await store.reaches('Ready');
     });

@@ -51,6 +51,7 @@ describeWhere('cluster rotate-master-key with a folder and members of 0.4.0', la
       const newId = await keyOf('env-cli cluster keys');
       const newKey = read(`prod/master-keys/${newId}.key`);
       expect([...backupIds]).toEqual([oldId, newId]);
+      expect(output).toContain('The leader stored revision');
       expect(readdirSync(lab.path('prod/master-keys'))).toHaveLength(2);
       for (const id of backupIds)
         expect(await lab.sh(`env-cli backup verify ${id}.backup --master-key-file prod/master-keys/${id}.key`)).toContain(
