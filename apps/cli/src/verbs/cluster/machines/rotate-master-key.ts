@@ -46,8 +46,9 @@ export async function rotateWithFolder(invocation: Invocation, path: string, fla
       folder.write(keyFilesOf(folder, [line]));
       await job.apply();
     }
-    folder.write(markerEdit(null));
+    // After an interruption here, the marker prevents a second rotation.
     await storeBackupWithKey(job);
+    folder.write(markerEdit(null));
     await printMessage(invocation.io, `The cluster uses the master key ${id}.`);
     await printMessage(
       invocation.io,
