@@ -80,6 +80,16 @@ test('a reader of the old password keeps its login until the next rotation is du
   expect((await rotation.step()).done).toEqual(['retire']);
 });
 
+test('the restart of the last reader weeks after the publication begins an ordinary drain, which is not stuck', async () => {
+  const rotation = await started('weeks');
+  rotation.set({ drain: '1h' });
+  await rotation.read(admin);
+  await rotation.due();
+  rotation.aheadMs += 24 * dayMs;
+  await rotation.read(admin);
+  expect(await rotation.step()).toMatchObject({ waitsFor: [{ kind: 'drain' }], trouble: null });
+});
+
 test('doctor warns after a day without a run, and sees a rollback before the next run', async () => {
   const rotation = await create('seen');
   const viewer = await serviceEnv('seen-viewer', 'viewer', 'seen/');

@@ -127,12 +127,13 @@ for (const version of [15, 18] as const)
 
       await run(['move', 'twice-state', 'twice-moved'], { env: production.env });
       production.set({ state: 'twice-moved' });
-      await production.step();
+      await production.step('--now');
+      const moved = await production.read(client);
       const refusal = await staging.failure('--repair');
       expect(refusal).toContain('state twice-moved');
       await server.sql(/COMMENT ON .* IS NULL/.exec(refusal)![0]);
-      expect((await staging.step('--repair')).user).toBe('twice_b');
-      await (await server.connect(published)).end();
+      expect((await staging.step('--repair')).user).toBe('twice_a');
+      await (await server.connect(moved)).end();
     });
 
     test('the users get the settings of the owner, and a run does not publish a user that lacks a setting or a table', async () => {

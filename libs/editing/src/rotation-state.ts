@@ -51,6 +51,8 @@ export interface RotationState {
   /** The instances that have read the published password, and those that have read only the old one. Members forget reads. */
   readonly holders?: readonly string[];
   readonly readers?: readonly string[];
+  /** When a run found that the last reader had the new password, or 0. */
+  readonly servedMs?: number;
   /** Why the next password cannot be published, or empty. */
   readonly obstacle?: string;
 }
@@ -83,6 +85,7 @@ const fieldRules: Readonly<Record<keyof RotationState, (value: unknown) => boole
   quietMs: optional(isCount),
   holders: optional(isNames),
   readers: optional(isNames),
+  servedMs: optional(isCount),
   obstacle: optional(isString),
 };
 
@@ -132,13 +135,15 @@ export function troubleOf(state: RotationState | null, nowMs: number): Trouble |
   return delayOf(state, nowMs) ?? silence ?? noticeOf(state, nowMs);
 }
 
-function delayOf({ phase, mode, sinceMs, everyMs, drainMs, readers = [] }: RotationState, nowMs: number): Trouble | null {
+function delayOf(state: RotationState, nowMs: number): Trouble | null {
+  const { phase, mode, sinceMs, everyMs, drainMs, readers = [], servedMs = 0 } = state;
   const since = timeOf(sinceMs);
   const after = (waitMs: number, kind: Trouble['kind'], problem: string): Trouble | null =>
     nowMs > sinceMs + waitMs ? { kind, problem } : null;
   if (phase === 'idle') return after(everyMs + patienceMs, 'overdue', `the password is from ${since}`);
   if (phase === 'prepared') return after(stepPatienceMs, 'stuck', `the password that was prepared at ${since} is not published`);
-  const plannedMs = mode === 'scheduled' && readers.length > 0 ? Math.max(everyMs, drainMs) : drainMs;
+  const plannedMs =
+    mode === 'scheduled' && readers.length > 0 ? Math.max(everyMs, drainMs) : Math.max(0, servedMs - sinceMs) + drainMs;
   const waitMs = mode === 'urgent' ? stepPatienceMs : plannedMs + patienceMs;
   return after(waitMs, 'stuck', `the login that was replaced at ${since} is not retired`);
 }

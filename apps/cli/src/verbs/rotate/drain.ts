@@ -40,7 +40,8 @@ export function drain(plan: Plan, before: RotationState, { nowMs, target, eviden
   waits.push(...uses);
   const followers = new Set(evidence!.followers);
   if (nowMs < dueMs || waits.length > 0) waits.push(...readers.filter((name) => !followers.has(name)).map(readerWait));
-  const state = { ...before, received, quietMs, readers: remembered(readers) };
+  const servedMs = readers.length === 0 && before.readers?.length ? nowMs : (before.servedMs ?? 0);
+  const state = { ...before, received, quietMs, servedMs, readers: remembered(readers) };
   return waits.length > 0 ? { kind: 'wait', state, waits } : retire(state);
 }
 

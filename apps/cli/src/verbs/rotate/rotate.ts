@@ -81,11 +81,12 @@ function adviceAtStop(
   if (cause === 'install-failed') return `Remove the cause, and run '${command}'.`;
   const isUrgent = flags.now === true;
   const repair = `'${command} --repair${isUrgent ? ' --now' : ''}'`;
-  const start =
-    facts.state === null && cause === 'lost-step'
-      ? 'If another rotation file has these users, name two others in the field users. Otherwise'
-      : 'To continue';
-  return `${start}, run ${repair}. It ${repairEffect(file, facts, isUrgent)}.`;
+  const isFirst = facts.state === null;
+  const afterLoss = isFirst
+    ? 'If another rotation file has these users, name two others in the field users. Otherwise,'
+    : 'To continue,';
+  const start = cause === 'lost-step' ? afterLoss : 'Remove the cause, or';
+  return `${start} run ${repair}. It ${repairEffect(file, facts, isUrgent)}.`;
 }
 
 /** What the rotator cannot see. It says so when it changes a login. */

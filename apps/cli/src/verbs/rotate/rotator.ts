@@ -56,10 +56,12 @@ export async function runRotation(plan: Plan, asked: Request, ports: Ports, deci
     const { facts, stored } = await observe(plan, request, ports, true);
     const step = await withObstacles(decide(plan, request, facts), facts, ports);
     if (step.kind === 'refuse') return { step, facts };
-    if (step.kind === 'wait') await ports.target.claim();
+    if (step.kind === 'wait' || step.kind === 'block') await ports.target.claim();
     if (step.kind === 'wait' || step.kind === 'stop' || step.kind === 'block') {
       if (await record(step.state, stored, facts)) return { step: { ...step, state: recorded(step.state, facts) }, facts };
     } else if (await check(step, stored, ports)) {
+      // After `prepare`, the state no longer proves that a mark with an earlier name is its own.
+      if (!step.state.isRepair) await ports.target.claim();
       const state = { ...step.state, runMs: facts.nowMs };
       const { isDone, remaining = [] } = await execute(plan, request, { ...step, state }, stored, ports);
       if (!isDone && remaining.length > 0) {
