@@ -122,6 +122,9 @@ test('under a protection, a rotator is refused before any change, unless it is e
   await cli('protect guarded/db guarded/db-state --approvers lea');
   expect(await rotation.failure('--retire')).toMatch(/^1 .*not exempt/);
   expect(rotation.enabled).toBe('ab');
+  await cli('protect guarded/db guarded/db-state --self-approval --exempt rotator');
+  expect((await rotation.step('--now')).generation).toBe(3);
+  await expect(cli('set guarded/db A=1')).rejects.toThrow('is protected');
 });
 
 test('the read of the rotator does not count as that of a consumer with the same principal', async () => {

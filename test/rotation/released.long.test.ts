@@ -47,4 +47,12 @@ describeWhere('version 0.5.0', postgresMissing(15), () => {
     await server.sql("COMMENT ON ROLE shop_a IS 'env-cli rotate: generation 6'");
     await expect(released()).rejects.toThrow('later generation');
   }, 180_000);
+
+  test('self-approval with an exempt rotator needs feature level 6, because a member of 0.5.0 would refuse it', async () => {
+    const protect = (): Promise<string> => member.present('protect db --self-approval --exempt rotator');
+    await member.restart('present');
+    await expect(protect()).rejects.toThrow('level 6');
+    await member.present('cluster level --raise');
+    await protect();
+  });
 });

@@ -18,7 +18,7 @@ export interface Protection {
   readonly authors?: readonly string[];
   /** The principals that write without a request. */
   readonly exempt?: readonly string[];
-  /** Any writer can approve, also the author. The lists must be empty. Defaults to false. */
+  /** Any writer can approve, also the author. It allows no list but `exempt`, from feature level 6 on. Defaults to false. */
   readonly selfApproval?: boolean;
 }
 

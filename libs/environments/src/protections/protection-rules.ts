@@ -30,16 +30,26 @@ export function refusalOfProtection(protection: Protection, field: string, limit
   const common =
     at('scope', validatePrefix(scope, limits)) ??
     at('approvals', unless(approvals >= 1 && approvals <= approvalsMax, `must be from 1 to ${approvalsMax}`));
-  if (common !== null || isSelfApproved)
-    return common ?? at('self_approval', unless(names === 0 && approvals === 1, 'allows one approval, and no lists of names'));
-  return (
-    at('approvers', aboveRequestLimit('protectionNamesMax', names) ?? firstViolation(approvers, validateSubject)) ??
-    at('authors', firstViolation(authors, validateSubject)) ??
+  const ofExempt =
     at('exempt', firstViolation(exempt, validateSubject)) ??
     at(
       'exempt',
       unless(!exempt.some(isGroup), 'cannot name a group, because its issuer could add any member. Name each principal'),
-    ) ??
+    );
+  if (common !== null) return common;
+  if (isSelfApproved)
+    return (
+      at(
+        'self_approval',
+        unless(names === exempt.length && approvals === 1, 'allows one approval, and no approvers or authors'),
+      ) ??
+      at('exempt', aboveRequestLimit('protectionNamesMax', names)) ??
+      ofExempt
+    );
+  return (
+    at('approvers', aboveRequestLimit('protectionNamesMax', names) ?? firstViolation(approvers, validateSubject)) ??
+    at('authors', firstViolation(authors, validateSubject)) ??
+    ofExempt ??
     at(
       'approvers',
       unless(

@@ -1,4 +1,4 @@
-import { positionOf, PolicySet, requestsLevel, isSchemaHead } from '@env-cli/environments';
+import { isSchemaHead, levelOfProtections, PolicySet, positionOf, type Protection, requestsLevel } from '@env-cli/environments';
 import {
   type Federation,
   isHome,
@@ -29,10 +29,11 @@ export interface ProtectedCopies {
 }
 
 /** Refuses protections that a region with a copy could not store. It could become the home without them. */
-export async function requireProtectableCopies(copies: ProtectedCopies): Promise<void> {
-  if ((await copies.local.read('any', (_, tables) => positionOf(tables).featureLevel)) < requestsLevel) return;
+export async function requireProtectableCopies(copies: ProtectedCopies, put: readonly Protection[]): Promise<void> {
+  const needed = levelOfProtections(put);
+  if ((await copies.local.read('any', (_, tables) => positionOf(tables).featureLevel)) < needed) return;
   for (const { placement, region, state } of await statesOf(copies))
-    if (state !== null) requireLevel(region.name, state, placement);
+    if (state !== null) requireLevel(region.name, state, placement, needed);
 }
 
 /** Waits until all regions with a copy have the protections. Returns the names of the others. */
@@ -53,15 +54,20 @@ export async function requireProtectableHome(
   state: RegionState,
   placement: Scope,
 ): Promise<void> {
-  if (await local.read('any', (_, tables) => !new PolicySet(tables).within(placement).every(isSchemaHead)))
-    requireLevel(name, state, placement);
+  const protections = await local.read('any', (_, tables) => {
+    const policies = new PolicySet(tables);
+    return policies
+      .within(placement)
+      .flatMap((head) => (isSchemaHead(head) ? [] : [policies.policy(tables, head) as Protection]));
+  });
+  if (protections.length > 0) requireLevel(name, state, placement, levelOfProtections(protections));
 }
 
-function requireLevel(name: string, { featureLevel }: RegionState, { prefix }: Scope): void {
-  if (featureLevel >= requestsLevel) return;
+function requireLevel(name: string, { featureLevel }: RegionState, { prefix }: Scope, needed: number): void {
+  if (featureLevel >= needed) return;
   throw new RegionError(
     'not-ready',
-    `the region ${name} has a copy of ${prefix} and feature level ${featureLevel}, so it cannot store protections. Upgrade it to level ${requestsLevel}, or remove its copy`,
+    `the region ${name} has a copy of ${prefix} and feature level ${featureLevel}, so it cannot store protections${needed > requestsLevel ? ' of this kind' : ''}. Upgrade it to level ${needed}, or remove its copy`,
   );
 }
 

@@ -78,12 +78,7 @@ function addProtectVerbs(program: Command, state: ProgramState): void {
     .option('--exempt <names>', 'principals that write without a request', filledNamesArgument)
     .option('--approvals <number>', 'number of approvals, from 1 to 5 (default: 1)', positiveArgument)
     .addOption(
-      new Option('--self-approval', 'let any writer approve, also the author').conflicts([
-        'approvers',
-        'authors',
-        'exempt',
-        'approvals',
-      ]),
+      new Option('--self-approval', 'let any writer approve, also the author').conflicts(['approvers', 'authors', 'approvals']),
     );
   addExamples(
     protect,

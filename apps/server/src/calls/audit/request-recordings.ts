@@ -59,7 +59,7 @@ export const redactionRecordings: Recordings<typeof Redactions> = {
 };
 
 function textOf({ approvals, approvers, authors, exempt, selfApproval }: Protection): string {
-  if (selfApproval) return 'with self-approval';
+  if (selfApproval) return `with self-approval${exempt.length > 0 ? ` exempt=${exempt.join(',')}` : ''}`;
   const lists = Object.entries({ approvers, authors, exempt }).filter(([, names]) => names.length > 0);
   return [`approvals=${approvals || 1}`, ...lists.map(([list, names]) => `${list}=${names.join(',')}`)].join(' ');
 }

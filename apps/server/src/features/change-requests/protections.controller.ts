@@ -57,7 +57,7 @@ export class ProtectionsController {
     await requireProtectedSources(this.reads, context, namespace, put);
     const local = this.reads.regions?.known.local;
     const copies = local && { local, survey: quickSurvey, namespace, scopes: put.map(({ scope }) => scope) };
-    if (copies) await requireProtectableCopies(copies);
+    if (copies) await requireProtectableCopies(copies, put);
     const done = await this.writes.propose(context, body, metadata);
     const regionsBehind = copies ? await awaitProtectedCopies(copies, waitEndOf(context) - performance.now()) : [];
     return responseOf(method.put.output, this.reads.headerOf(context, done), {

@@ -119,7 +119,8 @@ test.each([
   ['fewer approvers than approvals', { approvals: 3 }, 'at least 3 principals'],
   ['no approver', { approvers: [] }, 'at least 1 principal'],
   ['six approvals', { approvals: 6 }, 'must be from 1 to 5'],
-  ['self-approval with a list', { selfApproval: true, exempt: ['ed'] }, 'no lists of names'],
+  ['self-approval and approvers', { selfApproval: true, approvers: ['ed'] }, 'no approvers or authors'],
+  ['self-approval and an exempt group', { selfApproval: true, exempt: ['group:corp/ops'] }, 'cannot name a group'],
 ])('a protection with %s is refused', async (_what, fields, problem) => {
   expect(await app.refused(() => app.protect('app/prod', fields))).toContain(problem);
 });
