@@ -1,9 +1,13 @@
 import { connectRegions, type RouterOptions, type TrafficRouter } from '@env-cli/client';
+import { rejoin } from '@env-cli/federation';
 
+import type { AgeTimes } from '../../apps/server/src/calls/reads/state-ages.ts';
 import { RegionLinks } from '../../apps/server/src/subcommands/trial/region-links.ts';
+import type { FakeMember } from '../../apps/server/src/testing/fake-member.ts';
 import { PlacedRegions } from '../../apps/server/src/testing/placed-regions.ts';
 
-const names = ['eu', 'us', 'ap'];
+export const names = ['eu', 'us', 'ap'];
+export type Backup = FakeMember['tables'];
 
 /** Three regions in one process, with relays that cut their clients off. `eu` is the home. */
 export class RoutedRegions {
@@ -12,13 +16,50 @@ export class RoutedRegions {
   readonly #links = new RegionLinks(() => 0);
   readonly #routers: TrafficRouter[] = [];
 
+  readonly #ports = new Map<string, number>();
+  #times: AgeTimes | null = null;
+
   async start(): Promise<void> {
     this.regions = await PlacedRegions.start(names, () => ({ options: { 'server.watch_progress_interval': 100 } }));
     for (const to of names) {
-      const port = Number(this.regions.all.get(to).server.address.split(':').at(-1));
-      this.addresses[to] = await this.#links.open({ from: 'client', to, port });
+      const ports = this.#ports;
+      this.#notePort(to);
+      this.addresses[to] = await this.#links.open({
+        from: 'client',
+        to,
+        get port() {
+          return ports.get(to)!;
+        },
+      });
     }
     await this.regions.place('p/');
+  }
+
+  /** From now on, the members report lags, and a silent home is a problem after a short time. */
+  measureLags(): void {
+    this.#times = { intervalMs: 50, problemAfterMs: 400 };
+    this.regions.measureLags(this.#times);
+  }
+
+  backUp(region: string): Backup {
+    return this.regions.all.get(region).member.tables.clone();
+  }
+
+  /** Clients reach the restored region at the same address. */
+  async restore(region: string, backup: Backup): Promise<void> {
+    // Another suite can get the port of the stopped member.
+    this.#ports.set(region, 1);
+    await this.regions.all.restore(region, backup);
+    if (this.#times !== null) this.regions.all.get(region).server.measureLags(this.#times);
+    this.#notePort(region);
+  }
+
+  rejoin(region: string): Promise<void> {
+    return rejoin(this.regions.all.get(region).operation, { alone: false });
+  }
+
+  #notePort(region: string): void {
+    this.#ports.set(region, Number(this.regions.all.get(region).server.address.split(':').at(-1)));
   }
 
   /** Clients reach only these regions. */

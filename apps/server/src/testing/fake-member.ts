@@ -6,10 +6,11 @@ import {
   featureLevelMax,
   type Limits,
   positionOf,
+  RestoredState,
   type StateHashes,
   StateMachine,
 } from '@env-cli/environments';
-import { MemoryTables, readProgress, type ReadTables } from '@env-cli/keyspace';
+import { MemoryTables, readProgress, type ReadTables, tableNames } from '@env-cli/keyspace';
 import { spool } from '@env-cli/store-lmdb';
 
 import {
@@ -31,6 +32,7 @@ class FakeLog {
 
 const defaultClusterId = new Uint8Array(16).fill(0xc1);
 const startNonce = 1;
+const firstMembers = [{ memberId: 1, diskId: new Uint8Array(16), address: '127.0.0.1:1' }];
 
 interface Waiter {
   readonly counter: number;
@@ -82,8 +84,8 @@ export class FakeMember implements Member {
   #pending: { readonly proposal: Proposal; readonly resolve: (applied: Applied) => void }[] = [];
   #isBusy = false;
 
-  private constructor(memberId: number, log: FakeLog, leader: FakeMember | null, clusterId: Uint8Array) {
-    this.identity = { clusterId, epoch: 1, memberId };
+  private constructor(memberId: number, log: FakeLog, leader: FakeMember | null, clusterId: Uint8Array, epoch = 1) {
+    this.identity = { clusterId, epoch, memberId };
     this.#log = log;
     this.#leader = leader;
   }
@@ -95,27 +97,39 @@ export class FakeMember implements Member {
     clusterId: Uint8Array = defaultClusterId,
   ): FakeMember {
     const member = new FakeMember(1, new FakeLog(), null, clusterId);
-    member.#append([
-      {
-        level: 1,
-        group: 1,
-        namespace: 'default',
-        principal: 'test',
-        authorisationRevision: 0,
-        session: null,
-        reason: new Uint8Array(),
-        body: {
-          kind: 'bootstrap',
-          clusterId,
-          members: [{ memberId: 1, diskId: new Uint8Array(16), address: '127.0.0.1:1' }],
-          hashKey: new Uint8Array(32).fill(5),
-          featureLevel,
-          limits: { ...defaultLimits, ...limits },
-        },
-      },
-    ]);
-    member.catchUp();
+    const hashKey = new Uint8Array(32).fill(5);
+    member.#begin({
+      kind: 'bootstrap',
+      clusterId,
+      members: firstMembers,
+      hashKey,
+      featureLevel,
+      limits: { ...defaultLimits, ...limits },
+    });
     return member;
+  }
+
+  /** Creates the cluster that replaces this one. `backup` is an earlier clone of its tables. */
+  restoredFrom(backup: MemoryTables): FakeMember {
+    const { clusterId } = this.identity;
+    const epoch = this.identity.epoch + 1;
+    const member = new FakeMember(1, new FakeLog(), null, clusterId, epoch);
+    const state = new RestoredState();
+    for (const table of tableNames)
+      for (const { key, value } of backup.range(table, { limit: backup.size(table) })) {
+        const after = state.row(table, key, value);
+        if (after !== null) member.tables.put(table, key, after);
+      }
+    for (const { key, value } of state.end().meta) member.tables.put('meta', key, value);
+    member.nowMs = this.nowMs;
+    member.#begin({ kind: 'restore', clusterId, epoch, members: firstMembers, backupDigest: new Uint8Array(32) });
+    return member;
+  }
+
+  #begin(body: Proposal['body']): void {
+    const common = { level: 1, group: 1, namespace: 'default', principal: 'test', authorisationRevision: 0, session: null };
+    this.#append([{ ...common, reason: new Uint8Array(), body }]);
+    this.catchUp();
   }
 
   /** Creates a follower that has applied all entries. */

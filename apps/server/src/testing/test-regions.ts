@@ -41,6 +41,7 @@ export class TestRegions {
   readonly network = new MemoryNetwork();
   readonly #regions = new Map<string, TestRegion>();
   readonly #keyrings: Keyring[] = [];
+  readonly #setups = new Map<string, { readonly options: TestRegionOptions; readonly masterKey: string }>();
   readonly #closed = new AbortController();
 
   /** Starts regions that do not know each other. */
@@ -64,6 +65,18 @@ export class TestRegions {
 
   get(name: string): TestRegion {
     return this.#regions.get(name) ?? assert.fail(`the test has no region ${name}`);
+  }
+
+  /** Replaces a region by a cluster that is restored from a clone of its tables. It has a new address, and has not rejoined. */
+  async restore(name: string, backup: FakeMember['tables']): Promise<void> {
+    const { client, server, member } = this.get(name);
+    client.close();
+    await server.close();
+    assert.deepEqual(server.faults, []);
+    await this.#start(name, [...this.#regions.keys()], {
+      ...this.#setups.get(name)!.options,
+      member: member.restoredFrom(backup),
+    });
   }
 
   cut(name: string): void {
@@ -90,7 +103,9 @@ export class TestRegions {
   async #start(name: string, names: readonly string[], given: TestRegionOptions): Promise<void> {
     const { jurisdictions = [name], member = FakeMember.alone({}, undefined, new Uint8Array(randomBytes(16))) } = given;
     const audited: AuditedEvent[] = [];
-    const keyring = given.secrets === undefined ? await this.#newKeyring(member) : null;
+    const masterKey = this.#setups.get(name)?.masterKey ?? randomBytes(32).toString('base64');
+    this.#setups.set(name, { options: given, masterKey });
+    const keyring = given.secrets === undefined ? await this.#newKeyring(member, masterKey) : null;
     const server = await TestServer.of(member, {
       audit: { ...noAudit, record: (event) => void audited.push(event) },
       ...given,
@@ -117,11 +132,11 @@ export class TestRegions {
     this.#regions.set(name, { name, member, server, client: new TestClient(server.address), region, operation, audited, until });
   }
 
-  async #newKeyring(member: FakeMember): Promise<Keyring> {
+  async #newKeyring(member: FakeMember, masterKey: string): Promise<Keyring> {
     const folder = mkdtempSync(join(tmpdir(), 'env-cli-region-'));
     try {
       const path = join(folder, 'master.key');
-      writeFileSync(path, `${randomBytes(32).toString('base64')}\n`, { mode: 0o600 });
+      writeFileSync(path, `${masterKey}\n`, { mode: 0o600 });
       const log = { info: () => undefined, warn: () => undefined, error: () => undefined };
       const keyring = await Keyring.open(member, { masterKeys: masterKeyFile(path), log });
       this.#keyrings.push(keyring);

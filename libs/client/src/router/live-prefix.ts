@@ -1,9 +1,14 @@
+import { unknownLagMs } from '@env-cli/wire';
+
 import type { CallOptions, Consistency } from '../calls/options.ts';
 import type { Environment } from '../environments/environment.ts';
+import type { Lag } from '../environments/lag.ts';
 import type { EnvCliError } from '../errors/error.ts';
 import { keyOf } from '../live/cache/cache-key.ts';
 import { DeviceClock } from '../live/cache/device-clock.ts';
 import { asError } from '../live/failure-rule.ts';
+import { Freshness } from '../live/freshness.ts';
+import { lagError } from '../live/history-guard.ts';
 import type { LiveCacheOptions, LiveSource } from '../live/live-options.ts';
 import { PrefixJournal, type JournalState } from './prefix-journal.ts';
 import type { Scope } from './region-link.ts';
@@ -23,7 +28,7 @@ export interface LivePrefixOptions extends Pick<CallOptions, 'namespace'> {
 export interface LivePrefixStatus {
   /** Null until all environments are there, and after the caller has lost its right. */
   readonly source: LiveSource | null;
-  /** Milliseconds since a region last confirmed the environments. 0 while it sends changes. */
+  /** The environments have all writes that are older, in milliseconds. 0 while a home or a current copy sends changes. */
   readonly ageMs: number;
   /** The region that the revisions belong to. Null before its first response. */
   readonly region: string | null;
@@ -52,8 +57,7 @@ export class LivePrefix {
   /** The last state that was given to the journal. */
   #saved: JournalState | null;
   #confirmedMs = 0;
-  /** The same time on the clock of `performance.now()`, which makes no steps. */
-  #confirmedAtMs = 0;
+  readonly #freshness = new Freshness();
   #source: LiveSource | null = null;
   #problem: EnvCliError | null = null;
   #revocation: EnvCliError | null = null;
@@ -86,12 +90,12 @@ export class LivePrefix {
       consistency: options.consistency ?? routing.links[0]!.client.parts.calls.defaults.consistency,
       isContinued: loaded !== null,
       signal: this.#abort.signal,
-      onUpdate: (update) => this.#onUpdate(update),
+      onUpdate: (update, lag) => this.#onUpdate(update, lag),
       onWithdrawn: (removed) => {
         if (this.#saved !== null) journal?.save(this.#follower.environments, { changed: [], removed }, this.#saved);
         this.#notify(removed);
       },
-      onConfirmed: () => this.#save(unchanged),
+      onConfirmed: (lag) => this.#confirm(unchanged, lag),
       onFailure: (error, isWithdrawn) => this.#onFailure(error, isWithdrawn),
     });
     if (loaded !== null) {
@@ -114,16 +118,25 @@ export class LivePrefix {
   }
 
   get status(): LivePrefixStatus {
-    const ageMs = this.#source === 'cache' ? this.#clock.nowMs() - this.#confirmedMs : performance.now() - this.#confirmedAtMs;
-    const isFollowing = this.#source === 'cluster' && this.#problem === null && !this.#abort.signal.aborted;
+    const isFollowing = this.#problem === null && !this.#abort.signal.aborted;
+    const ageMs = this.#source === 'cache' ? this.#clock.nowMs() - this.#confirmedMs : this.#freshness.ageMs(isFollowing);
     return {
       source: this.#source,
-      ageMs: isFollowing || this.#source === null ? 0 : Math.max(0, ageMs),
+      ageMs: this.#source === null ? 0 : Math.max(0, ageMs),
       region: this.#follower.link?.name ?? null,
       revocation: this.#revocation,
       problem: this.#problem,
       cacheProblem: this.#journal?.problem ?? null,
     };
+  }
+
+  /**
+   * Like `status.ageMs`, but it also grows between two confirmations.
+   *
+   * @internal
+   */
+  get elapsedMs(): number {
+    return this.#source === 'cache' ? this.status.ageMs : this.#freshness.elapsedMs;
   }
 
   /** Resolves when the cache is written. Never rejects. */
@@ -133,17 +146,36 @@ export class LivePrefix {
     await this.#journal?.flush();
   }
 
-  #onUpdate(update: ScopeUpdate): void {
+  /**
+   * Resolves when the cache has the present state of an environment. Null if it has it already.
+   *
+   * @internal
+   */
+  savingOf(name: string): Promise<void> | null {
+    return this.#journal?.savingOf(name) ?? null;
+  }
+
+  #onUpdate(update: ScopeUpdate, lag: Lag | undefined): void {
+    // The age of a cache depends on the wall clock, so it counts only if the region knows none.
+    if (this.#source !== 'cluster' && this.#saved !== null && (lag?.ageMs ?? 0) >= unknownLagMs)
+      this.#freshness.continueFrom(Math.max(0, this.#clock.nowMs() - this.#confirmedMs));
     this.#source = 'cluster';
-    this.#problem = null;
     this.#revocation = null;
-    this.#save(update);
+    this.#confirm(update, lag);
     this.#notify([...update.changed.map(({ name }) => name), ...update.removed]);
   }
 
+  #confirm(update: ScopeUpdate, lag: Lag | undefined): void {
+    const before = this.status;
+    this.#freshness.confirm(lag);
+    this.#problem = lag?.problem == null ? null : lagError(lag.problem);
+    this.#confirmedMs = Math.max(0, Math.floor(this.#clock.confirm() - this.#freshness.elapsedMs));
+    this.#save(update);
+    const { problem, ageMs } = this.status;
+    if (update === unchanged && (problem?.message !== before.problem?.message || ageMs > 0 || before.ageMs > 0)) this.#notify([]);
+  }
+
   #save(update: ScopeUpdate): void {
-    this.#confirmedMs = this.#clock.confirm();
-    this.#confirmedAtMs = performance.now();
     if (this.#journal === null) return;
     const { history, environments } = this.#follower;
     const state = { ...this.#identity(), history, confirmedMs: this.#confirmedMs };

@@ -5,6 +5,8 @@ import type { Bounds } from '../calls/bounds.ts';
 import type { Client } from '../client.ts';
 import { measureDistance } from '../connection/distances.ts';
 import { numberOf } from '../encoding/numbers.ts';
+import { type Lag, lagProperty, lagSince } from '../environments/lag.ts';
+import type { History } from '../live/history.ts';
 
 /** One name, or all names with a prefix. */
 export interface Scope {
@@ -39,6 +41,13 @@ export interface Location {
   readonly marks: Marks;
   readonly markReplaces: boolean;
   readonly revealed: readonly string[];
+  readonly lag: Lag | undefined;
+}
+
+/** The parts of `Location.history`. Null for another string. */
+export function historyOf(text: string | undefined): History | null {
+  const [, clusterId, epoch] = /^([0-9a-f]{32})-(\d+)$/.exec(text ?? '') ?? [];
+  return clusterId === undefined ? null : { clusterId, epoch: Number(epoch) };
 }
 
 /** A federation has at most this many regions. */
@@ -76,6 +85,7 @@ export class RegionLink {
         .map(([region, revision]) => ({ region: BigInt(region), revision: BigInt(revision) })),
       ...(shown && { readRevision: BigInt(shown.revision), readHome: shown.home ?? '' }),
     });
+    const askedMs = performance.now();
     const response = await this.client.parts.calls.unary(Routes.method.locate, request, bounds, {
       repeatable: 'repeatable',
       began: -1,
@@ -84,8 +94,10 @@ export class RegionLink {
     const revision = numberOf(header?.revision ?? 0n);
     if (shown !== undefined && (this.newest?.history !== history || this.newest.revision <= revision))
       this.newest = { token: response.token, history, revision };
+    const { lag } = lagProperty(response.lag);
     return {
       ...response,
+      lag: lag && lagSince(lag, askedMs),
       region: numberOf(response.region),
       epochs: Object.fromEntries(epochs.map(({ placement, epoch }) => [String(placement), numberOf(epoch)])),
       marks: mark === undefined ? {} : { [String(mark.region)]: numberOf(mark.revision) },

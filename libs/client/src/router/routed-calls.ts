@@ -19,11 +19,12 @@ export async function readIn<T>(
   options: ReadOptions,
   read: (options: ReadOptions) => Promise<readonly [T, Shown]>,
 ): Promise<T> {
-  const token = options.token === undefined ? routing.shortcut(attempt.link, scope) : undefined;
+  const newest = options.token === undefined ? routing.shortcut(attempt.link, scope) : null;
+  const token = newest?.token;
   const visit =
-    token === undefined
+    newest === null
       ? await routing.enter(attempt, scope, options.token)
-      : { known: routing.seen.of(scope), metUpTo: routing.seen.stamp, options: { token } };
+      : { known: routing.seen.of(scope), metUpTo: routing.seen.stamp, location: newest, options: { token: newest.token } };
   try {
     const [result, shown] = await read({ ...options, ...visit.options, ...optionsOf(attempt.bounds) });
     const isKnown =
@@ -55,7 +56,15 @@ export async function writeIn(
   const needsHome = answer.revision === 0 || answer.header.home !== undefined;
   for (const [at, { location }] of visits.entries()) {
     const marks = needsHome ? {} : { [location.region]: answer.revision };
-    routing.seen.add({ ...scopes[at]!, marks, needsHome, epochs: location.epochs, local: location.local, servedBy: [link.name] });
+    routing.seen.add({
+      ...scopes[at]!,
+      marks,
+      needsHome,
+      epochs: location.epochs,
+      local: location.local,
+      servedBy: [link.name],
+      histories: { [link.name]: location.history },
+    });
   }
   return answer;
 }

@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import type { Reason } from '@env-cli/wire';
 
 import { boundsFrom } from '../calls/bounds.ts';
-import { EnvCliError } from '../errors/error.ts';
+import { EnvCliError, noDetails } from '../errors/error.ts';
 import type { RegionLink } from './region-link.ts';
 import { Routing } from './routing.ts';
 import { nothingSeen, SeenStates } from './seen-states.ts';
@@ -10,7 +10,11 @@ import { nothingSeen, SeenStates } from './seen-states.ts';
 const scope = { namespace: 'default', name: 'p/a', isPrefix: false };
 
 function routingOf(distancesMs: Readonly<Record<string, number>>): Routing {
-  const links = Object.entries(distancesMs).map(([name, ms]) => ({ name, distanceMs: () => Promise.resolve(ms) }));
+  const links = Object.entries(distancesMs).map(([name, ms]) => ({
+    name,
+    client: { parts: { members: { current: null } } },
+    distanceMs: () => Promise.resolve(ms),
+  }));
   return new Routing(links as unknown as RegionLink[], 60_000);
 }
 
@@ -47,6 +51,42 @@ test.each<[string, string[], Record<string, Reason>, string]>([
   const routing = routingOf({ eu: 1, us: 2 });
   routing.seen.put({ ...scope, ...nothingSeen, servedBy });
   expect(await call(routing, failures)).toBe(result);
+});
+
+const clusterId = 'a'.repeat(32);
+const [sameHistory, restored, replaced] = [
+  { cluster_id: clusterId, epoch: '1' },
+  { cluster_id: clusterId, epoch: '2' },
+  { cluster_id: 'b'.repeat(32) },
+];
+type Refusal = readonly [Reason, Record<string, string>?];
+
+test.each<[string, Record<string, Refusal>, string]>([
+  ['a token that the same history no longer knows is revoked', { eu: ['TOKEN_REJECTED', sameHistory] }, 'TOKEN_REJECTED'],
+  ['a token that a restored region has deleted is revoked', { eu: ['TOKEN_REJECTED'] }, 'TOKEN_REJECTED'],
+  ['a grant that a restored region denies is revoked', { eu: ['ACCESS_DENIED', { cluster_id: clusterId }] }, 'ACCESS_DENIED'],
+  ['the next region serves a token that a restore has lost', { eu: ['TOKEN_REJECTED', restored] }, 'us'],
+  ['the next region serves a client that a new cluster denies', { eu: ['ACCESS_DENIED', replaced] }, 'us'],
+  ['a lost token is an outage without another region', { eu: ['TOKEN_REJECTED', restored], us: ['UNREACHABLE'] }, 'lost-access'],
+  [
+    'a lost token is an outage if the next region never knew its own',
+    { eu: ['TOKEN_REJECTED', restored], us: ['TOKEN_REJECTED', replaced] },
+    'lost-access',
+  ],
+  [
+    'a block in the next region revokes a client with a lost token',
+    { eu: ['TOKEN_REJECTED', restored], us: ['IDENTITY_BLOCKED'] },
+    'IDENTITY_BLOCKED',
+  ],
+])('%s', async (_rule, refusals, result) => {
+  const routing = routingOf({ eu: 1, us: 2 });
+  routing.seen.put({ ...scope, ...nothingSeen, servedBy: ['eu'], histories: { eu: `${clusterId}-1` } });
+  const routed = routing.route([scope], boundsFrom(Infinity, undefined), async ({ link: { name } }) => {
+    const [reason, metadata = {}] = refusals[name] ?? [];
+    if (reason === undefined) return name;
+    throw new EnvCliError({ reason, message: '', details: { ...noDetails, metadata } });
+  });
+  expect(await routed.catch(({ reason, details }: EnvCliError) => details.metadata['cause'] ?? reason)).toBe(result);
 });
 
 test('a router that has seen more names than it keeps still demands the mark of the first one', () => {

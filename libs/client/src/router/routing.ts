@@ -1,9 +1,11 @@
 import { boundsFrom, type Bounds } from '../calls/bounds.ts';
 import type { Consistency } from '../calls/options.ts';
 import { EnvCliError } from '../errors/error.ts';
+import { isOfOtherHistory } from '../errors/other-history.ts';
 import { asError } from '../live/failure-rule.ts';
-import { errorOfAll, failureOf, notPlaced } from './failures.ts';
-import type { Location, RegionLink, Scope, Shown } from './region-link.ts';
+import { historyProblemOf, isReplaced, lostAccess, replacedCluster } from '../live/history.ts';
+import { errorOfAll, failureOf, historyMetadataOf, inRegion, notPlaced } from './failures.ts';
+import { historyOf, type Location, type RegionLink, type Scope, type Shown } from './region-link.ts';
 import { RegionOrder } from './region-order.ts';
 import { highest, nothingSeen, SeenStates, type SeenState } from './seen-states.ts';
 
@@ -29,6 +31,13 @@ export interface Visit {
   readonly metUpTo: number;
 }
 
+export interface RouteOptions {
+  /** The region to try before the nearest one. */
+  readonly first?: RegionLink | null;
+  /** Receives an outage that needs an operator, before the next region is tried. */
+  readonly onSkipped?: (error: EnvCliError) => void;
+}
+
 /** The options of a call that ends with the bounds. */
 export function optionsOf({ deadlineMs, signal }: Bounds): { readonly timeoutMs: number; readonly signal?: AbortSignal } {
   return { timeoutMs: Math.max(1, Math.ceil(deadlineMs - performance.now())), ...(signal && { signal }) };
@@ -49,11 +58,17 @@ export class Routing {
   }
 
   /** Tries each region once, until one serves the call. Each gets half of the remaining time. */
-  async route<T>(scopes: readonly Scope[], bounds: Bounds, work: (attempt: Attempt) => Promise<T>): Promise<T> {
+  async route<T>(
+    scopes: readonly Scope[],
+    bounds: Bounds,
+    work: (attempt: Attempt) => Promise<T>,
+    { first = null, onSkipped }: RouteOptions = {},
+  ): Promise<T> {
     const isLocal = scopes.some((scope) => this.seen.of(scope)?.local === true);
-    const links = isLocal ? this.links.slice(0, 1) : await this.order.all(bounds);
+    const ordered = isLocal ? this.links.slice(0, 1) : await this.order.all(bounds);
+    const links = ordered.toSorted((a, b) => Number(b === first) - Number(a === first));
     const errors = new Map<string, EnvCliError>();
-    let isDetour = links.length < this.links.length;
+    let isDetour = links.length < this.links.length || links[0] !== ordered[0];
     for (const link of links) {
       const leftMs = optionsOf(bounds).timeoutMs;
       const shareMs = leftMs === Infinity ? attemptMsUnlimited : Math.ceil(leftMs / 2);
@@ -62,7 +77,7 @@ export class Routing {
         if (!isDetour) this.order.served(link);
         return result;
       } catch (caught) {
-        const error = asError(caught);
+        const error = this.explain(link, scopes, asError(caught));
         const failure = failureOf(
           error,
           scopes.some((scope) => this.seen.of(scope)?.servedBy.includes(link.name) === true),
@@ -71,17 +86,34 @@ export class Routing {
         if (failure === 'region') this.order.failed(link);
         else isDetour = true;
         errors.set(link.name, error);
+        if (link !== links.at(-1) && historyMetadataOf(error) !== undefined) onSkipped?.(inRegion(link.name, error));
+        if (historyProblemOf(error) === undefined) continue;
+        // Another address of the region can belong to the right cluster.
+        const { members } = link.client.parts;
+        if (members.current !== null) members.failed(members.current);
       }
     }
     throw errorOfAll(errors);
   }
 
+  /** Turns the refusal of a credential into an outage, if the region was restored or replaced since it has served the scopes. */
+  explain(link: RegionLink, scopes: readonly Scope[], error: EnvCliError): EnvCliError {
+    const served = scopes.flatMap((scope) => historyOf(this.seen.of(scope)?.histories?.[link.name]) ?? []);
+    return served.length > 0 && served.every((history) => isOfOtherHistory(error, history)) ? lostAccess(error) : error;
+  }
+
   /** Rejects unless the region may serve the scope. `token` is a read token of the caller. */
   async enter({ link, bounds }: Attempt, scope: Scope, token?: string): Promise<Visit> {
     const known = this.seen.of(scope);
-    const demands = this.#demands(link, scope);
     const metUpTo = this.seen.stamp;
-    const location = await link.locate(scope, bounds, { seen: demands.map(({ marks }) => marks).reduce(highest, {}), token });
+    const locate = (states: readonly SeenState[]): Promise<Location> =>
+      link.locate(scope, bounds, { seen: states.map(({ marks }) => marks).reduce(highest, {}), token });
+    const all = this.#demands(scope);
+    let demands = all.filter(({ visit }) => visit?.region !== link.name);
+    let location = await locate(demands);
+    // A region has all that it has shown, unless it was restored since.
+    if (all.some(({ visit }) => visit?.region === link.name && visit.history !== location.history))
+      location = await locate((demands = all));
     this.#admit(link, scope, location);
     const isStrong = demands.some(({ needsHome }) => needsHome);
     return { location, known, metUpTo, options: { token: location.token, ...(isStrong && { consistency: 'strong' }) } };
@@ -91,32 +123,40 @@ export class Routing {
   async leave(
     { link, bounds }: Attempt,
     scope: Scope,
-    { known, metUpTo }: Pick<Visit, 'known' | 'metUpTo'>,
+    {
+      known,
+      metUpTo,
+      location: { history },
+    }: Pick<Visit, 'known' | 'metUpTo'> & { readonly location: Pick<Location, 'history'> },
     shown: Shown,
   ): Promise<void> {
     if (this.links.length === 1) return;
     const location = await link.locate(scope, bounds, { shown });
     this.#admit(link, scope, location);
+    if (location.history !== history)
+      throw new EnvCliError({ reason: 'UNREACHABLE', message: 'the region was replaced during the read' });
     const { marks, markReplaces, epochs, local } = location;
     const servedBy = [...new Set([link.name, ...(known?.servedBy ?? [])])];
     // A mark of this region says nothing about a state that came from the home.
     const needsHome = shown.home === undefined ? shown.isMissing === true && location.forwards : location.region in marks;
-    const state = { ...scope, marks, epochs, local, servedBy, needsHome, metUpTo };
     const present = this.seen.of(scope);
+    const histories = { ...present?.histories, [link.name]: history };
+    const state = { ...scope, marks, epochs, local, servedBy, histories, needsHome, metUpTo };
     if (present === known && known?.needsHome === true) this.seen.put({ ...known, needsHome: false });
     // A write, or a read in another region, has ended meanwhile. This region may not have its state.
     if (needsHome || shown.home !== undefined || (present !== known && present?.visit?.region !== link.name))
       return this.seen.add(state);
     const kept = Object.entries(present?.marks ?? {}).filter(([region]) => !markReplaces || region in marks);
-    const visit = { region: link.name, revision: shown.revision, atMs: performance.now() };
+    const visit = { region: link.name, history, revision: shown.revision, atMs: performance.now() };
     this.seen.put({ ...state, marks: highest(Object.fromEntries(kept), marks), visit });
   }
 
-  /** The token for a read without `enter`, if the region has served the scope recently and nothing else was seen. */
-  shortcut(link: RegionLink, scope: Scope): string | undefined {
+  /** The newest state for a read without `enter`, if the region has served the scope recently and nothing else was seen. */
+  shortcut(link: RegionLink, scope: Scope): RegionLink['newest'] {
     const known = this.seen.of(scope);
-    if (known?.visit === undefined || performance.now() - known.visit.atMs >= this.checkIntervalMs) return undefined;
-    return this.seen.isOutdated(known.epochs) || this.#demands(link, scope).length > 0 ? undefined : link.newest?.token;
+    if (known?.visit === undefined || performance.now() - known.visit.atMs >= this.checkIntervalMs) return null;
+    const isMet = ({ visit }: SeenState): boolean => visit?.region === link.name && visit.history === link.newest?.history;
+    return !this.seen.isOutdated(known.epochs) && this.#demands(scope).every(isMet) ? link.newest : null;
   }
 
   /** Asks all regions for the homes of a scope, once in an interval. A home that is cut off does not know of a forced move. */
@@ -138,21 +178,57 @@ export class Routing {
   /** Continues after the values of a cache. A client of one region has written it through `addresses`, and without marks. */
   restore(
     scope: Scope,
-    { seen, addresses }: { readonly seen?: string | undefined; readonly addresses: readonly string[] },
+    {
+      seen,
+      addresses,
+      history,
+    }: { readonly seen?: string | undefined; readonly addresses: readonly string[]; readonly history?: string },
   ): void {
-    if (this.links.length === 1 || (seen !== undefined && this.seen.restore(seen))) return;
-    const writers = this.links.filter(({ client }) => client.parts.addresses.some((address) => addresses.includes(address)));
-    this.seen.add({ ...scope, ...nothingSeen, needsHome: true, servedBy: writers.map(({ name }) => name) });
+    if (this.links.length > 1 && (seen === undefined || !this.seen.restore(seen))) {
+      const writers = this.links.filter(({ client }) => client.parts.addresses.some((address) => addresses.includes(address)));
+      this.seen.add({ ...scope, ...nothingSeen, needsHome: true, servedBy: writers.map(({ name }) => name) });
+    }
+    const region = this.links.length === 1 ? this.links[0]!.name : this.seen.of(scope)?.servedBy[0];
+    // With one region, or from version 0.5.0, `seen` has no histories.
+    if (
+      history !== undefined &&
+      region !== undefined &&
+      (this.links.length === 1 || this.seen.of(scope)?.histories?.[region] === undefined)
+    )
+      this.noteHistory(scope, region, history);
   }
 
-  #demands(link: RegionLink, scope: Scope): SeenState[] {
+  /** Records the history of the values of a follower. With several regions, `leave` does so too. */
+  noteHistory(scope: Scope, region: string, history: string): void {
+    const known: SeenState = this.seen.of(scope) ?? { ...scope, ...nothingSeen };
+    if (known.histories?.[region] !== history)
+      this.seen.put({ ...known, histories: { ...known.histories, [region]: history } }, known.stamp);
+  }
+
+  /** Whether a region could serve a scope. Unlike `enter`, this changes nothing. */
+  isFit(link: RegionLink, scope: Scope, location: Location): boolean {
+    const { federation, local, epochs } = location;
+    if (this.#replacement(link, scope, location) !== null) return false;
+    if (this.links.length === 1) return true;
+    return federation === this.seen.federation && local === this.seen.of(scope)?.local && !this.seen.isOutdated(epochs);
+  }
+
+  #replacement(link: RegionLink, scope: Scope, { history }: Location): EnvCliError | null {
+    const [found, known] = [historyOf(history), historyOf(this.seen.of(scope)?.histories?.[link.name])];
+    return found !== null && known !== null && isReplaced(found, known) ? replacedCluster(found, known) : null;
+  }
+
+  #demands(scope: Scope): SeenState[] {
     const own = this.seen.of(scope);
     const isOpen = (state: SeenState): boolean => state === own || state.stamp! > (own?.metUpTo ?? 0);
-    return this.seen.overlapping(scope).filter((state) => isOpen(state) && state.visit?.region !== link.name);
+    return this.seen.overlapping(scope).filter(isOpen);
   }
 
-  #admit(link: RegionLink, scope: Scope, { federation, local, formerHome, epochs }: Location): void {
+  #admit(link: RegionLink, scope: Scope, location: Location): void {
+    const { federation, local, formerHome, epochs } = location;
     const { seen, links } = this;
+    const replacement = this.#replacement(link, scope, location);
+    if (replacement !== null) throw replacement;
     if (links.length === 1) return;
     const first = links[0]!;
     if (federation !== '' && federation !== (seen.federation ||= federation)) {

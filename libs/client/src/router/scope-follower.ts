@@ -1,15 +1,23 @@
 import { boundsFrom, type Bounds } from '../calls/bounds.ts';
 import type { Consistency, View } from '../calls/options.ts';
 import type { Environment } from '../environments/environment.ts';
+import { type Lag, lagSince } from '../environments/lag.ts';
 import { EnvCliError } from '../errors/error.ts';
 import { asError, deniedPauses, FailureRule, isRevoked, pause } from '../live/failure-rule.ts';
+import { notRejoined } from '../live/history-guard.ts';
+import { emptyCluster } from '../live/history.ts';
 import type { Watch } from '../watch/watch.ts';
-import type { RegionLink, Scope } from './region-link.ts';
+import { newerRegion } from './newer-region.ts';
+import { historyOf, type Location, type RegionLink, type Scope } from './region-link.ts';
 import { optionsOf, type Attempt, type Routing } from './routing.ts';
 import { isSameState, listNames, readNames, type ScopeUpdate } from './scope-update.ts';
 
 /** After repeated failures, a round gets up to this many timeouts for each region. */
 const patienceMax = 6;
+/** Searches for a newer region within one `checkIntervalMs`, while the own one has a problem. */
+const searchesPerInterval = 12;
+/** A search waits this long for regions that do not respond, unless calls have a shorter timeout. */
+const searchMsMax = 4000;
 
 export interface FollowerSetup {
   readonly view: View;
@@ -19,11 +27,11 @@ export interface FollowerSetup {
   /** Whether an earlier process has made the first read. */
   readonly isContinued: boolean;
   readonly signal: AbortSignal;
-  /** Called after each read, also without a change. */
-  readonly onUpdate: (update: ScopeUpdate) => void;
+  /** Called after each read, also without a change. Without `lag`, the environments are current. */
+  readonly onUpdate: (update: ScopeUpdate, lag?: Lag) => void;
   /** The caller has lost its right for these names of a prefix. */
   readonly onWithdrawn?: (names: readonly string[]) => void;
-  readonly onConfirmed: () => void;
+  readonly onConfirmed: (lag?: Lag) => void;
   /** `isWithdrawn`: the caller has lost its right. An error that this function throws ends the follower. */
   readonly onFailure: (error: EnvCliError, isWithdrawn: boolean) => void;
 }
@@ -46,6 +54,9 @@ export class ScopeFollower {
   readonly #parts: RegionLink['client']['parts'];
   readonly #rule: FailureRule;
   #failures = 0;
+  /** The region that was ahead of the nearest one. It stays in use until it fails. */
+  #preferred: RegionLink | null = null;
+  #searchedMs = -Infinity;
 
   constructor(routing: Routing, scope: Scope, setup: FollowerSetup) {
     this.#routing = routing;
@@ -60,7 +71,8 @@ export class ScopeFollower {
     const { signal, onFailure } = this.#setup;
     while (!signal.aborted) {
       const error = await this.#round().then(() => null, asError);
-      if (error === null || signal.aborted) return;
+      if (signal.aborted) return;
+      if (error === null) continue;
       if (error.reason === 'CLIENT_CLOSED') throw error;
       const isWithdrawn = this.#rule.withdraws(error);
       if (isWithdrawn) this.environments.clear();
@@ -78,18 +90,35 @@ export class ScopeFollower {
     const routing = this.#routing;
     // A busy region or a slow network would otherwise get the same calls again and again, and finish none.
     const calls = routing.links.length * Math.min(patienceMax, Math.max(1, this.#failures));
-    const watch = await routing.route([this.#scope], this.#bounds(calls), (attempt) => this.#start(attempt));
+    const { watch, lag } = await routing.route([this.#scope], this.#bounds(calls), (attempt) => this.#start(attempt), {
+      first: this.#preferred,
+      onSkipped: (error) => this.#setup.onFailure(error, false),
+    });
     const link = this.link!;
+    if (link !== this.#preferred) this.#preferred = null;
+    void this.#leaveIfBehind(watch, lag);
+    try {
+      await this.#follow(link, watch);
+    } catch (error) {
+      throw routing.explain(link, [this.#scope], asError(error));
+    }
+  }
+
+  async #follow(link: RegionLink, watch: Watch): Promise<void> {
+    const routing = this.#routing;
     let checkedMs = performance.now();
     for await (const event of watch) {
-      if (event.kind === 'changes')
-        await this.#read(
-          { link, bounds: this.#bounds() },
-          event.changes.map(({ environment }) => environment),
-          event.changes.some(({ region }) => region !== undefined),
-        );
+      const lag = aging(event.lag);
+      if (event.kind === 'changes') {
+        const names = event.changes.map(({ environment }) => environment);
+        const isElsewhere = event.changes.some(({ region }) => region !== undefined);
+        const { update } = await this.#read({ link, bounds: this.#bounds() }, names, isElsewhere);
+        // The read can be newer than the event, but the other names are not.
+        this.#setup.onUpdate(update, lag());
+      }
       this.#failures = 0;
-      this.#setup.onConfirmed();
+      this.#setup.onConfirmed(lag());
+      void this.#leaveIfBehind(watch, lag());
       if (routing.links.length === 1 || performance.now() - checkedMs < routing.checkIntervalMs) continue;
       checkedMs = performance.now();
       void routing.survey(this.#scope);
@@ -97,7 +126,22 @@ export class ScopeFollower {
     }
   }
 
-  async #start(attempt: Attempt): Promise<Watch> {
+  /** Ends the watch if its state has a problem and a region is ahead. The next round begins there. */
+  async #leaveIfBehind(watch: Watch, lag: Lag | undefined): Promise<void> {
+    const routing = this.#routing;
+    const { signal } = this.#setup;
+    if (lag?.problem == null || performance.now() - this.#searchedMs < routing.checkIntervalMs / searchesPerInterval) return;
+    this.#searchedMs = performance.now();
+    // All devices learn of the problem at the same moment.
+    await pause(Math.random() * this.#parts.backoff.maxMs, signal);
+    const bounds = boundsFrom(Math.min(searchMsMax, this.#parts.calls.defaults.timeoutMs), signal);
+    const newer = await newerRegion(routing, this.#scope, lag, bounds);
+    if (newer === null || watch.lag?.problem == null) return;
+    this.#preferred = newer;
+    await watch.return();
+  }
+
+  async #start(attempt: Attempt): Promise<{ readonly watch: Watch; readonly lag: Lag | undefined }> {
     const { namespace, name, isPrefix } = this.#scope;
     const watch: Watch = attempt.link.client.environments.watch({
       ...(isPrefix ? { prefix: name } : { name }),
@@ -111,10 +155,11 @@ export class ScopeFollower {
     });
     try {
       await watch.started;
-      await this.#read(attempt, isPrefix ? null : [name], watch.spansRegions);
+      const { update, lag } = await this.#read(attempt, isPrefix ? null : [name], watch.spansRegions);
+      this.#setup.onUpdate(update, lag);
       this.#rule.onConfirmed();
-      this.#setup.onConfirmed();
-      return watch;
+      this.#setup.onConfirmed(lag);
+      return { watch, lag };
     } catch (error) {
       await watch.return();
       throw error;
@@ -122,7 +167,11 @@ export class ScopeFollower {
   }
 
   /** Reads some names again, or with null all that differ. `isElsewhere`: no token of this region covers the watched changes. */
-  async #read(attempt: Attempt, names: readonly string[] | null, isElsewhere: boolean): Promise<void> {
+  async #read(
+    attempt: Attempt,
+    names: readonly string[] | null,
+    isElsewhere: boolean,
+  ): Promise<{ readonly update: ScopeUpdate; readonly lag: Lag | undefined }> {
     const { view, consistency, token, isContinued } = this.#setup;
     const { link, bounds } = attempt;
     const { environments } = this;
@@ -133,6 +182,11 @@ export class ScopeFollower {
       metUpTo,
       options: needed,
     } = await this.#routing.enter(attempt, scope, this.link === null ? token : undefined);
+    const lag = aging(location.lag);
+    const served = known?.histories?.[link.name];
+    // A restored region gets the later writes back when it rejoins.
+    if (served !== undefined && served !== location.history && location.lag?.problem != null)
+      throw notRejoined(location.lag.problem);
     const level = isElsewhere ? 'strong' : this.link === null && !isContinued ? consistency : 'eventual';
     const options = { namespace: scope.namespace, view, consistency: level, ...needed, ...optionsOf(bounds) };
     const isNew = (state: Environment): boolean =>
@@ -140,7 +194,9 @@ export class ScopeFollower {
     const isRevealed = (name: string): boolean =>
       location.revealed.some((each) => (each.endsWith('*') ? name.startsWith(each.slice(0, -1)) : name === each));
 
-    if (scope.isPrefix)
+    const replaced = this.#replacedBy(location, served);
+
+    if (scope.isPrefix && replaced === null)
       this.#withdraw(
         link,
         [...environments.keys()].filter((name) => !isRevealed(name)),
@@ -153,12 +209,13 @@ export class ScopeFollower {
     const { found, home } = await readNames(link.client.environments, allowed, held, options).catch((error: EnvCliError) => {
       throw scope.isPrefix && error.reason === 'ACCESS_DENIED' ? rightsChanged() : error;
     });
+    if (replaced !== null && found.size === 0) throw replaced;
     const isNewest = listed === null && found.size === wanted.length;
     const revision = isNewest ? Math.max(...[...found.values()].map(({ modifyRevision }) => modifyRevision)) : 0;
     await this.#routing.leave(
       { link, bounds: this.#bounds() },
       scope,
-      { known, metUpTo: listed === null ? (known?.metUpTo ?? 0) : metUpTo },
+      { known, location, metUpTo: listed === null ? (known?.metUpTo ?? 0) : metUpTo },
       { revision, home },
     );
 
@@ -167,7 +224,17 @@ export class ScopeFollower {
     for (const environment of changed) environments.set(environment.name, environment);
     this.history = location.history;
     this.link = link;
-    this.#setup.onUpdate({ changed, removed });
+    this.#routing.noteHistory(scope, link.name, location.history);
+    return { update: { changed, removed }, lag: lag() };
+  }
+
+  /** The outage if a new cluster at the address of the region has none of the environments. Null for the same cluster. */
+  #replacedBy({ history }: Location, served: string | undefined): EnvCliError | null {
+    const [found, known] = [historyOf(history), historyOf(served)];
+    const hasValues = this.environments.size > 0 || (this.link === null && this.#setup.isContinued && !this.#scope.isPrefix);
+    return hasValues && found !== null && known !== null && found.clusterId !== known.clusterId
+      ? emptyCluster(found, known)
+      : null;
   }
 
   /** Does not wait for a read, which can fail for a long time. */
@@ -183,6 +250,12 @@ export class ScopeFollower {
   #bounds(calls = 1): Bounds {
     return boundsFrom(calls * this.#parts.calls.defaults.timeoutMs, this.#setup.signal);
   }
+}
+
+/** Returns the present lag of a state that has `lag` now. */
+function aging(lag: Lag | undefined): () => Lag | undefined {
+  const atMs = performance.now();
+  return () => lag && lagSince(lag, atMs);
 }
 
 /** Ends a round without a withdrawal. The caller may have lost only a part of a prefix, or a token that has a successor. */

@@ -11,12 +11,15 @@ export interface SeenState extends Scope {
   readonly local: boolean;
   /** The regions that have served the scope, the last one first. */
   readonly servedBy: readonly string[];
+  /** The history in which each region has last served the scope. */
+  readonly histories?: Readonly<Record<string, string>>;
   /** Orders the states. `put` sets it. */
   readonly stamp?: number;
   /** A read has met the demands of the other scopes up to this stamp, so the own marks contain them. */
   readonly metUpTo?: number;
-  /** The last read: `RegionLink.newest` of this region covers the marks. It is not saved. */
-  readonly visit?: { readonly region: string; readonly revision: number; readonly atMs: number } | undefined;
+  /** The last read: `RegionLink.newest` of this region covers the marks, while it has the same history. It is not saved. */
+  readonly visit?:
+    { readonly region: string; readonly history: string; readonly revision: number; readonly atMs: number } | undefined;
 }
 
 interface Saved {
@@ -39,6 +42,7 @@ const stateShape = {
   epochs: counts,
   servedBy: { items: 'string' },
   ...flags,
+  'histories?': { entries: 'string' },
   'stamp?': 'count',
   'metUpTo?': 'count',
 } as const;
@@ -98,12 +102,14 @@ export class SeenStates {
 
   /** Like `put`, but keeps the demands of the known state. */
   add(state: SeenState): void {
-    const { marks, needsHome, servedBy } = this.of(state) ?? nothingSeen;
+    const known = this.of(state);
+    const { marks, needsHome, servedBy } = known ?? nothingSeen;
     this.put({
       ...state,
       marks: highest(marks, state.marks),
       needsHome: needsHome || state.needsHome,
       servedBy: [...new Set([...state.servedBy, ...servedBy])],
+      histories: { ...known?.histories, ...state.histories },
       visit: undefined,
     });
   }
@@ -118,11 +124,13 @@ export class SeenStates {
     return Object.entries(epochs).some(([id, epoch]) => epoch < (this.#epochs[id] ?? 0));
   }
 
+  /** Keeps only the histories, so that a new cluster still differs from the one that has served a scope. */
   clear(): void {
     this.#epochs = {};
     this.surveys = {};
-    this.#names.clear();
-    this.#prefixes.clear();
+    for (const states of [this.#names, this.#prefixes])
+      for (const [key, { namespace, name, isPrefix, histories = {} }] of states)
+        states.set(key, { namespace, name, isPrefix, ...nothingSeen, histories, stamp: 0 });
   }
 
   /** Without a scope, saves everything. */

@@ -3,9 +3,7 @@ import type { Mark, RegionIdentity } from '@env-cli/regions';
 import type { CallContext } from '../admission/call-context.ts';
 import type { ReadSelection, Selection } from '../requests/selection.ts';
 import type { Encoded } from '../requests/service-definition.ts';
-import type { Lag } from '../responses/lag.ts';
 import type { Header } from '../responses/response-header.ts';
-import type { CallerRights } from '../rights/caller-rights.ts';
 import type { KnownFederation } from './known-federation.ts';
 import type { ReadHandler } from './read-handler.ts';
 import type { ReadRequirements } from './read-requirements.ts';
@@ -31,18 +29,6 @@ export interface Omissions {
   readonly mixed?: boolean;
   /** False for the names of a slot that is being filled or deleted. */
   readonly isHeld?: (name: string, revision: number) => boolean;
-}
-
-/** The ages of the copies of a region. `CopyAges` implements it. */
-export interface MeasuredCopies {
-  /** Whether a newer local state can change an age. */
-  readonly needsState: boolean;
-  /** Compares the copies with the confirmations so far. Asks the homes again with `asksAll`, or if the placements have changed. */
-  measure(asksAll: boolean, onConfirmed: () => void): Promise<void>;
-  /** The ids of the placements that can lag, among those that a caller has selected. With null, among all. */
-  laggingIn(selection: Selection | null, rights?: CallerRights): readonly number[];
-  /** The highest lag of these placements at a local revision. Null without placements. */
-  lagOf(ids: readonly number[], revision: number, problemAfterMs: number): Lag | null;
 }
 
 /** What reads need in a region of a federation. `RegionReads` implements and describes it. */

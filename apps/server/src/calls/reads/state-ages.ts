@@ -4,8 +4,19 @@ import { type Member, MemberUnavailable, type MonotonicMs } from '../../member/m
 import type { Selection } from '../requests/selection.ts';
 import { type Lag, standingOfLag, worstLag } from '../responses/lag.ts';
 import type { CallerRights } from '../rights/caller-rights.ts';
-import type { MeasuredCopies } from './placed-reads.ts';
 import type { ReadRequirements } from './read-requirements.ts';
+
+/** The ages of the copies of a region. `CopyAges` implements it. */
+export interface MeasuredCopies {
+  /** Whether a newer local state can change an age. */
+  readonly needsState: boolean;
+  /** Compares the copies with the confirmations so far. Asks the homes again with `asksAll`, or if the placements have changed. */
+  measure(asksAll: boolean, onConfirmed: () => void): Promise<void>;
+  /** The ids of the placements that can lag, among those that a caller has selected. With null, among all. */
+  laggingIn(selection: Selection | null, rights?: CallerRights): readonly number[];
+  /** The highest lag of these placements at a local revision. Null without placements. */
+  lagOf(ids: readonly number[], revision: number, problemAfterMs: number): Lag | null;
+}
 
 export interface AgeTimes {
   /** The time between two questions to the leader, and to each home. */
@@ -18,6 +29,8 @@ export interface AgeTimes {
 const defaultTimes: AgeTimes = { intervalMs: 1_000, problemAfterMs: 10_000 };
 /** Changes and confirmations within this time share one read of the state. */
 const gatherMs = 20;
+/** The pause between the questions of a member that has not met its leader yet. */
+const firstRetryMs = 50;
 
 /** Knows how old the state of this member can be: behind its leader, and behind the homes of its copies. It uses one monotonic clock. */
 export class StateAges {
@@ -25,13 +38,12 @@ export class StateAges {
   readonly #copies: MeasuredCopies | null;
   readonly #listeners = new Set<() => void>();
   /** Null while it does not measure. */
-  #run:
-    (AgeTimes & { readonly startMs: MonotonicMs; readonly onFault: (error: unknown) => void; readonly end: () => void }) | null =
-    null;
+  #run: (AgeTimes & { readonly onFault: (error: unknown) => void; readonly end: () => void }) | null = null;
   /** This member has all writes that its cluster had acknowledged before this time. */
   #currentAtMs: MonotonicMs = -Infinity;
   #isAskingLeader = false;
   #gathering: NodeJS.Timeout | undefined;
+  #retry: NodeJS.Timeout | undefined;
   #standings = '';
 
   constructor(member: Member, copies: MeasuredCopies | null = null) {
@@ -51,7 +63,7 @@ export class StateAges {
       clearTimeout(this.#gathering);
       unsubscribe?.();
     };
-    this.#run = { ...times, startMs: performance.now(), onFault, end };
+    this.#run = { ...times, onFault, end };
     tick();
     return this;
   }
@@ -90,11 +102,8 @@ export class StateAges {
   }
 
   #ownLag(): Lag | null {
-    const { startMs, problemAfterMs } = this.#run!;
     const nowMs = performance.now();
-    if (nowMs - this.#currentAtMs < problemAfterMs) return null;
-    // The first question follows the first election by up to one interval.
-    if (nowMs - startMs < problemAfterMs && this.#member.view().leaderId !== null) return null;
+    if (nowMs - this.#currentAtMs < this.#run!.problemAfterMs) return null;
     const problem = `the member ${this.#member.identity.memberId} does not follow a leader. Check \`env-cli cluster status\``;
     return { ageMs: nowMs - this.#currentAtMs, problem };
   }
@@ -109,6 +118,10 @@ export class StateAges {
       this.#currentAtMs = askedMs;
     } finally {
       this.#isAskingLeader = false;
+      // Until its first confirmation, a member reports a problem: its state can be a backup that it has not marked as restored yet.
+      clearTimeout(this.#retry);
+      if (this.#currentAtMs === -Infinity)
+        this.#retry = setTimeout(() => this.#run && this.#guard(this.#askLeader()), firstRetryMs).unref();
     }
   }
 

@@ -12,7 +12,7 @@ import {
 
 import type { MonotonicMs } from '../../member/member.ts';
 import type { KnownFederation } from '../reads/known-federation.ts';
-import type { MeasuredCopies } from '../reads/placed-reads.ts';
+import type { MeasuredCopies } from '../reads/state-ages.ts';
 import type { Selection } from '../requests/selection.ts';
 import { type Lag, worstLag } from '../responses/lag.ts';
 import type { CallerRights } from '../rights/caller-rights.ts';

@@ -18,11 +18,12 @@ export class RegionLinks {
     this.#delayMs = delayMs;
   }
 
-  /** Returns the address at which the region `from` reaches a port of the region `to`. */
-  async open({ from, to, port }: { readonly from: string; readonly to: string; readonly port: number }): Promise<string> {
+  /** Returns the address at which the region `from` reaches a port of the region `to`. Each connection reads the port again. */
+  async open(link: { readonly from: string; readonly to: string; readonly port: number }): Promise<string> {
+    const { from, to } = link;
     const server = createServer({ noDelay: true }, (inward) => {
       if (this.#cut.has(from) || this.#cut.has(to)) inward.destroy();
-      else this.#join(inward, connect({ host, port, noDelay: true }), [from, to]);
+      else this.#join(inward, connect({ host, port: link.port, noDelay: true }), [from, to]);
     });
     this.#servers.push(server);
     await once(server.listen(0, host), 'listening');
