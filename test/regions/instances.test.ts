@@ -7,7 +7,7 @@ import { OperatedRegions } from './admin/operated-regions.ts';
 import { write } from './values.ts';
 
 const names = Array.from({ length: 30 }, (_, at) => `shops/${at}`);
-const allSent = { count: 1, behind: [], incomplete: [] };
+const allSent = { count: 1, behind: [], incomplete: [], otherRegions: ['ap', 'eu'] };
 let regions: PlacedRegions;
 let eu: Client;
 let us: Client;
@@ -37,6 +37,12 @@ test('a copy lists its own instances, and a write at the copy waits for them', a
   await until(async () => (await us.instances.list('copied/a')).instances.some(({ subscribed }) => subscribed));
   expect((await us.environments.set('copied/a', { X: '2' }, { awaitSent: {} })).sent).toEqual(allSent);
   expect(await eu.instances.list('copied/a')).toMatchObject({ region: 'eu', instances: [] });
+  const operated = new OperatedRegions(regions.all);
+  expect(await operated.run('us', 'set copied/a X=3 --wait sent')).toContain(
+    "Sent to 1 subscribed instance. Instances in the regions ap, eu were not checked: use 'env-cli instances ENVIRONMENT' with their contexts.",
+  );
+  expect(await operated.run('eu', 'instances copied/a')).toContain('Instances in the regions ap, us were not checked');
+  expect(await eu.instances.list('local')).not.toHaveProperty('otherRegions');
   await live.close();
 });
 

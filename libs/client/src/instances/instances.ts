@@ -34,6 +34,8 @@ export interface InstancesAnswer {
   readonly incomplete: readonly string[];
   /** The region whose members were asked. Empty outside of a federation. */
   readonly region: string;
+  /** Present if other regions can have the environment. Their instances are not in the list. */
+  readonly otherRegions?: readonly string[];
 }
 
 /** Shows which programs have which revision of an environment. */
@@ -76,6 +78,7 @@ export async function listInstances(
       })),
       incomplete: response.incomplete,
       region: response.region,
+      ...(response.otherRegions.length > 0 && { otherRegions: response.otherRegions }),
     };
   });
 }

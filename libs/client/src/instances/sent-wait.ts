@@ -19,6 +19,8 @@ export interface Sent {
   readonly behind: readonly InstanceBehind[];
   /** Why instances can be missing, in English. */
   readonly incomplete: readonly string[];
+  /** Present if other regions can have the environments. The wait has not asked them. */
+  readonly otherRegions?: readonly string[];
 }
 
 const waitMsDefault = 60_000;
@@ -49,6 +51,7 @@ export class SentWait {
   readonly #calls: Calls;
   readonly #sources: ReadonlySet<string>;
   readonly #options: CallOptions;
+  readonly #otherRegions = new Set<string>();
   readonly #awaited = new Map<string, Awaited>();
 
   constructor(calls: Calls, sources: readonly string[], options: CallOptions) {
@@ -85,6 +88,7 @@ export class SentWait {
       incomplete: [
         ...new Set([...(unlisted.length > 0 ? unlisted : unresolved), ...all.flatMap(({ incomplete }) => incomplete)]),
       ],
+      ...(this.#otherRegions.size > 0 && { otherRegions: [...this.#otherRegions].toSorted() }),
     };
   }
 
@@ -123,6 +127,7 @@ export class SentWait {
       if (written !== null) awaited.needed ??= list.revision || written || list.header.revision;
       const needed = isFrozen ? Infinity : (awaited.needed ?? Infinity);
       awaited.incomplete = list.incomplete;
+      for (const region of list.otherRegions ?? []) this.#otherRegions.add(region);
       for (const [key, instance] of behind) behind.set(key, { ...instance, state: 'disconnected' });
       for (const instance of list.instances) {
         const key = `${instance.host} ${instance.principal}`;

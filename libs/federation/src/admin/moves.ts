@@ -36,6 +36,8 @@ const targetLagRevisionsMax = 20_000;
 /** The time that a target has to catch up, for example with the previous move, and the pause between two questions. */
 const catchUpMsMax = 3_000;
 const catchUpPauseMs = 50;
+/** Attempts to take a home while its copy changes. */
+const takeAttemptsMax = 5;
 const behind = 'is too far behind';
 const incomplete = 'is not complete';
 /** A forced move outranks this many planned ones that the other side of a cut has made. */
@@ -191,6 +193,17 @@ export async function takeFormerHome(operation: Operation, survey: Survey, id: n
 
 /** {@link takeHome} with the states of the other regions. */
 async function takeHomeAfter(operation: Operation, survey: Survey, id: number, accepted: Accepted): Promise<string[]> {
+  const { epoch } = (await current(operation, id)).placement.tenure;
+  for (let attempts = 1; ; attempts++) {
+    const result = await orError(attemptTakeHome(operation, survey, id, accepted));
+    if (!(result instanceof RegionError)) return result;
+    // The leader fills a copy without a home by itself, and can be first. Another move needs a new decision of the operator.
+    const isSameTenure = result.code === 'changed' && (await current(operation, id)).placement.tenure.epoch === epoch;
+    if (!isSameTenure || attempts === takeAttemptsMax) throw result;
+  }
+}
+
+async function attemptTakeHome(operation: Operation, survey: Survey, id: number, accepted: Accepted): Promise<string[]> {
   const { local, propose } = operation;
   await waitFor(operation, id, ({ holding }) => holding.kind !== 'checking' && holding.kind !== 'dropping');
   const { federation, placement, holding } = await current(operation, id);

@@ -4,6 +4,7 @@ import { printAsData } from '../../output/data-output.ts';
 import { printData, printMessage } from '../../output/io.ts';
 import { cell, type Column, formatTable } from '../../output/table.ts';
 import { formatAge, formatCount, oneLine } from '../../output/text.ts';
+import { formatUnasked } from './sent-text.ts';
 
 const columns: readonly Column[] = [
   { title: 'PRINCIPAL' },
@@ -34,11 +35,15 @@ export async function instances(invocation: Invocation, environment: string): Pr
     ]);
     if (rows.length > 0) await printData(io, formatTable(columns, rows, invocation));
     const where = region === '' ? '' : ` in the region ${oneLine(region)}`;
+    const unasked = formatUnasked(answer.otherRegions);
     const current = found.filter((instance) => instance.revision >= revision).length;
     if (revision === 0) await printMessage(io, `${environment} does not exist.`);
-    else if (found.length === 0) await printMessage(io, `No instance of ${environment} is known${where}.`);
+    else if (found.length === 0) await printMessage(io, `No instance of ${environment} is known${where}.${unasked}`);
     else
-      await printMessage(io, `Revision ${revision} was sent to ${current} of ${formatCount(found.length, 'instance')}${where}.`);
+      await printMessage(
+        io,
+        `Revision ${revision} was sent to ${current} of ${formatCount(found.length, 'instance')}${where}.${unasked}`,
+      );
   }
   // A script must not take a part of the list for all of it.
   if (incomplete.length > 0)

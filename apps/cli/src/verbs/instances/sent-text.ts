@@ -12,7 +12,8 @@ const remarks: Readonly<Record<InstanceBehind['state'], string>> = {
 };
 
 /** The error of a `--wait sent` without success, or null. */
-export function sentErrorOf({ count, behind, incomplete }: Sent, namespace: string): CliError | null {
+export function sentErrorOf({ count, behind, incomplete, otherRegions }: Sent, namespace: string): CliError | null {
+  const unasked = formatUnasked(otherRegions);
   const causes = incomplete.length === 0 ? '' : `the list of instances is incomplete: ${oneLine(incomplete.join('; '))}`;
   const [first] = behind;
   if (first !== undefined) {
@@ -26,18 +27,28 @@ export function sentErrorOf({ count, behind, incomplete }: Sent, namespace: stri
     if (causes !== '') lines.push(`Also, ${causes}.`);
     const command = proposedCommand(namespace, first.state === 'frozen' ? 'check' : 'instances', first.environment);
     const problem = `the change was written, but not sent to ${behind.length} of ${formatCount(count + behind.length, 'subscribed instance')}:`;
-    return new CliError(exitCodes.unavailable, [problem, ...lines, `To see the present state, run ${command}.`].join('\n'));
+    return new CliError(
+      exitCodes.unavailable,
+      [problem, ...lines, `To see the present state, run ${command}.${unasked}`].join('\n'),
+    );
   }
   const command = proposedCommand(namespace, 'instances', 'ENVIRONMENT');
   if (causes !== '')
-    return new CliError(exitCodes.unavailable, `the change was written, but ${causes}. Check later with ${command}.`);
+    return new CliError(exitCodes.unavailable, `the change was written, but ${causes}. Check later with ${command}.${unasked}`);
   if (count > 0) return null;
   return new CliError(
     exitCodes.unavailable,
-    `the change was written, but no instance is subscribed. Programs that read once need a restart. To list them, run ${command}.`,
+    `the change was written, but no instance is subscribed. Programs that read once need a restart. To list them, run ${command}.${unasked}`,
   );
 }
 
-export function formatSent({ count }: Sent): string {
-  return `Sent to ${formatCount(count, 'subscribed instance')}.`;
+export function formatSent({ count, otherRegions }: Sent): string {
+  return `Sent to ${formatCount(count, 'subscribed instance')}.${formatUnasked(otherRegions)}`;
+}
+
+/** A sentence after a space, or nothing. */
+export function formatUnasked(regions: readonly string[] = []): string {
+  if (regions.length === 0) return '';
+  const [which, context] = regions.length === 1 ? ['region', 'its context'] : ['regions', 'their contexts'];
+  return ` Instances in the ${which} ${oneLine(regions.join(', '))} were not checked: use 'env-cli instances ENVIRONMENT' with ${context}.`;
 }

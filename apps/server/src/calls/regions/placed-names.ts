@@ -1,3 +1,4 @@
+import { scopeWords } from '@env-cli/federation';
 import {
   allPlaced,
   containedIn,
@@ -12,6 +13,7 @@ import {
   isSlot,
   type KnownPlacement,
   mayForward,
+  otherRegions,
   ownRegion,
   type Placed,
   placedAt,
@@ -21,6 +23,7 @@ import {
   regionNumbered,
   selects,
 } from '@env-cli/regions';
+import { shellWord } from '@env-cli/support';
 import { anyHome } from '@env-cli/wire';
 
 import { Refused } from '../errors/refusal.ts';
@@ -127,7 +130,20 @@ export function homeUnreached({ tenure, held }: KnownPlacement, problem: string,
 export function homeOf(federation: Federation, placement: KnownPlacement, isWrite: boolean): Region {
   const home = regionNumbered(federation, placement.tenure.home);
   if (home !== null) return home;
-  throw homeUnreached(placement, 'it was removed or restored, and the placement needs `env-cli placement move --force`', isWrite);
+  throw homeUnreached(placement, withoutHomeProblem(federation, placement), isWrite);
+}
+
+/** For a placement without a home: whether that was restored, and is in the middle of a rejoin. Otherwise it was removed. */
+export function awaitsRejoin({ regions }: Federation, { tenure }: Pick<KnownPlacement, 'tenure'>): boolean {
+  return regions.some(({ name, isRemoved, clusterEpoch }) => name === tenure.homeName && !isRemoved && clusterEpoch > 1);
+}
+
+function withoutHomeProblem(federation: Federation, placement: KnownPlacement): string {
+  const { homeName } = placement.tenure;
+  if (awaitsRejoin(federation, placement))
+    return `it was restored, and has not taken the placement back. Run \`env-cli region rejoin\` in the region ${homeName}`;
+  const move = `env-cli placement move ${scopeWords(placement)} --to ${federation.name} --force --reason ${shellWord(`${homeName} was removed`)}`;
+  return `it was removed. Run \`${move}\``;
 }
 
 export function restoredProblem({ name }: Federation): string {
@@ -194,4 +210,16 @@ export function homeNameOf({ name }: Federation, placed: Placed | null): string 
   return placed === null || (placed.holding.kind === 'shared' && placed.holding.phase !== 'leaving')
     ? name
     : placed.placement.tenure.homeName;
+}
+
+/** The other regions whose clients can read an environment, from a copy or through its home. */
+export function otherReadingRegions(federation: Federation | null, namespace: string, name: string): string[] {
+  const placed = federation && placedAt(federation, namespace, name);
+  if (placed === null) return [];
+  const reads = (region: Region): boolean =>
+    region.number === placed.placement.tenure.home || barrierOf(federation!, placed.placement, region) === undefined;
+  return otherRegions(federation!)
+    .filter(reads)
+    .map((region) => region.name)
+    .toSorted();
 }

@@ -17,6 +17,7 @@ import { reasonOf } from '../../calls/errors/error-reason.ts';
 import { invalid } from '../../calls/errors/refusal.ts';
 import { forwardedRead, LeaderCalls } from '../../calls/leader-calls.ts';
 import { Reads } from '../../calls/reads/reads.ts';
+import { otherReadingRegions } from '../../calls/regions/placed-names.ts';
 import { namespaceOf } from '../../calls/requests/requested-names.ts';
 import type { Encoded } from '../../calls/requests/service-definition.ts';
 import { writeTime } from '../../calls/responses/environment-writer.ts';
@@ -30,7 +31,7 @@ import { reportsOfOthers } from './other-members.ts';
 import { type Instance, instancesOf } from './sightings.ts';
 
 const service = 'envcli.v1.Environments';
-const responseField = { revision: 2, instances: 3, incomplete: 4, region: 5 } as const;
+const responseField = { revision: 2, instances: 3, incomplete: 4, region: 5, otherRegions: 7 } as const;
 const instanceField = { principal: 1, host: 2, revision: 3, subscribed: 4, readTime: 5, partial: 6 } as const;
 const anyState = { freshness: { kind: 'any' }, appliedIndex: 0 } as const;
 
@@ -72,7 +73,10 @@ export class InstancesController {
     writer.uint(responseField.revision, revision);
     for (const instance of instances.slice(0, instancesMax)) writeInstance(writer, instance);
     for (const cause of [...incomplete].toSorted()) writer.string(responseField.incomplete, cause);
-    writer.string(responseField.region, this.reads.regions?.known.recent?.name ?? '');
+    const federation = this.reads.regions?.known.recent ?? null;
+    writer.string(responseField.region, federation?.name ?? '');
+    for (const name of otherReadingRegions(federation, namespaceOf(request), request.name))
+      writer.string(responseField.otherRegions, name);
     return writer.take();
   }
 

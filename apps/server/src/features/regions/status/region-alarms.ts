@@ -11,6 +11,7 @@ import {
   standingOf,
 } from '@env-cli/regions';
 
+import { awaitsRejoin } from '../../../calls/regions/placed-names.ts';
 import { listedRecords } from './placement-messages.ts';
 import { awaitsAcceptance, pendingOf } from './copy-status.ts';
 import { failoverStatusOf } from './failover-status.ts';
@@ -137,11 +138,15 @@ function* ofHome(federation: Federation, placement: Placement): Generator<Findin
   const home = regionNumbered(federation, tenure.home);
   const move = `env-cli placement move ${scopeWords(placement)} --to REGION`;
   if (home === null || tenure.start === null) {
-    const cause = home === null ? `${homeName} was removed or restored` : `its move to ${homeName} has not ended`;
+    const isRestored = home === null && awaitsRejoin(federation, placement);
+    const cause =
+      home === null ? `${homeName} was ${isRestored ? 'restored' : 'removed'}` : `its move to ${homeName} has not ended`;
     yield {
       kind: 'no-home',
       problem: `${prefix} accepts no ${settings.merge === null ? 'writes' : 'new settings'}, because ${cause}`,
-      next: `If this lasts, run \`${move} --force --reason TEXT\``,
+      next: isRestored
+        ? `If this lasts, run \`env-cli region rejoin\` in the region ${homeName}`
+        : `If this lasts, run \`${move} --force --reason TEXT\``,
     };
   } else if (!mayHold(settings, home)) {
     const keep = isInside(settings, home) ? `, or keep it with \`env-cli placement set ${scopeWords(placement)}\`` : '';
