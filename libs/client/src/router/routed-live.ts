@@ -17,8 +17,8 @@ export function routedServices(routing: Routing, scope: Scope, onEnded: LiveServ
         ...target,
         signal,
         isContinued: cached !== null,
-        onUpdate: ({ changed: [environment] }) => {
-          if (environment !== undefined) listener.onState(environment);
+        onUpdate: ({ changed: [environment] }, lag) => {
+          if (environment !== undefined) listener.onState(environment, lag);
           if (follower.environments.size > 0) return;
           if (!listener.hasValues())
             throw new EnvCliError({ reason: 'ENVIRONMENT_NOT_FOUND', message: `the environment ${scope.name} does not exist` });

@@ -95,7 +95,10 @@ export class MirrorWait {
     if (response.request !== undefined) this.requests.push(response.request);
     if (response.returns !== undefined) this.#returns = [...this.#returns, ...response.returns];
     this.#error ??= waitErrorOf(response, this.#flags);
-    if (response.sent !== undefined) this.#sent = { ...response.sent, count: response.sent.count + (this.#sent?.count ?? 0) };
+    if (response.sent !== undefined) {
+      const otherRegions = [...new Set([this.#sent, response.sent].flatMap((sent) => sent?.otherRegions ?? []))];
+      this.#sent = { ...response.sent, count: response.sent.count + (this.#sent?.count ?? 0), otherRegions };
+    }
     this.#warning ||= formatStuckMirrors(response.mirrorsStuck);
     this.dependents.changed += response.dependents?.changed ?? 0;
     this.dependents.frozen += response.dependents?.frozen ?? 0;
