@@ -47,6 +47,7 @@ export class JournalRecords {
       const content = unseal(sealed, this.#key, this.#binding + at.link);
       if (content.kind === 'refused')
         return restBytes <= recordBytesMax && isInterrupted(await take(at.bytes + lengthBytes, restBytes), length);
+      if (sealed.length !== length) return false;
       at = next(at, sealed);
       onRecord(content.text, at);
     }

@@ -82,8 +82,7 @@ test('no flipped bit yields an earlier state', async () => {
     const next = opened();
     results.add((await loaded(next)) || next.problem!.replace(/.*: /, ''));
   }
-  // The last record needs no length.
-  expect([...results].toSorted()).toEqual(['3', 'it is damaged, or was encrypted with another key']);
+  expect([...results]).toEqual(['it is damaged, or was encrypted with another key']);
 }, 60_000);
 
 test.each([
