@@ -23,8 +23,8 @@ export const steps = [
 ] as const;
 export type Step = (typeof steps)[number];
 
-/** Longer than a cut can stay unnoticed. */
-const stepMs = 60_000;
+/** Shorter than a cut can stay unnoticed. */
+const stepMs = 20_000;
 const waitMs = 60_000;
 const pollMs = 2;
 
@@ -36,11 +36,12 @@ export class FaultSequence {
   readonly #member = new FakeHistoryMember();
   /** In the order of their restores. The values of each one rise. */
   readonly #histories: FakeHistory[] = [this.#member.history];
-  /** When each value stopped being the current one. */
+  /** When each value stopped being the current one, in the time that the steps have added. */
   readonly #replacedAtMs = new Map<string, number>();
   readonly #shown = { http: { history: 0, value: 0 }, file: { history: 0, value: 0 } };
   #fault: 'none' | 'cut' | 'silent' | 'behind' | 'lost token' | 'replaced' = 'none';
   #writes = 0;
+  #reports = 0;
   /** The last state that the agent has followed. */
   #followed = '';
   /** Whether the agent has values, and whether its next start will. */
@@ -101,6 +102,9 @@ export class FaultSequence {
         return this.#cut();
       case 'silent cut':
         await this.#heal();
+        // After this change has arrived, no earlier message can cross a step of the clock.
+        this.#write();
+        await this.#settle();
         this.#fault = 'silent';
         member.freeze();
         return this.#write();
@@ -151,7 +155,7 @@ export class FaultSequence {
   #change(change: () => unknown): void {
     const before = this.#history.writes.at(-1)?.value;
     change();
-    if (before !== undefined) this.#replacedAtMs.set(before, performance.now());
+    if (before !== undefined) this.#replacedAtMs.set(before, this.#device.passedMs);
     this.#replacedAtMs.delete(this.#current);
   }
 
@@ -203,13 +207,25 @@ export class FaultSequence {
     if (this.#fault === 'none') {
       const state = `${this.#histories.length} ${this.#current}`;
       const isWritten = (): boolean => this.#kind !== 'file' || agent.fileValue === this.#current;
-      const follows = ({ value, ageMs }: Reading): boolean => value === this.#current && ageMs === 0 && this.#member.isWatched;
+      const follows = ({ value, ageMs }: Reading): boolean =>
+        value === this.#current && ageMs < stepMs && agent.problem() === null && this.#member.isWatched;
       await this.#until('it follows', (reading) => follows(reading) && isWritten());
       for (const shown of Object.values(this.#shown))
         Object.assign(shown, { history: this.#histories.length - 1, value: Number(this.#current) });
       if (state !== this.#followed || !this.#hasValues) this.#hasCache = !this.#device.isCacheDiskFull;
       [this.#followed, this.#hasValues] = [state, true];
       return;
+    }
+    if (this.#fault === 'behind') {
+      // No earlier message is on its way when this one has arrived.
+      const problem = (this.#member.lagProblem = `the home is silent (${++this.#reports})`);
+      let sent = -1;
+      await this.#until('it reports the lag', () => {
+        if (agent.problem() === problem) return true;
+        if (sent !== this.#member.watchesStarted) this.#member.report();
+        sent = this.#member.watchesStarted;
+        return false;
+      });
     }
     if (this.#fault !== 'silent') await this.#until('it reports the fault', () => agent.problem() !== null);
     if (!this.#hasValues) return void (await this.#read());
@@ -227,16 +243,15 @@ export class FaultSequence {
   }
 
   async #read(): Promise<Reading> {
-    const askedAtMs = performance.now();
+    const askedAtMs = this.#device.passedMs;
     const reading = await this.#agent.read();
     const { fileValue } = this.#agent;
     if (fileValue !== null) this.#checkOrder('file', fileValue);
     if (reading.status !== 200) return reading;
     this.#checkOrder('http', reading.value);
     const trueAgeMs = askedAtMs - (this.#replacedAtMs.get(reading.value) ?? askedAtMs);
-    // `Age` is 0 while a change can be on its way.
-    if (reading.ageMs > 0 || trueAgeMs >= stepMs)
-      assert.ok(reading.ageMs >= trueAgeMs, `Age is ${reading.ageMs} ms, and the value was replaced ${trueAgeMs} ms ago`);
+    // `Age` has whole seconds.
+    assert.ok(reading.ageMs + 1000 >= trueAgeMs, `Age is ${reading.ageMs} ms, and the value was replaced ${trueAgeMs} ms ago`);
     return reading;
   }
 

@@ -40,7 +40,7 @@ async function play(kind: AgentKind, seed: number): Promise<string | null> {
   }
 }
 
-const kinds: readonly AgentKind[] = ['name', 'file'];
+const kinds: readonly AgentKind[] = ['name', 'file', 'prefix'];
 
 test.each(kinds.flatMap((kind) => seeds.map((seed) => [kind, seed] as const)))(
   'an agent for a %s never goes back, and never hides the age of a value (seed %d)',

@@ -33,6 +33,7 @@ async function attemptsS(reason: EnvCliError['reason'], handover?: Handover, isI
       onDeleted: ignore,
       onConfirmed: ignore,
       onUnavailable: ignore,
+      onResumed: ignore,
       onHistory: ignore,
     },
     signal: stop.signal,

@@ -38,6 +38,8 @@ export interface FollowerListener {
   readonly onDeleted: () => void;
   /** The cluster confirmed that the last reported state is current, or was `lag` ago. */
   readonly onConfirmed: (lag?: Lag) => void;
+  /** A watch continues. The changes from its interruption can still follow. */
+  readonly onResumed: (lag?: Lag) => void;
   /** The cluster does not respond or returned an error. The follower tries again. */
   readonly onUnavailable: (error: EnvCliError) => void;
   /** The next states belong to this history. */
@@ -327,7 +329,11 @@ export class LiveFollower {
       signal: this.#signal,
       progress: true,
       onInterrupted: (error) => this.#listener.onUnavailable(this.#guard.explain(error)),
-      onResumed: () => this.#onConfirmed(watch.lag),
+      onResumed: () => {
+        this.#rule.onConfirmed();
+        this.#confirmations++;
+        this.#listener.onResumed(watch.lag);
+      },
     });
     return watch;
   }

@@ -146,6 +146,15 @@ export class Live<T> implements AsyncIterable<LiveChange<T>> {
   }
 
   /**
+   * Like `status.ageMs`, but it also grows between two confirmations.
+   *
+   * @internal
+   */
+  get elapsedMs(): number {
+    return this.#current?.source === 'cache' ? this.#cache!.loadedAgeMs : this.#freshness.elapsedMs;
+  }
+
+  /**
    * Resolves when a later start can no longer find older values in the cache. Null if that is so.
    *
    * @internal
@@ -226,6 +235,7 @@ export class Live<T> implements AsyncIterable<LiveChange<T>> {
           onState: (environment, lag) => this.#onState(environment, lag),
           onDeleted: () => this.#onDeleted(),
           onConfirmed: (lag) => this.#onConfirmed(lag),
+          onResumed: (lag) => this.#onConfirmed(lag, { isCaughtUp: false }),
           onUnavailable: (error) => this.#onUnavailable(error),
           onHistory: (history) => (this.#history = history),
         },
@@ -337,11 +347,11 @@ export class Live<T> implements AsyncIterable<LiveChange<T>> {
     this.#notify({ kind: 'deleted' });
   }
 
-  #onConfirmed(lag?: Lag): void {
+  #onConfirmed(lag: Lag | undefined, { isCaughtUp = true } = {}): void {
     if (this.#isEnded() || this.#current === null) return;
     // The member has not reached the state of the cache.
     if (this.#current.source === 'cache' && !this.#deleted && this.#problem?.reason !== 'VARIABLES_INVALID') return;
-    this.#freshness.confirm(lag);
+    if (isCaughtUp) this.#freshness.confirm(lag);
     if (lag?.problem != null) return this.#onUnavailable(lagError(lag.problem));
     this.#state = 'following';
     if (this.#problem?.reason !== 'VARIABLES_INVALID') this.#problem = null;

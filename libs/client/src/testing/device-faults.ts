@@ -18,6 +18,8 @@ export class DeviceFaults {
     const [monotonic, system] = [performance.now.bind(performance), Date.now];
     faults.#replace(performance, 'now', () => monotonic() + faults.#passedMs);
     faults.#replace(Date, 'now', () => system() + faults.#passedMs + faults.clockErrorMs);
+    // No power is lost, and the agent waits only a limited time for a busy disk.
+    faults.#replace(files, 'sync', () => Promise.resolve());
     faults.#replace(files, 'writeFile', async function (this: FileHandle, data, options) {
       if (!faults.isCacheDiskFull || !Buffer.isBuffer(data)) return await writeFile.call(this, data, options);
       await writeFile.call(this, data.subarray(0, data.length >> 1));
@@ -29,6 +31,10 @@ export class DeviceFaults {
   /** Advances both clocks. No timer fires for that. */
   pass(durationMs: number): void {
     this.#passedMs += durationMs;
+  }
+
+  get passedMs(): number {
+    return this.#passedMs;
   }
 
   restore(): void {

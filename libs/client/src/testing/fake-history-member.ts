@@ -47,8 +47,10 @@ export class FakeHistoryMember {
   history: FakeHistory;
   /** Only strong reads show later writes. `sinceMs` is on the clock of `performance.now()`; without it, no lag is reported. */
   behind: { readonly revision: number; readonly sinceMs?: number } | null = null;
+  lagProblem = 'the home is silent';
   /** `lost`: the history has never known the token. */
   token: 'valid' | 'lost' | 'deleted' = 'valid';
+  watchesStarted = 0;
   #member: FakeMember | null = null;
   #address: string | undefined;
   readonly #watches = new Map<string, { readonly send: (response: Response) => void; sent: number }>();
@@ -162,7 +164,7 @@ export class FakeHistoryMember {
   #lag(): Pick<Response, 'lag'> {
     const sinceMs = this.behind?.sinceMs;
     if (sinceMs === undefined) return {};
-    return { lag: { age: durationFromMs(Math.ceil(performance.now() - sinceMs)), problem: 'the home is silent' } };
+    return { lag: { age: durationFromMs(Math.ceil(performance.now() - sinceMs)), problem: this.lagProblem } };
   }
 
   #refusal(): Status | undefined {
@@ -210,8 +212,9 @@ export class FakeHistoryMember {
     if (status !== null) return send({ event: { case: 'ended', value: { status } } });
     const sent = resumeToken === '' ? this.#revision : Number(resumeToken.split('.')[1]);
     send({ event: { case: 'started', value: { startRevision: BigInt(sent + 1) } }, ...this.#position(sent) });
+    this.watchesStarted++;
     this.#watches.set(key, { send, sent });
-    if (sent < this.#revision) this.report();
+    if (resumeToken !== '') this.report();
   }
 }
 

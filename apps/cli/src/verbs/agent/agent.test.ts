@@ -72,12 +72,22 @@ test.each([
   expect(await replyTo({ method, url, headers: allowed }, site)).toMatchObject({ status, body: expect.stringContaining(text) });
 });
 
+test('between two confirmations, the age grows, except for an SDK, which would report an outage', async () => {
+  const served = { kind: 'values', variables: [], revision: 7, source: 'cluster', ageMs: 9500, isFollowing: true } as const;
+  const ageOf = async (headers: IncomingHttpHeaders, isFollowing: boolean): Promise<string | undefined> => {
+    const environments = [{ name: 'shop/web', served: { ...served, isFollowing } }];
+    return (await replyTo({ method: 'GET', url: web, headers }, { ...site, environments })).headers?.['age'];
+  };
+  const sdk = { ...allowed, 'x-env-cli': 'true' };
+  expect([await ageOf(allowed, true), await ageOf(sdk, true), await ageOf(sdk, false)]).toEqual(['9', '0', '9']);
+});
+
 test('a response states revision, source and age, and the address for probes serves no values', async () => {
   const request = { method: 'GET', url: web, headers: allowed };
   expect((await replyTo(request, site)).headers).toMatchObject({
     'x-env-cli-revision': '7',
     'x-env-cli-source': 'cache',
-    age: '3',
+    age: '2',
   });
   expect((await replyTo(request, { ...site, environments: null })).status).toBe(404);
 });

@@ -44,7 +44,8 @@ export class FollowedEnvironment implements ServedEnvironment {
     // A copy that is far behind says nothing about the files of a previous agent.
     if (ageMs > this.#options.ageMsMax) return this.#hasServed ? expired : this.#withoutValues(problem?.message ?? expired.why);
     this.#hasServed = true;
-    return valuesOf(this.#live.environment, source, ageMs, this.#live.saving);
+    const { environment, elapsedMs, saving } = this.#live;
+    return valuesOf(environment, source, elapsedMs, { saving, isFollowing: ageMs === 0 });
   }
 
   /** Where the served values came from. */

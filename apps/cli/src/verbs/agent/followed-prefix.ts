@@ -39,11 +39,14 @@ export class FollowedPrefix implements ServedPrefix {
   servedOf(name: string): Served {
     const { lack } = this;
     if (lack !== null) return lack;
-    const { environments, status } = this.#live!;
+    const { environments, status, elapsedMs } = this.#live!;
     const environment = environments.get(name);
     if (environment === undefined)
       return { kind: 'missing', why: 'the environment does not exist, or the agent may not read it' };
-    return valuesOf(environment, status.source!, status.ageMs);
+    return valuesOf(environment, status.source!, elapsedMs, {
+      saving: this.#live!.savingOf(name),
+      isFollowing: status.ageMs === 0,
+    });
   }
 
   /** Why there are no updates, or null. */

@@ -92,7 +92,7 @@ export async function replyTo(
     const problem = requestProblem(headers, site.password);
     if (problem !== null) return errorReply(403, 'request-refused', problem);
     const count = polls?.count;
-    const reply = await environmentReply(name, query, site);
+    const reply = await environmentReply(name, query, site, 'x-env-cli' in headers);
     if (reply.status !== 200) return reply;
     const etag = tagOf(reply);
     const tagged = { ...reply, headers: { ...reply.headers, etag } };
@@ -111,7 +111,8 @@ function tagOf({ body, headers = {} }: Reply): string {
   return frozenHeader in headers ? `"${hash}-frozen"` : `"${hash}"`;
 }
 
-async function environmentReply(name: string, query: URLSearchParams, site: Site): Promise<Reply> {
+/** `isFromSdk`: the SDKs for Python and Go take any age as an outage, as they do at a member. */
+async function environmentReply(name: string, query: URLSearchParams, site: Site, isFromSdk: boolean): Promise<Reply> {
   const [environments, prefixes] = [site.environments ?? [], site.prefixes ?? []];
   const served =
     environments.find((each) => each.name === name)?.served ??
@@ -122,7 +123,8 @@ async function environmentReply(name: string, query: URLSearchParams, site: Site
   }
   if (served.kind !== 'values') return errorReply(statusByKind[served.kind], served.kind, `${name}: ${served.why}`);
   if (served.saving !== undefined) await cacheWait(served.saving);
-  return await valuesReply(name, served, query, site.codeVariables ?? {});
+  const values = isFromSdk && served.isFollowing === true ? { ...served, ageMs: 0 } : served;
+  return await valuesReply(name, values, query, site.codeVariables ?? {});
 }
 
 async function valuesReply(
@@ -138,7 +140,7 @@ async function valuesReply(
     ...stateHeaders(revision, frozen),
     'content-type': contentTypeOf(selection),
     'x-env-cli-source': source,
-    age: String(Math.ceil(ageMs / 1000)),
+    age: String(Math.floor(ageMs / 1000)),
   };
   const { variable, format } = selection;
   try {

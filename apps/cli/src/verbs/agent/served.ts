@@ -9,6 +9,8 @@ export interface Values {
   readonly source: 'cluster' | 'cache' | 'mirror';
   /** Time since the source confirmed the values. */
   readonly ageMs: number;
+  /** A healthy member reports each change, and confirms the values in intervals. */
+  readonly isFollowing?: boolean;
   /** The environment does not follow its sources. */
   readonly frozen?: boolean;
   /** Present while the cache still has earlier values. */
@@ -61,7 +63,7 @@ export function valuesOf(
   { variables, modifyRevision, links }: Environment,
   source: Values['source'],
   ageMs: number,
-  saving: Promise<void> | null = null,
+  { saving = null, isFollowing = false }: { readonly saving?: Promise<void> | null; readonly isFollowing?: boolean } = {},
 ): Served {
   const revealed = variables.flatMap(({ name, value }) => (value === null ? [] : [{ name, value }]));
   if (revealed.length < variables.length)
@@ -72,6 +74,7 @@ export function valuesOf(
     revision: modifyRevision,
     source,
     ageMs,
+    isFollowing,
     ...(links?.frozen && { frozen: true }),
   };
   return saving === null ? values : { ...values, saving };
