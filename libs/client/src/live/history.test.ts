@@ -55,6 +55,11 @@ async function keptIn(problem: HistoryProblem, live: Till): Promise<string | nul
   return live.status.state === 'away' && !live.status.deleted ? live.get('K') : null;
 }
 
+/** Without the temporary file of a write that is being repeated. */
+function cacheFiles(): string[] {
+  return readdirSync(directory).filter((name) => name.endsWith('.live'));
+}
+
 async function replaceBy(history: FakeHistory, token: FakeHistoryMember['token'] = 'valid'): Promise<void> {
   Object.assign(member, { history, token });
   await member.connect();
@@ -84,7 +89,7 @@ test('a token that a restore has lost is an outage, also after a restart, and it
   const next = await start();
   expect(await keptIn('lost-access', next)).toBe('2');
   await replaceBy(member.history, 'deleted');
-  await until(() => next.status.deleted && readdirSync(directory).length === 0);
+  await until(() => next.status.deleted && cacheFiles().length === 0);
 });
 
 test('a token that is unknown in the history that has accepted it is revoked', async () => {
@@ -92,7 +97,7 @@ test('a token that is unknown in the history that has accepted it is revoked', a
   await replaceBy(member.history.restored(1));
   await follows(live, '1');
   await replaceBy(member.history, 'lost');
-  await until(() => live.status.deleted && readdirSync(directory).length === 0);
+  await until(() => live.status.deleted && cacheFiles().length === 0);
   expect(live.status.problem?.reason).toBe('TOKEN_REJECTED');
 });
 
@@ -176,12 +181,12 @@ test('on a full disk, a cache stays while it has the newest values, and returns 
   device.pass(61_000);
   member.report();
   await until(() => live.status.cache!.problem?.endsWith('(ENOSPC)'));
-  expect(readdirSync(directory)).toHaveLength(1);
+  expect(cacheFiles()).toHaveLength(1);
   member.set('3');
   await follows(live, '3');
-  expect([readdirSync(directory), live.status.cache!.problem]).toEqual([[], expect.stringContaining('needs the cluster')]);
+  expect([cacheFiles(), live.status.cache!.problem]).toEqual([[], expect.stringContaining('needs the cluster')]);
   device.isCacheDiskFull = false;
   member.report();
   await until(() => live.status.cache!.problem === null);
-  expect(readdirSync(directory)).toHaveLength(1);
+  expect(cacheFiles()).toHaveLength(1);
 });
