@@ -18,7 +18,13 @@ describeWhere('cluster rotate-master-key with a folder and members of 0.4.0', la
 
   const read = (file: string): string => readFileSync(lab.path(file), 'utf8');
   const keyOf = async (line: string) => (JSON.parse(await lab.sh(`${line} -o json`)) as { masterKey: string }).masterKey;
-  const installed = () => Promise.all(lab.machines.map((machine) => machine.sh('cat /etc/env-cli/master.key')));
+  // After a kill of the job, a machine can still be replacing its files, and has no /etc/env-cli meanwhile.
+  const installed = () =>
+    Promise.all(
+      lab.machines.map((machine) =>
+        machine.sh('cat /etc/env-cli/master.key || cat /etc/env-cli.ready/master.key || cat /etc/env-cli/master.key'),
+      ),
+    );
 
   test(
     'a dry run and wrong folders change nothing',
@@ -51,7 +57,7 @@ describeWhere('cluster rotate-master-key with a folder and members of 0.4.0', la
       const newId = await keyOf('env-cli cluster keys');
       const newKey = read(`prod/master-keys/${newId}.key`);
       expect([...backupIds]).toEqual([oldId, newId]);
-      expect(output).toContain('The leader stored revision');
+      expect(output).toContain('the newest backup can still have the old master key');
       expect(readdirSync(lab.path('prod/master-keys'))).toHaveLength(2);
       for (const id of backupIds)
         expect(await lab.sh(`env-cli backup verify ${id}.backup --master-key-file prod/master-keys/${id}.key`)).toContain(
