@@ -131,8 +131,7 @@ export type ApiOnlyRefusal =
   | { readonly code: 'identity-blocked'; readonly principal: string; readonly acceptedFromMs: number | null }
   /** The access token has ended. */
   | { readonly code: 'token-expired' }
-  /** The access token proves no identity. Only the audit names the reason. */
-  /** `known`: what the state has of a service token. */
+  /** The access token proves no identity. Only the audit names the reason. `known`: what the state has of it, or of its issuer. */
   | { readonly code: 'token-rejected'; readonly known?: 'nothing' | 'deletion' }
   /** The connection of an access token has no TLS. */
   | { readonly code: 'token-unencrypted' }
@@ -191,6 +190,8 @@ export type ApiOnlyRefusal =
       readonly target: string;
       /** The right is needed for all names that start with the one in `environments`. Defaults to false. */
       readonly isPrefix?: boolean;
+      /** The state knows of no grant that the caller has lost, so a restore can be the cause. */
+      readonly isNeverRevoked?: true;
     }
   /** Access control is on, and the call proves no identity that can have rights. */
   | { readonly code: 'certificate-expired'; readonly endMs: number }
