@@ -2,7 +2,7 @@ import { expect, jest, test } from '@jest/globals';
 
 import { run } from '../../apps/cli/src/testing/run-program.ts';
 import { Environments } from '../../libs/client/src/environments/environments.ts';
-import { admin, cli, revision, serviceEnv, started, useRotationCluster } from '../rotation/rotation-cluster.ts';
+import { admin, cli, create, revision, serviceEnv, started, useRotationCluster } from '../rotation/rotation-cluster.ts';
 import type { Rotation } from '../rotation/rotation.ts';
 
 jest.setTimeout(120_000);
@@ -57,15 +57,79 @@ test('a rollback keeps the published credential, also in its dry run, and the ro
   expect(await rotation.step()).toMatchObject({ stop: null, user: 'b' });
 });
 
-test('a rollback brings back the last rotation after a wrong write or a deletion', async () => {
+test('a rollback brings back the last rotation after a deletion', async () => {
   const { rotation, before, attempt } = await rotated('undone');
   const expected = { ...(await variablesOf('undone/db')), POOL: '1' };
-  for (const mistake of ['set undone/db DB_PASSWORD=wrong', 'unset undone/db DB_USER', 'delete undone/db --yes']) {
+  for (const mistake of ['unset undone/db DB_USER', 'delete undone/db --yes']) {
     await cli(mistake);
     expect(await attempt(`rollback undone/db ${before}`)).toMatch(/^0 /);
     expect(await variablesOf('undone/db')).toEqual(expected);
   }
   expect(await rotation.step()).toMatchObject({ stop: null, user: 'b' });
+});
+
+test('a rollback keeps a password from after the last rotation with its return, because it can be the working one', async () => {
+  const { before, attempt } = await rotated('later');
+  await cli('set later/db DB_PASSWORD=by-hand --for 1h');
+  const present = await variablesOf('later/db');
+  expect(await attempt(`rollback later/db ${before}`)).toMatch(/^0 (?![^]*cancelled)/);
+  expect(await variablesOf('later/db')).toEqual({ ...present, POOL: '1' });
+  expect(await attempt('request list later/db')).toContain('DB_PASSWORD');
+});
+
+test('a rollback keeps the user beside a password that a repair has published for the same user', async () => {
+  const { rotation, before, attempt } = await rotated('pair');
+  const second = await revision();
+  await cli(`rollback pair/db ${before} --include-rotated`);
+  await rotation.step('--repair');
+  const repaired = await variablesOf('pair/db');
+  expect(repaired).toMatchObject({ DB_USER: 'a' });
+  expect(await attempt(`rollback pair/db ${second} DB_USER`)).toMatch(/^1 .*replaced DB_USER after/);
+  for (const [target, pool] of [
+    [second, '2'],
+    [before, '1'],
+  ] as const) {
+    expect(await attempt(`rollback pair/db ${target}`)).toMatch(/^0 .*values of the last rotation\.\n/);
+    expect(await variablesOf('pair/db')).toEqual({ ...repaired, POOL: pool });
+  }
+  expect(await rotation.step()).toMatchObject({ stop: null, user: 'a' });
+});
+
+test('a rollback keeps a rotated credential that was inherited at its revision', async () => {
+  const rotation = await create('override');
+  await cli('create override/base DB_USER=shared DB_PASSWORD=shared');
+  await cli('link grant override/base override/');
+  await admin.environments.write({
+    operations: [{ kind: 'set-parents', environment: 'override/db', parents: ['override/base'] }],
+  });
+  const before = await revision();
+  await cli('set override/db DB_USER= DB_PASSWORD=');
+  await rotation.step();
+  const published = await variablesOf('override/db');
+  await cli('set override/db POOL=2');
+  await cli(`rollback override/db ${before}`);
+  expect(await variablesOf('override/db')).toEqual(published);
+  expect(await rotation.step()).toMatchObject({ stop: null, user: 'a' });
+});
+
+test('a rollback undoes the write of a person whose reason begins like that of a rotator', async () => {
+  const { revision: before } = await admin.environments.create('manual', { variables: { KEY: '1' } });
+  await admin.environments.set('manual', { KEY: '2' }, { reason: 'rotation 2027: new key' });
+  await cli(`rollback manual ${before}`);
+  expect(await variablesOf('manual')).toEqual({ KEY: '1' });
+});
+
+test('a requested rollback keeps the credential, also in a template', async () => {
+  const rotation = await started('asked');
+  await cli('set asked/db POOL=1 --template LOGIN=${DB_USER}:${DB_PASSWORD}');
+  const before = await revision();
+  await rotation.step('--now');
+  const published = await variablesOf('asked/db');
+  await cli('set asked/db POOL=2');
+  await cli('protect asked/db --self-approval');
+  await cli(`rollback asked/db ${before} --request`);
+  await cli('request approve 1 --yes');
+  expect(await variablesOf('asked/db')).toEqual(published);
 });
 
 test('a rollback refuses the name of a rotated variable, and restores it only with --include-rotated', async () => {
@@ -109,4 +173,16 @@ test('a rollback changes nothing if a further rotation is published before its w
   expect(await attempt(`rollback raced/db ${before}`).finally(() => spy.mockRestore())).toMatch(/^4 /);
   expect(await variablesOf('raced/db')).toMatchObject({ POOL: '2' });
   expect(await rotation.step()).toMatchObject({ stop: null, generation: 3 });
+});
+
+test('a rollback after a repair works although a compaction has removed the earlier rotations', async () => {
+  const { rotation, before, attempt } = await rotated('short');
+  await cli(`rollback short/db ${before} --include-rotated`);
+  const floor = await revision();
+  await cli(`cluster compact ${floor} --yes`);
+  await rotation.step('--repair');
+  const repaired = await variablesOf('short/db');
+  await cli('set short/db POOL=3');
+  expect(await attempt(`rollback short/db ${floor}`)).toMatch(/^0 /);
+  expect(await variablesOf('short/db')).toEqual(repaired);
 });

@@ -70,7 +70,14 @@ export {
   troubleOf,
 } from './rotation-state.ts';
 export { proposeRule, proposeSchema, schemaNameOf } from './schema-proposal.ts';
-export { type PastChange, planRotatedValues, rotatedAfter, rotatedProblem, type RotatedVariable } from './rotated-variables.ts';
+export {
+  type PastChange,
+  planRotatedValues,
+  rotatedAfter,
+  rotatedNotice,
+  rotatedProblem,
+  type RotatedVariable,
+} from './rotated-variables.ts';
 export { looksLikeSecret, proposesSecret } from './secret-likeness.ts';
 export { partsOf, valueWarningOf } from './value-marks.ts';
 export { familyOf, planRename, readRename, type Rename, type RenameObstacle, type RenameReader } from './variable-rename.ts';

@@ -4,8 +4,8 @@
  */
 import { type DefinedVariable, type PlannedOperation, updateOf } from './definition.ts';
 
-/** The start of the reason that a rotator gives for each write. */
-const rotationReason = /^rotation \d+: /;
+/** The reason that a rotator gives for each write: its generation and its phase. */
+const rotationReason = /^rotation \d+: (?:prepared|draining|idle)$/;
 
 /** The newest changes of an environment that one rollback examines. */
 const examinedChangesMax = 100_000;
@@ -22,47 +22,79 @@ export interface RotatedVariable {
   readonly name: string;
   /** The revision of the last write of a rotator. */
   readonly revision: number;
-  /** Whether this write has removed the variable. */
-  readonly isRemoved: boolean;
   /** The revision of the present value, or 0 if the variable is absent. */
   readonly presentRevision: number;
+  /**
+   * The revision with the value that the rollback keeps: the present one, or that of the rotator if the environment has none. A later
+   * change can be the working credential, because a repair can take it over without a change.
+   */
+  readonly keptRevision: number;
+  /** Whether the variable is inherited at the revision of the rollback. */
+  readonly wasInherited: boolean;
 }
 
 /** The own variables that a rotator has written after `revision`, sorted by name. `history` begins with the newest change. */
 export async function rotatedAfter(history: AsyncIterable<PastChange>, revision: number): Promise<RotatedVariable[]> {
-  const presentRevisions = new Map<string, number>();
-  const rotated = new Map<string, RotatedVariable>();
+  const lastChanges = new Map<string, { readonly at: number; readonly after: Side }>();
+  const pastOrigins = new Map<string, string | undefined>();
+  const written = new Map<string, number>();
+  // A repair can publish a new password for the same user. The change then lacks the user, and an earlier rotation has its name.
+  const withoutPartner = new Set<string>();
   let count = 0;
   for await (const change of history) {
     const at = Number(change.revision);
-    if (at <= revision || ++count > examinedChangesMax) break;
+    if ((at <= revision && withoutPartner.size === 0) || ++count > examinedChangesMax) break;
     for (const { name, before, after } of change.variables) {
-      if (!presentRevisions.has(name)) presentRevisions.set(name, after ? at : 0);
-      // The change of a dependent has the reason of its source.
-      const { origin, template } = (after ?? before)!;
-      if (rotated.has(name) || origin !== undefined || template !== undefined || !rotationReason.test(change.reason)) continue;
-      rotated.set(name, { name, revision: at, isRemoved: !after, presentRevision: presentRevisions.get(name)! });
+      if (!lastChanges.has(name)) lastChanges.set(name, { at, after });
+      if (at > revision) pastOrigins.set(name, before?.origin);
+    }
+    const names = rotatedIn(change);
+    const partner = names.find((name) => withoutPartner.has(name));
+    const writtenAt = partner === undefined ? at : written.get(partner)!;
+    if (writtenAt <= revision) continue;
+    for (const name of names) {
+      if (names.length > 1) withoutPartner.delete(name);
+      else if (!written.has(name)) withoutPartner.add(name);
+      if (!written.has(name)) written.set(name, writtenAt);
     }
   }
-  return [...rotated.keys()].toSorted().map((name) => rotated.get(name)!);
+  return [...written.keys()].toSorted().map((name) => {
+    const { at, after } = lastChanges.get(name)!;
+    return {
+      name,
+      revision: written.get(name)!,
+      presentRevision: after ? at : 0,
+      keptRevision: after && after.origin === undefined ? at : written.get(name)!,
+      wasInherited: pastOrigins.get(name) !== undefined,
+    };
+  });
 }
 
-/** The operations after a restore that give the variables the values of their last rotation. `reveal` reads variables of a revision. */
+/** The variables that a rotator has changed itself. The change of a dependent has the reason of its source. */
+function rotatedIn({ reason, variables }: PastChange): string[] {
+  if (!rotationReason.test(reason)) return [];
+  return variables.flatMap(({ name, before, after }) => {
+    const { origin, template } = (after ?? before)!;
+    return origin === undefined && template === undefined ? name : [];
+  });
+}
+
+/** The operations after a restore that give the variables their kept values. `reveal` reads variables of a revision. */
 export async function planRotatedValues(
   environment: string,
   rotated: readonly RotatedVariable[],
   reveal: (names: readonly string[], revision: number) => Promise<readonly DefinedVariable[]>,
 ): Promise<PlannedOperation[]> {
   if (rotated.length === 0) return [];
-  const written = rotated.filter(({ isRemoved }) => !isRemoved);
   const values: DefinedVariable[] = [];
-  for (const revision of new Set(written.map((each) => each.revision))) {
-    const names = written.filter((each) => each.revision === revision).map(({ name }) => name);
+  for (const revision of new Set(rotated.map((each) => each.keptRevision))) {
+    const names = rotated.filter((each) => each.keptRevision === revision).map(({ name }) => name);
     values.push(...(await reveal(names, revision)));
   }
-  // A set alone would keep the type and the expiry of the restored variable.
+  // A set alone would keep the type and the expiry of the restored variable. The cluster refuses to unset an inherited one.
+  const own = rotated.filter(({ wasInherited }) => !wasInherited).map(({ name }) => name);
   return [
-    { kind: 'unset', environment, names: rotated.map(({ name }) => name) },
+    ...(own.length === 0 ? [] : [{ kind: 'unset', environment, names: own } as const]),
     { kind: 'set', environment, variables: Object.fromEntries(values.map((each) => [each.name, updateOf(each)])) },
   ];
 }
@@ -71,4 +103,14 @@ export async function planRotatedValues(
 export function rotatedProblem(rotated: readonly RotatedVariable[], revision: number): string {
   const names = rotated.map(({ name }) => name).join(', ');
   return `A rotation has replaced ${names} after revision ${revision}, so the earlier credential may no longer work`;
+}
+
+/** What a rollback to `revision` does with these variables. Its list of differences can omit them. */
+export function rotatedNotice(rotated: readonly RotatedVariable[], revision: number): string {
+  const start = `${rotatedProblem(rotated, revision)}. The rollback keeps`;
+  const changed = rotated.filter((each) => each.keptRevision > each.revision);
+  if (changed.length === 0) return `${start} the values of the last rotation.`;
+  const names = changed.map(({ name }) => name).join(', ');
+  const last = Math.max(...changed.map((each) => each.revision));
+  return `${start} the present values. To undo the changes since the last rotation, roll back ${names} to revision ${last}.`;
 }

@@ -1,4 +1,4 @@
-import { isDerived, rotatedProblem } from '@env-cli/editing';
+import { isDerived, rotatedNotice } from '@env-cli/editing';
 import type { DiffResponse, Links } from '@env-cli/wire/messages';
 import { useQuery } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
@@ -127,11 +127,7 @@ export function RollbackDialog({
           />
         )}
       </Loaded>
-      {rotated.length > 0 && (
-        <Callout tone="neutral">
-          {rotatedProblem(rotated, Number(revision))}. The rollback keeps the values of the last rotation.
-        </Callout>
-      )}
+      {rotated.length > 0 && <Callout tone="neutral">{rotatedNotice(rotated, Number(revision))}</Callout>}
       {hasLinks && (
         <Callout tone="neutral">
           It restores own variables and parents ({links?.parents.join(', ') || 'none'}), but no link grants. Inherited variables
