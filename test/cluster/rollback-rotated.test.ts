@@ -77,6 +77,16 @@ test('a rollback keeps a password from after the last rotation with its return, 
   expect(await attempt('request list later/db')).toContain('DB_PASSWORD');
 });
 
+test('a rollback says how to undo a wrong write after the last rotation', async () => {
+  const { rotation, before, attempt } = await rotated('wrong');
+  const expected = { ...(await variablesOf('wrong/db')), POOL: '1' };
+  await cli('set wrong/db DB_PASSWORD=wrong');
+  const [, last] = /^0 .*roll back DB_PASSWORD to revision (\d+)/.exec(await attempt(`rollback wrong/db ${before}`))!;
+  await cli(`rollback wrong/db ${last} DB_PASSWORD`);
+  expect(await variablesOf('wrong/db')).toEqual(expected);
+  expect(await rotation.step()).toMatchObject({ stop: null, user: 'b' });
+});
+
 test('a rollback keeps the user beside a password that a repair has published for the same user', async () => {
   const { rotation, before, attempt } = await rotated('pair');
   const second = await revision();

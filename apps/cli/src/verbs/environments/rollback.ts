@@ -1,5 +1,5 @@
 import type { DiffAnswer, EnvCliError, Environment, Environments, LinkGrant, WriteAnswer } from '@env-cli/client';
-import { rotatedProblem, type RotatedVariable } from '@env-cli/editing';
+import { rotatedNotice, type RotatedVariable } from '@env-cli/editing';
 
 import { CliError, exitCodes } from '../../errors/cli-error.ts';
 import { proposedCommand } from '../../errors/link-advice.ts';
@@ -44,11 +44,7 @@ export async function rollback(
   invocation.attempt = { environment, ifRevision, atRevision: revision };
   const findRotated = async (environments: Environments): Promise<readonly RotatedVariable[]> => {
     const rotated = await readRotated(environments, environment, revision, flags);
-    if (rotated.length > 0)
-      await printMessage(
-        invocation.io,
-        `${rotatedProblem(rotated, revision)}. The rollback keeps the values of the last rotation.`,
-      );
+    if (rotated.length > 0) await printMessage(invocation.io, rotatedNotice(rotated, revision));
     return rotated;
   };
   const write: Write = async (environments, rotated) => {
