@@ -3,12 +3,12 @@ import { join } from 'node:path';
 
 import { inputsOfRequestRow } from '@env-cli/environments';
 import type { VariableValue } from '@env-cli/keyspace';
-import { BackupReader } from '@env-cli/snapshot-file';
 import { until } from '@env-cli/support/testing';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 
 import { run } from '../../apps/cli/src/testing/run-program.ts';
 import { storedVariablesOf } from '../../apps/server/src/member/backup/stored-variables.ts';
+import { BackupReader } from '../../libs/snapshot-file/src/index.ts';
 import { LocalFederation } from '../regions/federation.ts';
 import { all } from '../support/all-items.ts';
 import { bundledMember } from '../support/cluster.ts';

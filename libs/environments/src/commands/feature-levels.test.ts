@@ -37,6 +37,8 @@ describe('the feature level of a command', () => {
           edits: [],
           changes: [],
           policies: [],
+          put: [],
+          write: {},
           event: { kind: '' },
         } as unknown as CommandBody),
       );
