@@ -17,6 +17,7 @@ export function routedServices(routing: Routing, scope: Scope, onEnded: LiveServ
         ...target,
         signal,
         isContinued: cached !== null,
+        hasEarlierValues: target.origin != null,
         onUpdate: ({ changed: [environment] }, lag) => {
           if (environment !== undefined) listener.onState(environment, lag);
           if (follower.environments.size > 0) return;

@@ -26,6 +26,8 @@ export interface FollowerSetup {
   readonly token?: string | undefined;
   /** Whether an earlier process has made the first read. */
   readonly isContinued: boolean;
+  /** Whether values of an earlier process can still be in use, such as those in a file. */
+  readonly hasEarlierValues?: boolean;
   readonly signal: AbortSignal;
   /** Called after each read, also without a change. Without `lag`, the environments are current. */
   readonly onUpdate: (update: ScopeUpdate, lag?: Lag) => void;
@@ -231,7 +233,7 @@ export class ScopeFollower {
   /** The outage if a new cluster at the address of the region has none of the environments. Null for the same cluster. */
   #replacedBy({ history }: Location, served: string | undefined): EnvCliError | null {
     const [found, known] = [historyOf(history), historyOf(served)];
-    const hasValues = this.environments.size > 0 || (this.link === null && this.#setup.isContinued && !this.#scope.isPrefix);
+    const hasValues = this.environments.size > 0 || (this.link === null && this.#setup.hasEarlierValues === true);
     return hasValues && found !== null && known !== null && found.clusterId !== known.clusterId
       ? emptyCluster(found, known)
       : null;
