@@ -9,7 +9,7 @@ import { checkConfiguration, checkEmptyMachine } from './checks.mjs';
 import { inspect, installedHashes } from './inspection.mjs';
 import { archivePackage, nextPackage, stagePackage, writeTree } from './packages.mjs';
 import { enable, isRunning, journal, start } from './service.mjs';
-import { chunkOf, disable, hasMember, installedFiles, setAside } from './survivor.mjs';
+import { chunkOf, disable, hasMember, installedFiles, knowsLeader, setAside, undoDisable } from './survivor.mjs';
 import { etc, opt, remove, run } from './system.mjs';
 
 /** The lock that refuses a second job. The lock on descriptor 9 makes the next job wait until this process has ended. */
@@ -26,7 +26,7 @@ const decoded = (files) => Object.fromEntries(Object.entries(files).map(([name, 
  *   & Record<'files' | 'expected', Record<string, string>>
  *   & Record<'removed' | 'kept' | 'names', string[]>
  *   & Record<'limitMs' | 'port' | 'offset' | 'bytesMax', number>
- *   & { withNextPackage: boolean }} Input
+ *   & Record<'withNextPackage' | 'isRunning' | 'isEnabled', boolean>} Input
  */
 
 /** @type {Record<string, (input: Input) => unknown>} */
@@ -36,6 +36,8 @@ const operations = {
   journal,
   enable,
   disable,
+  undoDisable,
+  knowsLeader,
   hasMember: ({ host, port }) => hasMember(host, port),
   setAside: ({ suffix }) => setAside(suffix),
   installedFiles: ({ names, bytesMax }) => installedFiles(names, bytesMax),

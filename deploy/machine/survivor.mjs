@@ -13,12 +13,16 @@ import {
   renameSync,
   rmdirSync,
 } from 'node:fs';
+import { get } from 'node:http';
+import { get as getWithTls } from 'node:https';
+import { text } from 'node:stream/consumers';
 import { connect } from 'node:tls';
 
 import { discard, previousPackage } from './packages.mjs';
-import { dataDirOf, etc, installedPath, mustRun, opt, remove, service, textOf, unitPath } from './system.mjs';
+import { dataDirOf, etc, installedPath, mustRun, opt, optionsIn, remove, service, textOf, unitPath } from './system.mjs';
 
 const handshakeMsMax = 5000;
+const metricsMsMax = 10_000;
 const chunkBytesMax = 4 * 1024 * 1024;
 const stateLink = '/var/lib/env-cli';
 
@@ -40,10 +44,35 @@ export async function hasMember(host, port) {
   }
 }
 
+/** Whether the member on this machine knows a leader. Its metrics show that without a certificate. False if it serves none. */
+export async function knowsLeader() {
+  const configuration = textOf(`${etc}/member.toml`) ?? '';
+  const [host = '127.0.0.1'] = optionsIn(configuration, 'metrics_host');
+  const [port = '9090'] = optionsIn(configuration, 'metrics_port');
+  const options = { host, port, path: '/metrics', rejectUnauthorized: false, signal: AbortSignal.timeout(metricsMsMax) };
+  /** @type {(request: typeof get) => Promise<string>} */
+  const read = (request) =>
+    new Promise((resolve, reject) => request(options, (response) => resolve(text(response))).on('error', reject));
+  // The member uses TLS unless the host is a loopback address.
+  const metrics = await read(get)
+    .catch(() => read(getWithTls))
+    .catch(() => '');
+  return /^env_cli_raft_has_leader(\{.*\})? 1$/m.test(metrics);
+}
+
 /** Stops the member, also for the time after a reboot. */
 export async function disable() {
   if (existsSync(unitPath)) await mustRun('systemctl', 'disable', '--now', service);
   await mustRun('sync', '-f', '/etc');
+}
+
+/**
+ * Undoes `disable`.
+ * @param {{ isRunning: boolean, isEnabled: boolean }} before
+ */
+export async function undoDisable({ isRunning, isEnabled }) {
+  if (isEnabled) await mustRun('systemctl', 'enable', service);
+  if (isRunning) await mustRun('systemctl', 'start', service);
 }
 
 /**

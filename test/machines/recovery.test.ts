@@ -101,6 +101,15 @@ describeWhere('the way out of a lost majority and a lost folder', labMissing(), 
     expect(await processOn(3)).toBe(before);
   });
 
+  test('a restore with an old copy of the folder stops no member of a healthy cluster that refuses its administrator', async () => {
+    await lab.sh(`set -e
+      cp -a prod copy && env-cli backup copy.backup && env-cli certs user nobody --directory copy/certs
+      sed -i 's/10.0.0.1/10.0.0.4/g; s/10.0.0.2/10.0.0.5/g' copy/machines copy/member-*/member.toml`);
+    const before = await processOn(3);
+    const refusal = await messageOf('env-cli cluster restore copy --from copy.backup --admin nobody --yes', 'fails');
+    expect([refusal, await processOn(3)]).toEqual([expect.stringMatching(/has a leader.*env-cli backup drill/), before]);
+  });
+
   test('after a lost majority, the messages lead to a cluster with the data of the survivor', async () => {
     await write('newest', 3);
     await Promise.all([lab.machine(1).destroy(), lab.machine(2).destroy()]);
@@ -121,6 +130,11 @@ describeWhere('the way out of a lost majority and a lost folder', labMissing(), 
     expect(await lab.machine(5).sh('ls /etc /opt')).not.toContain('env-cli');
 
     const restore = proposed(question, 'cluster restore');
+    await lab.sh('cp -a prod keyless; key=$(head -c 32 /dev/urandom | base64); echo $key | tee keyless/member-*/master.key');
+    expect(await messageOf(restore.replace(/\S+\/prod /, 'keyless '), 'fails')).toMatch(/==> Reading.*which the folder lacks/s);
+    expect(await lab.machine(3).sh('systemctl is-active env-cli-server; systemctl is-enabled env-cli-server')).toBe(
+      'active\nenabled\n',
+    );
     const identity = await lab.machine(3).sh('sha256sum </var/lib/env-cli/identity');
     for (const step of ['Stopping', 'Reading', 'Writing', 'Moving', 'Preparing', 'Starting member 2'])
       expect(await lab.run(restore, { killsAt: (line) => line.includes(`==> ${step}`) })).toMatchObject({ exitCode: null });
@@ -189,13 +203,19 @@ describeWhere('the way out of a lost majority and a lost folder', labMissing(), 
     const refusal = await messageOf('env-cli cluster restore prod --machines 10.0.0.4,10.0.0.5,10.0.0.3 --yes', 'fails');
     await lab.machine(3).sh('rm -rf /var/lib/env-cli/log; mv /root/log /var/lib/env-cli/');
     expect(refusal).toMatch(/cannot read the data on \S+\.3: .*--from \S+recovered.backup/s);
+    expect(await lab.machine(5).sh('systemctl is-active env-cli-server; systemctl is-enabled env-cli-server')).toMatch(
+      /^(inactive|failed)\nenabled/,
+    );
     expect((await folderState()).replace(/.*recovered.backup\n/, '')).toBe(before);
   });
 
+  test('a fetch from stopped members keeps a lost member that has joined after them', async () => {
+    await lab.sh('env-cli cluster fetch updated');
+    expect(await lab.sh('sort updated/machines')).toBe(await lab.sh('sort prod/machines'));
+  });
+
   test('without the key of the CA, a restore takes the newer of two stopped survivors', async () => {
-    const { stderr } = await lab.run(
-      'env-cli cluster fetch updated && env-cli cluster restore updated --machines 10.0.0.5,10.0.0.3,10.0.0.4',
-    );
+    const { stderr } = await lab.run('env-cli cluster restore updated --machines 10.0.0.5,10.0.0.3,10.0.0.4');
     const restored = await messageOf(proposed(stderr, 'cluster restore'), 'succeeds');
     expect(restored).toContain(lab.local('restored from the data on 10.0.0.3'));
     await lab.sh('mv prod lost; mv updated prod');

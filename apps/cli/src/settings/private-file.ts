@@ -6,11 +6,11 @@ import { renameOverSync } from '@env-cli/system';
 import { refusedError } from '../errors/cli-error.ts';
 
 /** Replaces a file atomically. Only its owner can read it. */
-export function writePrivateFile(path: string, text: string): void {
+export function writePrivateFile(path: string, content: string | Buffer): void {
   const temporaryPath = `${path}.${process.pid}`;
   try {
     mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
-    writeFileSync(temporaryPath, text, { mode: 0o600, flush: true });
+    writeFileSync(temporaryPath, content, { mode: 0o600, flush: true });
     // An existing temporary file keeps its old mode.
     chmodSync(temporaryPath, 0o600);
     renameOverSync(temporaryPath, path);

@@ -33,7 +33,9 @@ export async function surveyMachines(job: JobConnections, hosts: readonly string
 
 /** Whether a member of this cluster is installed or staged. A damaged configuration counts too. */
 export function belongsTo(clusterId: string, { found }: Reached): boolean {
-  return (found.configuration ?? found.nextConfiguration)?.includes(clusterId) === true;
+  const text = found.configuration ?? found.nextConfiguration ?? '';
+  // The file of another cluster can have the id in a comment or a URL.
+  return (/^[ \t]*(?:server\.)?cluster_id[ \t]*=[^#\n]*/m.exec(text)?.[0] ?? text).includes(clusterId);
 }
 
 export function configurationOn({ host, found }: Reached): MemberConfiguration {

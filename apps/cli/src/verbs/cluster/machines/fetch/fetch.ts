@@ -1,16 +1,15 @@
-import { existsSync, mkdirSync, readdirSync, rmdirSync, writeFileSync } from 'node:fs';
-import { dirname } from 'node:path';
+import { existsSync, readdirSync, rmdirSync, writeFileSync } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
 import { gunzipSync } from 'node:zlib';
 
 import { shellWord } from '@env-cli/support';
-import { renameOverSync } from '@env-cli/system';
 
 import { CliError, exitCodes, refusedError, usageError } from '../../../../errors/cli-error.ts';
 import { requireFullPackage } from '../../../../installation.ts';
 import type { Invocation } from '../../../../invocation.ts';
 import { printMessage } from '../../../../output/io.ts';
 import { oneLine } from '../../../../output/text.ts';
+import { writePrivateFile } from '../../../../settings/private-file.ts';
 import { certificatesIn } from '../../../identities/invitation.ts';
 import { nextAuthorityName } from '../../../program/certificate-folder.ts';
 import { ClusterFolder, type FolderMember } from '../cluster-folder.ts';
@@ -83,7 +82,7 @@ async function fetchFrom(job: Job, hosts: readonly string[]): Promise<void> {
   const kept = keepCopies(job, files);
   const former = formerMembers(folder, [...installed, ...missing]);
   const texts = textsOf(files);
-  for (const [file, bytes] of Object.entries(files)) if (!(file in texts)) writeBytes(folder.pathOf(file), bytes!);
+  for (const [file, bytes] of Object.entries(files)) if (!(file in texts)) writePrivateFile(folder.pathOf(file), bytes!);
   folder.write({
     ...texts,
     ...Object.fromEntries(former.map((name) => [name, null])),
@@ -155,18 +154,8 @@ function changeLines(folder: ClusterFolder, files: FetchedFiles): string[] {
 function keepCopies({ folder, invocation }: Job, files: FetchedFiles): string[] {
   const directory = `${keptFolder}/${invocation.io.now().toISOString().replaceAll(':', '')}`;
   const replaced = Object.keys(files).filter((file) => folder.has(file));
-  for (const file of replaced) writeBytes(folder.pathOf(`${directory}/${file}`), folder.bytes(file));
+  for (const file of replaced) writePrivateFile(folder.pathOf(`${directory}/${file}`), folder.bytes(file));
   return replaced.length === 0 ? [] : [`The earlier files are in ${folder.pathOf(directory)}.`];
-}
-
-function writeBytes(path: string, bytes: Buffer | string): void {
-  try {
-    mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
-    writeFileSync(`${path}~`, bytes, { mode: 0o600, flush: true });
-    renameOverSync(`${path}~`, path);
-  } catch (error) {
-    throw refusedError(`cannot write ${path} (${(error as Error).message}). Check the disk, and run the command again`);
-  }
 }
 
 function tasksOf(job: Job, { missing, isConfirmed }: FoundMembers): string[] {

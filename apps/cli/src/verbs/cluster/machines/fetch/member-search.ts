@@ -56,11 +56,18 @@ export async function searchMembers(
     )),
   ]);
   const installed = all.filter(({ id }) => confirmed?.some((each) => each.id === id) ?? true);
-  // The list of a member that has joined also contains the member that it has replaced.
-  const newest = all.at(-1)!.configuration;
-  const members = confirmed ?? (newest.options.get('server.bootstrap') === true ? listedIn(newest) : []);
+  const members = confirmed ?? unconfirmedMembers(job.folder, all.at(-1)!);
   const missing = members.filter(({ id, host }) => !installed.some((each) => each.id === id || each.host === host));
   return { installed, missing, isConfirmed: confirmed !== null };
+}
+
+/** The list of a first member lacks later replacements. That of a member that has joined also has the one that it has replaced. */
+function unconfirmedMembers(folder: ClusterFolder, { id, host, configuration, found }: InstalledMember): readonly FolderMember[] {
+  const isFirst = configuration.options.get('server.bootstrap') === true;
+  const known = folder.has('machines') ? folder.members : [];
+  const isCurrent = !isFirst || folder.sentStates.includes(found.record.digest ?? '');
+  if (isCurrent && known.some((each) => each.id === id && each.host === host)) return known;
+  return isFirst ? listedIn(configuration) : [];
 }
 
 /** Refuses members of several clusters, unless `clusterId` selects one. */

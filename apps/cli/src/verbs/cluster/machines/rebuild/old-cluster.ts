@@ -1,3 +1,5 @@
+import { shellWord } from '@env-cli/support';
+
 import { CliError, exitCodes } from '../../../../errors/cli-error.ts';
 import { oneLine } from '../../../../output/text.ts';
 import type { ClusterFolder } from '../cluster-folder.ts';
@@ -13,6 +15,8 @@ export interface OldCluster {
   readonly survivors: readonly Reached[];
   /** The machines that ssh has not reached, so their members can run, or start again. */
   readonly unchecked: Survey['unreached'];
+  /** Their addresses for clients. */
+  readonly uncheckedAddresses: readonly string[];
   /** The addresses that have not responded at all. */
   readonly silent: readonly string[];
   /** The members that are not known to be lost could elect a leader. */
@@ -36,10 +40,11 @@ export async function examineOldCluster(
   const isUnchecked = (host: string): boolean => unchecked.some((each) => each.host === host);
   const responding = addresses.filter((_, at) => results[at] === 'member');
   const running = survivors.filter(({ found }) => found.isRunning && found.hasData).map(({ host }) => host);
-  if (responding.length > 0) await requireNoLeader(job, folder);
+  if ((responding.length > 0 && (await hasLeader(job, folder))) || (await knowLeader(job, survivors)))
+    throw leaderConflict(job, survivors, unchecked);
   if (isMajority(running.length, folder.members))
     throw conflict(
-      `the cluster still responds: a majority of its members runs, on ${running.join(', ')}. Nothing was changed. To find out why it does not serve, run 'env-cli doctor'. To give it up, first run ${stopCommands(job, running)}`,
+      `the cluster still responds: a majority of its members runs, on ${running.join(', ')}. Nothing was changed. To find out why it does not serve, run 'env-cli doctor'. ${drillAdvice(job)}. To give it up, first run ${stopCommands(job, running)}`,
     );
   const seen = [...responding.map(hostOf).filter(isUnchecked), ...(await seenByMachines(job, folder, survey))];
   const unstoppable = unchecked.find(({ host }) => seen.includes(host));
@@ -50,19 +55,37 @@ export async function examineOldCluster(
   return {
     survivors,
     unchecked,
+    uncheckedAddresses: addresses.filter((address) => isUnchecked(hostOf(address))),
     silent: addresses.filter((address, at) => results[at] === 'silent' && isUnchecked(hostOf(address))),
     canHaveMajority: isMajority(survivors.filter(({ found }) => found.hasData).length + unchecked.length, folder.members),
   };
 }
 
+/** A machine can return while the restore waits for a person, or installs packages. */
+export async function requireStillDown(job: Job, { survivors, unchecked, uncheckedAddresses }: OldCluster): Promise<void> {
+  const results = await Promise.all(uncheckedAddresses.map((address) => probeMember(address)));
+  if (await knowLeader(job, survivors)) throw leaderConflict(job, survivors, unchecked);
+  const returned = uncheckedAddresses.filter((_, at) => results[at] === 'member');
+  if (returned.length > 0)
+    throw conflict(`a member responds again at ${returned.join(', ')}. No member was changed. Run the command again`);
+}
+
 /** For a restore that continues. Returns the addresses that have not responded. */
 export async function requireStopped(job: Job, addresses: readonly string[]): Promise<readonly string[]> {
   const results = await Promise.all(addresses.map((address) => probeMember(address)));
-  const running = addresses.filter((_, at) => results[at] === 'member');
-  if (running.length === 0) return addresses.filter((_, at) => results[at] === 'silent');
-  throw conflict(
-    `the old cluster still responds at ${running.join(', ')}, and its data can be newer. Nothing was changed. To continue without it, run ${stopCommands(job, running.map(hostIn))}, and then the command again`,
-  );
+  const responding = addresses.filter((_, at) => results[at] === 'member');
+  const { reached, unreached } = await surveyMachines(job, responding.map(hostIn));
+  const own = reached.filter((each) => belongsTo(job.folder.clusterId, each)).map(({ host }) => host);
+  if (own.length > 0)
+    throw conflict(
+      `the old cluster still responds on ${own.join(', ')}, and its data can be newer. Nothing was changed. To continue without it, run ${stopCommands(job, own)}, and then the command again`,
+    );
+  const [unknown] = unreached;
+  if (unknown !== undefined)
+    throw conflict(
+      `a member responds on ${unknown.host}, and can belong to the old cluster. Nothing was changed.\n${unknown.error.message}`,
+    );
+  return addresses.filter((_, at) => results[at] === 'silent');
 }
 
 export function silenceLines(silent: readonly string[]): string[] {
@@ -81,16 +104,32 @@ export function uncheckedLines({ unchecked, silent }: OldCluster): string[] {
   ];
 }
 
-async function requireNoLeader(job: Job, folder: ClusterFolder): Promise<void> {
-  if (!folder.has(`certs/user-${folder.wantedAdmin(job.flags.admin)}.pem`)) return;
+async function hasLeader(job: Job, folder: ClusterFolder): Promise<boolean> {
+  if (!folder.has(`certs/user-${folder.wantedAdmin(job.flags.admin)}.pem`)) return false;
   const client = await job.client({ folder });
-  if ((await strongReadFailure(client)) !== null || (await client.cluster.status()).clusterId !== folder.clusterId) return;
-  throw conflict(
-    `the cluster still responds, and has a leader. Nothing was changed. For a lost machine, run '${job.command('replace', 'ID', 'HOST')}'. To give up its data, first run ${stopCommands(
-      job,
-      folder.members.map(({ host }) => host),
-    )}`,
+  return (await strongReadFailure(client)) === null && (await client.cluster.status()).clusterId === folder.clusterId;
+}
+
+/** An old copy of the folder can lack both the other machines of a healthy cluster and a certificate that it accepts. */
+async function knowLeader(job: Job, survivors: readonly Reached[]): Promise<boolean> {
+  const running = survivors.filter(({ found }) => found.isRunning);
+  return (await Promise.all(running.map(async ({ host }) => (await job.machine(host)).call<boolean>('knowsLeader')))).includes(
+    true,
   );
+}
+
+/** Proposes no command for a machine that ssh has not shown to be part of the cluster. */
+function leaderConflict(job: Job, survivors: readonly Reached[], unchecked: OldCluster['unchecked']): CliError {
+  const running = survivors.filter(({ found }) => found.isRunning).map(({ host }) => host);
+  const commands = running.length === 0 ? '' : `: ${stopCommands(job, running)}`;
+  const others = unchecked.length === 0 ? '' : `. ssh has not reached ${unchecked.map(({ host }) => host).join(', ')}`;
+  return conflict(
+    `the cluster still responds, and has a leader. No member was changed. For a lost machine, run '${job.command('replace', 'ID', 'HOST')}'. ${drillAdvice(job)}. To give up the cluster, first stop all its members${commands}${others}`,
+  );
+}
+
+function drillAdvice({ folder }: Job): string {
+  return `To test a backup, run 'env-cli backup drill ${shellWord(folder.path)}'`;
 }
 
 /** The unreached hosts whose members respond to one of the reached machines. */

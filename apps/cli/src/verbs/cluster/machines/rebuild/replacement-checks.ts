@@ -6,7 +6,7 @@ import { CliError, exitCodes, refusedError } from '../../../../errors/cli-error.
 import { oneLine } from '../../../../output/text.ts';
 import type { ClusterFolder, FolderMember } from '../cluster-folder.ts';
 import type { JobConnections } from '../job-connections.ts';
-import type { Reached } from '../machine-survey.ts';
+import { belongsTo, type Reached } from '../machine-survey.ts';
 import { idOfKey } from '../master-keys.ts';
 import { packagePathOf, readPackage, wantedStateOf } from '../wanted-state.ts';
 import type { Replacement } from './replacement-plan.ts';
@@ -15,16 +15,22 @@ import type { Replacement } from './replacement-plan.ts';
 export function requireCompleteFolder(job: JobConnections, reached: readonly Reached[], ids: readonly number[]): void {
   const { folder } = job;
   const sent = folder.sentStates;
-  for (const member of folder.members) {
-    const found = reached.find(({ host }) => host === member.host)?.found;
-    if (found?.configuration?.includes(folder.clusterId) !== true) continue;
-    const wanted = wantedStateOf(folder, member, readPackage(packagePathOf(folder, member)));
+  const outdated = (host: string, ...words: readonly string[]): CliError =>
+    new CliError(
+      exitCodes.conflict,
+      `${folder.path} is outdated: another copy of the folder has changed ${host}. Nothing was changed. Use that copy, or run '${job.command('fetch', ...words)}'. To undo its changes, add --overwrite`,
+    );
+  for (const { host, found } of reached.filter(
+    (each) => each.found.configuration !== null && belongsTo(folder.clusterId, each),
+  )) {
+    const member = folder.members.find((each) => each.host === host);
     const { digest, hashes } = found.record;
-    if (digest !== null && digest !== wanted.digest && !sent.includes(digest))
-      throw new CliError(
-        exitCodes.conflict,
-        `${folder.path} is outdated: another copy of the folder has changed ${member.host}. Nothing was changed. Use that copy, or run '${job.command('fetch')}'. To undo its changes, add --overwrite`,
-      );
+    const isUnknown = digest !== null && !sent.includes(digest);
+    // A disabled member on another machine is a leftover of an earlier job.
+    if (member === undefined && isUnknown && (found.isRunning || found.isEnabled)) throw outdated(host, '--machines', host);
+    if (member === undefined) continue;
+    const wanted = wantedStateOf(folder, member, readPackage(packagePathOf(folder, member)));
+    if (isUnknown && digest !== wanted.digest) throw outdated(host);
     const edited = Object.keys(found.hashes).filter((name) => ![hashes[name], wanted.hashes[name]].includes(found.hashes[name]));
     if (ids.includes(member.id) && edited.length > 0)
       throw new CliError(

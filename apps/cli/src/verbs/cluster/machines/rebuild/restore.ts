@@ -7,7 +7,7 @@ import type { ClusterFolder, FolderEdits } from '../cluster-folder.ts';
 import { FolderBackups } from '../folder-backups.ts';
 import type { JobFlags } from '../job-options.ts';
 import { type Job, runJob } from '../job.ts';
-import { belongsTo, type Reached } from '../machine-survey.ts';
+import { belongsTo } from '../machine-survey.ts';
 import type { Plan } from '../plan.ts';
 import { presentAuthority } from '../renew/authorities.ts';
 import { distrustingContexts } from '../renew/own-contexts.ts';
@@ -15,7 +15,14 @@ import { apiAddressesOf } from './client-addresses.ts';
 import { leftoverEdits, moveInheritedFiles, withInheritedFiles } from './inherited-files.ts';
 import type { Move } from './moved-member.ts';
 import { newestData, recoveredFile } from './newest-data.ts';
-import { examineOldCluster, type OldCluster, requireStopped, silenceLines, uncheckedLines } from './old-cluster.ts';
+import {
+  examineOldCluster,
+  type OldCluster,
+  requireStillDown,
+  requireStopped,
+  silenceLines,
+  uncheckedLines,
+} from './old-cluster.ts';
 import { packageUpdateFor } from './outdated-package.ts';
 import { requireCompleteFolder } from './replacement-checks.ts';
 import { begunReplacement } from './replacement-plan.ts';
@@ -107,7 +114,7 @@ async function begin(job: Job, request: Request): Promise<boolean> {
       );
       if (!(await confirm(job, outline, plan, [...lines, ...newer]))) return false;
       await job.sendPackages(plan);
-      await whileStopped(job, old.survivors, write);
+      await whileStopped(job, old, write);
       await install(job, request, file);
       return true;
     });
@@ -123,7 +130,7 @@ async function begin(job: Job, request: Request): Promise<boolean> {
   // The survivors still serve eventual reads, so they run until the new machines have accepted their files.
   await job.sendPackages(plan);
   const commandWith = (from: string): string => job.command('restore', ...wordsOf({ ...request, from }));
-  const source = await whileStopped(job, old.survivors, async () => {
+  const source = await whileStopped(job, old, async () => {
     const newest = await newestData(job, backups, withData, { url, commandWith });
     await withBackupFile(job.invocation, newest.source, backups.sourceOptions(), async (file, origin) => {
       const { lines, write } = await planWith(job, outline, { file, origin, description: newest.description });
@@ -217,8 +224,10 @@ async function planWith(
   };
 }
 
-/** Disables all survivors, so that none can help the old cluster to a majority. Those that ran start again if `work` fails. */
-async function whileStopped<T>(job: Job, survivors: readonly Reached[], work: () => Promise<T>): Promise<T> {
+/** Disables all survivors, so that none can help the old cluster to a majority. Undoes that if `work` fails. */
+async function whileStopped<T>(job: Job, old: OldCluster, work: () => Promise<T>): Promise<T> {
+  const { survivors } = old;
+  await requireStillDown(job, old);
   try {
     for (const { host } of survivors) {
       await job.step(`Stopping and disabling the old member on ${host}`);
@@ -226,12 +235,12 @@ async function whileStopped<T>(job: Job, survivors: readonly Reached[], work: ()
     }
     return await work();
   } catch (error) {
-    for (const { host } of survivors.filter(({ found }) => found.isRunning)) {
-      await job.step(`Starting the old member on ${host} again`);
-      await (
-        await job.machine(host)
-      )
-        .call('enable')
+    for (const { host, found } of survivors.filter((each) => each.found.isRunning || each.found.isEnabled)) {
+      const { isRunning, isEnabled } = found;
+      await job.step(`${isRunning ? 'Starting' : 'Enabling'} the old member on ${host} again`);
+      const machine = await job.machine(host);
+      await machine
+        .call('undoDisable', { isRunning, isEnabled })
         .catch((failure: Error) => printMessage(job.invocation.io, `Warning: ${failure.message}`));
     }
     throw error;
@@ -248,7 +257,9 @@ async function resume(job: Job, request: Request, begun: Restore): Promise<boole
   );
   if (isWritten) await requireData(job);
   const newMembers = idsOf(request);
-  const plan = await job.check({ newMembers, vacated: aside?.isDone === false ? aside.hosts : [] });
+  const vacated = aside?.isDone === false ? aside.hosts : [];
+  for (const host of vacated) await requireUsable(job, host);
+  const plan = await job.check({ newMembers, vacated });
   if (!(await job.confirm(plan, [`The restore of ${oneLine(description)} continues.`, ...silenceLines(silent)]))) return false;
   if (isWritten) {
     await job.apply({ newMembers });

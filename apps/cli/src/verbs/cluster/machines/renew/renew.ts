@@ -58,7 +58,7 @@ export async function renew(invocation: Invocation, path: string, flags: RenewFl
     };
     const leftOut = lost.map(
       ({ id, host }) =>
-        `${host} is unreachable, and keeps its certificate. Afterwards, run 'env-cli cluster replace ${shellWord(path)} ${id} HOST', or 'cluster apply' if it returns.`,
+        `${host} is unreachable or lacks its member, and is left out. Afterwards, run 'env-cli cluster replace ${shellWord(path)} ${id} HOST', or 'cluster apply' if it returns.`,
     );
     const lockedOut = kind === 'retire-old-ca' ? userTasks(folder, renewal) : [];
     const planned = folder.with(stages[0]!.edits);
