@@ -27,7 +27,7 @@ describeWhere('a folder and a member of 0.5.0', labMissing(), () => {
       `env-cli-0.5.0 cluster init prod --machines 10.0.0.1 --admin alice && env-cli-0.5.0 cluster apply prod ${flags}`,
     );
     await lab.sh('env-cli-0.5.0 set shop --create --secret PIN=1234 --timeout 1m');
-    await lab.sh('env-cli-0.5.0 backup released.backup && cp -a prod released');
+    await lab.sh('env-cli-0.5.0 backup released.backup && cp -a prod released && cp -a prod begun');
   });
   afterAll(() => lab.close());
 
@@ -79,5 +79,15 @@ describeWhere('a folder and a member of 0.5.0', labMissing(), () => {
     expect(await lab.sh('env-cli get shop LATER')).toBe('1\n');
     await lab.sh(`env-cli cluster upgrade released ${flags}`);
     await expectService(softwareVersion());
+  });
+
+  test('a restore that 0.5.0 began continues', async () => {
+    await lab.machine(1).destroy();
+    await lab.machine(1).powerOn();
+    const restore = `cluster restore begun --from released.backup ${flags}`;
+    const killed = await lab.run(`env-cli-0.5.0 ${restore}`, { killsAt: (line) => line.includes('==> Restoring member') });
+    expect(killed.exitCode).toBeNull();
+    expect(await lab.sh(`env-cli ${restore}`)).toMatch(/The restore of .* continues/);
+    await expectService('0.5.0');
   });
 });
