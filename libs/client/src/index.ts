@@ -38,6 +38,8 @@ export type { Watch, WatchEvent } from './watch/watch.ts';
 export type { Environments } from './environments/environments.ts';
 /** @internal */
 export { HistoryGuard } from './live/history-guard.ts';
+/** @internal */
+export { historyOfToken } from './live/history.ts';
 export type { Live } from './live/live.ts';
 export type {
   LiveCacheOptions,
