@@ -61,13 +61,16 @@ export class HistoryGuard {
   }
 }
 
+/** The problem of a lag names the step for an operator. */
+const followsByItself = 'Updates resume when that is solved.';
+
 /** The outage while a member responds with a state that falls behind. */
 export function lagError(problem: string): EnvCliError {
-  return new EnvCliError({ reason: 'HOME_UNREACHED', message: problem });
+  return new EnvCliError({ reason: 'HOME_UNREACHED', message: problem, next: followsByItself });
 }
 
 /** The outage while a restored region can lack writes that the client has seen. It needs an operator, so logs show it in any outage. */
 export function notRejoined(problem: string): EnvCliError {
-  const details = { ...noDetails, metadata: { cause: 'not-rejoined', history: 'other' } };
-  return new EnvCliError({ reason: 'HOME_UNREACHED', message: problem, details });
+  const details = { ...noDetails, metadata: { cause: 'not-rejoined', history: 'other', problem } };
+  return new EnvCliError({ reason: 'HOME_UNREACHED', message: problem, details, next: followsByItself });
 }

@@ -20,7 +20,9 @@ export class UpdateNotices {
   /** The errors of one outage vary with each attempt, so only a later error that needs another step is reported too. */
   stopped(error: unknown): void {
     const { reason, details } = error as Partial<EnvCliError>;
-    const ofHistory = details?.metadata['history'] === undefined ? undefined : details.metadata['cause'];
+    // A restored member first lacks a leader, and then needs a rejoin.
+    const { history, cause: step, problem = '' } = details?.metadata ?? {};
+    const ofHistory = history === undefined ? undefined : `${step} ${problem}`;
     const kind = reason === 'TOKEN_UNAVAILABLE' ? reason : (ofHistory ?? withdrawalOf(error as EnvCliError)?.kind ?? 'outage');
     if (this.#reported.has(kind)) return;
     this.#reported.add(kind);
