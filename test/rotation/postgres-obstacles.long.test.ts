@@ -107,7 +107,9 @@ for (const version of [15, 18] as const)
       await session.end();
       await until(async () => (await server.sql("SELECT FROM pg_stat_activity WHERE usename = 'short_a'")).length === 0);
       rotation.aheadMs += dayMs / 2;
+      const next = await server.connect(await rotation.read(client));
       expect((await rotation.step()).waitsFor.map(({ kind }) => kind)).toEqual(['drain']);
+      await next.end();
       rotation.aheadMs += 3_600_000;
       expect((await rotation.step()).done).toEqual(['retire']);
     });

@@ -42,7 +42,7 @@ export async function started(name: string): Promise<Rotation> {
 }
 
 export function wholeRotationTest(): void {
-  test('an open connection alone prevents the retirement, the users share tables, and no log has a password', async () => {
+  test('the old login stays while it has a connection and until the new one has one, the users share tables, and no log has a password', async () => {
     const rotation = await started('shop');
     const first = await rotation.read(client);
     const old = await server.connect(first);
@@ -50,9 +50,11 @@ export function wholeRotationTest(): void {
     expect((await rotation.due()).waitsFor.map(({ kind }) => kind)).toEqual(['connection', 'reader']);
     const second = await rotation.read(client);
     expect(await rotation.waits()).toEqual(['shop_a has 1 open connection']);
+    await old.end();
+    // A pooler that rejects the new user looks like this.
+    expect(await rotation.waits()).toEqual([expect.stringMatching(/^shop_a had connections, and shop_b has shown none.*auth_query/)]);
     const current = await server.connect(second);
     await current.query('ALTER TABLE orders ADD total int');
-    await old.end();
     expect((await rotation.step()).done).toEqual(['retire']);
     await expect(server.connect(first)).rejects.toThrow('not permitted to log in');
     await rotation.step('--unretire');

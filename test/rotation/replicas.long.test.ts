@@ -46,9 +46,10 @@ describePostgres(15, () =>
       });
       const session = await replica.connect(first);
       expect(await rotation.step()).toMatchObject({ done: ['publish'], waitsFor: [{ kind: 'connection' }, { kind: 'reader' }] });
-      await rotation.read(client);
+      const next = await replica.connect(await rotation.read(client));
       await session.end();
       await until(async () => (await rotation.step()).phase === 'idle');
+      await next.end();
       expect(replica.log).not.toMatch(/FATAL.*lagging/);
     });
 

@@ -290,6 +290,8 @@ export class World {
           if (step === 'enable') this.#enabled.add(user);
           if (step !== 'disable') return;
           this.#assertUnused(rotator, user);
+          // Even `--retire` cannot know then who has the password of this user.
+          assert(generation >= this.#generation, 'a state that is behind the target has disabled a login');
           this.#enabled.delete(user);
         }, generation),
       close: async () => undefined,

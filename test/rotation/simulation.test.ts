@@ -74,7 +74,7 @@ const bugs: readonly (readonly [name: string, broken: RegExp, bug: Bug])[] = [
   ],
   [
     'no check of the generation at the target',
-    /lost its login/,
+    /behind the target/,
     () => ({
       decide: (plan, request, facts) => {
         const step = nextStep(plan, request, facts);

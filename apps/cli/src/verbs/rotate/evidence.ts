@@ -166,11 +166,10 @@ class Search {
         // A read of selected variables need not contain the password.
         if (revision >= arrival && !partial && (subscribed || !isOwn)) this.received.add(principal.replace(/ via \S+$/, ''));
         const reader = `${nameOf(instance)} (${name}${place})`;
+        if (subscribed) this.followers.push(reader);
         if (revision >= arrival) this.holders.add(reader);
-        else if (subscribed) {
-          this.followers.push(reader);
-          this.#wait('instance', `${principal} at ${host} has an earlier revision of ${name}${place}`);
-        } else if (revision >= oldArrival) this.readers.add(reader);
+        else if (subscribed) this.#wait('instance', `${principal} at ${host} has an earlier revision of ${name}${place}`);
+        else if (revision >= oldArrival) this.readers.add(reader);
       }
     } catch (error) {
       incomplete(this.#problemOf(error));

@@ -4,9 +4,10 @@ import type { RotationState, StopCause } from '@env-cli/editing';
 import { durationUnitsMs } from '@env-cli/support';
 
 import { formatCount, formatTime } from '../../output/text.ts';
-import { drain, remembered, retire, unknownReader } from './drain.ts';
+import { drain, retire } from './drain.ts';
 import { effectOf, nextUser, repairChoice } from './next-user.ts';
 import { type Facts, otherUser, type Plan, type Request, type Step } from './plan.ts';
+import { remembered, unknownReader, withHolders, withLists } from './readers.ts';
 import type { Credential } from './target.ts';
 
 /** Replicas that the file does not name get `drain`, but at most this time, to receive a password. */
@@ -15,37 +16,38 @@ const generatedPassword = /^[A-Za-z0-9]{43}$/;
 
 /** All rules of a rotation. It has no clock and no I/O. */
 export function nextStep(plan: Plan, request: Request, facts: Facts): Step {
-  const state = facts.state && { ...facts.state, ...fieldsOfRun(plan) };
+  const { nowMs, target, loginProblems } = facts;
+  const doubt = doubtOf(plan, facts);
+  const stored = facts.state && { ...withLists(facts.state), ...fieldsOfRun(plan) };
+  // With a doubt, the variables need not have the password of this generation.
+  const state = stored !== null && doubt === null ? withHolders(stored, facts) : stored;
   const stop = (cause: StopCause, detail = ''): Step => ({
     kind: 'stop',
     state: state && { ...state, stop: cause },
     cause,
     detail,
   });
-  const { nowMs, target, loginProblems, evidence } = facts;
-  const doubt = doubtOf(plan, facts);
   // A state that fits the target proves that the mark is from an earlier name of this rotation.
   if (target.otherRotation !== undefined && (doubt !== null || state?.generation !== target.generation))
     return { kind: 'refuse', state: facts.state, problem: target.otherRotation };
-  if (request.kind === 'start' && request.isRepair) return prepare(plan, facts, request);
+  if (request.kind === 'start' && request.isRepair) return prepare(plan, { ...facts, state }, request);
   if (doubt !== null) return stop(doubt, doubt === 'login-failed' ? loginProblems.published! : '');
-  if (request.kind === 'start') return prepare(plan, facts, request);
+  if (request.kind === 'start') return prepare(plan, { ...facts, state }, request);
   if (request.kind === 'retire' || request.kind === 'unretire') return byHand(request.kind, state, facts);
-  const noted = state && { ...state, holders: remembered(state.holders, evidence?.holders) };
-  if (noted === null || noted.phase === 'idle') {
+  if (state === null || state.phase === 'idle') {
     if (target.enabled.includes(nextUser(plan, facts))) return stop('other-enabled');
-    const isDue = request.kind === 'schedule' && (noted === null || nowMs >= noted.sinceMs + plan.everyMs);
-    if (!isDue) return { kind: 'wait', state: noted, waits: [] };
-    return prepare(plan, { ...facts, state: noted }, { isUrgent: false, isRepair: false });
+    const isDue = request.kind === 'schedule' && (state === null || nowMs >= state.sinceMs + plan.everyMs);
+    if (!isDue) return { kind: 'wait', state, waits: [] };
+    return prepare(plan, { ...facts, state }, { isUrgent: false, isRepair: false });
   }
-  if (noted.phase === 'draining') return drain(plan, noted, facts);
-  if (target.generation < noted.generation) {
-    const mayBeInUse = target.enabled.includes(noted.user) && !noted.isRepair && noted.mode !== 'urgent';
-    return mayBeInUse ? stop('other-enabled') : { kind: 'install', state: noted };
+  if (state.phase === 'draining') return drain(plan, state, facts);
+  if (target.generation < state.generation) {
+    const mayBeInUse = target.enabled.includes(state.user) && !state.isRepair && state.mode !== 'urgent';
+    return mayBeInUse ? stop('other-enabled') : { kind: 'install', state };
   }
-  const rejection = noted.mode === 'urgent' ? undefined : facts.unready.find(({ isPassing }) => !isPassing);
+  const rejection = state.mode === 'urgent' ? undefined : facts.unready.find(({ isPassing }) => !isPassing);
   const problem = loginProblems.prepared ?? rejection?.message;
-  return problem === undefined ? publish(plan, noted, facts) : stop('install-failed', problem);
+  return problem === undefined ? publish(plan, state, facts) : stop('install-failed', problem);
 }
 
 /** The fields that each run sets again. */
@@ -108,7 +110,7 @@ function prepare(plan: Plan, facts: Facts, request: { readonly isUrgent: boolean
       sinceMs: nowMs,
       received: [],
       holders: [],
-      readers: remembered(hasUnknownReaders ? [unknownReader] : [], state?.holders, state?.readers),
+      readers: remembered([...(hasUnknownReaders ? [unknownReader] : []), ...(state?.holders ?? []), ...(state?.readers ?? [])]),
     },
   };
 }

@@ -25,6 +25,7 @@ export interface Wait {
     | 'connection'
     | 'consumer'
     | 'reader'
+    | 'unused'
     | 'dependent'
     | 'mirror'
     | 'instance'
@@ -42,7 +43,7 @@ export interface Evidence {
   /** The instances that have read it, and those without a subscription whose last read has the password before it. */
   readonly holders: readonly string[];
   readonly readers: readonly string[];
-  /** The instances that have a subscription, and are behind. `waits` names them. */
+  /** The instances that have a subscription. `waits` names those that are behind. */
   readonly followers?: readonly string[];
 }
 
@@ -59,7 +60,7 @@ export interface Facts {
   readonly loginProblems: { readonly published: string | null; readonly prepared: string | null };
   /** About the prepared credential, once it works at the primary server. */
   readonly unready: readonly Unreadiness[];
-  /** Null while a password is prepared, and for a request that does not wait. */
+  /** Null for a request that does not wait. */
   readonly evidence: Evidence | null;
 }
 

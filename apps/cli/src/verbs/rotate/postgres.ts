@@ -87,7 +87,8 @@ export class Postgres implements Target {
     let counted = await this.#connections();
     while (performance.now() < endMs && !counted.connections.has(watch!.user)) {
       await pause(lookIntervalMs);
-      counted = await this.#connections();
+      const { connections, gaps } = await this.#connections();
+      counted = { connections: new Map([...counted.connections, ...connections]), gaps };
     }
     return {
       ...counted,

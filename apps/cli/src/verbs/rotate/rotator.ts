@@ -4,6 +4,7 @@ import { unreachable } from '@env-cli/support';
 import { CliError, exitCodes } from '../../errors/cli-error.ts';
 import { isKept, nextStep } from './next-step.ts';
 import { type ActionStep, type Evidence, type Facts, otherUser, type Plan, type Request, type Step } from './plan.ts';
+import { withHolders } from './readers.ts';
 import type { Credential, Target } from './target.ts';
 
 /** One write to the cluster. */
@@ -96,8 +97,9 @@ async function observe(
   const stored = await ports.read();
   const { state, published, prepared } = stored;
   const isDraining = state?.phase === 'draining' && state.mode !== 'urgent' && (kind === 'schedule' || kind === 'finish');
-  // Between rotations, the runs note who reads the password, because a member forgets that at a restart.
-  const evidence = isDraining || (state?.phase === 'idle' && kind === 'schedule') ? await ports.collectEvidence() : null;
+  // The other runs note who reads the password, because a member forgets that at a restart.
+  const isNoting = kind === 'schedule' && state !== null && published !== null && (state.phase === 'idle' || state.mode !== 'urgent');
+  const evidence = isDraining || isNoting ? await ports.collectEvidence() : null;
   const forMs = Math.min(watchMsMax, plan.drainMs / 4, plan.everyMs / 4);
   const watch = isDraining && isWatching && kind === 'schedule' ? { user: otherUser(plan, state.user), forMs } : undefined;
   // The connections are read after the evidence, which can take long.
@@ -123,7 +125,8 @@ async function observe(
 }
 
 /** A rotation neither begins nor publishes while that would break programs. After a leak or a lost step, they only get a warning. */
-async function withObstacles(step: Step, { state, published, target }: Facts, ports: Ports): Promise<Step> {
+async function withObstacles(step: Step, facts: Facts, ports: Ports): Promise<Step> {
+  const { state, published, target } = facts;
   if (step.kind !== 'prepare' && step.kind !== 'publish') return step;
   const { user, mode, generation } = step.state;
   const isRepair = (step.kind === 'prepare' ? step.state : state!).isRepair;
@@ -140,7 +143,7 @@ async function withObstacles(step: Step, { state, published, target }: Facts, po
   const obstacles = await find();
   return obstacles.length === 0
     ? step
-    : { kind: 'block', state: state && { ...state, stop: null, obstacle: obstacles[0]! }, obstacles };
+    : { kind: 'block', state: state && { ...withHolders(state, facts), stop: null, obstacle: obstacles[0]! }, obstacles };
 }
 
 function recorded(state: RotationState | null, { nowMs }: Facts): RotationState | null {
