@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
@@ -44,6 +44,16 @@ export function describeInstalledPackage(source: string, node: string, installed
 
     test('the package needs at most the disk space that the manual states', () => {
       expect(excessBytes(join(user, 'node_modules'))).toEqual({ manual: 0, programs: 0 });
+    });
+
+    test('the package has the files of deploy/ that a rotation needs, and each one that the manual takes from it', () => {
+      const pages = readdirSync('docs').filter((name) => name.endsWith('.md'));
+      const manual = pages.map((name) => readFileSync(join('docs', name), 'utf8')).join('');
+      const taken = [...manual.matchAll(/(?<=\/opt\/env-cli\/)deploy\/[\w/.-]+(?=[\s`])/g)].map(([path]) => path);
+      const ofRotation = readdirSync('deploy').flatMap((name) => (name.includes('rotate') ? [`deploy/${name}`] : []));
+      const paths = [...taken, ...ofRotation];
+      expect(paths).toEqual(expect.arrayContaining(['deploy/rotate-cronjob.yaml', 'deploy/env-cli-server.service']));
+      expect(paths.filter((path) => !existsSync(join(user, 'node_modules/env-cli', path)))).toEqual([]);
     });
 
     test('env-cli-server starts, or names the Node.js version that it needs', () => {
