@@ -6,8 +6,9 @@ import { expect, test } from '@jest/globals';
 
 import { run } from '../../apps/cli/src/testing/run-program.ts';
 import { freePorts } from '../../apps/server/src/testing/free-ports.ts';
+import { LocalCluster } from '../support/cluster.ts';
 import { client, create, describePostgres, server, started, wholeRotationTest } from './postgres-suite.ts';
-import { dayMs } from './rotation.ts';
+import { dayMs, Rotation } from './rotation.ts';
 
 /** How often the rotators have counted the connections. */
 const looks = (): number => server.log.split('GROUP BY 1').length;
@@ -130,12 +131,44 @@ for (const version of [15, 18] as const)
       await run(['move', 'twice-state', 'twice-moved'], { env: production.env });
       production.set({ state: 'twice-moved' });
       await production.step('--now');
+      await run(['move', 'twice-moved', 'twice-state'], { env: production.env });
+      production.set({ state: 'twice-state' });
+      await production.step('--repair');
+      await run(['move', 'twice-state', 'twice-moved'], { env: production.env });
+      production.set({ state: 'twice-moved' });
+      await production.step('--now');
       const moved = await production.read(client);
       const refusal = await staging.failure('--repair');
       expect(refusal).toContain('state twice-moved');
       await server.sql(/COMMENT ON .* IS NULL/.exec(refusal)![0]);
       expect((await staging.step('--repair')).user).toBe('twice_a');
       await (await server.connect(moved)).end();
+    });
+
+    test('another cluster cannot take the users with the same file, also if its own rotation has the same generation', async () => {
+      const production = await started('copied');
+      const published = await production.read(client);
+      await server.sql((await production.run('--print-setup')).stdout);
+      const other = await LocalCluster.start({ memberCount: 1 });
+      try {
+        const env = { ENV_CLI_ENDPOINT: other.addresses };
+        await run(['create', 'copied'], { env });
+        const expectRefusals = async (): Promise<void> => {
+          for (const flags of [[], ['--repair'], ['--now']]) {
+            const { exitCode, stderr } = await run(['rotate', '-f', production.path, ...flags], { env });
+            expect(`${exitCode} ${stderr}`).toMatch(/^1 env-cli: copied_b belongs to another rotation .*, cluster [\da-f]{32}\)/);
+          }
+        };
+        await expectRefusals();
+        const staging = new Rotation(other.directory, 'copied', env);
+        staging.set({ users: production.fields['users'] });
+        await staging.step();
+        await expectRefusals();
+      } finally {
+        await other.close();
+      }
+      await (await server.connect(published)).end();
+      expect(await production.step()).toMatchObject({ generation: 1, stop: null });
     });
 
     test('the users get the settings of the owner, and a run does not publish a user that lacks a setting or a table', async () => {

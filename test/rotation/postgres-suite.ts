@@ -52,7 +52,9 @@ export function wholeRotationTest(): void {
     expect(await rotation.waits()).toEqual(['shop_a has 1 open connection']);
     await old.end();
     // A pooler that rejects the new user looks like this.
-    expect(await rotation.waits()).toEqual([expect.stringMatching(/^shop_a had connections, and shop_b has shown none.*auth_query/)]);
+    expect(await rotation.waits()).toEqual([
+      expect.stringMatching(/^shop_a had connections, and shop_b has shown none.*auth_query/),
+    ]);
     const current = await server.connect(second);
     await current.query('ALTER TABLE orders ADD total int');
     expect((await rotation.step()).done).toEqual(['retire']);

@@ -3,6 +3,7 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
 import { type Client, connect } from '@env-cli/client';
+import { stateIn } from '@env-cli/editing';
 import { until } from '@env-cli/support/testing';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 
@@ -128,6 +129,7 @@ test('after a forced move that has lost a publication, the rotation stops and ch
   const rotation = await create('forced/db');
   await rotation.step();
   await rotation.read(us);
+  const { clusterId } = await eu.cluster.status();
   federation.cut('eu');
   rotation.set({ regions: undefined });
   await rotation.due();
@@ -138,6 +140,8 @@ test('after a forced move that has lost a publication, the rotation stops and ch
     'ab',
   ]);
   expect(await rotation.step('--repair')).toMatchObject({ generation: 3, user: 'a' });
+  // The mark at a database has this id.
+  expect(stateIn((await us.environments.get(rotation.state)).environment)?.origin).toBe(clusterId);
   federation.heal();
 });
 

@@ -28,7 +28,11 @@ describeWhere('version 0.5.0', postgresMissing(15), () => {
 
     // The state does not say whether the earlier runs have seen a use or who has read the password, so the drain begins again.
     rotation.aheadMs = 7_200_000;
-    expect(await rotation.step()).toMatchObject({ phase: 'draining', generation: 2, waitsFor: [{ kind: 'drain' }, { kind: 'reader' }] });
+    expect(await rotation.step()).toMatchObject({
+      phase: 'draining',
+      generation: 2,
+      waitsFor: [{ kind: 'drain' }, { kind: 'reader' }],
+    });
     expect(await comments()).toEqual([
       { text: expect.stringContaining('state db-state') },
       { text: 'env-cli rotate: generation 2' },

@@ -44,6 +44,8 @@ export interface RotationState {
 
   /** The names of the variables with the user and the password. */
   readonly variables?: readonly string[];
+  /** The id of the cluster in which the rotation began. The target names it too. It stays after a move to another region. */
+  readonly origin?: string;
   /** A recent run. A run that has nothing else to store writes the state only after {@link runRecordMs}. */
   readonly runMs?: number;
   /** Since when the runs of a drain have seen no sign of use. 0 if the last run has seen one. */
@@ -81,6 +83,7 @@ const fieldRules: Readonly<Record<keyof RotationState, (value: unknown) => boole
   drainMs: isCount,
   stop: oneOf(null, ...Object.keys(stopTexts)),
   variables: optional(isNames),
+  origin: optional(isString),
   runMs: optional(isCount),
   quietMs: optional(isCount),
   holders: optional(isNames),

@@ -27,8 +27,9 @@ export function nextStep(plan: Plan, request: Request, facts: Facts): Step {
     cause,
     detail,
   });
-  // A state that fits the target proves that the mark is from an earlier name of this rotation.
-  if (target.otherRotation !== undefined && (doubt !== null || state?.generation !== target.generation))
+  // A state that fits the target, with a password that works there, proves that the mark is from an earlier name of this rotation.
+  const isProven = plan.users.includes(facts.published?.user ?? '') && loginProblems.published === null;
+  if (target.otherRotation !== undefined && (doubt !== null || !isProven || state?.generation !== target.generation))
     return { kind: 'refuse', state: facts.state, problem: target.otherRotation };
   if (request.kind === 'start' && request.isRepair) return prepare(plan, { ...facts, state }, request);
   if (doubt !== null) return stop(doubt, doubt === 'login-failed' ? loginProblems.published! : '');
@@ -51,8 +52,9 @@ export function nextStep(plan: Plan, request: Request, facts: Facts): Step {
 }
 
 /** The fields that each run sets again. */
-function fieldsOfRun({ environment, everyMs, drainMs, variables }: Plan) {
-  return { environment, everyMs, drainMs, variables: [variables.user, variables.password], stop: null, obstacle: '' };
+function fieldsOfRun({ environment, everyMs, drainMs, variables, origin }: Plan) {
+  const names = [variables.user, variables.password];
+  return { environment, everyMs, drainMs, variables: names, ...(origin && { origin }), stop: null, obstacle: '' };
 }
 
 function digestOf({ user, password }: Credential): string {

@@ -10,6 +10,8 @@ export interface Plan {
   readonly everyMs: number;
   readonly drainMs: number;
   readonly consumers: readonly string[];
+  /** Not from the file: see `RotationState`. */
+  readonly origin?: string;
 }
 
 /** What the operator asks for. `finish` continues a rotation, and starts none. */

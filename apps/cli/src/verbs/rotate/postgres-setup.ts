@@ -33,9 +33,13 @@ export const generationStart = 'env-cli rotate: generation ';
 /** The comment of the other user names the rotation. */
 export const markStart = 'env-cli rotate: state ';
 
-/** It names no cluster, because a rotation continues in a restored cluster and in another region. It needs no escapes in SQL. */
-export function markOf(namespace: string, state: string, { owner, database }: PostgresOptions): string {
-  return `${markStart}${state}, namespace ${namespace}, database ${database}, owner ${owner}`.replaceAll(/[^\w ,:./@-]/g, '?');
+/** The set-up SQL calls no cluster, so its mark has no `origin`. A mark needs no escapes in SQL. */
+export function markOf(namespace: string, state: string, { owner, database }: PostgresOptions, origin?: string): string {
+  const cluster = origin === undefined ? '' : `, cluster ${origin}`;
+  return `${markStart}${state}, namespace ${namespace}, database ${database}, owner ${owner}${cluster}`.replaceAll(
+    /[^\w ,:./@-]/g,
+    '?',
+  );
 }
 
 /** The settings of all roles, except those in which two users can differ. */
@@ -54,7 +58,8 @@ export function setupSql(
   return `-- Run this as an administrator of PostgreSQL 14 or newer. The role "${owner}" must exist.
 DO $setup$ DECLARE item record; BEGIN
   FOR item IN SELECT rolname, mark FROM pg_roles, shobj_description(oid, 'pg_authid') mark
-    WHERE rolname IN (${names}) AND starts_with(mark, '${markStart}') AND mark <> '${mark}'
+    WHERE rolname IN (${names}) AND starts_with(mark, '${markStart}')
+      AND regexp_replace(mark, ', cluster [0-9a-z]+$', '') <> '${mark}'
   LOOP
     RAISE 'the user % belongs to another rotation (%)', item.rolname, item.mark USING HINT = format(
       'Name two other users in the rotation file. If that rotation no longer runs, first run: COMMENT ON ROLE %I IS NULL', item.rolname);

@@ -71,7 +71,7 @@ export class Postgres implements Target {
     const other = roles.find(({ comment }) => comment?.startsWith(markStart) === true && comment !== mark);
     const otherRotation =
       other &&
-      `${other.name} belongs to another rotation (${oneLine(other.comment!)}). Name two other users in the field users. If that rotation no longer runs, first run in PostgreSQL: COMMENT ON ROLE "${other.name}" IS NULL`;
+      `${other.name} belongs to another rotation (${oneLine(other.comment!)}). Name two other users in the field users, or use the file and the context of that rotation. If it no longer runs, first run in PostgreSQL: COMMENT ON ROLE "${other.name}" IS NULL`;
     const refuse = (problem: string, advice = otherRotation ?? this.#setupAdvice): CliError => this.#refusal(problem, advice);
     for (const user of users) {
       const role = roles.find(({ name }) => name === user);

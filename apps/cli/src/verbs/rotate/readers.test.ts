@@ -20,7 +20,7 @@ class Setting {
   content: Pick<Stored, 'state' | 'published' | 'prepared'> = { state: null, published: null, prepared: null };
   obstacles: string[] = [];
   unready: Unreadiness[] = [];
-  readonly #enabled = new Set<string>();
+  readonly enabled = new Set<string>();
   #generation = 0;
 
   async run(hour: number, known: Partial<Evidence> = {}, connected: readonly string[] = []): Promise<Step> {
@@ -29,13 +29,13 @@ class Setting {
     const ports: Ports = {
       target: {
         lock: async () => undefined,
-        inspect: async () => ({ generation: this.#generation, enabled: [...this.#enabled], connections }),
+        inspect: async () => ({ generation: this.#generation, enabled: [...this.enabled], connections }),
         login: async () => null,
         prove: async () => this.unready,
         differences: async () => [],
-        install: async ({ user }, generation) => void ([this.#generation] = [generation, this.#enabled.add(user)]),
+        install: async ({ user }, generation) => void ([this.#generation] = [generation, this.enabled.add(user)]),
         claim: async () => undefined,
-        change: async (_step, user) => void this.#enabled.delete(user),
+        change: async (_step, user) => void this.enabled.delete(user),
         disconnect: async () => [],
         close: async () => undefined,
       },
@@ -67,15 +67,15 @@ class Setting {
     const step = await this.run(...given);
     return step.kind === 'wait' ? step.waits.map(({ message }) => message) : [step.kind];
   }
+}
 
-  /** For a rotation that was published at hour 100. */
-  async expectLoginUntilDue(): Promise<void> {
-    await this.run(160);
-    expect([[...this.#enabled], troubleOf(this.content.state, 160 * hourMs)?.kind]).toEqual([['a', 'b'], 'waiting']);
-    await this.run(199);
-    await this.run(200);
-    expect([...this.#enabled]).toEqual(['b']);
-  }
+/** For a rotation that was published at hour 100. */
+async function expectLoginUntilDue(setting: Setting): Promise<void> {
+  await setting.run(160);
+  expect([[...setting.enabled], troubleOf(setting.content.state, 160 * hourMs)?.kind]).toEqual([['a', 'b'], 'waiting']);
+  await setting.run(199);
+  await setting.run(200);
+  expect([...setting.enabled]).toEqual(['b']);
 }
 
 async function started(): Promise<Setting> {
@@ -96,7 +96,7 @@ test.each<[string, Partial<Setting>]>([
   await setting.run(hour, { holders: ['web'] });
   Object.assign(setting, { obstacles: [], unready: [] });
   expect(await setting.waits(100)).toEqual(['web has read only the old password']);
-  await setting.expectLoginUntilDue();
+  await expectLoginUntilDue(setting);
 });
 
 const many = Array.from({ length: 101 }, (_, at) => `web ${at}`);
@@ -107,7 +107,7 @@ test('a reader for which the state has no place keeps the old login, also when a
   await setting.run(50, { holders: many });
   await setting.run(100);
   expect(await setting.waits(101, { holders: many.slice(0, 100) })).toEqual([unlisted]);
-  await setting.expectLoginUntilDue();
+  await expectLoginUntilDue(setting);
 });
 
 test('subscribed instances need no place in the state', async () => {
@@ -125,14 +125,14 @@ test('a state of version 0.5.0 lists no readers, so its login stays until the ne
   setting.content = { ...setting.content, state: state satisfies RotationState };
   await setting.run(50);
   expect(await setting.waits(100)).toEqual([unlisted]);
-  await setting.expectLoginUntilDue();
+  await expectLoginUntilDue(setting);
 });
 
 test('an old user that had connections stays while the new one has shown none, until the next rotation is due', async () => {
   const setting = await started();
   await setting.run(50, {}, ['a']);
   expect(await setting.waits(100)).toEqual([expect.stringMatching(/^a had connections, and b has shown none yet/)]);
-  await setting.expectLoginUntilDue();
+  await expectLoginUntilDue(setting);
 });
 
 test('one connection of the new user begins the drain', async () => {

@@ -19,7 +19,7 @@ import { formatStatus, formatStep, type RunResult, statusOf } from './rotation-s
 import { parseRotationFile, type RotationFile } from './rotation-file.ts';
 import { type Outcome, type Ports, previewRotation, runRotation } from './rotator.ts';
 import { findSplitUses } from './split-uses.ts';
-import { readStored } from './stored.ts';
+import { originOf, readStored } from './stored.ts';
 import type { Target } from './target.ts';
 
 export type RotateFlags = { readonly file: string } & Readonly<
@@ -122,7 +122,8 @@ async function run(
   return await withClient(invocation, async (client) => {
     const copies = await copyRegionsOf(client, settings.namespace, file);
     await requireSameProtection(client, file);
-    const target = await openTarget(invocation, file, command);
+    const plan = { ...file, origin: await originOf(client, file) };
+    const target = await openTarget(invocation, plan, command);
     const done: Action[] = [];
     const ports: Ports = {
       target,
@@ -139,7 +140,7 @@ async function run(
     };
     try {
       if (status === true || dryRun === true) {
-        const { step, facts } = await previewRotation(file, request, ports, dryRun === true);
+        const { step, facts } = await previewRotation(plan, request, ports, dryRun === true);
         const state = step.kind === 'wait' || step.kind === 'stop' || step.kind === 'block' ? step.state : facts.state;
         return {
           step,
@@ -149,7 +150,7 @@ async function run(
           effect: isRepair && step.kind === 'prepare' ? repairEffect(file, facts, isUrgent) : null,
         };
       }
-      const outcome = await runRotation(file, request, ports);
+      const outcome = await runRotation(plan, request, ports);
       return { ...outcome, state: outcome.step.state, done, effect: null };
     } finally {
       await target.close();
@@ -159,10 +160,10 @@ async function run(
 
 async function openTarget(
   { io, settings }: Invocation,
-  { target, users, state }: RotationFile,
+  { target, users, state, origin }: RotationFile & { readonly origin: string },
   command: string,
 ): Promise<Target> {
   if (target.kind === 'command') return new (await import('./command-target.ts')).CommandTarget(target, io.env);
-  const mark = markOf(settings.namespace, state, target);
+  const mark = markOf(settings.namespace, state, target, origin);
   return await (await import('./postgres.ts')).Postgres.open(io, target, { users, mark, command });
 }

@@ -62,7 +62,7 @@ export async function runRotation(plan: Plan, asked: Request, ports: Ports, deci
       if (await record(step.state, stored, facts)) return { step: { ...step, state: recorded(step.state, facts) }, facts };
     } else if (await check(step, stored, ports)) {
       // After `prepare`, the state no longer proves that a mark with an earlier name is its own.
-      if (!step.state.isRepair) await ports.target.claim();
+      if (!step.state.isRepair || facts.target.otherRotation !== undefined) await ports.target.claim();
       const state = { ...step.state, runMs: facts.nowMs };
       const { isDone, remaining = [] } = await execute(plan, request, { ...step, state }, stored, ports);
       if (!isDone && remaining.length > 0) {
@@ -98,7 +98,8 @@ async function observe(
   const { state, published, prepared } = stored;
   const isDraining = state?.phase === 'draining' && state.mode !== 'urgent' && (kind === 'schedule' || kind === 'finish');
   // The other runs note who reads the password, because a member forgets that at a restart.
-  const isNoting = kind === 'schedule' && state !== null && published !== null && (state.phase === 'idle' || state.mode !== 'urgent');
+  const isNoting =
+    kind === 'schedule' && state !== null && published !== null && (state.phase === 'idle' || state.mode !== 'urgent');
   const evidence = isDraining || isNoting ? await ports.collectEvidence() : null;
   const forMs = Math.min(watchMsMax, plan.drainMs / 4, plan.everyMs / 4);
   const watch = isDraining && isWatching && kind === 'schedule' ? { user: otherUser(plan, state.user), forMs } : undefined;
@@ -114,10 +115,11 @@ async function observe(
       : isPrepared && state.isRepair
         ? published?.user === state.user
         : !isUrgent;
+  const isTried = isNeeded || target.otherRotation !== undefined;
   const isInstalled = prepared !== null && target.generation === state?.generation && kind !== 'start';
   const loginProblems = {
     // The password of a foreign user can belong to another system.
-    published: published !== null && isNeeded && plan.users.includes(published.user) ? await ports.target.login(published) : null,
+    published: published !== null && isTried && plan.users.includes(published.user) ? await ports.target.login(published) : null,
     prepared: isInstalled ? await ports.target.login(prepared) : null,
   };
   const unready = isInstalled && loginProblems.prepared === null ? await ports.target.prove(prepared, target.generation) : [];

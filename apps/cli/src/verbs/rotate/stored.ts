@@ -1,4 +1,12 @@
-import { type Client, type Condition, EnvCliError, type Environment, type Operation, type WriteAnswer } from '@env-cli/client';
+import {
+  type Client,
+  type Condition,
+  EnvCliError,
+  type Environment,
+  historyOfToken,
+  type Operation,
+  type WriteAnswer,
+} from '@env-cli/client';
 import { changeSinceRun, encodeState, type RotationState, stateIn, stateLabel, stateVariable } from '@env-cli/editing';
 import { shellWord } from '@env-cli/support';
 
@@ -75,6 +83,12 @@ export async function readStored(client: Client, file: RotationFile, isRepair: b
     check: (update) => send(update, true),
     write: (update) => send(update, false),
   };
+}
+
+/** The cluster in which the rotation began, or else this one. A restore keeps the id of a cluster. */
+export async function originOf(client: Client, file: RotationFile): Promise<string> {
+  const own = await find(client, file.state, []);
+  return (own && stateIn(own)?.origin) ?? historyOfToken((await client.access.whoAmI()).header.token)?.clusterId ?? 'unknown';
 }
 
 /** `revision` is that of the cluster. */
