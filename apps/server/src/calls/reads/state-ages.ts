@@ -126,13 +126,13 @@ export class StateAges {
   }
 
   async #measureCopies(asksAll: boolean): Promise<void> {
-    if (asksAll || this.#copies?.needsState === true) await this.#copies?.measure(asksAll, this.#measureSoon);
+    await this.#copies?.measure(asksAll, this.#measureSoon);
   }
 
   readonly #measureSoon = (): void => {
     this.#gathering ??= setTimeout(() => {
       this.#gathering = undefined;
-      if (this.#run !== null) this.#guard(this.#measureCopies(false));
+      if (this.#run !== null && this.#copies?.needsState === true) this.#guard(this.#measureCopies(false));
     }, gatherMs).unref();
   };
 

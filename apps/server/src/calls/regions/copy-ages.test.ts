@@ -92,6 +92,26 @@ test('a delayed copy reports its age, and has no problem', async () => {
   expect((await us.environments.get('late/a')).environment.variables[0]?.value).toBe('1');
 });
 
+test('a member that starts at a delayed copy reports the delay as its age', async () => {
+  const delayMs = 3_600_000;
+  const started = await PlacedRegions.start(['eu', 'us']);
+  const client = await connect(started.all.get('us').server.address, { followLeader: false, consistency: 'eventual' });
+  try {
+    await started.place('p/');
+    await started.set('us', 'p/a', 'due');
+    await started.place('p/', { delays: [{ region: 'us', ms: delayMs }] });
+    started.all.get('eu').member.nowMs = Date.now();
+    await started.set('eu', 'p/a', 'held');
+    started.measureLags({ intervalMs: 50, problemAfterMs: waitMs });
+    await until(async () => (await lagAt(client))?.problem === null && (await lagAt(client))!.ageMs < 2 * delayMs, waitMs);
+    const { environment, lag } = await client.environments.get('p/a');
+    expect([environment.variables[0]?.value, lag!.ageMs >= delayMs]).toEqual(['due', true]);
+  } finally {
+    await client.close();
+    await started.close();
+  }
+});
+
 test('a member without a leader reports a lag for all names', async () => {
   const watch = eu.environments.watch({ name: 'local', progress: true });
   await watch.started;

@@ -100,7 +100,7 @@ function canLag({ restoredRevision }: Federation, { placement, holding }: Placed
 function problemOf(federation: Federation, id: number, age: CopyAge | undefined, sinceMs: MonotonicMs): string {
   const currentAtMs = age?.currentAtMs(Infinity) ?? -Infinity;
   // After a rejoin, a copy can be older than what this region has shown before its restore.
-  const canBeRestored = currentAtMs === -Infinity && federation.formerNumbers.length > 0;
+  const canBeRestored = age?.isMeasured !== true && federation.formerNumbers.length > 0;
   if (!canBeRestored && Math.max(age?.sinceMs ?? Infinity, currentAtMs) >= sinceMs) return '';
   const placed = placedById(federation, id);
   if (placed?.holding.kind !== 'copy') return '';

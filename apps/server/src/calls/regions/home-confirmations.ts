@@ -9,18 +9,20 @@ import {
   type Received,
   requestOf,
 } from '@env-cli/federation';
-import { readProgress } from '@env-cli/keyspace';
-import { type Copy, type Federation, idShape, placedById, type Region, regionLimits, shape } from '@env-cli/regions';
+import { readProgress, revisionAtTime } from '@env-cli/keyspace';
+import { type Copy, delayMsOf, type Federation, idShape, placedById, type Region, regionLimits, shape } from '@env-cli/regions';
 
 import type { MonotonicMs } from '../../member/member.ts';
 import { regionWaitMsMax } from '../reads/known-federation.ts';
 import type { MemberRegion } from './region.ts';
 import { repeatIfLost } from './lost-member.ts';
 
-const { list, natural, object } = shape;
+const { list, natural, object, optional } = shape;
 const { knownPlacementsMax } = regionLimits;
 const questionShape = object({ federation: idShape, to: natural, ids: list(natural, knownPlacementsMax) });
-const responseShape = object({ revision: natural, homes: list(object({ id: natural, epoch: natural }), knownPlacementsMax) });
+const dueShape = object({ delayMs: natural, revision: natural });
+const homeShape = object({ id: natural, epoch: natural, due: optional(dueShape) });
+const responseShape = object({ revision: natural, homes: list(homeShape, knownPlacementsMax) });
 
 /** Reads within this time share a question. No question waits for the previous one, which would cost a second round trip. */
 const gatherMs = 4;
@@ -30,6 +32,8 @@ export interface Confirmation {
   readonly askedMs: MonotonicMs;
   readonly epoch: number;
   readonly revision: number;
+  /** For a copy with a delay: the newest revision that was so old by the clock of the home. Homes before 0.6.0 omit it. */
+  readonly due?: shape.Of<typeof dueShape>;
 }
 
 interface Remembered {
@@ -108,18 +112,26 @@ export class HomeConfirmations {
         timeoutMs: askedMs + regionWaitMsMax - performance.now(),
       });
     const { revision, homes } = await repeatIfLost(askedMs + regionWaitMsMax, send);
-    return new Map(homes.map(({ id, epoch }) => [id, { askedMs, epoch, revision }]));
+    return new Map(homes.map(({ id, ...tenure }) => [id, { ...tenure, askedMs, revision }]));
   }
 
   async *#serve({ peer, body }: Received): AsyncGenerator<shape.Of<typeof responseShape>> {
     const question = requestOf(questionShape, body);
     yield await this.#local.read('strong', (state, tables) => {
       const federation = admitRegion(state, question, peer);
+      const progress = readProgress(tables);
+      const wallMs = this.#local.ports.clock.wallMs();
+      const dueByDelay = new Map<number, number>();
       const homes = question.ids.flatMap((id) => {
-        const holding = placedById(federation, id)?.holding;
-        return holding?.kind === 'home' ? [{ id, epoch: holding.epoch }] : [];
+        const placed = placedById(federation, id);
+        if (placed?.holding.kind !== 'home') return [];
+        const { epoch } = placed.holding;
+        const delayMs = delayMsOf(placed.placement.settings, peer.name);
+        if (delayMs === 0) return [{ id, epoch }];
+        if (!dueByDelay.has(delayMs)) dueByDelay.set(delayMs, revisionAtTime(tables, progress, wallMs - delayMs));
+        return [{ id, epoch, due: { delayMs, revision: dueByDelay.get(delayMs)! } }];
       });
-      return { revision: readProgress(tables).revision, homes };
+      return { revision: progress.revision, homes };
     });
   }
 }
