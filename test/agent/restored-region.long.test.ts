@@ -69,9 +69,9 @@ async function startRegion(region: 'eu' | 'us'): Promise<string> {
   return `127.0.0.1:${federation}`;
 }
 
-async function enrol(shop: string, regions: readonly ('eu' | 'us')[]): Promise<void> {
+async function enrol(shop: string, regions: readonly ('eu' | 'us')[], names = 'shops/b/'): Promise<void> {
   for (const region of regions) {
-    await cli(region, `access grant service:default/${shop} consumer shops/b/`);
+    await cli(region, `access grant service:default/${shop} consumer ${names}`);
     await cli(region, `token create ${shop} > ${shop}-${region}.token`);
     await sh(
       `env-cli context set ${shop}-${region} -e ${addresses[region]} --ca ${region}/ca.pem --token-file ${shop}-${region}.token`,
@@ -116,7 +116,7 @@ beforeAll(async () => {
     writeFileSync(join(folder, name), `#!/bin/sh\nexec ${shellWord(process.execPath)} ${shellWord(resolve(path))} "$@"\n`, {
       mode: 0o700,
     });
-  ports = [...(await freePorts(12))];
+  ports = [...(await freePorts(15))];
   await sh('head -c 32 /dev/urandom > cache.key; head -c 24 /dev/urandom | base64 > password');
   await startRegion('eu');
   await cli('eu', `region add us ${await startRegion('us')}`);
@@ -132,10 +132,12 @@ afterAll(async () => {
 test(
   'agents keep the newest values through the restore of their home, and the proposed commands make all of them current',
   async () => {
-    // The backup has the tokens of berlin, rome and stolen. It lacks that of paris.
+    // The backup has the tokens of berlin, rome and stolen. It lacks that of paris, and a grant of oslo, bern and closed.
     await enrol('berlin', ['eu', 'us']);
     for (const shop of ['rome', 'stolen']) await enrol(shop, ['eu']);
+    for (const shop of ['oslo', 'bern', 'closed']) await enrol(shop, ['eu'], 'shops/b/other');
     await cli('eu', 'backup eu.backup');
+    for (const shop of ['oslo', 'bern', 'closed']) await cli('eu', `access grant service:default/${shop} consumer shops/b/till`);
     await enrol('paris', ['eu', 'us']);
     await cli('eu', 'set shops/b/till K=v2');
     expect(await cli('us', 'get shops/b/till')).toContain('v2');
@@ -145,10 +147,13 @@ test(
       paris: 'shops/b/ --region-contexts paris-eu,paris-us',
       rome: 'shops/b/till --context rome-eu',
       stolen: 'shops/b/ --context stolen-eu',
+      oslo: 'shops/b/till --context oslo-eu',
+      bern: 'shops/b/ --context bern-eu',
+      closed: 'shops/b/ --context closed-eu',
     };
     for (const [shop, each] of Object.entries(words)) startAgent(shop, each);
     for (const shop of Object.keys(words)) await untilTill(shop, 'v2 current');
-    await processes.get('stolen')!.stop();
+    for (const shop of ['stolen', 'closed']) await processes.get(shop)!.stop();
 
     await processes.get('eu')!.stop();
     const restore = `restore --from eu.backup --member-id 1 --members 1=${peerOfEu} --data-dir eu/restored --access keep`;
@@ -159,7 +164,9 @@ test(
     const logOf = (shop: string) => (): string => processes.get(shop)!.log;
     for (const text of [() => report, () => refusal, logOf('berlin'), logOf('rome')]) await proposed(text, 'region rejoin');
     await proposed(logOf('paris'), 'token create');
-    for (const shop of ['berlin', 'paris', 'rome']) expect(`${await till(shop)}\n${logOf(shop)()}`).toMatch(/^v2 old/);
+    await proposed(logOf('oslo'), 'access grant');
+    for (const shop of ['berlin', 'paris', 'rome', 'oslo', 'bern'])
+      expect(`${await till(shop)}\n${logOf(shop)()}`).toMatch(/^v2 old/);
 
     // This agent has never seen the restored cluster accept its token.
     const [, id] = /^envcli_(\w{11})/.exec(readFileSync(join(folder, 'stolen-eu.token'), 'utf8'))!;
@@ -170,14 +177,19 @@ test(
 
     await cli('eu', 'region rejoin');
     for (const shop of ['berlin', 'rome']) await untilTill(shop, 'v2 current');
-    expect(await till('paris')).toBe('v2 old');
+    await proposed(logOf('bern'), 'access grant');
+    for (const shop of ['paris', 'oslo', 'bern']) expect(await till(shop)).toBe('v2 old');
+    for (const shop of ['oslo', 'bern', 'closed']) await cli('eu', `access grant service:default/${shop} consumer shops/b/till`);
+    await cli('eu', 'access revoke service:default/closed consumer shops/b/till');
+    startAgent('closed', words.closed);
+    await untilTill('closed', '404');
     links.heal();
     await untilTill('paris', 'v2 current');
     await cli('eu', 'access grant service:default/paris consumer shops/b/');
     await cli('eu', 'token create paris > next.token; mv next.token paris-eu.token');
     links.cut('us');
     await cli('eu', 'set shops/b/till K=v3');
-    for (const shop of ['berlin', 'paris', 'rome']) await untilTill(shop, 'v3 current');
+    for (const shop of ['berlin', 'paris', 'rome', 'oslo', 'bern']) await untilTill(shop, 'v3 current');
     expect(JSON.parse(await cli('eu', 'region status -o json'))).toMatchObject({ alarms: [] });
   },
   5 * waitMs,

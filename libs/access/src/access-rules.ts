@@ -18,8 +18,9 @@ import {
   servicePrefix,
   type ServiceToken,
 } from './proof.ts';
+import { anyIssuer, Revocations } from './revocations.ts';
 import { type NameRange, Rights } from './rights.ts';
-import { type Identity, isPattern } from './subject.ts';
+import { type Identity, isPattern, subjectsOf } from './subject.ts';
 
 /** Number of identities whose rights stay compiled. */
 const compiledMax = 10_000;
@@ -42,6 +43,7 @@ export class AccessRules {
   readonly grants: readonly Grant[];
   readonly issuers: readonly Issuer[];
   readonly #limits: ReadonlyMap<string, IdentityLimit>;
+  readonly #revocations: Revocations | null;
   readonly #bySubject = new Map<string, Grant[]>();
   readonly #patterns: string[];
   readonly #compiled = new Map<string, CompiledRights>();
@@ -52,7 +54,9 @@ export class AccessRules {
     grants: readonly Grant[],
     issuers: readonly Issuer[] = [],
     limits: readonly IdentityLimit[] = [],
+    revocations: Revocations | null = null,
   ) {
+    this.#revocations = revocations;
     this.version = version;
     this.mode = mode;
     this.grants = grants;
@@ -94,6 +98,17 @@ export class AccessRules {
     return rights;
   }
 
+  /** Whether the identity is known to have lost no grant, by a revocation or by its end. */
+  isNeverRevoked(identity: Identity, nowMs: number): boolean {
+    if (this.#grantsOf(identity).some(({ untilMs }) => untilMs > 0 && untilMs <= nowMs)) return false;
+    return this.#revocations?.concern(identity) === false;
+  }
+
+  /** Whether it is known that no issuer was ever removed or changed. */
+  get hasKeptIssuers(): boolean {
+    return this.#revocations?.has(anyIssuer) === false;
+  }
+
   /** The groups of an identity that a grant names. */
   namedGroupsOf({ groups }: Identity): readonly string[] {
     return groups.filter((group) => {
@@ -102,8 +117,8 @@ export class AccessRules {
     });
   }
 
-  #grantsOf({ principal, groups }: Identity): Grant[] {
-    const subjects = [principal, ...groups.map((group) => `group:${group}`)];
+  #grantsOf(identity: Identity): Grant[] {
+    const subjects = subjectsOf(identity);
     const matching = this.#patterns.filter((pattern) => subjects.some((subject) => subject.startsWith(pattern.slice(0, -1))));
     return [...new Set([...subjects, ...matching])].flatMap((subject) => this.#bySubject.get(subject) ?? []);
   }
@@ -146,6 +161,7 @@ export function readAccessRules(tables: ReadTables, version: number): AccessRule
     rowsOf(grantPrefix, grantsMax + adminGrantsReserved, decodeGrant),
     rowsOf(issuerPrefix, issuersMax, decodeIssuer),
     rowsOf(identityPrefix, identityLimitsMax, decodeIdentityLimit),
+    Revocations.read(tables),
   );
 }
 

@@ -26,6 +26,7 @@ import {
   tokensOfServiceMax,
 } from './proof.ts';
 import { isProofEdit, type ProofChange, proofChangeOf, type ProofEdit } from './proof-edit.ts';
+import { anyIssuer, revocationsKey, revocationsLevel, withRevocation } from './revocations.ts';
 import { isCertificateName } from './subject.ts';
 
 /** The state that the rules are part of. */
@@ -104,7 +105,7 @@ export class RuleEditor {
     const rows = new Map<string, Uint8Array | undefined>();
     for (const { key } of ended) {
       const row = binaryString(key).slice(endPrefix.length + endBytes);
-      if (row.startsWith(grantPrefix)) this.#remove(rows, row);
+      if (row.startsWith(grantPrefix)) this.#revoke(rows, row);
       else this.#planProof(rows, { kind: 'delete-token', id: row.slice(tokenPrefix.length) }, { principal: '', reason: '' });
     }
     this.#commit(rows, true);
@@ -126,6 +127,8 @@ export class RuleEditor {
       result.removes ||= change?.removes === true;
       if (change !== null && edit.kind === 'delete-token' && this.#featureLevel >= deletedTokensLevel)
         rows.set(...rowOfDeletedToken(edit.id));
+      if (change?.removes === true && (edit.kind === 'set-issuer' || edit.kind === 'delete-issuer'))
+        this.#noteRevocation(rows, anyIssuer);
       return;
     }
     switch (edit.kind) {
@@ -141,7 +144,7 @@ export class RuleEditor {
       case 'revoke': {
         const key = keyOfGrant(edit.grant);
         if (this.#grant(rows, key) === null) return;
-        this.#remove(rows, key);
+        this.#revoke(rows, key);
         result.isChanged = true;
         result.removes = true;
         return;
@@ -254,6 +257,16 @@ export class RuleEditor {
       this.#endNextAt(grant.untilMs);
     }
     this.#count(grant, 1);
+  }
+
+  #revoke(rows: Map<string, Uint8Array | undefined>, key: string): void {
+    this.#noteRevocation(rows, this.#grant(rows, key)!.subject);
+    this.#remove(rows, key);
+  }
+
+  #noteRevocation(rows: Map<string, Uint8Array | undefined>, subject: string): void {
+    if (this.#featureLevel < revocationsLevel) return;
+    rows.set(revocationsKey, withRevocation(rows.get(revocationsKey) ?? this.#state.access.get(revocationsKey), subject));
   }
 
   #remove(rows: Map<string, Uint8Array | undefined>, key: string): void {

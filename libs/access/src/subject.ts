@@ -29,6 +29,11 @@ export function isPattern(subject: string): boolean {
   return subject.endsWith('/*') || subject.endsWith(':*');
 }
 
+/** The principal and its groups, as grants name them. */
+export function subjectsOf({ principal, groups }: Identity): string[] {
+  return [principal, ...groups.map((group) => `group:${group}`)];
+}
+
 /** Why a grant cannot name this subject. Null if it can. */
 export function subjectProblem(subject: string): string | null {
   if (subject.length > subjectBytesMax) return `can have at most ${subjectBytesMax} characters`;

@@ -1,5 +1,5 @@
 import { boundsFrom, type Bounds } from '../calls/bounds.ts';
-import type { Consistency, View } from '../calls/options.ts';
+import type { Consistency, ReadOptions, View } from '../calls/options.ts';
 import type { Environment } from '../environments/environment.ts';
 import { type Lag, lagSince } from '../environments/lag.ts';
 import { EnvCliError } from '../errors/error.ts';
@@ -198,11 +198,12 @@ export class ScopeFollower {
 
     const replaced = this.#replacedBy(location, served);
 
-    if (scope.isPrefix && replaced === null)
-      this.#withdraw(
-        link,
-        [...environments.keys()].filter((name) => !isRevealed(name)),
-      );
+    if (scope.isPrefix && replaced === null) {
+      const denied = [...environments.keys()].filter((name) => !isRevealed(name));
+      if (denied.length > 0 && served !== undefined && served !== location.history)
+        await this.#requireRevoked(link, denied[0]!, options);
+      this.#withdraw(link, denied);
+    }
     const listed = names === null ? await listNames(link.client.environments, scope.name, options) : null;
     const gone = listed === null ? [] : [...environments.keys()].filter((name) => !listed.has(name));
     const wanted = [...new Set(names ?? [...listed!.values()].filter(isNew).map(({ name }) => name))];
@@ -237,6 +238,14 @@ export class ScopeFollower {
     return hasValues && found !== null && known !== null && found.clusterId !== known.clusterId
       ? emptyCluster(found, known)
       : null;
+  }
+
+  /** Rejects with an outage if a restore has lost the grant for a name. Only a refusal tells that from a revocation. */
+  async #requireRevoked(link: RegionLink, name: string, options: ReadOptions): Promise<void> {
+    const refusal = await link.client.environments.get(name, options).then(() => null, asError);
+    if (refusal === null || refusal.reason === 'ENVIRONMENT_NOT_FOUND') return;
+    const explained = this.#routing.explain(link, [this.#scope], refusal);
+    if (explained.reason !== 'ACCESS_DENIED') throw explained;
   }
 
   /** Does not wait for a read, which can fail for a long time. */

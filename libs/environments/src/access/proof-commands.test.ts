@@ -39,6 +39,8 @@ const limit = (principal: string, blocked: boolean, issuedAfterMs = 0): AccessEd
   kind: 'limit-identity',
   limit: { principal, blocked, issuedAfterMs },
 });
+const grantOf = (subject: string, untilMs = 0) =>
+  ({ subject, role: 'consumer', namespace: 'default', names: 'shop/', untilMs, targets: [] }) as const;
 const rulesOf = ({ tables }: TestMember) => readAccessRules(tables, readProgress(tables).accessVersion);
 const floorOf = ({ tables }: TestMember) => readProgress(tables).accessFloor;
 const idsOf = ({ tables }: TestMember, path = '') =>
@@ -69,6 +71,43 @@ test.each([
   member.entry([], 2_000);
   const ids = ['firstabc', 'otherabc', 'kept', 'ends', 'unknown'];
   expect(ids.filter((id) => isTokenDeleted(member.tables, id))).toEqual(isRemembered ? ['firstabc'] : []);
+});
+
+describe('the record of revocations', () => {
+  const identities = [
+    { principal: 'revoked', groups: [] },
+    { principal: 'ended', groups: [] },
+    { principal: 'service:default/shops/berlin', groups: [] },
+    { principal: 'idp:alice', groups: ['idp/tills'] },
+    { principal: 'extended', groups: [] },
+    { principal: 'service:default/mail', groups: ['idp/other'] },
+  ];
+  const neverRevoked = (member: TestMember, nowMs = member.stampMs): string[] =>
+    identities.filter((identity) => rulesOf(member).isNeverRevoked(identity, nowMs)).map(({ principal }) => principal);
+
+  test.each([
+    [5, []],
+    [6, ['extended', 'service:default/mail']],
+  ])('at feature level %i, these identities are known to have lost no grant: %j', (level, expected) => {
+    const member = bootstrapped(level);
+    const endMs = member.stampMs + 1_000;
+    const revoked = ['revoked', 'service:default/shops/*', 'group:idp/tills'].map((subject) => grantOf(subject));
+    const given = [...revoked, grantOf('ended', endMs), grantOf('extended', endMs), grantOf('extended')];
+    change(member, ...given.map((grant) => ({ kind: 'give', grant }) as const));
+    change(member, ...revoked.map((grant) => ({ kind: 'revoke', grant }) as const));
+    expect(neverRevoked(member, endMs)).toEqual(expected);
+    member.entry([], 2_000);
+    expect(rulesOf(member).grants.map(({ subject }) => subject)).toEqual(['extended']);
+    expect(neverRevoked(member.restarted())).toEqual(expected);
+  });
+
+  test.each<AccessEdit>([issuer('idp', '{"a":1}'), { kind: 'delete-issuer', name: 'idp' }])('has a $kind', (edit) => {
+    const member = bootstrapped(6);
+    change(member, issuer('idp'), issuer('other'));
+    expect(rulesOf(member).hasKeptIssuers).toBe(true);
+    change(member, edit);
+    expect(rulesOf(member).hasKeptIssuers).toBe(false);
+  });
 });
 
 test('a token ends with the first entry after its end', () => {

@@ -10,7 +10,8 @@ export function refusingHistory(
   refusal: ApiRefusal,
   { clusterId, epoch }: { readonly clusterId: Uint8Array; readonly epoch: number },
 ): Readonly<Record<string, string>> {
-  if (refusal.code === 'access-denied') return { cluster_id: hexOf(clusterId) };
+  if (refusal.code === 'access-denied')
+    return { cluster_id: hexOf(clusterId), ...(refusal.isNeverRevoked && { epoch: String(epoch) }) };
   if (refusal.code !== 'token-rejected' || refusal.known === 'deletion') return {};
   return { cluster_id: hexOf(clusterId), ...(refusal.known === 'nothing' && { epoch: String(epoch) }) };
 }

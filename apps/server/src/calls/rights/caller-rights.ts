@@ -88,7 +88,7 @@ export class CallerRights {
   }
 
   /** The refusal of a caller that lacks at least one right. */
-  static denial({ principal }: Identity, missing: readonly Demand[]): Refused {
+  static denial({ principal }: Identity, missing: readonly Demand[], isNeverRevoked = false): Refused {
     const first = missing[0]!;
     const { verb, namespace, target = '' } = first;
     if (isForCluster(first)) {
@@ -105,6 +105,7 @@ export class CallerRights {
       target,
       isPrefix: first.reach === 'all',
       ...(first.neededFor !== undefined && { neededFor: first.neededFor }),
+      ...(isNeverRevoked && { isNeverRevoked }),
     });
   }
 
@@ -123,7 +124,7 @@ export class CallerRights {
     if (demanded.every((demand) => isMet(granted, demand))) return;
     const missing = demanded.filter((demand) => !isMet(granted, demand));
     for (const demand of missing.slice(0, deniedNamesMax)) this.#onDenied(this.identity, demand, !this.isLimited);
-    if (this.isLimited) throw CallerRights.denial(this.identity, missing);
+    if (this.isLimited) throw CallerRights.denial(this.identity, missing, this.#rules.isNeverRevoked(this.identity, Date.now()));
   }
 }
 
