@@ -92,7 +92,7 @@ export class TokenProofs {
   async prove(token: string, address: string): Promise<TokenProof> {
     const proof = isServiceToken(token)
       ? await this.#readService(token, address)
-      : proofIn(await this.#verifier.verify(token, address));
+      : proofIn(await this.#verifier.verify(token, address), this.#access.rules.hasKeptIssuers);
     const accepted = this.#accepted(proof);
     if (accepted === null) throw new Refused({ code: Date.now() < proof.endMs ? 'token-rejected' : 'token-expired' });
     return accepted;
@@ -159,7 +159,8 @@ function digestOf(token: string): string {
   return hash('sha256', token, 'binary');
 }
 
-function proofIn(verdict: TokenVerdict): TokenProof {
+/** `hasKeptIssuers`: no administrator has ended a token of an issuer, so a restore can have lost the issuer. */
+function proofIn(verdict: TokenVerdict, hasKeptIssuers: boolean): TokenProof {
   switch (verdict.kind) {
     case 'accepted':
       return proofOf(verdict.identity);
@@ -170,7 +171,7 @@ function proofIn(verdict: TokenVerdict): TokenProof {
     case 'busy':
       throw new Refused(tooBusy);
     case 'rejected':
-      throw new Refused({ code: 'token-rejected' });
+      throw new Refused({ code: 'token-rejected', ...(hasKeptIssuers && { known: 'nothing' }) });
     default:
       throw verdict satisfies never;
   }
