@@ -30,7 +30,8 @@ export async function bundleSlim(folder) {
     absWorkingDir: process.cwd(),
     entryPoints: [{ out: 'env-cli', in: 'apps/cli/src/main.ts' }],
     outdir: join(folder, 'dist/lib'),
-    chunkNames: '[name]-[hash]',
+    // Hundreds of small chunks would each fill a block of the disk. Modules still run only when a verb imports them.
+    splitting: false,
     // `keepNames` keeps the names of functions in stack traces.
     minifyIdentifiers: true,
     keepNames: true,

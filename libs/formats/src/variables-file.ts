@@ -12,6 +12,7 @@ import { LineError } from './line-error.ts';
 import { parseProperties } from './properties.ts';
 import { type DollarWords, findDollarWords, type ResolvedVariable, resolveReferences } from './references.ts';
 import type { StructureOptions } from './structured/found-variables.ts';
+import { parseStructured } from './structured/structured-file.ts';
 import { parseSystemd } from './systemd.ts';
 import { templatesOf } from './templates.ts';
 import { decodeText, detectUtf16 } from './text-file.ts';
@@ -135,7 +136,7 @@ async function parse(text: string, format: ImportFormat, options: FileOptions): 
     }
     case 'json':
     case 'yaml':
-      return await (await import('./structured/structured-file.ts')).parseStructured(text, format, options);
+      return await parseStructured(text, format, options);
     case 'env-file':
       return { variables: parseEnvFile(text) };
     case 'properties': {
