@@ -4,6 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
+import { until } from '@env-cli/support/testing';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 
 import { FakeMember } from '../../../apps/server/src/testing/fake-member.ts';
@@ -119,7 +120,8 @@ test('at a copy, `apply` and `diff` report a value that can be temporary, and pr
   await raise();
   const output = await say(`apply -f ${manifest()}`, 'us');
   expect(output).toMatch(/X in E can return at .*'env-cli mark E X --expires never'[^]*1 variable may not keep/);
-  expect((await cli.attempt('us', `diff -f ${manifest()}`)).exitCode).toBe(1);
+  expect(await say(`diff -f ${manifest()}`, 'us')).toMatch(/X in E can return at [^]*No difference at present, but 1 variable/);
+  expect((await cli.attempt('eu', `diff -f ${manifest()}`)).exitCode).toBe(1);
   await say('mark E X --expires never', 'us');
   expect([await say(`apply -f ${manifest()}`, 'us'), await isTemporary()]).toEqual([
     expect.stringContaining('already matches'),
@@ -132,4 +134,26 @@ test('`set` and `apply` keep an expiry that is no return', async () => {
   await say('create E X=40 --expires 7d');
   expect(await say('set E X=40')).toBe('Nothing was changed, because the environment already has these values.\n');
   expect(await say(`apply -f ${manifest()}`)).toContain('already matches');
+});
+
+test('at a copy, an expiry that is no return fails no drift check', async () => {
+  name = `pay/e${++count}`;
+  await say('create E X=40 --expires 7d');
+  const { exitCode, stdout } = await cli.attempt('us', `diff -f ${manifest()} -o json`);
+  expect([exitCode, JSON.parse(stdout)]).toEqual([0, { items: [] }]);
+});
+
+test('at a copy whose feed is late, `set` reaches the home and cancels the return', async () => {
+  const { promise, resolve } = Promise.withResolvers<void>();
+  regions.network.beforeResponse = (method) => (method === 'feed' ? promise : Promise.resolve());
+  try {
+    await raise();
+    const written = say('set E X=40 --timeout 10m', 'us');
+    await until(async () => !(await isTemporary()));
+    resolve();
+    expect(await written).toContain('has cancelled the return of X in E');
+  } finally {
+    regions.network.beforeResponse = null;
+    resolve();
+  }
 });

@@ -91,6 +91,7 @@ export interface WriteOptions extends CallOptions, HomeOptions {
   readonly permanent?: boolean;
   /**
    * Reports the effects on temporary values in `returns` of the result. This costs a read before the write, which later writes can overtake.
+   * That read ends after half of the timeout. If it fails, the write is sent all the same.
    * With `keep`, an unchanged value keeps its return. `cancel` is like `permanent`, and also works with version 0.5.0. `restore` is like
    * `keep`, for a write of earlier values with their expiries.
    */

@@ -1,14 +1,19 @@
-import type { CallOptions, WriteOptions } from '../calls/options.ts';
+import type { WriteOptions } from '../calls/options.ts';
 import type { Change } from '../environments/change.ts';
 import type { WriteAnswer } from '../environments/environment-calls.ts';
 import type { Environment, Variable } from '../environments/environment.ts';
 import type { Operation, Updates } from '../environments/operation.ts';
 import type { EnvCliError } from '../errors/error.ts';
-import type { ReturnNote } from './return-note.ts';
+import type { ReturnNote, UnreadReturns } from './return-note.ts';
 import { possibleReturns, readMasked, readReturns, type Return, type ReturnReaders } from './return-reads.ts';
 
 type Update = Updates[string];
-type Send = (operations: readonly Operation[], options: WriteOptions) => Promise<WriteAnswer>;
+
+interface Sender {
+  /** The limit of the write. */
+  readonly timeoutMs: number;
+  readonly send: (operations: readonly Operation[], options: WriteOptions) => Promise<WriteAnswer>;
+}
 
 /** The refusals of `permanent` by a cluster or a home of version 0.5.0, or below feature level 6. */
 const earlierReasons: readonly string[] = ['FEATURE_LEVEL_TOO_LOW', 'UNKNOWN_FIELD'];
@@ -16,35 +21,52 @@ const earlierReasons: readonly string[] = ['FEATURE_LEVEL_TOO_LOW', 'UNKNOWN_FIE
 /** A return that is later than this was refused. */
 const returnMsMax = 5_000;
 
-/** Sends a write with the option `returns`. It reads the temporary values before, and again afterwards only if there were any. */
+/** The part of the timeout that each read can take. */
+const readShare = 0.5;
+/** A timer can fire a little before its time. */
+const timerSlackMs = 5;
+
+/**
+ * Sends a write with the option `returns`. It reads the temporary values before, and again afterwards only if there were any.
+ * No failed read fails the write.
+ */
 export async function notedWrite(
   readers: ReturnReaders,
   given: readonly Operation[],
   { returns: mode, ...options }: WriteOptions,
-  send: Send,
+  { timeoutMs, send }: Sender,
 ): Promise<WriteAnswer> {
-  const { namespace, signal, timeoutMs, temporaryMs } = options;
-  const call: CallOptions = {
-    ...(namespace !== undefined && { namespace }),
-    ...(signal && { signal }),
-    ...(timeoutMs !== undefined && { timeoutMs }),
-  };
+  const { namespace, signal, temporaryMs } = options;
+  const call = { ...(namespace !== undefined && { namespace }), ...(signal && { signal }), timeoutMs: timeoutMs * readShare };
   const created = new Set(given.filter(({ kind }) => kind === 'create').map(({ environment }) => environment));
-  const before = await readReturns(readers, namesOf(given.filter(({ environment }) => !created.has(environment))), call);
+  const existing = namesOf(given.filter(({ environment }) => !created.has(environment)));
+  const cancels = mode === 'cancel' && temporaryMs === undefined;
+  const unread = new Map<string, UnreadReturns>();
+  const noteUnread = (names: readonly string[], { message: problem }: Error): never[] => {
+    for (const environment of names) unread.set(environment, { environment, effect: 'unknown', problem });
+    return [];
+  };
+  const readEndMs = performance.now() + call.timeoutMs - timerSlackMs;
+  const before = await readReturns(readers, existing, call).catch((error: EnvCliError) => {
+    // The client has given up on all members before the limit of the read, and would do the same for the write.
+    if (error.reason === 'UNREACHABLE' && performance.now() < readEndMs) throw error;
+    return noteUnread(existing, error);
+  });
   const restored = namesOf(given.filter(({ kind }) => kind === 'restore' || mode === 'restore'));
-  if (before.length + restored.length === 0) return await send(given, options);
+  if (before.length + restored.length + unread.size === 0) return await send(given, options);
 
   const named = before.filter((each) => updateOf(given, each) !== undefined);
   const known = named.filter(({ isCertain }) => isCertain);
   let operations = given;
-  if (temporaryMs === undefined && mode === 'cancel') operations = withUpdates(given, known, withoutExpiry);
+  if (cancels) operations = withUpdates(given, known, withoutExpiry);
   else if (temporaryMs === undefined) {
     const marked = named.filter((each) => declaresMark(updateOf(given, each)!));
-    const present = await readMasked(readers, namesOf(marked), call);
+    // Without the present values, the write can cancel a return. Its notes then say so.
+    const present = await readMasked(readers, namesOf(marked), call).catch(() => []);
     operations = withUpdates(given, marked, (update, place) => carried(update, variableAt(present, place)));
   }
   // Only the home knows which of the other expiries are returns.
-  let isPermanent = mode === 'cancel' && temporaryMs === undefined && known.length < named.length;
+  let isPermanent = cancels && (known.length < named.length || unread.size > 0);
   const answer = await send(operations, { ...options, ...(isPermanent && { permanent: true }) }).catch((error: EnvCliError) => {
     if (!isPermanent || !earlierReasons.includes(error.reason)) throw error;
     isPermanent = false;
@@ -70,11 +92,13 @@ export async function notedWrite(
     return notesOf(watched, after, brought);
   };
   // The write is done, so a failed read must not reject.
-  const notes = await effects().catch(() => []);
-  const returns = notes.flatMap((note) => {
+  const notes =
+    unread.size > 0 ? [] : await effects().catch((error: Error) => noteUnread([...namesOf(before), ...restored], error));
+  const shown = notes.flatMap((note) => {
     if (!isPermanent || note.isCertain || updateOf(given, note) === undefined) return note;
     return note.effect === 'kept' ? [] : note;
   });
+  const returns = [...shown, ...unread.values()];
   return returns.length === 0 ? answer : { ...answer, returns };
 }
 

@@ -18,3 +18,10 @@ export interface ReturnNote {
   /** Why the return is blocked, or empty. */
   readonly problem: string;
 }
+
+/** The temporary values of an environment could not be read. The write was sent nevertheless. */
+export interface UnreadReturns {
+  readonly environment: string;
+  readonly effect: 'unknown';
+  readonly problem: string;
+}

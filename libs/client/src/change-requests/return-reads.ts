@@ -1,4 +1,4 @@
-import type { CallOptions, ReadOptions } from '../calls/options.ts';
+import type { CallOptions, HomeOptions, ReadOptions } from '../calls/options.ts';
 import type { Environment, Variable } from '../environments/environment.ts';
 import type { EnvCliError } from '../errors/error.ts';
 import type { TemporaryValue } from './change-request.ts';
@@ -17,7 +17,7 @@ export interface ReturnReaders {
 const singleListsMax = 16;
 /** A temporary value ends within 30 days. One more day allows for a wrong clock. */
 const temporaryMsMax = 31 * 86_400_000;
-/** After these errors, a write would fail too, and only later. */
+/** After these errors, there can be temporary values that the caller may know. */
 const outageCodes: readonly string[] = ['UNAVAILABLE', 'DEADLINE_EXCEEDED', 'CANCELLED', 'RESOURCE_EXHAUSTED'];
 
 /** The temporary values of environments. `onError` decides about each list that fails. */
@@ -39,7 +39,9 @@ export async function readReturns(
       return found;
     } catch (error) {
       if ((error as EnvCliError).reason !== 'NOT_HOME') throw error;
-      const environments = await readMasked(readers, group, options);
+      // A strong read at the copy would wait for its feed, which a write does not need.
+      const home = (error as EnvCliError).details.metadata['home'];
+      const environments = await readMasked(readers, group, { ...options, ...(home && { home }) });
       return environments.flatMap(({ name, variables }) => possibleReturns(name, variables));
     }
   };
@@ -49,7 +51,7 @@ export async function readReturns(
 export async function readMasked(
   { environments }: ReturnReaders,
   names: readonly string[],
-  options: CallOptions,
+  options: CallOptions & HomeOptions,
 ): Promise<readonly Environment[]> {
   if (names.length === 0) return [];
   return await environments

@@ -1,5 +1,5 @@
 import type { ChangeRequest } from '../change-requests/change-request.ts';
-import type { ReturnNote } from '../change-requests/return-note.ts';
+import type { ReturnNote, UnreadReturns } from '../change-requests/return-note.ts';
 import type { Change, VariableChange } from './change.ts';
 import type { Dependents } from './environment-links.ts';
 import type { Environment } from './environment.ts';
@@ -129,7 +129,7 @@ export interface WriteAnswer {
   /** Only with `request` or `at`, and absent if the write would change nothing. `changed` is false, because nothing was written yet. */
   readonly request?: ChangeRequest;
   /** Only with the option `returns`, and absent if the write concerns no temporary value. */
-  readonly returns?: readonly ReturnNote[];
+  readonly returns?: readonly (ReturnNote | UnreadReturns)[];
 }
 
 /** Options of a write to one environment. */

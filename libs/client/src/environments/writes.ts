@@ -60,9 +60,10 @@ export class Writes {
 
   async write(request: Write, options: WriteOptions): Promise<WriteAnswer> {
     if (options.returns !== undefined)
-      return await notedWrite(this.#readers, request.operations, options, (operations, rest) =>
-        this.write({ ...request, operations }, rest),
-      );
+      return await notedWrite(this.#readers, request.operations, options, {
+        timeoutMs: options.timeoutMs ?? this.#calls.defaults.timeoutMs,
+        send: (operations, rest) => this.write({ ...request, operations }, rest),
+      });
     if (options.dryRun) return await this.#preview(request, options);
     if (options.request || options.at !== undefined) return await this.#submit(request, options);
     if (options.awaitSent !== undefined) return await this.#sent(request, options);

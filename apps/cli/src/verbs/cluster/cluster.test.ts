@@ -38,6 +38,16 @@ test('cluster keys add says how to remove a recovery key that it could not print
   expect(stderr).toContain("is lost. Run 'env-cli cluster keys remove recovery:x'");
 });
 
+test.each([
+  [5, 'for the past only, and for values that return\n', true],
+  [6, 'for the past only\n', false],
+])('at feature level %i, cluster keys says what can still use a retired key', async (featureLevel, state, warns) => {
+  member.handlers['Cluster.Status'] = () => ({ featureLevel });
+  member.handlers['Cluster.Keys'] = () => ({ dataKeys: [{ id: 1n }, { id: 2n }], sealingDataKeyId: 2n, resealedDataKeyId: 2n });
+  const { stdout, stderr } = await run(['cluster', 'keys', '-e', member.address]);
+  expect([stdout, stderr.includes('Below feature level 6')]).toEqual([expect.stringContaining(state), warns]);
+});
+
 function failToWrite(): never {
   throw new Error('ENOSPC');
 }

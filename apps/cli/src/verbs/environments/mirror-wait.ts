@@ -1,4 +1,4 @@
-import type { ChangeRequest, ReturnNote, Sent, WriteAnswer, WriteOptions } from '@env-cli/client';
+import type { ChangeRequest, Sent, WriteAnswer, WriteOptions } from '@env-cli/client';
 import { shellWord } from '@env-cli/support';
 
 import { CliError, exitCodes } from '../../errors/cli-error.ts';
@@ -77,7 +77,7 @@ export class MirrorWait {
   /** The requests that the writes have submitted. */
   readonly requests: ChangeRequest[] = [];
   readonly #flags: WaitFlags;
-  #returns: readonly ReturnNote[] = [];
+  #returns: NonNullable<WriteAnswer['returns']> = [];
   #error: CliError | null = null;
   #warning = '';
   /** The sum for all writes. It is enough if one of them has an instance. */

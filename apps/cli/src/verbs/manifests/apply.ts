@@ -80,7 +80,7 @@ export async function apply(invocation: Invocation, flags: ApplyFlags): Promise<
     await writer.wait.printReturns(invocation);
     await printDoubts(invocation, plan);
     if (submits(flags)) return invocation.output === 'table' ? await printRequests(invocation, writer.wait.requests) : undefined;
-    const isPending = dryRun && items.length > plan.doubts.length;
+    const isPending = dryRun && items.some(({ action }) => action !== 'temporary');
     const outcome = isPending
       ? `${countsOf(items)}. Nothing was written. To apply the plan, omit --dry-run.`
       : outcomeOf(writer, plan, invocation.settings.namespace);
@@ -92,7 +92,7 @@ export async function apply(invocation: Invocation, flags: ApplyFlags): Promise<
   });
 }
 
-/** `env-cli diff -f PATH`. Returns 0 only if the cluster is known to match the files. */
+/** `env-cli diff -f PATH`. Returns 0 only if the cluster is known to match the files at present. */
 export async function diffManifests(invocation: Invocation, flags: ManifestFlags): Promise<number> {
   const { io } = invocation;
   const manifests = await manifestsOf(invocation, flags);
@@ -102,7 +102,11 @@ export async function diffManifests(invocation: Invocation, flags: ManifestFlags
   await printAsData(invocation, { items, ...(effects.length > 0 && { effects }) }).catch(ignoreClosedPipe);
   await printTable(invocation, [...items, ...effects]).catch(ignoreClosedPipe);
   await printDoubts(invocation, plan).catch(ignoreClosedPipe);
-  if (invocation.output === 'table') await printMessage(io, items.length === 0 ? noDifference : `${countsOf(items)}.`);
+  const equal =
+    plan.doubts.length === 0
+      ? noDifference
+      : `No difference at present, but ${formatCount(plan.doubts.length, 'variable')} may not keep the declared value.`;
+  if (invocation.output === 'table') await printMessage(io, items.length === 0 ? equal : `${countsOf(items)}.`);
   return items.length === 0 ? exitCodes.ok : exitCodes.refused;
 }
 
@@ -137,7 +141,7 @@ async function printTable(invocation: Invocation, items: readonly (PlanItem | Ef
 }
 
 async function printDoubts({ io, settings }: Invocation, { doubts }: Plan): Promise<void> {
-  for (const { name, key, note } of doubts)
+  for (const { name, key, note } of doubts.map(({ item }) => item))
     await printMessage(
       io,
       `${key} in ${name} ${note}. To make it permanent, run ${keepCommand(settings.namespace, name, [key])}.`,

@@ -6,7 +6,7 @@ import { environmentStepOf } from './environment-step.ts';
 import { locatedError, locatedSchemaError } from './located-error.ts';
 import { type EnvironmentManifest, type Manifest, type MirrorManifest } from './manifest.ts';
 import { mirrorStepOf } from './mirror-step.ts';
-import type { MirrorStep, Plan, PlanFlags, PlanItem, SchemaStep } from './plan.ts';
+import type { Doubt, MirrorStep, Plan, PlanFlags, SchemaStep } from './plan.ts';
 import { brakeOf, deletionOf } from './prune.ts';
 import { ifPermitted } from './rights.ts';
 import { schemaStepOf } from './schema-step.ts';
@@ -41,7 +41,7 @@ async function planEnvironments(
   const names = new Set(manifests.map(({ name }) => name));
   const found = names.size === 0 ? [] : (await client.environments.batchGet([...names], strong)).environments;
   const byName = new Map(found.map((environment) => [environment.name, requireHeld(environment)]));
-  const doubtsOf = new Map<string, readonly PlanItem[]>();
+  const doubtsOf = new Map<string, readonly Doubt[]>();
   const stepOf = async (manifest: EnvironmentManifest) => {
     const masked = byName.get(manifest.name);
     const current = masked === undefined ? null : await withTemplates(client, manifest, masked);
@@ -57,7 +57,7 @@ async function planEnvironments(
     const step = environmentStepOf(manifest, current, { comparisons, temporary }, flags);
     doubtsOf.set(
       manifest.name,
-      doubts.filter(({ key }) => !step?.items.some((item) => item.key === key)),
+      doubts.filter(({ item: { key } }) => !step?.items.some((item) => item.key === key)),
     );
     return step;
   };

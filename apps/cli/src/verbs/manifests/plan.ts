@@ -47,12 +47,18 @@ export interface MirrorStep {
 }
 
 /** Contains only the objects that differ. */
+/** An item with the action `temporary`. It is a difference only if it is certain: at a copy, each early expiry can be a return. */
+export interface Doubt {
+  readonly item: PlanItem;
+  readonly isCertain: boolean;
+}
+
 export interface Plan {
   readonly schemas: readonly SchemaStep[];
   readonly environments: readonly EnvironmentStep[];
   readonly mirrors: readonly MirrorStep[];
-  /** The items with the action `temporary`. */
-  readonly doubts: readonly PlanItem[];
+  /** The declared variables that can return to another value, although no write would change them. */
+  readonly doubts: readonly Doubt[];
   /** Why the delete brake stops the plan, or null. */
   readonly brake: string | null;
 }
@@ -71,5 +77,6 @@ export interface WriteFlags extends WaitFlags, Pick<PlanFlags, 'split'> {
 }
 
 export function itemsOf({ schemas, environments, mirrors, doubts }: Plan): readonly PlanItem[] {
-  return [...schemas, ...environments, { items: doubts }, ...mirrors].flatMap(({ items }) => items);
+  const temporary = doubts.filter(({ isCertain }) => isCertain).map(({ item }) => item);
+  return [...schemas, ...environments, { items: temporary }, ...mirrors].flatMap(({ items }) => items);
 }

@@ -2,7 +2,7 @@ import type { Client, EnvCliError, Environment } from '@env-cli/client';
 
 import { formatTime } from '../../output/text.ts';
 import type { EnvironmentManifest } from './manifest.ts';
-import type { PlanItem } from './plan.ts';
+import type { Doubt } from './plan.ts';
 import { ownVariables } from './variable-step.ts';
 
 /** A temporary value ends within 30 days. One more day allows for a wrong clock. */
@@ -12,7 +12,7 @@ export interface DeclaredTemporaries {
   /** The variables that a write can make permanent. */
   readonly names: ReadonlySet<string>;
   /** The variables that can lose their declared value, although no write would change them. */
-  readonly doubts: readonly PlanItem[];
+  readonly doubts: readonly Doubt[];
 }
 
 /** The declared variables that are temporary. It asks the cluster only if one of them has an expiry. */
@@ -28,7 +28,7 @@ export async function temporariesOf(
   const expiring = ownVariables(current).filter(
     (each) => declared.has(each.name) && (each.expireTime?.getTime() ?? Infinity) <= now.getTime() + temporaryMsMax,
   );
-  const [temporary, doubts] = [new Set<string>(), [] as PlanItem[]];
+  const [temporary, doubts] = [new Set<string>(), [] as Doubt[]];
   let isAtCopy = false;
   try {
     if (expiring.length > 0) for await (const { variable } of requests.temporaryValues({ scope: name })) temporary.add(variable);
@@ -42,9 +42,9 @@ export async function temporariesOf(
     const end = formatTime(expireTime!);
     const doubt = { kind: 'Environment', name, key, action: 'temporary' } as const;
     if (isAtCopy && expireMs === undefined)
-      doubts.push({ ...doubt, note: `can return at ${end}, which only the home region knows` });
+      doubts.push({ item: { ...doubt, note: `can return at ${end}, which only the home region knows` }, isCertain: false });
     if (temporary.has(key) && expireMs === expireTime!.getTime())
-      doubts.push({ ...doubt, note: `returns at ${end}, which the file declares as its expiry` });
+      doubts.push({ item: { ...doubt, note: `returns at ${end}, which the file declares as its expiry` }, isCertain: true });
   }
   return { names: temporary, doubts };
 }

@@ -1,4 +1,4 @@
-import type { ReturnNote } from '@env-cli/client';
+import type { ReturnNote, WriteAnswer } from '@env-cli/client';
 import { unreachable } from '@env-cli/support';
 
 import { proposedCommand } from '../../errors/link-advice.ts';
@@ -9,11 +9,18 @@ import { formatTime, oneLine } from '../../output/text.ts';
 /** Prints what a write means for temporary values, also beside data output. Variables that return together share a line. */
 export async function printReturnNotes(
   { io, settings }: Invocation,
-  notes: readonly ReturnNote[] | undefined,
+  notes: WriteAnswer['returns'],
   isDone: boolean,
 ): Promise<void> {
   const groups = new Map<string, ReturnNote[]>();
   for (const note of notes ?? []) {
+    if (note.effect === 'unknown') {
+      const { environment, problem } = note;
+      const command = proposedCommand(settings.namespace, 'request', 'list', environment);
+      const line = `Not checked, because the temporary values of ${environment} could not be read: ${problem}. Run ${command} in its home region.`;
+      await printMessage(io, oneLine(line));
+      continue;
+    }
     const key = JSON.stringify({ ...note, variable: '' });
     groups.set(key, [...(groups.get(key) ?? []), note]);
   }
@@ -30,8 +37,13 @@ function formatNotes(group: readonly ReturnNote[], namespace: string, isDone: bo
       return isCertain
         ? `Still temporary: ${subject}. The earlier definition returns at ${time}. ${keep}`
         : `Possibly temporary until ${time}, which only the home region knows: ${subject}. ${keep}`;
-    case 'blocked':
-      return `Warning: ${subject} cannot return at ${time}, because ${problem}. Remove the cause, or set the value that you want.`;
+    case 'blocked': {
+      const advice =
+        names.length === 1
+          ? 'Remove the cause, or set the value that you want.'
+          : 'They return together. Remove the cause, or set the value that must stay, so that the others return.';
+      return `Warning: ${subject} cannot return at ${time}, because ${problem}. ${advice}`;
+    }
     case 'cancelled': {
       const verb = isDone ? 'has cancelled' : 'would cancel';
       return `The write ${verb} the return of ${subject} at ${time}${isCertain ? '' : ', if that expiry was one'}.`;

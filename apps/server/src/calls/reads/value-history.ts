@@ -111,15 +111,19 @@ export class ValueHistory {
     }
   }
 
-  /** The variables from which a change can have taken a value: those that its revision has removed, and the earlier states of its own. */
+  /** The variables from which a change can have taken a value: the one that its revision has removed, and the earlier states of its own. */
   *#earlierStatesOf({ environment, variable: { name } }: StoredVariable, first: ChangeReader): Iterable<StoredVariable> {
     const { tables } = this.#snapshot;
+    const removed: StoredVariable[] = [];
     for (const { before, after } of first.variableChanges())
-      if (before !== null && after === null) yield { environment, variable: before.variable() };
+      if (before !== null && after === null && !isInherited(before, environment))
+        removed.push({ environment, variable: before.variable() });
     for (const deletion of first.kind === 'created' ? this.#deletionsAt(first.revision) : []) {
       const variable = variableBefore(deletion, name);
-      if (variable !== null) yield { environment: deletion.name, variable };
+      if (variable !== null) removed.push({ environment: deletion.name, variable });
     }
+    // A rename or a move has one source. With more, a writer without `reveal` could test many guesses by one rollback that removes them.
+    if (removed.length === 1) yield* removed;
     let change: ChangeReader | null = first;
     for (let states = 0; change !== null && states < earlierStatesMax; states++) {
       let variable = variableBefore(change, name);

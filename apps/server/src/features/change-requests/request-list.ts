@@ -113,8 +113,9 @@ function pageOfValues(snapshot: Snapshot, request: ChangeRequestsListRequest, st
     if (!rights.allows('read', { namespace, name: environment })) continue;
     const forecast = request.scope === environment ? forecastOf(snapshot, namespace, environment) : null;
     for (const { variable, endMs, principal, previous, obstacle } of reverts) {
-      const found = obstacle ?? forecast?.get(variable);
-      const state = { removes: previous === null, problem: found ? problemOfReturn(found) : '', refused: obstacle !== undefined };
+      const found = forecast?.has(variable) ? forecast.get(variable) : obstacle;
+      const problem = found ? problemOfReturn(found) : '';
+      const state = { removes: previous === null, problem, refused: obstacle !== undefined && problem !== '' };
       temporaryValues.push({ environment, variable, endTime: timestampFromMs(endMs), principal, ...state });
     }
     steps += reverts.length;

@@ -21,14 +21,15 @@ export function revertsAt(tables: ReadTables, { namespace, environment }: Place)
   return found?.reverts ?? [];
 }
 
-/** Tries the next returns of an environment in their order. Returns the obstacles that they would meet, by variable. */
-export function forecastReturns({ tables: present, secrets }: Snapshot, place: Place): ReadonlyMap<string, Obstacle> {
+/** Tries the next returns of an environment in their order. Returns the obstacle of each one that it has tried, or null, by variable. */
+export function forecastReturns({ tables: present, secrets }: Snapshot, place: Place): ReadonlyMap<string, Obstacle | null> {
   const { namespace, environment } = place;
   const first: Proposal = internalProposal({ kind: 'revert', environment, checks: [] }, { principal: 'forecast', namespace });
-  const obstacles = new Map<string, Obstacle>();
+  const obstacles = new Map<string, Obstacle | null>();
   let [tables, proposal] = [present, first];
   for (let previews = 0; previews < previewsMax; previews++) {
-    const open = revertsAt(tables, place).filter(({ obstacle }) => obstacle === undefined);
+    // This includes those with a stored obstacle, because a write can have removed it.
+    const open = revertsAt(tables, place).filter(({ variable }) => !obstacles.has(variable));
     if (open.length === 0) break;
     const stampMs = Math.min(...open.map(({ dueMs }) => dueMs));
     const preview = previewOf(tables, proposal, { isAtCopy: false, stampMs });
@@ -41,7 +42,11 @@ export function forecastReturns({ tables: present, secrets }: Snapshot, place: P
       continue;
     }
     [tables, proposal] = [preview.tables, first];
-    for (const { variable, obstacle } of revertsAt(tables, place)) if (obstacle) obstacles.set(variable, obstacle);
+    const left = new Map(revertsAt(tables, place).map((each) => [each.variable, each]));
+    for (const { variable, dueMs } of open) {
+      const after = left.get(variable);
+      if (after?.dueMs !== dueMs) obstacles.set(variable, after?.obstacle ?? null);
+    }
   }
   return obstacles;
 }

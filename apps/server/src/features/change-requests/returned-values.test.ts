@@ -126,6 +126,15 @@ describe.each(Object.entries(ways))(
   },
 );
 
+test('the age of a restored secret does not show whether one of many removed variables had its value', async () => {
+  await app.write([set(dev, { KEY: secret('first') })]);
+  await app.schema({ KEY: { maxAgeMs: 90 * dayMs } });
+  await app.work(100 * dayMs);
+  await app.write([set(dev, { KEY: secret('second'), A: secret('wrong'), B: secret('first') })]);
+  await app.write([restore(1n)]);
+  expect(await findings()).toMatchObject([{ kind: FindingKind.OLD, problem: 'is 100 days old, and the limit is 90 days' }]);
+});
+
 test('a scan that began before a value returned cannot record the end', async () => {
   await app.write([set(dev, { KEY: secret('first') }), grant(dev), child('app/child', dev)]);
   await replace();
@@ -213,3 +222,18 @@ test.each<[string, () => Promise<unknown>, string]>([
     expect(app.warnings.splice(0)).toMatchObject([{ problem }]);
   },
 );
+
+test.each<[string, Operation, Record<string, string>]>([
+  ['removes its cause', unset(dev, 'URL'), { LEVEL: 'info' }],
+  ['makes the needed value permanent', set(dev, { HOST: 'h' }), { LEVEL: 'info', HOST: 'h', URL: 'h/' }],
+])('a stored obstacle is no longer listed after a write that %s', async (_what, operation, values) => {
+  await app.write([set(dev, { LEVEL: 'info' })]);
+  await temporarily({ LEVEL: 'debug', HOST: 'h' });
+  await app.write([set(dev, { URL: { template: '${HOST}/' } })]);
+  await app.work(10 * minuteMs);
+  expect(app.warnings.splice(0)).toHaveLength(1);
+  await app.write([operation], { permanent: true });
+  expect((await listed(dev)).at(-1)).toMatchObject({ variable: 'LEVEL', problem: '', refused: false });
+  await app.work(minuteMs);
+  expect(await app.values(dev)).toEqual(values);
+});
