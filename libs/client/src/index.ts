@@ -77,7 +77,7 @@ export type { Instance, Instances, InstancesAnswer } from './instances/instances
 export type { InstanceBehind, Sent } from './instances/sent-wait.ts';
 export type { ExplainAnswer, ExplainedPart, Links } from './links/links.ts';
 export type { ChangeRequest, RequestState, RequestTarget, TemporaryValue } from './change-requests/change-request.ts';
-export type { ReturnNote } from './change-requests/return-note.ts';
+export type { ReturnNote, UnreadReturns } from './change-requests/return-note.ts';
 export type {
   ChangeRequests,
   RequestAnswer,
