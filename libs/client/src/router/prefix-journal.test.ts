@@ -3,7 +3,8 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, truncateSync,
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { afterEach, beforeEach, expect, test } from '@jest/globals';
+import { until } from '@env-cli/support/testing';
+import { afterEach, beforeEach, expect, jest, test } from '@jest/globals';
 
 import type { Environment } from '../environments/environment.ts';
 import { PrefixJournal } from './prefix-journal.ts';
@@ -18,7 +19,10 @@ beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'env-cli-journal-'));
   all = new Map();
 });
-afterEach(() => rmSync(folder, { recursive: true }));
+afterEach(() => {
+  jest.useRealTimers();
+  rmSync(folder, { recursive: true });
+});
 
 const opened = (given: Uint8Array = key): PrefixJournal =>
   new PrefixJournal(folder, given, { namespace: 'default', name: 'p/', isPrefix: true });
@@ -104,6 +108,43 @@ test.each([
   await sizeWith([{ name: 'KEY', value: 'x'.repeat(1000), secret: !wasPlain }]);
   expect(await sizeWith(after)).toBeLessThan(1000);
 });
+
+test.each(['a minute', 'a shutdown', 'a crash'])(
+  'a large file appends replaced secrets, and loses them after %s',
+  async (event) => {
+    jest.useFakeTimers({ doNotFake: ['nextTick', 'setImmediate'] });
+    let journal = opened();
+    const rotate = async (value: string): Promise<number> => {
+      const environment = {
+        name: 'a',
+        description: value,
+        variables: [{ name: 'KEY', value, secret: true }] as object,
+      } as Environment;
+      journal.save(
+        all.set('a', environment),
+        { changed: [environment], removed: [] },
+        { history: 'h', addresses, confirmedMs: 1 },
+      );
+      await journal.savingOf('a');
+      return statSync(journal.path).size;
+    };
+    await save(journal, { large: 'x'.repeat(100_000) });
+    await rotate('1');
+    const first = readFileSync(journal.path);
+    for (const value of ['2', '3', '4']) expect(await rotate(value)).toBeGreaterThan(first.length);
+    expect(readFileSync(journal.path).subarray(0, first.length).equals(first)).toBe(true);
+
+    if (event === 'a crash') await (journal = opened()).load(addresses);
+    if (event === 'a minute') {
+      jest.advanceTimersByTime(60_000);
+      jest.useRealTimers();
+      await until(() => statSync(journal.path).size <= first.length);
+    } else await journal.flush();
+    expect(statSync(journal.path).size).toBeLessThanOrEqual(first.length);
+    expect((await opened().load(addresses))?.environments.get('a')?.description).toBe('4');
+  },
+  120_000,
+);
 
 test('a change appends only itself, the file stays bounded, and a removed environment leaves it', async () => {
   const large = 'secret'.repeat(10_000);

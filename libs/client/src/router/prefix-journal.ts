@@ -22,6 +22,10 @@ type JournalRecord = { readonly environment: Environment } | { readonly state: J
 
 /** The file is replaced when it exceeds twice its first write by this much. */
 const slackBytes = 64 * 1024;
+/** A file above `slackBytes` keeps a removed secret this long, so that a series of rotations does not rewrite it for each one. */
+const purgeDelayMs = 60_000;
+/** No environment has this name, so a write with it replaces the file. */
+const noName = '';
 
 /**
  * The cache of a prefix. A change appends only its environments, which spares flash memory. The file yields the newest complete
@@ -38,6 +42,9 @@ export class PrefixJournal {
   #end: (Position & { readonly firstBytes: number }) | null = null;
   /** The environments of the last `save`. */
   #wanted: EnvironmentMap = new Map();
+  #wantedState: JournalState | null = null;
+  /** Runs while the file has removed secrets. */
+  #purgeTimer: NodeJS.Timeout | undefined;
   readonly #dirty = new Set<string>();
   readonly #queue = new WriteQueue();
 
@@ -63,7 +70,7 @@ export class PrefixJournal {
       const { state, hasRemovedSecrets } = await withFile(this.path, 'r', (file) => this.#read(file, environments));
       if (state?.addresses.some((address) => addresses.includes(address)) === true) {
         this.#stored = new Map(environments);
-        // Earlier versions kept them in the file.
+        // A crash or an earlier version has left them in the file.
         if (hasRemovedSecrets) {
           this.#end = null;
           this.save(this.#stored, { changed: [], removed: [] }, state);
@@ -84,19 +91,35 @@ export class PrefixJournal {
   /** `all` contains the update. Updates during a write share the next one. */
   save(all: EnvironmentMap, { changed, removed }: ScopeUpdate, state: JournalState): void {
     for (const name of [...changed.map((environment) => environment.name), ...removed]) this.#dirty.add(name);
-    this.#wanted = all;
-    this.#queue.add(() => this.#update(new Map(all), state));
+    [this.#wanted, this.#wantedState] = [all, state];
+    this.#enqueue();
   }
 
   remove(): void {
-    // No environment has this name, so the next write replaces the file.
-    this.#dirty.add('');
-    this.#wanted = new Map();
-    this.#queue.add(() => this.#update(new Map(), null));
+    [this.#wanted, this.#wantedState] = [new Map(), null];
+    this.#replace();
   }
 
-  flush(): Promise<void> {
-    return this.#queue.flush();
+  /** Resolves when the file has the saved state, and no removed secret. */
+  async flush(): Promise<void> {
+    await this.#queue.flush();
+    if (this.#purgeTimer !== undefined) this.#replace();
+    await this.#queue.flush();
+  }
+
+  #replace(): void {
+    this.#cancelPurge();
+    this.#dirty.add(noName);
+    this.#enqueue();
+  }
+
+  #enqueue(): void {
+    this.#queue.add(() => this.#update(new Map(this.#wanted), this.#wantedState));
+  }
+
+  #cancelPurge(): void {
+    clearTimeout(this.#purgeTimer);
+    this.#purgeTimer = undefined;
   }
 
   async #read(
@@ -142,8 +165,11 @@ export class PrefixJournal {
     const size = (await stat(this.path).catch(() => null))?.size;
     const end = this.#end;
     // Only a new file lacks the earlier records.
-    const keepsSecrets = dirty.every((name) => all.has(name) && !removesSecret(this.#stored.get(name), all.get(name)!));
-    const appends = end !== null && end.bytes === size && size < 2 * end.firstBytes + slackBytes && keepsSecrets;
+    const needsPurge = dirty.some((name) => all.has(name) && removesSecret(this.#stored.get(name), all.get(name)!));
+    const fits = end !== null && end.bytes === size && size < 2 * end.firstBytes + slackBytes;
+    const appends = fits && dirty.every((name) => all.has(name)) && (!needsPurge || size > slackBytes);
+    if (!appends) this.#cancelPurge();
+    else if (needsPurge) this.#purgeTimer ??= setTimeout(() => this.#replace(), purgeDelayMs).unref();
     let position = appends ? end : firstPosition;
     const environments = appends ? dirty.map((name) => all.get(name)!) : [...all.values()];
     const write = async (file: FileHandle): Promise<void> => {
