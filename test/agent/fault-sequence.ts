@@ -206,7 +206,8 @@ export class FaultSequence {
     const agent = this.#agent;
     if (this.#fault === 'none') {
       const state = `${this.#histories.length} ${this.#current}`;
-      const isWritten = (): boolean => this.#kind !== 'file' || agent.fileValue === this.#current;
+      const isWritten = (): boolean =>
+        this.#kind !== 'file' || (agent.fileValue === this.#current && agent.hasRecorded(this.#history.epoch));
       const follows = ({ value, ageMs }: Reading): boolean =>
         value === this.#current && ageMs < stepMs && agent.problem() === null && this.#member.isWatched;
       await this.#until('it follows', (reading) => follows(reading) && isWritten());
@@ -217,13 +218,12 @@ export class FaultSequence {
       return;
     }
     if (this.#fault === 'behind') {
-      // No earlier message is on its way when this one has arrived.
-      const problem = (this.#member.lagProblem = `the home is silent (${++this.#reports})`);
-      let sent = -1;
+      // Only the last message has this problem. When it has arrived, no other one can cross a step of the clock.
+      let [problem, sent] = ['', -1];
       await this.#until('it reports the lag', () => {
-        if (agent.problem() === problem) return true;
-        if (sent !== this.#member.watchesStarted) this.#member.report();
-        sent = this.#member.watchesStarted;
+        if (sent === this.#member.watchesStarted) return agent.problem() === problem;
+        [problem, sent] = [`the home is silent (${++this.#reports})`, this.#member.watchesStarted];
+        this.#member.report(problem);
         return false;
       });
     }

@@ -22,6 +22,9 @@ export interface Reading {
   readonly ageMs: number;
 }
 
+/** A busy machine must not look like a disk that hangs, for which the agent gives up its order. */
+const cacheWaitMs = 300_000;
+
 function log(): void {}
 
 /** The parts of an agent in this process, with short pauses. Its folder outlasts its runs. */
@@ -32,6 +35,7 @@ export class SimulatedAgent {
   readonly #kind: AgentKind;
   #site!: Site;
   #stop: (() => Promise<void>) | null = null;
+  #check: () => void = () => undefined;
   /** Why there are no updates, or null. */
   problem: () => string | null = () => null;
 
@@ -53,13 +57,14 @@ export class SimulatedAgent {
     const prefixes = options.prefixes.map((prefix) => new FollowedPrefix(prefix, options, log));
     const environments = options.environments.map((name) => new FollowedEnvironment(name, options, originsOf(files, name)));
     const remover = await FileRemover.open(router.client('eu'), options);
-    const outputs = new Outputs({ environments, prefixes, files, remover, codeVariables: {}, log });
+    const outputs = new Outputs({ environments, prefixes, files, remover, codeVariables: {}, log, cacheWaitMs });
     const stop = new AbortController();
     const running = Promise.all([
       outputs.run(stop.signal),
       ...[...environments, ...prefixes].map((each) => each.run(router, stop.signal, () => outputs.notify())),
     ]);
-    this.#site = { environments, prefixes, password: null, isReady: () => outputs.isReady };
+    this.#site = { environments, prefixes, password: null, isReady: () => outputs.isReady, cacheWaitMs };
+    this.#check = () => outputs.notify();
     this.problem = () => (environments[0] ?? prefixes[0]!).outage?.message ?? null;
     this.#stop = async () => {
       stop.abort();
@@ -101,6 +106,19 @@ export class SimulatedAgent {
       if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
       return null;
     }
+  }
+
+  /** Whether the record of the file names this epoch. A restore that changes no value reaches it with the next check, which this requests. */
+  hasRecorded(epoch: number): boolean {
+    let record = '';
+    try {
+      record = readFileSync(join(this.#folder, '.till.json.env-cli'), 'utf8');
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
+    }
+    const isRecorded = record.includes(`epoch\\":${epoch},`);
+    if (!isRecorded) this.#check();
+    return isRecorded;
   }
 
   /** Null without a cache. */

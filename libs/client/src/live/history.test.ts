@@ -7,6 +7,7 @@ import { until } from '@env-cli/support/testing';
 import { afterEach, beforeEach, expect, jest, test } from '@jest/globals';
 
 import { connect } from '../client.ts';
+import { connectRegions } from '../router/connect-regions.ts';
 import { DeviceFaults } from '../testing/device-faults.ts';
 import { FakeHistory, FakeHistoryMember, historyName } from '../testing/fake-history-member.ts';
 import { type HistoryProblem, historyProblemOf } from './history.ts';
@@ -97,8 +98,8 @@ test('a token that is unknown in the history that has accepted it is revoked', a
   await replaceBy(member.history.restored(1));
   await follows(live, '1');
   await replaceBy(member.history, 'lost');
-  await until(() => live.status.deleted && cacheFiles().length === 0);
-  expect(live.status.problem?.reason).toBe('TOKEN_REJECTED');
+  await until(() => live.status.problem?.reason === 'TOKEN_REJECTED' && cacheFiles().length === 0);
+  expect(live.status.deleted).toBe(true);
 });
 
 test('a new cluster is an outage until it has the environment', async () => {
@@ -109,6 +110,39 @@ test('a new cluster is an outage until it has the environment', async () => {
   member.set('new');
   await follows(live, 'new');
 });
+
+test('a client follows a cluster that has lost its revisions, even if the environment returns only later', async () => {
+  await (await follows(await start(), '2')).close();
+  await replaceBy(new FakeHistory());
+  member.stop();
+  const live = await (await start()).ready;
+  await member.resume();
+  await until(() => member.isWatched && member.strongReads > 0);
+  member.set('new');
+  expect((await follows(live, 'new')).status).toMatchObject({ source: 'cluster', revision: 1 });
+});
+
+test.each([1, 2])(
+  'with %d regions, a new cluster is an outage for a client that has only the origin of its values',
+  async (count) => {
+    const other = await new FakeHistoryMember().connect();
+    ended.push(() => other.close());
+    other.stop();
+    const regions = [member, other].slice(0, count).map(({ address }, at) => ({ name: `r${at}`, addresses: address }));
+    const startRouted = async (continues: readonly string[]): Promise<Till> => {
+      const router = await connectRegions(regions, { connectTimeoutMs: 100, backoff: { initialMs: 1, maxMs: 5 } });
+      ended.push(() => router.close());
+      return router.live(historyName, { continues, timeoutMs: Infinity });
+    };
+    const { origin } = await follows(await startRouted([]), '2');
+    await replaceBy(new FakeHistory({ clusterId: 'b'.repeat(32) }));
+    const live = await startRouted([origin]);
+    await until(() => live.status.state === 'ended' || live.status.problem?.message.includes('does not have them'));
+    expect(live.status.state).toBe('starting');
+    member.set('new');
+    await follows(live, 'new');
+  },
+);
 
 test('a restored region replaces no values before it has rejoined', async () => {
   const live = await follows(await start(), '2');
@@ -171,8 +205,9 @@ test('an unchanged cache is confirmed after a tenth of its maximum age', async (
   const firstMs = live.status.cache!.confirmedTime!.getTime();
   device.pass(61_000);
   member.report();
-  await until(() => live.status.cache!.confirmedTime!.getTime() !== firstMs);
-  expect(live.status.cache!.confirmedTime!.getTime() - firstMs).toBeGreaterThan(60_000);
+  // A second write of the start can still be on its way.
+  await until(() => live.status.cache!.confirmedTime!.getTime() - firstMs > 60_000);
+  expect(live.status.cache!.problem).toBeNull();
 });
 
 test('on a full disk, a cache stays while it has the newest values, and returns when there is space', async () => {

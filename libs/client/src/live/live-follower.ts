@@ -284,7 +284,9 @@ export class LiveFollower {
   #apply(changes: readonly Change[], lag: Lag | undefined): boolean {
     const before = this.#newest;
     for (const change of changes) {
-      if (change.revision <= this.#lastRevision || change.revision < this.#floorRevision) continue;
+      if (change.revision <= this.#lastRevision) continue;
+      // Only a strong read shows whether this member is behind, or a new cluster counts its revisions again.
+      if (change.revision < this.#floorRevision) return false;
       if (change.kind === 'deleted') {
         this.#deleted(change.revision);
         continue;

@@ -47,10 +47,10 @@ export class FakeHistoryMember {
   history: FakeHistory;
   /** Only strong reads show later writes. `sinceMs` is on the clock of `performance.now()`; without it, no lag is reported. */
   behind: { readonly revision: number; readonly sinceMs?: number } | null = null;
-  lagProblem = 'the home is silent';
   /** `lost`: the history has never known the token. */
   token: 'valid' | 'lost' | 'deleted' = 'valid';
   watchesStarted = 0;
+  strongReads = 0;
   #member: FakeMember | null = null;
   #address: string | undefined;
   readonly #watches = new Map<string, { readonly send: (response: Response) => void; sent: number }>();
@@ -132,8 +132,8 @@ export class FakeHistoryMember {
     this.report();
   }
 
-  /** Sends the changes or the progress to all watches. */
-  report(): void {
+  /** Sends the changes or the progress to all watches. `problem` is that of their lag. */
+  report(problem?: string): void {
     const revision = this.#revision;
     for (const watch of this.#watches.values()) {
       const changes = this.history.writes.flatMap((write, at) => {
@@ -145,7 +145,7 @@ export class FakeHistoryMember {
       watch.sent = Math.max(watch.sent, revision);
       const event: NonNullable<Response['event']> =
         changes.length > 0 ? ({ case: 'changes', value: { changes } } as const) : ({ case: 'progress', value: {} } as const);
-      watch.send({ event, ...this.#position(watch.sent) });
+      watch.send({ event, ...this.#position(watch.sent, problem) });
     }
   }
 
@@ -157,14 +157,14 @@ export class FakeHistoryMember {
     return { revision: BigInt(this.#revision), token: this.history.token(this.#revision), memberId: 1n, leaderAddress: '' };
   }
 
-  #position(revision: number): Pick<Response, 'revision' | 'resumeToken' | 'lag'> {
-    return { revision: BigInt(revision), resumeToken: this.history.token(revision), ...this.#lag() };
+  #position(revision: number, problem?: string): Pick<Response, 'revision' | 'resumeToken' | 'lag'> {
+    return { revision: BigInt(revision), resumeToken: this.history.token(revision), ...this.#lag(problem) };
   }
 
-  #lag(): Pick<Response, 'lag'> {
+  #lag(problem = 'the home is silent'): Pick<Response, 'lag'> {
     const sinceMs = this.behind?.sinceMs;
     if (sinceMs === undefined) return {};
-    return { lag: { age: durationFromMs(Math.ceil(performance.now() - sinceMs)), problem: this.lagProblem } };
+    return { lag: { age: durationFromMs(Math.ceil(performance.now() - sinceMs)), problem } };
   }
 
   #refusal(): Status | undefined {
@@ -194,6 +194,7 @@ export class FakeHistoryMember {
     if (call.case !== 'get' && call.case !== 'batchGet') return { case: 'error', value: refusal('INTERNAL') };
     const { token = '', revision = 0n, consistency } = call.value.options ?? {};
     const isStrong = consistency === Consistency.STRONG;
+    if (isStrong) this.strongReads++;
     const refused = this.#tokenRefusal(token);
     if (refused !== null) return { case: 'error', value: refused };
     const environments = this.#environments(Number(revision) || (isStrong ? this.history.revision : this.#revision));

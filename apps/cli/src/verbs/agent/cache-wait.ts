@@ -1,8 +1,8 @@
 /** A disk that hangs must not stop the updates. */
-const waitMsMax = 1000;
+const waitMsDefault = 1000;
 
 /** Waits until the cache has new values. If they were provided before that, a crash would lead back to the previous ones. */
-export function cacheWait(saving: Promise<void> | null | undefined): Promise<void> | undefined {
+export function cacheWait(saving: Promise<void> | null | undefined, waitMsMax = waitMsDefault): Promise<void> | undefined {
   if (saving === null || saving === undefined) return undefined;
   return new Promise((resolve) => {
     const timer = setTimeout(resolve, waitMsMax);

@@ -20,6 +20,8 @@ export interface OutputParts {
   readonly remover: FileRemover;
   readonly codeVariables: CodeVariableRule;
   readonly log: (line: string) => void;
+  /** The longest wait for the cache. Defaults to 1 s. */
+  readonly cacheWaitMs?: number;
 }
 
 /** An environment at the start of a check. All files of one check have the same state, as a key and its certificate need. */
@@ -80,7 +82,7 @@ export class Outputs {
   }
 
   async #check(): Promise<void> {
-    const { environments, files, codeVariables } = this.#parts;
+    const { environments, files, codeVariables, cacheWaitMs } = this.#parts;
     const states = new Map<string, CheckedState>();
     for (const environment of environments) {
       const { name, served, description, outage } = environment;
@@ -88,7 +90,9 @@ export class Outputs {
       const origin = served.kind === 'values' ? environment.origin : '';
       states.set(name, { environment, served, description, outage, codeNotice, origin });
     }
-    await Promise.all([...states.values()].flatMap(({ served }) => (served.kind === 'values' && cacheWait(served.saving)) || []));
+    await Promise.all(
+      [...states.values()].flatMap(({ served }) => (served.kind === 'values' && cacheWait(served.saving, cacheWaitMs)) || []),
+    );
     for (const file of files) {
       const own = environmentsOf(file.options).map((name) => states.get(name)!);
       this.#report(file, await this.#update(file, own).catch((error: unknown) => this.#onFailure(file, error)));

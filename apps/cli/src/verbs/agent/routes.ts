@@ -32,6 +32,8 @@ export interface Site {
   readonly isReady: () => boolean;
   /** Defaults to no refusals. */
   readonly codeVariables?: CodeVariableRule;
+  /** The longest wait for the cache. Defaults to 1 s. */
+  readonly cacheWaitMs?: number;
 }
 
 export interface Reply {
@@ -122,7 +124,7 @@ async function environmentReply(name: string, query: URLSearchParams, site: Site
     return errorReply(404, 'not-served', `the agent serves ${names.map((each) => valuesPath + each).join(', ')}`);
   }
   if (served.kind !== 'values') return errorReply(statusByKind[served.kind], served.kind, `${name}: ${served.why}`);
-  if (served.saving !== undefined) await cacheWait(served.saving);
+  if (served.saving !== undefined) await cacheWait(served.saving, site.cacheWaitMs);
   const values = isFromSdk && served.isFollowing === true ? { ...served, ageMs: 0 } : served;
   return await valuesReply(name, values, query, site.codeVariables ?? {});
 }
