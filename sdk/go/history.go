@@ -17,11 +17,12 @@ const (
 
 var messageByCause = map[string]string{
 	replacedCluster: "the member has the state from before a restore. " +
-		"Stop it, and start the restored members. To keep its state instead, create a backup of it and restore that",
+		"Stop it, and start the restored members. To keep its state instead, create a backup of it and restore that. " +
+		"If this program has followed a drill or another copy by mistake, restart it",
 	emptyCluster: "the values are from another cluster, and this one does not have them. " +
 		"Restore a backup of the first cluster, or create the environment in the new one",
 	lostAccess: "the cluster was restored or replaced, and does not know the token or the grant of this client. " +
-		"Repeat its grants with 'env-cli access grant', and then replace a lost token by one from 'env-cli token create'",
+		"Repeat its grants with 'env-cli access grant', and then replace a lost token by one from 'env-cli token create', or add its issuer again",
 }
 
 // historyOutage returns an error if another history than that of the values with etag explains the result of a read.

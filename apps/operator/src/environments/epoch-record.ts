@@ -1,4 +1,4 @@
-import { unknown } from '@env-cli/delivering';
+import { type Finding, unknown } from '@env-cli/delivering';
 
 import type { Kube } from '../kube/kube.ts';
 import type { ObjectName } from '../kube/resource.ts';
@@ -8,10 +8,14 @@ import { Obstacle } from './obstacle.ts';
 
 const firstEpoch = 1;
 
-const clusterReplaced = unknown(
-  'ClusterChanged',
-  'The cluster has the state from before a restore, so nothing is delivered. Stop its members, and start the restored ones. To keep its state instead, create a backup of it and restore that.',
-);
+function clusterReplaced(record: ObjectName): Finding {
+  return unknown(
+    'ClusterChanged',
+    'The cluster has the state from before a restore, so nothing is delivered. Stop its members, and start the restored ones. ' +
+      'To keep its state instead, create a backup of it and restore that. ' +
+      `If the Store has followed a drill or another copy by mistake, remove the key restored from the ConfigMap ${record.name}.`,
+  );
+}
 
 /** Records each restore in the ConfigMap of a Store before its values are delivered. Rejects if a later one is recorded. */
 export async function admitEpoch(
@@ -22,7 +26,7 @@ export async function admitEpoch(
   const record = await kube.get(configMaps, partName(store, 'cluster'));
   const [recordedId, digits] = (record?.data?.['restored'] ?? '').split('-');
   const recorded = recordedId === clusterId ? Number(digits) : firstEpoch;
-  if (epoch < recorded) throw new Obstacle(clusterReplaced);
+  if (epoch < recorded) throw new Obstacle(clusterReplaced(record!.metadata));
   if (record === null || epoch === recorded) return;
   const { resourceVersion } = record.metadata;
   await kube.patch(configMaps, record.metadata, { metadata: { resourceVersion }, data: { restored: `${clusterId}-${epoch}` } });

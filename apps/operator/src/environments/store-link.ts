@@ -143,7 +143,7 @@ export class StoreLink {
     if (before !== null && 'client' in before) this.#state = null;
     else if (error instanceof Obstacle) this.#state = error.finding;
     else this.#state = isDenied ? operatorDenied : unreachable;
-    if (this.#state !== null && this.#state !== before) this.#listener.onStore(this.#key);
+    if (this.#state !== null && !isDeepStrictEqual(this.#state, before)) this.#listener.onStore(this.#key);
   }
 }
 

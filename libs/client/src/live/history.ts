@@ -34,7 +34,8 @@ export function replacedCluster(found: History, known: History): EnvCliError {
   return outage(
     'replaced-cluster',
     `the member has the state from before a restore (epoch ${found.epoch}, and the values are from epoch ${known.epoch})`,
-    'Stop it, and start the restored members. To keep its state instead, create a backup of it and restore that.',
+    'Stop it, and start the restored members. To keep its state instead, create a backup of it and restore that. ' +
+      'If this client has followed a drill or another copy by mistake, remove its cache and its files, and restart it.',
   );
 }
 
@@ -51,7 +52,10 @@ export function emptyCluster(found: History, known: History): EnvCliError {
 export function lostAccess(refusal: EnvCliError): EnvCliError {
   const [lost, next] =
     refusal.reason === 'TOKEN_REJECTED'
-      ? ['token', "Repeat its grants with 'env-cli access grant', and then give it a new token from 'env-cli token create'."]
+      ? [
+          'token',
+          "Repeat its grants with 'env-cli access grant', and then give it a new token from 'env-cli token create', or add its issuer again.",
+        ]
       : ['grant', "Repeat its grants with 'env-cli access grant'."];
   return outage(
     'lost-access',

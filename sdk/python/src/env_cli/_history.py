@@ -8,11 +8,13 @@ HISTORY_PATTERN = re.compile(r'(?:W/)?"([0-9a-f]{32})\.([0-9]+)[.-]')
 
 MESSAGE_BY_CAUSE = {
     "replaced-cluster": "the member has the state from before a restore. "
-    "Stop it, and start the restored members. To keep its state instead, create a backup of it and restore that",
+    "Stop it, and start the restored members. To keep its state instead, create a backup of it and restore that. "
+    "If this program has followed a drill or another copy by mistake, restart it",
     "empty-cluster": "the values are from another cluster, and this one does not have them. "
     "Restore a backup of the first cluster, or create the environment in the new one",
     "lost-access": "the cluster was restored or replaced, and does not know the token or the grant of this client. "
-    "Repeat its grants with 'env-cli access grant', and then replace a lost token by one from 'env-cli token create'",
+    "Repeat its grants with 'env-cli access grant', and then replace a lost token by one from 'env-cli token create', "
+    "or add its issuer again",
 }
 
 
