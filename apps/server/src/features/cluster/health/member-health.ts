@@ -74,7 +74,7 @@ export class MemberHealth {
       warnings: [
         ...certificates.flatMap((certificate) => certificateWarnings(certificate, nowMs, authorities.length > 1)),
         ...authorityWarnings(authorities),
-        ...(keys === undefined ? [] : masterKeyWarnings(keys)),
+        ...(keys === undefined ? [] : masterKeyWarnings(keys, process.env['KUBERNETES_SERVICE_HOST'] !== undefined)),
         ...schedules.flatMap((schedule) => backupWarnings(schedule, nowMs)),
       ],
       details: this.#details(nowMs),

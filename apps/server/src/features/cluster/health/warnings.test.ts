@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 
-import { backupWarnings, certificateWarnings } from './warnings.ts';
+import { backupWarnings, certificateWarnings, masterKeyWarnings } from './warnings.ts';
 
 const dayMs = 86_400_000;
 const nowMs = Date.parse('2027-03-10T00:00:00Z');
@@ -47,4 +47,10 @@ test('a failed upload names its URL once, and proposes a command with the creden
   expect(backupWarnings(schedule, nowMs)).toMatchObject([
     { description: 'The last backup to s3://b failed: denied.', command: 'env-cli backup --now' },
   ]);
+});
+
+test('an old master key causes a warning on a machine, but not in the Secret of a Store', () => {
+  const keys = { masterKey: 'new', masterKeysHere: ['old', 'new'] };
+  expect(masterKeyWarnings(keys, false)).toMatchObject([{ kind: 'master-key-old' }]);
+  expect(masterKeyWarnings(keys, true)).toEqual([]);
 });
