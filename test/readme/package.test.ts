@@ -81,12 +81,19 @@ describe('the slim package, installed globally', () => {
   });
 
   test('every module of the slim package can be loaded', () => {
-    const paths = filesBelow(join(slim.packageFolder, 'dist/lib')).filter((path) => !path.endsWith('/env-cli.js'));
-    expect(paths.length).toBeGreaterThan(50);
-    // The library for certificates needs reflect-metadata first.
-    const ordered = [...paths.filter((path) => /\/Reflect[^/]*$/.test(path)), ...paths];
-    writeFileSync(join(slim.home, 'load.mjs'), `for (const path of ${JSON.stringify(ordered)}) await import(path);`);
-    expect(slim.sh('node load.mjs')).toBe('');
+    const bundle = readFileSync(join(slim.packageFolder, 'dist/lib/env-cli.js'), 'utf8');
+    // esbuild turns each import() into a promise for this call, which runs the module.
+    const imports = [...bundle.replaceAll('\n', '').matchAll(/Promise\.resolve\(\)\.then\(\(\)=>(\([\w$]+\(\),[\w$]+\))/g)].map(
+      ([, call]) => call!,
+    );
+    expect(imports.length).toBeGreaterThan(50);
+    const path = join(slim.packageFolder, 'dist/lib/load.js');
+    writeFileSync(path, `${bundle}\n${imports.map((call) => `void ${call};`).join('\n')}\nconsole.log('loaded');\n`);
+    try {
+      expect(slim.sh(`node '${path}' --version`)).toContain('loaded');
+    } finally {
+      rmSync(path);
+    }
   });
 
   test.each([
