@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { type Client, connect } from '@env-cli/client';
+import { until } from '@env-cli/support/testing';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
 
 import { levelOf, packedBuilds, unpackBuild } from '../compat/packed-build.ts';
@@ -85,5 +86,9 @@ test('at a copy, a notifier reports once that requests need the home, and sends 
   await notifier.start();
   await federation.client('eu').environments.create('payments/prod', { reason: 'at home' });
   await notifier.event('environment.changed', { environment: 'payments/prod', reason: 'at home' });
-  expect(notifier.log.match(/\w+ are (not sent|delayed): \w+ \w+/g)).toEqual(['requests are not sent: another region']);
+  await until(() => ['requests', 'returns'].every((part) => notifier.log.includes(`${part} are not sent`)));
+  expect(notifier.log.match(/\w+ are (not sent|delayed): \w+ \w+/g)?.toSorted()).toEqual([
+    'requests are not sent: another region',
+    'returns are not sent: another region',
+  ]);
 });
