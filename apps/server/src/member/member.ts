@@ -38,6 +38,7 @@ export interface ReadNeed {
   /**
    * With `any`: the state may lack the staged batches after `appliedIndex`, which are up to a second old. Use it for reads that recur
    * during writes, because each other read ends the transaction that the writes share (docs/decisions/0080-staged-batches.md).
+   * With `strong`: the read waits until that transaction ends by itself.
    */
   readonly skipsStaged?: boolean;
 }

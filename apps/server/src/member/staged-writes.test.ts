@@ -67,6 +67,16 @@ test('a read that skips staged batches contains the entry that it names', async 
   }
 });
 
+test('a strong read that skips staged batches contains each acknowledged write', async () => {
+  for (let series = 0; series < seriesCount; series++) {
+    await writeSeries();
+    await writeLargeValues();
+    expect(await member.read({ ...readNeed('strong'), skipsStaged: true }, (tables) => positionOf(tables).revision)).toBe(
+      revision,
+    );
+  }
+});
+
 test('listeners learn the last revision of a series of writes, although no call reads the state', async () => {
   for (let series = 0; series < seriesCount; series++) {
     const last = revision + writesInSeries;

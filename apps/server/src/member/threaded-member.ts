@@ -188,10 +188,11 @@ export class ThreadedMember implements Member {
 
   read<T>(need: ReadNeed, work: (tables: ReadTables) => T): Promise<T> {
     if (this.#state === 'ended') return Promise.reject(stopping());
-    // Periodic checks of the member read any state. They must not cause a commit notice for each write.
-    if (need.freshness.kind !== 'any' || need.appliedIndex > this.#view.appliedIndex) this.#setWaitingCalls(true);
+    const skipsStaged = need.skipsStaged === true && this.#staged.isPublished(need.appliedIndex);
+    // Periodic checks of the member must not cause a commit notice for each write.
+    if ((need.freshness.kind !== 'any' && !skipsStaged) || need.appliedIndex > this.#view.appliedIndex)
+      this.#setWaitingCalls(true);
     this.#startSweeper();
-    const skipsStaged = need.skipsStaged === true && need.freshness.kind === 'any' && this.#staged.isPublished(need.appliedIndex);
     if (!skipsStaged) this.#staged.requestNewest();
     const appliedIndex = skipsStaged ? need.appliedIndex : Math.max(need.appliedIndex, this.#staged.appliedIndex);
     return this.#pendingReads.read(

@@ -19,7 +19,7 @@ export interface MeasuredCopies {
 }
 
 export interface AgeTimes {
-  /** The time between two questions to the leader, and to each home. */
+  /** The time between two questions to each home, and the least time between two to the leader. */
   readonly intervalMs: number;
   /** A lag is a problem after this time without a confirmation. */
   readonly problemAfterMs: number;
@@ -27,6 +27,9 @@ export interface AgeTimes {
 
 /** A region counts as silent after the same time, which is longer than an election. */
 const defaultTimes: AgeTimes = { intervalMs: 1_000, problemAfterMs: 10_000 };
+/** After these shares of `problemAfterMs` without a confirmation, a member asks its leader, and the confirmation is overdue. */
+const askAtShare = 0.15;
+const overdueAtShare = 0.4;
 /** Changes and confirmations within this time share one read of the state. */
 const gatherMs = 20;
 /** The pause between the questions of a member that has not met its leader yet. */
@@ -109,12 +112,15 @@ export class StateAges {
   }
 
   async #askLeader(): Promise<void> {
-    if (this.#isAskingLeader) return;
-    this.#isAskingLeader = true;
     const askedMs = performance.now();
+    const spentShare = (askedMs - this.#currentAtMs) / this.#run!.problemAfterMs;
+    if (this.#isAskingLeader || spentShare < askAtShare) return;
+    this.#isAskingLeader = true;
     try {
       const deadline = askedMs + this.#run!.problemAfterMs / 2;
-      await this.#member.read({ freshness: { kind: 'strong' }, appliedIndex: 0, deadline }, () => undefined);
+      // An ordinary read would end the transaction that the writes share. Only an overdue confirmation is worth that.
+      const skipsStaged = spentShare < overdueAtShare;
+      await this.#member.read({ freshness: { kind: 'strong' }, appliedIndex: 0, deadline, skipsStaged }, () => undefined);
       this.#currentAtMs = askedMs;
     } finally {
       this.#isAskingLeader = false;
