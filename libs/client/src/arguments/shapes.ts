@@ -1073,6 +1073,7 @@ export const functionSignatures = {
   },
   connectRegions: { rejects: true, parameters: { regions: { items: regionEndpointShape }, 'options?': routerOptionsShape } },
   generateSecret: { rejects: false, parameters: { 'options?': generateOptionsShape } },
+  historyOfToken: { rejects: false, parameters: { token: 'string' } },
   seal: { rejects: false, parameters: { request: sealRequestShape } },
 } satisfies Record<string, Signature>;
 
