@@ -1,7 +1,8 @@
 /** Bundles the web console. Its files are compressed here, because a member must not use its thread pool for that. */
 import { readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { gzipSync } from 'node:zlib';
+import { promisify } from 'node:util';
+import { brotliCompress, constants } from 'node:zlib';
 
 import { build } from 'esbuild';
 
@@ -10,6 +11,15 @@ import { evaluatedModules } from './evaluated-modules.mjs';
 
 export const consoleFolder = 'dist/console';
 const sources = 'apps/console/src';
+
+/** The highest quality, 11, takes three times as long and saves less than 2 %. */
+const brotliOptions = { params: { [constants.BROTLI_PARAM_QUALITY]: 10 } };
+
+async function storedFile([name, contents]) {
+  return name.endsWith('.woff2')
+    ? [join(consoleFolder, name), contents]
+    : [join(consoleFolder, `${name}.br`), await promisify(brotliCompress)(contents, brotliOptions)];
+}
 
 /** Resolves to the contents by their paths, and to the paths of the bundled files. Writes nothing. */
 export async function bundleConsole() {
@@ -37,12 +47,5 @@ export async function bundleConsole() {
     'index.html',
     page.replaceAll(/(?<=\/ui\/assets\/)[^"]+/g, (name) => hashed.get(name)),
   );
-  return {
-    files: [...files].map(([name, contents]) =>
-      name.endsWith('.woff2')
-        ? [join(consoleFolder, name), contents]
-        : [join(consoleFolder, `${name}.gz`), gzipSync(contents, { level: 9 })],
-    ),
-    inputs: Object.keys(metafile.inputs),
-  };
+  return { files: await Promise.all([...files].map(storedFile)), inputs: Object.keys(metafile.inputs) };
 }

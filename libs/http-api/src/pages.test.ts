@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { gzipSync } from 'node:zlib';
+import { brotliCompressSync } from 'node:zlib';
 
 import { afterAll, expect, test } from '@jest/globals';
 
@@ -9,8 +9,8 @@ import { ApiListener } from './listener/api-listener.ts';
 import { consoleRoute } from './pages.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'env-cli-pages-'));
-writeFileSync(join(folder, 'index.html.gz'), gzipSync('page'));
-writeFileSync(join(folder, 'main-A1.js.gz'), gzipSync('script'));
+writeFileSync(join(folder, 'index.html.br'), brotliCompressSync('page'));
+writeFileSync(join(folder, 'main-A1.js.br'), brotliCompressSync('script'));
 const listener = new ApiListener({
   routes: [consoleRoute(folder)],
   tls: null,
@@ -44,7 +44,9 @@ test.each(['/', '/ui/', '/ui/callback?code=1', '/ui/e/shop/web.js'])(
 );
 
 test.each([
-  ['br, gzip', 'gzip'],
+  ['gzip, br', 'br'],
+  ['gzip, deflate', 'gzip'],
+  ['br;q=0, gzip', 'gzip'],
   ['identity', undefined],
   ['gzip;q=0', undefined],
 ])('a client that accepts %s gets a file with the encoding %s', async (accepted, encoding) => {

@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { extname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { gunzipSync } from 'node:zlib';
+import { brotliDecompressSync, gzipSync } from 'node:zlib';
 
 import { refusal } from './failure.ts';
 import type { Route } from './listener/exchange.ts';
@@ -29,7 +29,9 @@ const indexName = 'index.html';
 interface ConsoleFile {
   readonly type: string;
   readonly plain: Buffer;
-  readonly compressed: Buffer | null;
+  /** Null for a font, which is compressed already. */
+  readonly brotli: Buffer | null;
+  gzip?: Buffer;
 }
 
 /** `dist/console`. This code runs from `dist/lib`, and in tests from its workspace. */
@@ -54,29 +56,35 @@ export function consoleRoute(folder: string = builtFolder()): Route {
       const name = path.startsWith(assetsPath) ? path.slice(assetsPath.length) : indexName;
       const file = files.get(name);
       if (file === undefined) throw refusal('PATH_NOT_FOUND', 'this version of the console has no such file. Reload the page');
-      const compressed = /\bgzip\b(?!; ?q=0(?![.\d]*[1-9]))/.test(exchange.header('accept-encoding') ?? '')
-        ? file.compressed
-        : null;
+      const { body, encoding } = encoded(file, exchange.header('accept-encoding') ?? '');
       const headers = {
         ...pageHeaders,
         'content-type': file.type,
-        ...(compressed !== null && { 'content-encoding': 'gzip' }),
+        ...(encoding !== null && { 'content-encoding': encoding }),
         ...(name !== indexName && { 'cache-control': 'public, max-age=31536000, immutable' }),
       };
-      return exchange.respond(200, headers, compressed ?? file.plain);
+      return exchange.respond(200, headers, body);
     },
   };
 }
 
+/** Browsers accept Brotli only with TLS or from their own machine. The first request of another one costs about 20 ms. */
+function encoded(file: ConsoleFile, accepted: string): { readonly body: Buffer; readonly encoding: string | null } {
+  const accepts = (encoding: string): boolean => new RegExp(String.raw`\b${encoding}\b(?!; ?q=0(?![.\d]*[1-9]))`).test(accepted);
+  if (file.brotli !== null && accepts('br')) return { body: file.brotli, encoding: 'br' };
+  if (file.brotli !== null && accepts('gzip')) return { body: (file.gzip ??= gzipSync(file.plain)), encoding: 'gzip' };
+  return { body: file.plain, encoding: null };
+}
+
 function* filesIn(folder: string): Iterable<readonly [string, ConsoleFile]> {
   for (const stored of existsSync(folder) ? readdirSync(folder) : []) {
-    const name = stored.replace(/\.gz$/, '');
+    const name = stored.replace(/\.br$/, '');
     const type = types[extname(name)];
     if (type === undefined) continue;
     const bytes = readFileSync(join(folder, stored));
     yield [
       name,
-      name === stored ? { type, plain: bytes, compressed: null } : { type, plain: gunzipSync(bytes), compressed: bytes },
+      name === stored ? { type, plain: bytes, brotli: null } : { type, plain: brotliDecompressSync(bytes), brotli: bytes },
     ];
   }
 }
