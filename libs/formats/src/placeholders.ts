@@ -1,0 +1,40 @@
+/** A value that stands for a missing one. `hidden`: a store or a log has masked it. `reference`: it is an address in another store. */
+export type Placeholder = 'empty' | 'hidden' | 'reference';
+
+/** A longer value is no placeholder. */
+const placeholderCharactersMax = 1024;
+
+/** What Vercel, Doppler, Infisical, Netlify, Terraform, Pulumi, kubectl and the logs of CI print, and what example files contain. */
+const hiddenForms = [
+  /^[[<(*_]+ ?(?:sensitive|restricted|redacted|masked|hidden|filtered|secret)(?: value|-by-infisical)? ?[\]>)*_]+$/i,
+  /^(?:REDACTED|[*•●]{3,}|\*{8,}[^*]{1,4})$/,
+  /^(?:<your[ _-][\w -]+>|your[_-][\w-]+[_-]here)$/i,
+];
+
+/** Each form, with the step that gives the values. */
+const referenceForms: readonly (readonly [form: RegExp, store: string, step: string])[] = [
+  [/^op:\/\/[^/]+\/.|\{\{ *op:\/\//, '1Password', "'op inject -i FILE'"],
+  [/^(?:>>)?vault:[^\s#]+\/[^\s#]+#|^<path:\S+#\S+>$/, 'Vault', "'vault kv get -format=json PATH'"],
+  [/^ref\+[a-z0-9]+:\/\//, 'another store', "'vals eval -f FILE'"],
+  [/^\{\{resolve:(?:ssm|secretsmanager)/, 'AWS', "'aws secretsmanager get-secret-value' or 'aws ssm get-parameter'"],
+  [/^@Microsoft\.KeyVault\(/, 'Key Vault', "'az keyvault secret show'"],
+  [/^(?:sm|berglas):\/\/./, 'Google Cloud', "'gcloud secrets versions access' or 'berglas access'"],
+];
+
+/** Returns null for a real value. White space alone counts as empty, because `echo "$UNSET"` prints a line break. */
+export function placeholderOf(value: string): Placeholder | null {
+  const text = value.trim();
+  if (text === '') return 'empty';
+  if (text.length > placeholderCharactersMax) return null;
+  if (hiddenForms.some((form) => form.test(text))) return 'hidden';
+  return referenceForms.some(([form]) => form.test(text)) ? 'reference' : null;
+}
+
+/** Sentences for a warning about a placeholder. Null for other values and for empty ones, which are common. */
+export function placeholderProblem(value: string): string | null {
+  const placeholder = placeholderOf(value);
+  if (placeholder === 'hidden') return 'the value is a placeholder for a hidden value. Set the real one.';
+  if (placeholder !== 'reference') return null;
+  const [, store, step] = referenceForms.find(([form]) => form.test(value.trim()))!;
+  return `the value is only an address in ${store}. Get the real one with ${step}, and import that.`;
+}
