@@ -8,6 +8,7 @@ import { type Header, headerOf } from '../calls/header.ts';
 import { Listing, type Page } from '../calls/listing.ts';
 import { type CallOptions, type View, wireViews } from '../calls/options.ts';
 import { numberOf, wireNumber } from '../encoding/numbers.ts';
+import { type Change, changeOf } from '../environments/change.ts';
 import type { WriteAnswer } from '../environments/environment-calls.ts';
 import { previewOf } from '../environments/writes.ts';
 import { EnvCliError } from '../errors/error.ts';
@@ -30,6 +31,10 @@ export interface RequestReview extends RequestAnswer, Pick<WriteAnswer, 'preview
   readonly canClose: boolean;
   /** Whether the write freezes the dependents that cannot be resolved. */
   readonly freezeDependents: boolean;
+  /** The write of an open request without a `preview`. A set variable has only `after`, and a removed one only `before`. */
+  readonly stored: readonly Change[];
+  /** The changes in the revision of an applied request. Empty after a compaction. */
+  readonly applied: readonly Change[];
 }
 
 export interface RequestScopeOptions extends CallOptions {
@@ -95,7 +100,8 @@ export class ChangeRequests {
     const response = await this.#calls.unary(method.show, message, this.#calls.bounds(options), repeatable);
     const { header, request, nonce, preview, noPreview, mirrors, notApprovable, canClose, freezeDependents } = response;
     const rest = { nonce: Buffer.from(nonce).toString('hex'), noPreview, mirrors, notApprovable, canClose, freezeDependents };
-    return { header: headerOf(header), request: requestOf(request!), ...(preview && previewOf(preview)), ...rest };
+    const changes = { stored: response.stored.map(changeOf), applied: response.applied.map(changeOf) };
+    return { header: headerOf(header), request: requestOf(request!), ...(preview && previewOf(preview)), ...rest, ...changes };
   }
 
   /** Approves the request that `show` has returned with this nonce. Rejects with NOT_APPROVER, REQUEST_OUTDATED or REQUEST_CLOSED. */

@@ -121,6 +121,15 @@ export interface WriteAnswer {
     readonly frozen?: readonly string[];
     /** The environments for which the caller needs a request, if there are any. */
     readonly protected?: readonly string[];
+    /** The environments that get another name, with the variables that differ, and the secrets that the caller may not compare. */
+    readonly moves?: readonly {
+      readonly from: string;
+      readonly to: string;
+      readonly differing: readonly string[];
+      readonly uncompared: readonly string[];
+    }[];
+    /** What else the write causes, in English. From version 0.6.0 on, it is present if the write removes an environment or a variable. */
+    readonly notes?: readonly string[];
   };
   /** Absent if the write affects no dependent, or if it is `replayed`. */
   readonly dependents?: Dependents;

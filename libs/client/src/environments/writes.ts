@@ -172,6 +172,7 @@ export function previewOf({
   frozen,
   protected: guarded,
   dependents,
+  consequences,
 }: PreviewResponse): Pick<WriteAnswer, 'preview' | 'dependents'> {
   return {
     ...(dependents && { dependents: dependentsOf(dependents) }),
@@ -180,6 +181,10 @@ export function previewOf({
       truncated,
       ...(frozen.length > 0 && { frozen }),
       ...(guarded.length > 0 && { protected: guarded }),
+      ...(consequences && {
+        moves: consequences.moves.map(({ from, to, differing, uncompared }) => ({ from, to, differing, uncompared })),
+        notes: consequences.notes,
+      }),
     },
   };
 }
