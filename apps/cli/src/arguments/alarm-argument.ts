@@ -17,6 +17,7 @@ const kinds = [
   'audit-deleted-early',
   'emergency-write',
   'protection-changed',
+  'protected-mirror-changed',
   'frozen',
 ] as const;
 

@@ -118,6 +118,7 @@ export interface ClusterStatus {
  * - `frozen`: a dependent cannot be resolved, and keeps its earlier values.
  * - `emergency-write`: an administrator wrote to a protected environment without an approval.
  * - `protection-changed`: an administrator changed or removed a protection.
+ * - `protected-mirror-changed`: an administrator deleted, paused or changed a mirror of a protected environment.
  * - `mirror-abandoned`, `mirror-fenced`: a mirror no longer updates its target. These end with their causes, and cannot be cleared.
  * - `unknown`: an alarm that this client does not know.
  */
@@ -131,6 +132,7 @@ export type AlarmKind =
   | 'frozen'
   | 'emergency-write'
   | 'protection-changed'
+  | 'protected-mirror-changed'
   | 'mirror-abandoned'
   | 'mirror-fenced'
   | 'unknown';
@@ -158,6 +160,7 @@ const alarmNames: Readonly<Record<number, AlarmKind>> = {
   [WireAlarmKind.FROZEN]: 'frozen',
   [WireAlarmKind.EMERGENCY_WRITE]: 'emergency-write',
   [WireAlarmKind.PROTECTION_CHANGED]: 'protection-changed',
+  [WireAlarmKind.PROTECTED_MIRROR_CHANGED]: 'protected-mirror-changed',
   [WireAlarmKind.MIRROR_ABANDONED]: 'mirror-abandoned',
   [WireAlarmKind.MIRROR_FENCED]: 'mirror-fenced',
 };

@@ -85,6 +85,9 @@ export const requestsLevel = 5;
 /** From this level on, values that return get the newest data key, a kept value keeps its revert, and a refused revert stores its obstacle. */
 export const returnsLevel = 6;
 
+/** From this level on, a change of a mirror that affects a protected environment raises an alarm. */
+export const protectedMirrorLevel = 6;
+
 /** Members below feature level 3 cannot decode commands with these alarms. */
 const alarmsOfLevel3: ReadonlySet<AlarmKind> = new Set(['emergency-access', 'audit-deleted-early']);
 
@@ -99,6 +102,7 @@ export function commandLevel(body: CommandBody): number {
     return correctionsLevel;
   if (body.kind === 'change-access' && body.edits.some(isEditOfLevel4)) return 4;
   if ((body.kind === 'raise-alarm' || body.kind === 'clear-alarm') && alarmsOfLevel3.has(body.alarm)) return 3;
+  if ('alarm' in body && body.alarm === 'protected-mirror-changed') return protectedMirrorLevel;
   if ('alarm' in body && body.alarm === 'frozen') return linksLevel;
   if ('alarm' in body && (body.alarm === 'emergency-write' || body.alarm === 'protection-changed')) return requestsLevel;
   if (body.kind === 'take-policies' && body.policies.some(({ kind }) => kind === 'protection'))

@@ -20,6 +20,8 @@ export const alarmKinds = [
   'emergency-write',
   /** An administrator changed or removed a protection. This alarm belongs to no member. Feature level 5. */
   'protection-changed',
+  /** An administrator changed the delivery of a protected environment. This alarm belongs to no member. Feature level 6. */
+  'protected-mirror-changed',
 ] as const;
 
 export type AlarmKind = (typeof alarmKinds)[number];

@@ -8,7 +8,11 @@ import { Autoscaler } from './autoscaler.ts';
 
 test.each<[readonly AlarmKind[], string, number]>([
   [[], 'Measuring', 1],
-  [['frozen', 'emergency-write', 'protection-changed', 'mirror-abandoned', 'mirror-fenced'], 'Measuring', 1],
+  [
+    ['frozen', 'emergency-write', 'protection-changed', 'protected-mirror-changed', 'mirror-abandoned', 'mirror-fenced'],
+    'Measuring',
+    1,
+  ],
   [['space-low'], 'Waiting', 0],
   [['frozen', 'state-diverged'], 'Waiting', 0],
 ])('with the alarms %j, the autoscaler reports %s and scales %i times', async (alarms, reason, count) => {

@@ -284,6 +284,7 @@ const wireAlarmKinds: Readonly<Record<Alarm['kind'], WireAlarmKind>> = {
   frozen: WireAlarmKind.FROZEN,
   'emergency-write': WireAlarmKind.EMERGENCY_WRITE,
   'protection-changed': WireAlarmKind.PROTECTION_CHANGED,
+  'protected-mirror-changed': WireAlarmKind.PROTECTED_MIRROR_CHANGED,
 };
 
 function wireAlarm(alarm: Alarm) {

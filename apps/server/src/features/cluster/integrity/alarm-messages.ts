@@ -34,6 +34,10 @@ const explanations: Readonly<Record<AlarmKind, (alarm: Alarm) => readonly [fault
     'an administrator changed or removed a protection',
     'check the protections with env-cli protect, and the author with env-cli audit search --verb grant',
   ],
+  'protected-mirror-changed': () => [
+    'an administrator deleted, paused or changed a mirror of a protected environment',
+    'check the target, and find the mirror and the author with env-cli audit search --verb mirror',
+  ],
   'audit-deleted-early': ({ member }) => [
     `member ${member} deleted audit records before audit.keep_time, because they exceed audit.keep_size`,
     'raise audit.keep_size, or export the records',
