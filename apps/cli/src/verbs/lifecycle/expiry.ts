@@ -1,7 +1,7 @@
 import type { Client, EnvCliError, Environment } from '@env-cli/client';
 import { expiryLabel } from '@env-cli/editing';
 
-import { refusedError, usageError } from '../../errors/cli-error.ts';
+import { refusedError } from '../../errors/cli-error.ts';
 import { proposedCommand } from '../../errors/link-advice.ts';
 import { expiryLabelValue, expiryOf } from '../../formats/expiry-label.ts';
 import type { Invocation } from '../../invocation.ts';
@@ -14,20 +14,14 @@ export interface ExpiryChange {
   readonly note: string;
 }
 
-/** The label has four digits for the year. */
-const yearMax = 9999;
-
 /** The change of the labels for `--delete-after`. Null without the option. Throws if the environment cannot expire. */
 export async function expiryChangeOf(
-  { io }: Invocation,
   client: Client,
   environment: string,
-  { deleteAfter }: { readonly deleteAfter?: (now: Date) => Date | null },
+  { deleteAfter: time }: { readonly deleteAfter?: Date | null },
 ): Promise<ExpiryChange | null> {
-  const time = deleteAfter?.(io.now());
   if (time === undefined) return null;
   if (time === null) return { set: {}, remove: [expiryLabel], note: '. It does not expire' };
-  if (!(time.getUTCFullYear() <= yearMax)) throw usageError(`--delete-after must end before the year ${yearMax + 1}`);
   const obstacle = await expiryObstacle(client, environment);
   if (obstacle !== null) throw refusedError(`${environment} cannot expire, because ${obstacle}. Omit --delete-after.`);
   return { set: { [expiryLabel]: expiryLabelValue(time) }, remove: [], note: `. It expires at ${formatTime(time)}` };
