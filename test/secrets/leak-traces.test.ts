@@ -107,8 +107,8 @@ test('`undelete` restores an environment without its redacted variables, and nam
 });
 
 test('`delete --expired` refuses an empty prefix, takes a word as a folder, and `move` names the time that it keeps', async () => {
-  await output(['create pr/1 --delete-after 2020-01-01', 'create pr/2 --delete-after 2020-01-01']);
-  expect(await output('move pr/2 prod/app')).toContain('prod/app expired at 2020');
+  await output(['create pr/1 --delete-after 0s', 'create pr/2 --delete-after 0s']);
+  expect(await output('move pr/2 prod/app')).toContain('prod/app expired at 20');
   expect(await attempt('delete --yes --expired ')).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('write /') });
   expect(await output('delete --expired pr --dry-run')).toMatch(/^(?![^]*prod\/app)[^]*pr\/1/);
 });

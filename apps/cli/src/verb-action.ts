@@ -1,8 +1,9 @@
 import type { Command } from 'commander';
 
+import { givenTimeOptions } from './arguments/time-option.ts';
 import { protectedEnvironmentOf } from './errors/failure.ts';
 import type { Invocation } from './invocation.ts';
-import type { Io } from './output/io.ts';
+import { type Io, printMessage } from './output/io.ts';
 import type { Pager } from './output/pager.ts';
 import { styleFor } from './output/style.ts';
 import { dotReplacerOf } from './project/dot-arguments.ts';
@@ -45,7 +46,11 @@ export function setAction<F extends object>(
   command.action(async (...actionArguments: unknown[]) => {
     state.verb = pathOf(command);
     const verb = state.verb.replace(/^\S+ /, '');
-    const parsed = { operands: actionArguments.slice(0, -2), flags: command.optsWithGlobals<Flags & F>() };
+    const { times = {}, meanings = [] } =
+      givenTimeOptions(command).length === 0
+        ? {}
+        : (await import('./arguments/given-times.ts')).readGivenTimes(command, state.io.now());
+    const parsed = { operands: actionArguments.slice(0, -2), flags: { ...command.optsWithGlobals<Flags & F>(), ...times } };
     const replaceDots = verb === 'setup' ? null : dotReplacerOf(command, parsed);
     const folder = replaceDots && (await (await import('./project/folder-selection.ts')).selectFolder(parsed.flags, state.io));
     const { operands, flags } = folder === null ? parsed : replaceDots!(folder.choice.environment);
@@ -69,6 +74,8 @@ export function setAction<F extends object>(
         .filter((operand) => operand !== undefined)
         .map(String);
       state.exitCode = (await (routing?.runInRegion(invocation, { verb, operands: words, flags }, run) ?? run(invocation))) ?? 0;
+      // At the end, because scripts can read the first line of the messages.
+      for (const meaning of meanings) await printMessage(io, meaning);
     } catch (error) {
       const environment = protectedEnvironmentOf(error);
       if (environment === null || !command.options.some(({ long }) => long === '--request')) throw error;

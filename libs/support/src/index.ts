@@ -15,6 +15,7 @@ export { shellWord } from './shell-word.ts';
 export { parseSizeBytes, sizeUnitsBytes } from './size.ts';
 export { storedSubject } from './subject-spelling.ts';
 export { percentEncoded, templateForms, templateToken } from './template-token.ts';
+export { parseTime, type TimeContext, zoneText } from './time.ts';
 export { decodeName, decodeUtf8, encodeUtf8, encodeUtf8Into, isUtf8 } from './utf8.ts';
 export { escapeHidden, hiddenCharacters, oneLine } from './visible-text.ts';
 export { wordsOf } from './words.ts';

@@ -29,41 +29,6 @@ export function durationArgument(text: string): number {
   return value;
 }
 
-/** A time that can depend on the present time. */
-export type TimeArgument = (now: Date) => Date;
-
-/** A time (`2026-03-01`, `2026-03-01T09:30:00Z`) or the time before now (`24h`, `7d`). */
-export function timeArgument(text: string): TimeArgument {
-  const agoMs = parseDurationMs(text);
-  if (agoMs !== null) return (now) => new Date(now.getTime() - agoMs);
-  const timeMs = /^\d{4}-\d\d-\d\d/.test(text) ? Date.parse(text) : Number.NaN;
-  if (Number.isNaN(timeMs))
-    throw new InvalidArgumentError('Write a time such as 2026-03-01T09:30:00Z, or the time before now such as 24h or 7d.');
-  return () => new Date(timeMs);
-}
-
-/** The cluster accepts a schedule that is this late. A dry run does not send the time, so it is also checked here. */
-const pastMsMax = 60_000;
-
-/** A later time: `2027-01-09T03:00Z`, the next `03:00`, or `2h` from now. Without a zone, it is local time. */
-export function runTimeArgument(text: string, now: Date): Date {
-  const [, day, clock, zone = ''] =
-    /^(?:(\d{4}-\d\d-\d\d)[T ])?(\d\d:\d\d(?::\d\d(?:\.\d+)?)?)(Z|[+-]\d\d:\d\d)?$/.exec(text.replace(/^\d:/, '0$&')) ?? [];
-  const dayAfter = (days: number): string => new Date(now.getTime() + days * 86_400_000).toISOString().slice(0, 10);
-  // `Date` moves 30 February into March.
-  const isDay = day === undefined || new Date(`${day}T00:00Z`).getUTCDate() === Number(day.slice(-2));
-  const times = (day === undefined ? [-1, 0, 1, 2].map(dayAfter) : [day]).map((each) => Date.parse(`${each}T${clock}${zone}`));
-  const timeMs =
-    clock === undefined
-      ? now.getTime() + (parseDurationMs(text) ?? Number.NaN)
-      : (times.find((each) => each > now.getTime()) ?? times[0]!);
-  if (!isDay || Number.isNaN(new Date(timeMs).getTime()))
-    throw new InvalidArgumentError('Write a time such as 2027-01-09T03:00Z, the next 03:00 in local time, or 2h from now.');
-  if (timeMs < now.getTime() - pastMsMax)
-    throw new InvalidArgumentError('This time is in the past. Check its date and time zone.');
-  return new Date(timeMs);
-}
-
 /**
  * A revision, with the newest one as the default. Zero is rejected: the API reads it as the newest revision, which is not what a script with a
  * wrong calculation intends.
@@ -149,15 +114,4 @@ export function scopeArgument(text: string): string {
   if (text === '/' || text === '*') return '';
   if (text === '.' || /^[a-z0-9][a-z0-9._/-]*$/.test(text)) return text;
   throw new InvalidArgumentError('Write payments/prod for one environment, payments/ for all below it, or / for all.');
-}
-
-/** A time, the time after now (`90d`), or `never`, which gives null. */
-export function expiryArgument(text: string): (now: Date) => Date | null {
-  if (text === 'never') return () => null;
-  const afterMs = parseDurationMs(text);
-  if (afterMs !== null) return (now) => new Date(now.getTime() + afterMs);
-  const [day] = /^\d{4}-\d\d-\d\d/.exec(text) ?? [];
-  // `Date` would read 30 February as a day in March.
-  if (day !== undefined && Date.parse(text) > 0 && new Date(day).toJSON()?.startsWith(day)) return () => new Date(text);
-  throw new InvalidArgumentError('Write a date such as 2027-03-01, the time after now such as 90d, or never.');
 }

@@ -2,8 +2,9 @@ import { Option, type Command } from 'commander';
 
 import { usageError } from '../errors/cli-error.ts';
 import { globalOptions, optionNames } from '../settings/global-options.ts';
-import { durationArgument, ifRevisionArgument, revisionArgument, runTimeArgument } from './argument-parsers.ts';
+import { durationArgument, ifRevisionArgument, revisionArgument } from './argument-parsers.ts';
 import { addConsistencyTokenOption } from './released-spellings.ts';
+import { TimeOption } from './time-option.ts';
 
 /** Adds the options that every verb accepts. */
 export function addGlobalOptions(program: Command): void {
@@ -59,9 +60,9 @@ export function addWaitOption(command: Command): Command {
     .option('--atomic', 'write only if all dependents change in the same revision')
     .addOption(new Option('--request', 'submit the change as a request, which runs after its approval').conflicts('wait'))
     .addOption(
-      new Option('--at <time>', 'submit a request that runs at this time: 2027-01-09T03:00Z, 03:00 or 2h')
-        .argParser((time) => runTimeArgument(time, new Date()))
-        .conflicts('wait'),
+      new TimeOption('run', '--at <time>', 'submit a request that runs at this time: 2027-01-09T03:00Z, 03:00 or 2h').conflicts(
+        'wait',
+      ),
     )
     .addOption(
       new Option(

@@ -1,5 +1,8 @@
 import type { Updates, VariableType, VariableUpdate } from '@env-cli/client';
 import { Assignments, checkJsonLimits, duplicateName, LineError, parseJson } from '@env-cli/formats';
+import { parseTime } from '@env-cli/support';
+
+import { localOffsetMs } from './local-zone.ts';
 
 /** An environment in one line of JSON. */
 export interface EnvironmentLine {
@@ -140,8 +143,9 @@ function updateOf(name: string, given: unknown): VariableUpdate | string {
   if (typeof secret !== 'boolean') throw problem(`${name}: secret must be true or false`);
   if (type !== null && !types.has(type)) throw problem(`${name}: type must be one of ${[...types].join(', ')}`);
   if (typeof comment !== 'string') throw problem(`${name}: comment must be a string`);
-  if (expireTime !== undefined && !(typeof expireTime === 'string' && /^\d{4}-/.test(expireTime) && Date.parse(expireTime) > 0))
-    throw problem(`${name}: expireTime must be a time such as 2027-03-01T00:00:00Z`);
+  const end = typeof expireTime === 'string' ? parseTime(expireTime, { localOffsetMs }) : null;
+  const expireMs = end !== null && 'ms' in end ? end.ms : 0;
+  if (expireTime !== undefined && expireMs <= 0) throw problem(`${name}: expireTime must be a time such as 2027-03-01T00:00:00Z`);
   if (!secret && type === null && comment === '' && expireTime === undefined) return value;
   return {
     value,
@@ -149,7 +153,7 @@ function updateOf(name: string, given: unknown): VariableUpdate | string {
     ...(secret ? { secret } : {}),
     ...(type === null ? {} : { type: type as VariableType }),
     ...(comment === '' ? {} : { comment }),
-    ...(expireTime === undefined ? {} : { expireTime: new Date(expireTime) }),
+    ...(expireTime === undefined ? {} : { expireTime: new Date(expireMs) }),
   };
 }
 

@@ -1,10 +1,11 @@
 import type { Grant, NewGrant } from '@env-cli/client';
 import { LineError } from '@env-cli/formats';
 import { parseYamlDocument, stringOf, type YamlDocument, yamlLimits } from '@env-cli/formats/yaml';
-import { storedSubject } from '@env-cli/support';
+import { parseTime, storedSubject } from '@env-cli/support';
 import { isMap, isScalar, isSeq, type Node, type YAMLMap } from 'yaml';
 
 import { refusedError } from '../../errors/cli-error.ts';
+import { localOffsetMs } from '../../formats/local-zone.ts';
 import { oneLine } from '../../output/text.ts';
 import { isClusterRole, roles } from './roles.ts';
 
@@ -85,8 +86,8 @@ function grantOf(map: YAMLMap, fail: Fail): NewGrant {
   const known = roles.find((each) => each === role);
   if (known === undefined) throw fail(`unknown role ${role}. Roles are ${roles.join(', ')}`, values.get('role'));
   const until = textOf('until');
-  const expireTime = until === undefined ? null : new Date(until);
-  if (Number.isNaN(expireTime?.getTime())) throw fail('until must be a time such as 2027-01-31T00:00:00Z', values.get('until'));
+  const end = until === undefined ? null : parseTime(until, { localOffsetMs });
+  if (end !== null && 'problem' in end) throw fail(`until must be a time. ${end.problem.slice(0, -1)}`, values.get('until'));
   const targets = values.get('targets');
   if (targets !== undefined && !isSeq(targets)) throw fail('targets must be a list', targets);
   return {
@@ -95,6 +96,6 @@ function grantOf(map: YAMLMap, fail: Fail): NewGrant {
     namespace: textOf('namespace') ?? (isClusterRole(role) ? '*' : 'default'),
     environments: textOf('environments') ?? '',
     targets: targets === undefined ? [] : targets.items.map(String),
-    expireTime,
+    expireTime: end && new Date(end.ms),
   };
 }

@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 
-import { timeArgument } from '../../arguments/argument-parsers.ts';
 import { addExamples, addOutputOption } from '../../arguments/command-options.ts';
+import { TimeOption } from '../../arguments/time-option.ts';
 import { setAction, type ProgramState } from '../../verb-action.ts';
 import type { AuditFlags } from './audit.ts';
 import type { VerifyFlags } from './verify.ts';
@@ -49,6 +49,8 @@ function addFilterOptions(command: Command): Command {
     .option('--who <principal>', 'only events of this principal')
     .option('--verb <verb>', 'only events that need this right, such as reveal or write')
     .option('--environment <name>', 'only events about this environment, or about all with this prefix if it ends in /')
-    .option('--since <time>', 'only events since this time, or in the last 24h, 7d and so on', timeArgument)
-    .option('--until <time>', 'only events before this time', timeArgument);
+    .addOption(
+      new TimeOption('search', '--since <time>', 'only events since this time or local day, or in the last 24h, 7d and so on'),
+    )
+    .addOption(new TimeOption('search', '--until <time>', 'only events before this time, or before this local day begins'));
 }

@@ -1,6 +1,5 @@
 import type { AuditRecord } from '@env-cli/client';
 
-import type { TimeArgument } from '../../arguments/argument-parsers.ts';
 import { CliError, exitCodes } from '../../errors/cli-error.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
 import { formatDataLine } from '../../output/data-output.ts';
@@ -12,8 +11,8 @@ export interface AuditFlags {
   readonly who?: string;
   readonly verb?: string;
   readonly environment?: string;
-  readonly since?: TimeArgument;
-  readonly until?: TimeArgument;
+  readonly since?: Date;
+  readonly until?: Date;
   /** False: missing events of a member are an error. Defaults to true. */
   readonly allowMissing?: boolean;
 }
@@ -31,14 +30,13 @@ const columns: readonly Column[] = [
 /** `env-cli audit search` and `export`. Prints the events when they arrive. */
 export async function search(invocation: Invocation, flags: AuditFlags): Promise<void> {
   const { who, verb, environment, since, until } = flags;
-  const now = invocation.io.now();
   const filter = {
     ...(who === undefined ? {} : { principal: who }),
     ...(verb === undefined ? {} : { verb }),
     // A name belongs to a namespace.
     ...(environment === undefined ? {} : { environment, namespace: invocation.settings.namespace }),
-    ...(since === undefined ? {} : { since: since(now) }),
-    ...(until === undefined ? {} : { until: until(now) }),
+    ...(since === undefined ? {} : { since }),
+    ...(until === undefined ? {} : { until }),
   };
   const table = new TableWriter(columns, invocation);
   const missing: number[] = [];

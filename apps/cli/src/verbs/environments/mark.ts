@@ -24,7 +24,7 @@ export async function mark(
   flags: MarkFlags,
 ): Promise<void> {
   assertOnlyNames('mark', names);
-  const properties = propertiesOf(flags, invocation.io.now());
+  const properties = propertiesOf(flags);
   if (Object.keys(properties).length === 0) throw usageError('mark needs --secret, --no-secret, --comment, --type or --expires');
   const variables: Updates = Object.fromEntries(names.map((name) => [name, { keepValue: true, ...properties }]));
   invocation.attempt = { environment, ifRevision: flags.ifRevision, variables: Object.keys(variables) };

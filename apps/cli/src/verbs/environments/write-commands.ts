@@ -2,7 +2,6 @@ import { Option, type Command } from 'commander';
 
 import {
   durationArgument,
-  expiryArgument,
   filledNamesArgument,
   labelArgument,
   repeatedArgument,
@@ -20,6 +19,7 @@ import {
   secretFlagsCheck,
 } from '../../arguments/command-options.ts';
 import { confirmDeletion, type ConfirmFlags, withNamespace } from '../../arguments/confirm.ts';
+import { TimeOption } from '../../arguments/time-option.ts';
 import { setAction, type ProgramState } from '../../verb-action.ts';
 import type { CopyFlags } from './copy.ts';
 import type { MarkFlags } from './mark.ts';
@@ -198,10 +198,11 @@ export function addDeleteVerb(program: Command, state: ProgramState): void {
 }
 
 function deleteAfterOption(): Option {
-  return new Option(
+  return new TimeOption(
+    'deletion',
     '--delete-after <time>',
     "when 'env-cli delete --expired' deletes the environment: 7d, 2027-03-01 or never",
-  ).argParser(expiryArgument);
+  );
 }
 
 function addValueOptions(command: Command): Command {
@@ -221,5 +222,5 @@ function addPropertyOptions(command: Command): Command {
     .option('--no-secret', 'remove the secret mark from the variables')
     .addOption(new Option('--type <type>', 'type that the values must match').choices(typeNames))
     .option('--comment <text>', 'comment on the variables')
-    .option('--expires <time>', "when 'env-cli check' reports the values: 90d, 2027-03-01 or never", expiryArgument);
+    .addOption(new TimeOption('expiry', '--expires <time>', "when 'env-cli check' reports the values: 90d, 2027-03-01 or never"));
 }

@@ -33,7 +33,7 @@ export interface PropertyFlags {
   readonly secret?: boolean;
   readonly type?: VariableType;
   readonly comment?: string;
-  readonly expires?: (now: Date) => Date | null;
+  readonly expires?: Date | null;
 }
 
 export interface SetFlags extends WriteFlags, PropertyFlags {
@@ -43,7 +43,7 @@ export interface SetFlags extends WriteFlags, PropertyFlags {
   readonly template?: readonly string[];
   /** In milliseconds. Only `set` has it. */
   readonly for?: number;
-  readonly deleteAfter?: (now: Date) => Date | null;
+  readonly deleteAfter?: Date | null;
 }
 
 export interface CreateFlags extends SetFlags {
@@ -59,7 +59,7 @@ export async function set(
   assignments: readonly string[],
   flags: SetFlags,
 ): Promise<void> {
-  if (assignments.length === 0 && (flags.generate ?? flags.template ?? flags.deleteAfter) === undefined)
+  if (assignments.length === 0 && (flags.generate ?? flags.template) === undefined && flags.deleteAfter === undefined)
     throw usageError(
       environment.includes('=')
         ? "name the environment first, or a dot for that of the folder: 'env-cli set . NAME=value'"
@@ -76,7 +76,7 @@ export async function set(
   const hint = new SecretMarksHint(invocation);
   hint.add(environment, variables);
   await withClient(invocation, async (client) => {
-    const expiry = await expiryChangeOf(invocation, client, environment, flags);
+    const expiry = await expiryChangeOf(client, environment, flags);
     const { ifRevision: _revision, createIfAbsent = false, ...options } = setOptions({ ...flags, returns: 'cancel' });
     const response = await client.environments.write(
       {
@@ -132,7 +132,7 @@ export async function create(
   const hint = new SecretMarksHint(invocation);
   hint.add(environment, variables);
   await withClient(invocation, async (client) => {
-    const expiry = await expiryChangeOf(invocation, client, environment, flags);
+    const expiry = await expiryChangeOf(client, environment, flags);
     const response = await client.environments.create(environment, {
       variables,
       labels: { ...labels, ...expiry?.set },
@@ -177,7 +177,7 @@ async function readUpdates({ io }: Invocation, assignments: readonly string[], f
   if (templates.length > 0 && flags.type !== undefined)
     throw usageError('a template has no type. Remove --type, and use a schema');
   const templateNames = new Set(templates.map((each) => each.split('=', 1)[0]));
-  const properties = propertiesOf(flags, io.now());
+  const properties = propertiesOf(flags);
   const values = await readAssignments([...assignments, ...templates], io, {
     literal: flags.literal === true,
     secret: flags.secret === true,
@@ -194,12 +194,12 @@ async function readUpdates({ io }: Invocation, assignments: readonly string[], f
   );
 }
 
-export function propertiesOf({ secret, type, comment, expires }: PropertyFlags, now: Date): Omit<VariableUpdate, 'value'> {
+export function propertiesOf({ secret, type, comment, expires }: PropertyFlags): Omit<VariableUpdate, 'value'> {
   return {
     ...(secret === undefined ? {} : { secret }),
     ...(type === undefined ? {} : { type }),
     ...(comment === undefined ? {} : { comment }),
-    ...(expires === undefined ? {} : { expireTime: expires(now) }),
+    ...(expires === undefined ? {} : { expireTime: expires }),
   };
 }
 

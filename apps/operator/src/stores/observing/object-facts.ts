@@ -1,4 +1,5 @@
 import type { ClaimFacts, Intent, Observation, Plan, PodRole, SetFacts } from '@env-cli/operating';
+import { parseTime } from '@env-cli/support';
 
 import { hashOf } from '../ensure.ts';
 import { revisionOf } from '../manifests/member-set.ts';
@@ -59,11 +60,12 @@ function setFacts(id: number, { metadata, spec: { template }, status }: Stateful
 
 function claimFacts(id: number, { metadata, status }: Claim): ClaimFacts {
   const keepUntil = metadata.annotations?.[annotations.keepUntil];
+  const end = keepUntil === undefined ? null : parseTime(keepUntil, { localOffsetMs: () => 0 });
   return {
     id,
     kind: metadata.labels?.[labels.kind] === 'reader' ? 'reader' : 'voter',
     lost: status?.phase === 'Lost',
-    // Date.parse alone would read "30" or "ticket 12" as a day in the past.
-    keepUntilMs: keepUntil === undefined ? null : (/^\d{4}-\d\d-\d\d/.test(keepUntil) && Date.parse(keepUntil)) || Infinity,
+    // Any other word keeps the volume.
+    keepUntilMs: end && ('ms' in end ? end.ms : Infinity),
   };
 }
