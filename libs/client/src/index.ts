@@ -86,7 +86,16 @@ export type {
   RequestReview,
   RequestScopeOptions,
 } from './change-requests/change-requests.ts';
-export type { ProtectAnswer, Protection, ProtectionListOptions, Protections } from './change-requests/protections.ts';
+export type {
+  ProtectAnswer,
+  Protection,
+  ProtectionChange,
+  ProtectionChanges,
+  ProtectionListOptions,
+  ProtectionProblem,
+  Protections,
+  ProtectOptions,
+} from './change-requests/protections.ts';
 export type { Doubt, Finding, Schema, VariableRule } from './schemas/schema.ts';
 export type { CheckOptions, CheckPage, SchemaAnswer, SchemaListOptions, Schemas } from './schemas/schemas.ts';
 export type {

@@ -125,7 +125,10 @@ export { checkValue, constrainsValue, type MissingCheck, type ValueCheck } from 
 export { followsGap, refillReason } from './secrets/history-gaps.ts';
 export { type IsLaterSecret, type LaterSecrets, laterSecretsAt, noLaterSecrets, SecretHistory } from './secrets/later-secrets.ts';
 export { deliveryFactsOf } from './mirrors/delivery-facts.ts';
-export { isListed, type Person, type Protection, strengthOf } from './protections/protection.ts';
+export { emergencyDependentsMax, type EmergencyObstacle, obstacleOfEmergency } from './protections/emergency.ts';
+export { readProtectionChanges } from './protections/protection-changes.ts';
+export { isGroup } from './protections/protection-rules.ts';
+export { hasLevel6Lists, isListed, type Person, type Protection, strengthOf } from './protections/protection.ts';
 export type { ChangeRequest, NeededRight, Obstacle } from './change-requests/change-request.ts';
 export { readNumber, requestKeys } from './change-requests/request-keys.ts';
 export { requestLimits } from './change-requests/request-limits.ts';

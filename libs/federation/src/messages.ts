@@ -103,6 +103,16 @@ const ruleShape = object({
 
 const subjects = list(text(defaultLimits.principalBytesMax), requestLimits.protectionNamesMax);
 
+const protectionFields = {
+  name: oneOf(''),
+  scope: boundShape,
+  approvals: natural,
+  isSelfApproved: flag,
+  approvers: subjects,
+  authors: subjects,
+  exempt: subjects,
+};
+
 /** A region below feature level 5 rejects a protection, and then lacks the policies of the placement. */
 const policyShape = shape.variants({
   schema: {
@@ -112,15 +122,9 @@ const policyShape = shape.variants({
     closed: flag,
     variables: list(ruleShape, linkLimits.schemaRulesMax),
   },
-  protection: {
-    name: oneOf(''),
-    scope: boundShape,
-    approvals: natural,
-    isSelfApproved: flag,
-    approvers: subjects,
-    authors: subjects,
-    exempt: subjects,
-  },
+  protection: protectionFields,
+  // A kind of its own, because version 0.5.0 would store the protection without the fields that it does not know.
+  'protection-with-lists': { ...protectionFields, emergency: optional(subjects), pipelines: optional(subjects) },
 });
 
 const changeShape = object({

@@ -136,7 +136,7 @@ export const clusterReasons = {
     code: 'FAILED_PRECONDITION',
     remedy: 'never',
     meaning: 'The environment is protected, and changes only by an approved request.',
-    next: 'Submit the write as a change request, or ask an administrator to exempt this client.',
+    next: 'Submit the write as a change request, or give this program a certificate (`env-cli certs user NAME`) whose name an administrator adds to --exempt of `env-cli protect`.',
   },
   SOURCE_UNPROTECTED: {
     code: 'FAILED_PRECONDITION',
@@ -172,7 +172,7 @@ export const clusterReasons = {
     code: 'FAILED_PRECONDITION',
     remedy: 'never',
     meaning: 'The change request could never get its approvals. An author that the protection does not list needs one more.',
-    next: 'Ask an administrator to list you as an author, or to add approvers.',
+    next: 'Ask an administrator to add you to --authors of `env-cli protect`, a program to --pipelines, or to add approvers.',
   },
   REQUEST_NOT_FOUND: {
     code: 'NOT_FOUND',

@@ -67,7 +67,7 @@ export function addWaitOption(command: Command): Command {
     .addOption(
       new Option(
         '--emergency <reason>',
-        'as an administrator, change a protected environment at once; raises an alarm',
+        'change a protected environment at once, if its protection lists you or you are an administrator; raises an alarm',
       ).conflicts(['request', 'at', 'reason']),
     );
 }

@@ -117,7 +117,9 @@ const messageFormatters: Partial<Record<Reason, MessageFormatter>> = {
   },
   ACCESS_DENIED: ({ message, details }) => {
     const role = (smallestRoles as Readonly<Record<string, string>>)[details.metadata['verb'] ?? ''];
-    return role === undefined ? sentences(message) : sentences(message, `The role ${role} contains this right`);
+    return role === undefined || 'has_next_step' in details.metadata
+      ? sentences(message)
+      : sentences(message, `The role ${role} contains this right`);
   },
   GRANT_EXTENDS_TOKEN: ({ details: { metadata } }) => {
     const { subject = '', token, service = '', created_by: creator = '' } = metadata;

@@ -115,6 +115,8 @@ export const requests: readonly (readonly [form: string, method: DescMethod, req
   ['', Protections.method.put, ({ namespace }) => ({ namespace, protections: [{ scope: 'vault', selfApproval: true }] })],
   ['', Protections.method.delete, ({ namespace }) => ({ namespace, scopes: ['vault'] })],
   ['', Protections.method.list, ({ namespace }) => ({ namespace })],
+  ['', Protections.method.changes, ({ namespace }) => ({ namespace })],
+  ['', Protections.method.check, () => ({})],
   ['', Redactions.method.redact, ({ namespace, name }) => ({ namespace, name, variable: 'MISSING' })],
   ['set', ChangeRequests.method.submit, (place) => ({ write: write(set)(place) })],
   ['', ChangeRequests.method.list, ({ namespace, name }) => ({ namespace, scope: name })],

@@ -1,5 +1,6 @@
 import { create } from '@bufbuild/protobuf';
-import { Protections as Service } from '@env-cli/wire';
+import { timestampDate } from '@bufbuild/protobuf/wkt';
+import { type Protection as ProtectionMessage, Protections as Service } from '@env-cli/wire';
 
 import type { Calls } from '../calls/calls.ts';
 import { type Header, headerOf } from '../calls/header.ts';
@@ -18,8 +19,48 @@ export interface Protection {
   readonly authors?: readonly string[];
   /** The principals that write without a request. */
   readonly exempt?: readonly string[];
-  /** Any writer can approve, also the author. It allows no list but `exempt`, from feature level 6 on. Defaults to false. */
+  /** Any writer can approve, also the author. It allows no list but `exempt` and `emergency`, from feature level 6 on. Defaults to false. */
   readonly selfApproval?: boolean;
+  /** Principals and groups that can write with `emergency`, without the right `administer`. Needs feature level 6. */
+  readonly emergency?: readonly string[];
+  /** Programs that count as authors, with any proof. An approver who controls one can approve its own change. Needs feature level 6. */
+  readonly pipelines?: readonly string[];
+}
+
+export interface ProtectOptions extends CallOptions {
+  /** Lets a protection without `emergency` and `pipelines` replace one that has them. Members of 0.5.0 refuse it. Defaults to false. */
+  readonly clearLists?: boolean;
+}
+
+/** A protection was created, replaced or deleted. */
+export interface ProtectionChange {
+  readonly version: number;
+  readonly time: Date;
+  readonly principal: string;
+  readonly scope: string;
+  /** The protection after the change. Null if it was deleted. */
+  readonly protection: Required<Protection> | null;
+  /** The scope had no protection before. */
+  readonly created: boolean;
+}
+
+export interface ProtectionChanges {
+  readonly changes: readonly ProtectionChange[];
+  /** The next `afterVersion`. */
+  readonly version: number;
+  /** Further changes follow `version`. */
+  readonly more: boolean;
+  /** A caller with a lower `afterVersion` may have missed a change. */
+  readonly forgottenVersion: number;
+}
+
+/** A name in a protection that cannot do its part, such as a blocked approver. */
+export interface ProtectionProblem {
+  readonly namespace: string;
+  readonly scope: string;
+  readonly subject: string;
+  /** In English. */
+  readonly problem: string;
 }
 
 export interface ProtectAnswer {
@@ -41,6 +82,7 @@ const { method } = Service;
 
 /** A repeated change could overwrite a later one of another client. */
 const once = { repeatable: 'once', began: null } as const;
+const repeatable = { repeatable: 'repeatable', began: null } as const;
 
 /** Manages protections. The cluster needs feature level 5. */
 export class Protections {
@@ -52,11 +94,21 @@ export class Protections {
   }
 
   /** Creates or replaces the protections of their scopes, all or none. Needs the right `administer`. */
-  async put(protections: readonly Protection[], options: CallOptions = {}): Promise<ProtectAnswer> {
+  async put(protections: readonly Protection[], options: ProtectOptions = {}): Promise<ProtectAnswer> {
     const request = create(method.put.input, {
       namespace: this.#calls.namespace(options),
+      clearLists: options.clearLists ?? false,
       protections: protections.map(
-        ({ approvers = [], authors = [], exempt = [], scope, approvals = 1, selfApproval = false }) => ({
+        ({
+          approvers = [],
+          authors = [],
+          exempt = [],
+          emergency = [],
+          pipelines = [],
+          scope,
+          approvals = 1,
+          selfApproval = false,
+        }) => ({
           scope,
           // The member reads 0 as the default.
           approvals: approvals || -1,
@@ -64,6 +116,8 @@ export class Protections {
           approvers: [...approvers],
           authors: [...authors],
           exempt: [...exempt],
+          emergency: [...emergency],
+          pipelines: [...pipelines],
         }),
       ),
     });
@@ -88,9 +142,46 @@ export class Protections {
     const selection = { namespace: this.#calls.namespace(options), environment: options.environment ?? '' };
     return new Listing(() => async (pageToken) => {
       const request = create(method.list.input, { ...selection, pageToken });
-      const how = { repeatable: 'repeatable', began: null } as const;
-      const { protections, nextPageToken } = await this.#calls.unary(method.list, request, this.#calls.bounds(options), how);
-      return { items: protections.map(({ $typeName: _type, $unknown: _unknown, ...protection }) => protection), nextPageToken };
+      const { protections, nextPageToken } = await this.#calls.unary(
+        method.list,
+        request,
+        this.#calls.bounds(options),
+        repeatable,
+      );
+      return { items: protections.map(protectionOf), nextPageToken };
     });
   }
+
+  /** Returns the changes after a version, of the last 1,000. Only the home of a protection records them, from feature level 6 on. */
+  async changes(afterVersion: number, options: CallOptions = {}): Promise<ProtectionChanges> {
+    const request = create(method.changes.input, {
+      namespace: this.#calls.namespace(options),
+      afterVersion: BigInt(afterVersion),
+    });
+    const response = await this.#calls.unary(method.changes, request, this.#calls.bounds(options), repeatable);
+    return {
+      changes: response.changes.map(({ version, time, principal, scope, protection, created }) => ({
+        version: Number(version),
+        time: timestampDate(time!),
+        principal,
+        scope,
+        protection: protection === undefined ? null : protectionOf(protection),
+        created,
+      })),
+      version: Number(response.version),
+      more: response.more,
+      forgottenVersion: Number(response.forgottenVersion),
+    };
+  }
+
+  /** Checks the protections of all namespaces in which the caller can grant. The principal `without` counts as blocked. */
+  async check(options: CallOptions & { readonly without?: string } = {}): Promise<ProtectionProblem[]> {
+    const request = create(method.check.input, { without: options.without ?? '' });
+    const { problems } = await this.#calls.unary(method.check, request, this.#calls.bounds(options), repeatable);
+    return problems.map(({ $typeName: _type, $unknown: _unknown, ...problem }) => problem);
+  }
+}
+
+function protectionOf({ $typeName: _type, $unknown: _unknown, ...protection }: ProtectionMessage): Required<Protection> {
+  return protection;
 }

@@ -3,7 +3,7 @@ import { adoptionLevel, type MirrorDefinition, type MirrorOption } from '@env-cl
 import { containsFailover } from '@env-cli/regions';
 
 import type { AlarmKind } from '../integrity/integrity-row.ts';
-import type { Protection } from '../protections/protection.ts';
+import { hasLevel6Lists, type Protection } from '../protections/protection.ts';
 import type { CommandBody, WriteBody } from './command.ts';
 import type { Condition, VariableInput } from './operation.ts';
 
@@ -88,6 +88,9 @@ export const returnsLevel = 6;
 /** From this level on, a change of a mirror that affects a protected environment raises an alarm. */
 export const protectedMirrorLevel = 6;
 
+/** From this level on, a protection can list persons for emergencies and pipelines, and the home records its changes. */
+export const protectionListsLevel = 6;
+
 /** Members below feature level 3 cannot decode commands with these alarms. */
 const alarmsOfLevel3: ReadonlySet<AlarmKind> = new Set(['emergency-access', 'audit-deleted-early']);
 
@@ -114,6 +117,7 @@ export function commandLevel(body: CommandBody): number {
 
 /** A member below level 6 refuses self-approval with exempt principals. */
 export function levelOfProtections(protections: readonly Protection[]): number {
+  if (protections.some(hasLevel6Lists)) return protectionListsLevel;
   return protections.some(({ isSelfApproved, exempt }) => isSelfApproved && exempt.length > 0) ? 6 : requestsLevel;
 }
 

@@ -84,6 +84,11 @@ export class PolicySet {
     );
   }
 
+  /** The protections of all namespaces. */
+  allProtections(tables: ReadTables): Protection[] {
+    return this.heads.flatMap((head) => (isSchemaHead(head) ? [] : (this.policy(tables, head) as Protection)));
+  }
+
   /** The head must be that of a schema. */
   schema(tables: ReadTables, head: PolicyHead): SchemaPolicy {
     return this.policy(tables, head) as SchemaPolicy;

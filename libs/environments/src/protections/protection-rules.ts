@@ -23,33 +23,32 @@ export function refusalOfProtections({ put, remove }: SetProtectionsBody, limits
 }
 
 export function refusalOfProtection(protection: Protection, field: string, limits: Limits): Refusal | null {
-  const { scope, approvals, approvers, authors, exempt, isSelfApproved } = protection;
+  const { scope, approvals, approvers, authors, exempt, emergency = [], pipelines = [], isSelfApproved } = protection;
   const at = (part: string, found: Violation | null): Refusal | null => found && refusalAt(`${field}.${part}`, found);
   const { approvalsMax } = requestLimits;
-  const names = approvers.length + authors.length + exempt.length;
+  const writers = exempt.length + emergency.length;
+  const names = approvers.length + authors.length + pipelines.length + writers;
   const common =
     at('scope', validatePrefix(scope, limits)) ??
     at('approvals', unless(approvals >= 1 && approvals <= approvalsMax, `must be from 1 to ${approvalsMax}`));
-  const ofExempt =
-    at('exempt', firstViolation(exempt, validateSubject)) ??
-    at(
-      'exempt',
-      unless(!exempt.some(isGroup), 'cannot name a group, because its issuer could add any member. Name each principal'),
-    );
+  const ofWriters =
+    at('exempt', firstViolation(exempt, validateSubject) ?? firstViolation(exempt, validatePrincipal)) ??
+    at('emergency', firstViolation(emergency, validateSubject));
   if (common !== null) return common;
   if (isSelfApproved)
     return (
-      at(
-        'self_approval',
-        unless(names === exempt.length && approvals === 1, 'allows one approval, and no approvers or authors'),
-      ) ??
+      at('self_approval', unless(names === writers && approvals === 1, 'allows one approval, and no approvers or authors')) ??
       at('exempt', aboveRequestLimit('protectionNamesMax', names)) ??
-      ofExempt
+      ofWriters
     );
   return (
     at('approvers', aboveRequestLimit('protectionNamesMax', names) ?? firstViolation(approvers, validateSubject)) ??
-    at('authors', firstViolation(authors, validateSubject)) ??
-    ofExempt ??
+    at('authors', firstViolation(authors, validateAuthor)) ??
+    ofWriters ??
+    at(
+      'pipelines',
+      firstViolation(pipelines, (name) => validatePipeline(name, approvers)),
+    ) ??
     at(
       'approvers',
       unless(
@@ -61,7 +60,7 @@ export function refusalOfProtection(protection: Protection, field: string, limit
       'approvers',
       unless(
         new Set([...approvers, ...authors].map(issuerOf)).size === 1,
-        'and authors must all be names in certificates, or all be from one issuer. Otherwise, one person could have two names',
+        'and authors must all be names in certificates, or all be from one issuer. Otherwise, one person could have two names. List a program among the pipelines',
       ),
     )
   );
@@ -76,9 +75,29 @@ function validateSubject(subject: string): Violation | null {
   if (problem !== null) return violation(`each name ${problem}`);
   return subject.startsWith('service:') || isPattern(subject)
     ? violation(
-        `cannot name ${subject}, because a maintainer can create services and further names. Use a certificate or a login`,
+        `cannot name ${subject}, because a maintainer can create services and further names. Use a login, or a certificate from \`env-cli certs user NAME\``,
       )
     : null;
+}
+
+function validateAuthor(subject: string): Violation | null {
+  return subject.startsWith('service:') && !isPattern(subject)
+    ? violation(`cannot name ${subject}, because a maintainer can create services. List it among the pipelines`)
+    : validateSubject(subject);
+}
+
+function validatePrincipal(subject: string): Violation | null {
+  return unless(!isGroup(subject), 'cannot name a group, because its issuer could add any member. Name each principal');
+}
+
+function validatePipeline(subject: string, approvers: readonly string[]): Violation | null {
+  const problem = subjectProblem(subject);
+  if (problem !== null) return violation(`each name ${problem}`);
+  return (
+    unless(!isPattern(subject), `cannot name the pattern ${subject}. Name each principal`) ??
+    validatePrincipal(subject) ??
+    unless(!approvers.includes(subject), `cannot name ${subject}, which is an approver`)
+  );
 }
 
 /** Empty for the name in a certificate. */

@@ -16,6 +16,15 @@ export interface Protection {
   readonly exempt: readonly string[];
   /** Any writer can approve, also the author. */
   readonly isSelfApproved: boolean;
+  /** Principals and groups that make emergency writes without `administer`. Feature level 6. Absent if it and `pipelines` are empty. */
+  readonly emergency?: readonly string[];
+  /** Programs that count as authors, whatever their proof is. Present together with `emergency`. */
+  readonly pipelines?: readonly string[];
+}
+
+/** Whether a protection has the lists of feature level 6. */
+export function hasLevel6Lists({ emergency = [], pipelines = [] }: Protection): boolean {
+  return emergency.length + pipelines.length > 0;
 }
 
 export type Person = Pick<Identity, 'principal' | 'groups'>;
@@ -26,8 +35,8 @@ export function isListed(subjects: readonly string[], { principal, groups }: Per
 
 /** An author that no list names can be a token or a pipeline of an approver, whose approval would then be its own. */
 export function approvalsFor(protection: Protection, author: Person): number {
-  const { approvals, approvers, authors, isSelfApproved } = protection;
-  return approvals + Number(!isSelfApproved && !isListed(approvers, author) && !isListed(authors, author));
+  const { approvals, approvers, authors, pipelines = [], isSelfApproved } = protection;
+  return approvals + Number(!isSelfApproved && !isListed([...approvers, ...authors, ...pipelines], author));
 }
 
 export function canApprove({ approvers, isSelfApproved }: Protection, author: Person, approver: Person): boolean {
@@ -39,21 +48,30 @@ export function strengthOf(protections: readonly Protection[]): number {
   return Math.max(0, ...protections.map(({ approvals, isSelfApproved }) => (isSelfApproved ? 0 : approvals)));
 }
 
+const selfApprovedBit = 1;
+const listsBit = 2;
+
+/** A protection without the lists of level 6 keeps the bytes of level 5, because open requests contain their hash. */
 export function writeProtection(writer: ByteWriter, protection: Protection): ByteWriter {
-  writer.text(protection.scope).varint(protection.approvals).u8(Number(protection.isSelfApproved));
-  for (const names of [protection.approvers, protection.authors, protection.exempt]) writeStrings(writer, names);
+  const { scope, approvals, isSelfApproved, approvers, authors, exempt, emergency = [], pipelines = [] } = protection;
+  const hasLists = hasLevel6Lists(protection);
+  writer.text(scope).varint(approvals);
+  writer.u8((isSelfApproved ? selfApprovedBit : 0) | (hasLists ? listsBit : 0));
+  for (const names of [approvers, authors, exempt, ...(hasLists ? [emergency, pipelines] : [])]) writeStrings(writer, names);
   return writer;
 }
 
 export function readProtection(reader: ByteReader): Protection {
+  const [scope, approvals, flags] = [reader.text(), reader.varint(), reader.u8()];
   return {
     kind: 'protection',
     name: '',
-    scope: reader.text(),
-    approvals: reader.varint(),
-    isSelfApproved: reader.u8() === 1,
+    scope,
+    approvals,
+    isSelfApproved: (flags & selfApprovedBit) !== 0,
     approvers: readStrings(reader),
     authors: readStrings(reader),
     exempt: readStrings(reader),
+    ...((flags & listsBit) !== 0 && { emergency: readStrings(reader), pipelines: readStrings(reader) }),
   };
 }

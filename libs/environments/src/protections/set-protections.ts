@@ -1,8 +1,10 @@
+import { MirrorOwners } from '@env-cli/access';
 import type { StateTransaction } from '@env-cli/keyspace';
 import { ByteWriter, encodeUtf8, equalBytes } from '@env-cli/support';
 
 import type { StateCaches } from '../apply/state-caches.ts';
 import type { Command, SetProtectionsBody } from '../commands/command.ts';
+import { protectionListsLevel } from '../commands/feature-levels.ts';
 import { raiseAlarm } from '../integrity/integrity.ts';
 import { LinkIndex } from '../links/link-index.ts';
 import { linkLists } from '../links/link-rows.ts';
@@ -12,12 +14,13 @@ import { removePolicy, storePolicy } from '../policies/set-policy.ts';
 import type { CommandResult } from '../results/command-result.ts';
 import { revertsIn } from '../temporary/revert-rows.ts';
 import { aboveLinkLimit, refusalAt } from '../validation/violation.ts';
+import { recordProtectionChanges } from './protection-changes.ts';
 import { type Protection, strengthOf } from './protection.ts';
 
 /** Creates, replaces and deletes protections. It takes no revision, because no environment changes. */
 export function setProtections(
   transaction: StateTransaction,
-  caches: Pick<StateCaches, 'policies'>,
+  caches: Pick<StateCaches, 'policies' | 'identity'>,
   { namespace, principal }: Pick<Command, 'namespace' | 'principal'>,
   body: SetProtectionsBody,
 ): CommandResult {
@@ -39,6 +42,16 @@ export function setProtections(
     if (found === undefined) continue;
     const refusal = { code: 'value-temporary', environment: found.environment, variable: found.reverts[0]!.variable } as const;
     return { kind: 'refused', refusal };
+  }
+  if ((caches.identity?.featureLevel ?? 0) >= protectionListsLevel) {
+    const change = (scope: string, protection: Protection | null) =>
+      ({ principal, namespace, scope, protection, isNew: stored(scope) === undefined }) as const;
+    recordProtectionChanges(transaction, [
+      ...remove.map((scope) => change(scope, null)),
+      ...put.map((each) => change(each.scope, each)),
+    ]);
+    // Like mirrors, protections decide which rights a call needs: for an emergency, and for a token of a pipeline.
+    new MirrorOwners(transaction).mirrorsChanged('defined');
   }
   for (const scope of remove) removePolicy(table, { namespace, name: '', scope });
   for (const protection of put) storePolicy(table, namespace, protection);

@@ -31,7 +31,12 @@ export async function fetchPolicies(
       // Other calls run between the compilations.
       await local.pause(0, signal);
     }
-    return requireAccepted(await local.ports.member.propose({ kind: 'take-policies', placement: id, ...response.body }));
+    const policies = response.body.policies.map((each) =>
+      each.kind === 'schema' ? each : { ...each, kind: 'protection' as const },
+    );
+    return requireAccepted(
+      await local.ports.member.propose({ kind: 'take-policies', placement: id, ...response.body, policies }),
+    );
   }
   throw new RegionError('not-ready', `no region that responds has the newest schemas of ${prefix}`);
 }

@@ -1,4 +1,4 @@
-import { PolicySet } from '@env-cli/environments';
+import { hasLevel6Lists, PolicySet } from '@env-cli/environments';
 import { readProgress } from '@env-cli/keyspace';
 import { isExact } from '@env-cli/regions';
 
@@ -76,6 +76,12 @@ export function servePolicies(
   return local.read('strong', (state, tables) => {
     const { placement } = requireSendable(admitRegion(state, body, peer), body.id, peer);
     const [mark, set] = [placement.heldPolicies ?? null, new PolicySet(tables)];
-    return { mark, policies: mark === null ? [] : set.within(placement).map((head) => set.policy(tables, head)) };
+    const policies = mark === null ? [] : set.within(placement).map((head) => set.policy(tables, head));
+    return {
+      mark,
+      policies: policies.map((each) =>
+        each.kind === 'protection' && hasLevel6Lists(each) ? { ...each, kind: 'protection-with-lists' as const } : each,
+      ),
+    };
   });
 }

@@ -8,6 +8,7 @@ import { type Invocation, withClient } from '../../invocation.ts';
 import { formatData, printAsData } from '../../output/data-output.ts';
 import { printData, printMessage } from '../../output/io.ts';
 import { formatCount, oneLine } from '../../output/text.ts';
+import { printWarnings, protectionWarnings } from '../requests/protection-problems.ts';
 import { changeInSteps } from './change-in-steps.ts';
 import { currentRules } from './current-rules.ts';
 import { parseRules, rulesDocument } from './rules-file.ts';
@@ -39,17 +40,21 @@ export async function applyRules(invocation: Invocation, file: string, flags: Ap
   // A file can keep a grant after its end.
   const lasting = wanted.filter(({ expireTime = null }) => expireTime === null || expireTime > now);
   invocation.attempt = { checkCommand: `env-cli access apply ${shellWord(file)} --dry-run` };
-  const edits = await withClient(invocation, async (client) => {
+  const { edits, warnings } = await withClient(invocation, async (client) => {
     const { grants, version } = await currentRules(client);
     const changes = changesBetween(grants, lasting, prune);
     if (!dryRun) await changeInSteps(invocation, client, changes, { reason, version, extendTokens });
-    return changes;
+    return {
+      edits: changes,
+      warnings: !dryRun && changes.some((edit) => 'revoke' in edit) ? await protectionWarnings(client) : [],
+    };
   });
-  if (await printAsData(invocation, { edits, dryRun })) return;
+  if (await printAsData(invocation, { edits, dryRun })) return await printWarnings(invocation.io, warnings);
   for (const edit of edits) await printData(invocation.io, formatEdit(edit));
   const ended = wanted.length - lasting.length;
   if (ended > 0) await printMessage(invocation.io, `Skipped ${formatCount(ended, 'grant')} of the file with an end in the past.`);
   await printMessage(invocation.io, summaryOf(edits.length, from, dryRun));
+  await printWarnings(invocation.io, warnings);
 }
 
 function summaryOf(edits: number, from: string, dryRun: boolean): string {

@@ -4,19 +4,24 @@ import { type Invocation, withClient } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { printData, printMessage } from '../../output/io.ts';
 import { oneLine } from '../../output/text.ts';
+import { printWarnings, protectionWarnings } from '../requests/protection-problems.ts';
 import { requireOneIdentity } from './one-identity.ts';
 
 /** `env-cli access block SUBJECT` and `env-cli access unblock SUBJECT`. */
 export async function block(invocation: Invocation, subject: string, blocked: boolean, reason = ''): Promise<void> {
   requireOneIdentity(subject);
   invocation.attempt = { checkCommand: 'env-cli access blocked', fields: { subject: `'${subject}'` } };
-  const changed = await withClient(invocation, (client) => setBlocked(client, subject, blocked, reason));
-  if (await printAsData(invocation, { changed })) return;
+  const { changed, warnings } = await withClient(invocation, async (client) => ({
+    changed: await setBlocked(client, subject, blocked, reason),
+    warnings: blocked ? await protectionWarnings(client) : [],
+  }));
   const who = oneLine(subject);
   const done = blocked
     ? `${who} is blocked: members refuse its certificates and logins, whatever its grants and groups are. Tokens that it created for services stay valid.`
     : `${who} is no longer blocked.`;
-  await printMessage(invocation.io, changed ? done : `${who} was ${blocked ? 'already' : 'not'} blocked.`);
+  if (!(await printAsData(invocation, { changed })))
+    await printMessage(invocation.io, changed ? done : `${who} was ${blocked ? 'already' : 'not'} blocked.`);
+  await printWarnings(invocation.io, warnings);
 }
 
 /** Keeps a limit on the age of the proofs of the identity. Returns whether this changed anything. */

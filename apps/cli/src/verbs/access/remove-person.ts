@@ -8,6 +8,7 @@ import { printAsData } from '../../output/data-output.ts';
 import { printData, printMessage } from '../../output/io.ts';
 import { formatCount, oneLine } from '../../output/text.ts';
 import { otherRegionsOf } from '../regions/other-regions.ts';
+import { printWarnings, protectionWarnings } from '../requests/protection-problems.ts';
 import { setBlocked } from './block.ts';
 import { changeInSteps } from './change-in-steps.ts';
 import { currentRules } from './current-rules.ts';
@@ -48,6 +49,7 @@ export async function removePerson(invocation: Invocation, subject: string, flag
   requireOneIdentity(subject);
   invocation.attempt = { checkCommand: `env-cli access remove ${shellWord(subject)}`, fields: { subject: `'${subject}'` } };
   let otherRegions: readonly string[] = [];
+  let warnings: readonly string[] = [];
   const removal = await withClient(invocation, async (client) => {
     // Only an administrator can block an identity, and sees all grants and tokens. This call fails for other users.
     await client.identities.issuers();
@@ -59,7 +61,10 @@ export async function removePerson(invocation: Invocation, subject: string, flag
       ...(await linkGrantsMadeBy(invocation, client, planned)),
       revealed: await secretsRevealedBy(client, subject),
     });
-    if (!yes) return { ...planned, ...(await findings()) };
+    if (!yes) {
+      warnings = await protectionWarnings(client, subject);
+      return { ...planned, ...(await findings()) };
+    }
     const revoke = (grants: readonly Grant[]): Promise<readonly string[]> =>
       changeInSteps(
         invocation,
@@ -74,6 +79,7 @@ export async function removePerson(invocation: Invocation, subject: string, flag
     const late = await planOf(client, subject, andMade);
     stoppedMirrors.push(...(await revoke(late.revoked)));
     for (const { id } of late.deletedTokens) await client.identities.deleteToken(id, { reason });
+    warnings = await protectionWarnings(client);
     return {
       ...late,
       ...(await findings()),
@@ -97,6 +103,8 @@ export async function removePerson(invocation: Invocation, subject: string, flag
     }
     if (yes) for (const line of remainingWork(removal)) await printMessage(invocation.io, line);
   }
+  if (!yes && warnings.length > 0) await printMessage(invocation.io, 'After the removal:');
+  await printWarnings(invocation.io, warnings);
   for (const gap of removal.revealed.gaps)
     await printMessage(invocation.io, oneLine(`The list of revealed secrets is incomplete: ${gap}.`));
   if (otherRegions.length > 0)

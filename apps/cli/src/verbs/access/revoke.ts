@@ -8,6 +8,7 @@ import { type Invocation, withClient } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { printData, printMessage } from '../../output/io.ts';
 import { formatCount, oneLine } from '../../output/text.ts';
+import { printWarnings, protectionWarnings } from '../requests/protection-problems.ts';
 import { changeInSteps } from './change-in-steps.ts';
 import { currentRules } from './current-rules.ts';
 import { groupsNote } from './groups-note.ts';
@@ -50,7 +51,7 @@ export async function revoke(invocation: Invocation, selection: Selection, flags
     return await revokeWithMade(invocation, subject, flags);
   }
   invocation.attempt = { checkCommand: `env-cli access status ${shellWord(subject)}` };
-  const { revoked, stoppedMirrors, tokens } = await withClient(invocation, async (client) => {
+  const { revoked, stoppedMirrors, tokens, warnings } = await withClient(invocation, async (client) => {
     const grants = await grantsOf(client, subject);
     const selected = grants.filter(
       (grant) =>
@@ -58,7 +59,7 @@ export async function revoke(invocation: Invocation, selection: Selection, flags
         (grant.role === role && grant.namespace === place.namespace && grant.environments === place.environments),
     );
     if (selected.length === 0) throw await notFoundError(client, subject, grants, { role, place });
-    if (flags.dryRun === true) return { revoked: selected, stoppedMirrors: [], tokens: [] };
+    if (flags.dryRun === true) return { revoked: selected, stoppedMirrors: [], tokens: [], warnings: [] };
     // The user can lose the right to see tokens with this change. An error in this hint must not prevent it.
     const made =
       invocation.output === 'table'
@@ -69,11 +70,12 @@ export async function revoke(invocation: Invocation, selection: Selection, flags
       client,
       selected.map((grant) => ({ revoke: grant })),
     );
-    return { revoked: selected, stoppedMirrors: stopped, tokens: made };
+    return { revoked: selected, stoppedMirrors: stopped, tokens: made, warnings: await protectionWarnings(client) };
   });
   if (flags.dryRun === true)
     return await printMessage(invocation.io, `${await printPlan(invocation, { revoked, stoppedMirrors })} ${unchecked}`);
   await printRevoked(invocation, { revoked, stoppedMirrors });
+  await printWarnings(invocation.io, warnings);
   if (invocation.output !== 'table') return;
   for (const token of tokens) {
     const next = `To delete it, run 'env-cli token delete ${token.id}'.`;
@@ -98,6 +100,7 @@ async function revokeWithMade(invocation: Invocation, subject: string, flags: Co
   if (subject.startsWith('group:'))
     throw usageError('--and-made needs a user or a service, because a grant names the user who made it, and no group');
   invocation.attempt = { checkCommand: 'env-cli access status' };
+  let warnings: readonly string[] = [];
   const result = await withClient(invocation, async (client) => {
     const { grants, version } = await currentRules(client);
     const revoked = grantsMadeBy(subject, grants);
@@ -116,9 +119,13 @@ async function revokeWithMade(invocation: Invocation, subject: string, flags: Co
     const edits = revoked.map((grant) => ({ revoke: grant }));
     const stoppedMirrors = await changeInSteps(invocation, client, edits, { version });
     for (const { id } of deletedTokens) await client.identities.deleteToken(id);
+    warnings = await protectionWarnings(client);
     return await withLinkGrants(stoppedMirrors);
   });
-  if (confirmed) return await printRevoked(invocation, result);
+  if (confirmed) {
+    await printRevoked(invocation, result);
+    return await printWarnings(invocation.io, warnings);
+  }
   const summary = await printPlan(invocation, result);
   if (flags.dryRun !== true) throw refusedError(`${summary} To revoke them, add --yes.`);
   await printMessage(invocation.io, `${summary} ${unchecked} To revoke them, use --yes without --dry-run.`);

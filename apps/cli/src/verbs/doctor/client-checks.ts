@@ -12,7 +12,9 @@ import {
   unseen,
   warning,
 } from '@env-cli/editing';
+import { shellWord } from '@env-cli/support';
 
+import { problemText } from '../requests/protection-problems.ts';
 import type { Facts } from './facts.ts';
 
 const renewAll = 'env-cli cluster renew FOLDER';
@@ -101,4 +103,21 @@ export function* identity(facts: Facts): Check {
       'env-cli access grant SUBJECT viewer SCOPE',
     );
   return end === null ? principal : `${principal}, until ${formatDay(end)}`;
+}
+
+export function* protections({ protections: { value, gap }, identity: { value: caller }, hasToken }: Facts): Check {
+  if (gap) return yield unseen(gap);
+  if (value === null) return yield notChecked('member-too-old', 'This needs members of version 0.6.0.', 'env-cli protect');
+  for (const each of value)
+    yield warning(
+      'protection-unusable-name',
+      `${problemText(each)}.`,
+      `env-cli protect --namespace ${shellWord(each.namespace)}`,
+    );
+  const seesAll =
+    caller !== undefined &&
+    ((caller.mode !== 'on' && !hasToken) || caller.grants.some(({ role }) => role === 'admin' || role === 'auditor'));
+  if (!seesAll)
+    yield unseen({ cause: 'denied', reason: 'ACCESS_DENIED', message: 'This needs the right "audit" for the whole cluster.' });
+  return 'No protection lists a name that cannot do its part.';
 }

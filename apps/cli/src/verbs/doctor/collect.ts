@@ -26,6 +26,7 @@ const withoutConnection: ClusterFacts = {
   environments: unasked,
   rotations: unasked,
   federation: unasked,
+  protections: unasked,
 };
 
 /** Connects to each address, then makes all calls at the same time and with one deadline. */
@@ -132,9 +133,16 @@ async function askCluster(client: Client, { io, settings }: Invocation, hasToken
         yield { ...own, change: await see(() => findChangeSinceRun(own, read)) };
     }),
     see(async () => ((await client.regions.list(call)).regions.length === 0 ? null : await client.regions.status(call))),
+    see(() =>
+      client.protections.check(call).catch((error: unknown) => {
+        if (error instanceof EnvCliError && error.code === 'UNIMPLEMENTED') return null;
+        throw error;
+      }),
+    ),
   ] as const;
-  const [identity, readsAll, members, keys, tokens, mirrors, environments, rotations, federation] = await Promise.all(pending);
-  return { identity, readsAll, members, keys, tokens, mirrors, environments, rotations, federation };
+  const [identity, readsAll, members, keys, tokens, mirrors, environments, rotations, federation, protections] =
+    await Promise.all(pending);
+  return { identity, readsAll, members, keys, tokens, mirrors, environments, rotations, federation, protections };
 }
 
 /** Deliveries to a target that is down stay pending, and do not count as failed. */

@@ -1,8 +1,10 @@
-import type { Identity } from '@env-cli/client';
+import type { Identity, ProtectionProblem } from '@env-cli/client';
 import type { DoctorFacts, Gap, Seen } from '@env-cli/editing';
 
 export interface ClusterFacts extends Omit<DoctorFacts, 'now' | 'namespace'> {
   readonly identity: Seen<Identity>;
+  /** Null if the member is too old to check them. */
+  readonly protections: Seen<readonly ProtectionProblem[] | null>;
 }
 
 /** All that the checks know. They have no clock and no I/O. */

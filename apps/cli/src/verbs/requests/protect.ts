@@ -8,6 +8,7 @@ import { printData, printMessage } from '../../output/io.ts';
 import { formatLinkScope } from '../../output/link-text.ts';
 import { cell, type Column, formatTable } from '../../output/table.ts';
 import { formatCount, oneLine } from '../../output/text.ts';
+import { printWarnings, protectionWarnings } from './protection-problems.ts';
 
 export type ProtectFlags = Omit<Protection, 'scope'>;
 
@@ -17,25 +18,56 @@ const columns: readonly Column[] = [
   { title: 'APPROVERS', wraps: true },
   { title: 'AUTHORS', optional: true, wraps: true },
   { title: 'EXEMPT', optional: true, wraps: true },
+  { title: 'PIPELINES', optional: true, wraps: true },
+  { title: 'EMERGENCY', optional: true, wraps: true },
 ];
 
 const alarmNote = "This has raised an alarm. After a review, clear it with 'env-cli cluster alarms --clear protection-changed'.";
 
 /** `env-cli protect [SCOPE…]`. */
 export async function protect(invocation: Invocation, scopes: readonly string[], flags: ProtectFlags): Promise<void> {
-  const { approvers = [], authors = [], exempt = [], approvals = 1, selfApproval = false } = flags;
+  const {
+    approvers = [],
+    authors = [],
+    exempt = [],
+    pipelines = [],
+    emergency = [],
+    approvals = 1,
+    selfApproval = false,
+  } = flags;
   const hasRule = selfApproval || approvers.length > 0;
-  if (scopes.length === 0 && !hasRule && (flags.authors ?? flags.exempt ?? flags.approvals) === undefined)
+  if (
+    scopes.length === 0 &&
+    !hasRule &&
+    (flags.authors ?? flags.exempt ?? flags.pipelines ?? flags.emergency ?? flags.approvals) === undefined
+  )
     return await list(invocation);
   if (scopes.length === 0) throw usageError('name the environments or folders to protect');
   if (!hasRule) throw usageError("protect needs --approvers or --self-approval. To list the protections, run 'env-cli protect'");
-  const fields = Object.fromEntries(['approvers', 'authors', 'exempt', 'approvals'].map((name) => [name, `--${name}`]));
+  const fields = Object.fromEntries(
+    ['approvers', 'authors', 'exempt', 'pipelines', 'emergency', 'approvals'].map((name) => [name, `--${name}`]),
+  );
   invocation.attempt = { fields: { ...fields, scope: 'the scope', protections: 'the scopes' }, checkCommand: 'env-cli protect' };
-  const rule = { approvers, authors, exempt, approvals, selfApproval };
-  const { response, warnings } = await withClient(invocation, async (client) => ({
-    response: await client.protections.put(scopes.map((scope) => ({ scope, ...rule }))),
-    warnings: await warningsOf(client, scopes, selfApproval).catch((): string[] => []),
-  }));
+  const rule = { approvers, authors, exempt, pipelines, emergency, approvals, selfApproval };
+  const { response, warnings } = await withClient(invocation, async (client) => {
+    // Without this list, the member refuses to remove names.
+    const present = await protectionsOf(client).catch(() => []);
+    const removed = removedNames(
+      present.filter(({ scope }) => scopes.includes(scope)),
+      rule,
+    );
+    const put = scopes.map((scope) => ({ scope, ...rule }));
+    return {
+      response: await client.protections.put(put, { clearLists: removed.length > 0 }),
+      warnings: [
+        ...acceptedBy(rule),
+        ...removed,
+        ...(await warningsOf(client, scopes, selfApproval).catch((): string[] => [])),
+        // A new protection can also obstruct the emergencies of another one.
+        ...(await protectionWarnings(client)),
+      ],
+    };
+  });
   const { io } = invocation;
   const names = oneLine(scopes.map(formatLinkScope).join(', '));
   if (!(await printAsData(invocation, response)))
@@ -48,12 +80,38 @@ export async function protect(invocation: Invocation, scopes: readonly string[],
   if (!selfApproval && authors.length === 0)
     warnings.push('Without --authors, a request of anyone but an approver needs one more approval.');
   if (response.replaced) warnings.push(`An earlier protection was replaced, so its open requests are outdated. ${alarmNote}`);
-  for (const warning of warnings) await printMessage(io, warning);
+  await printWarnings(io, warnings);
   if (response.regionsBehind.length > 0)
     throw new CliError(
       exitCodes.unavailable,
       `the protection is stored, but these regions have not confirmed it: ${response.regionsBehind.join(', ')}. Check 'env-cli region status', and run the command again.`,
     );
+}
+
+type Lists = Pick<Required<Protection>, 'pipelines' | 'emergency'>;
+
+/** What an administrator accepts with these lists. */
+function acceptedBy({ pipelines, emergency }: Lists): string[] {
+  const lines = pipelines.map(
+    (name) =>
+      `A request of ${name} needs no further approval. You accept that an approver who ${name.startsWith('service:') ? 'can read its token, or change the job that has it,' : 'can change this job, or use its credentials,'} can submit a change through it and approve that change.${name.startsWith('service:') ? ' Only administrators can now create its tokens.' : ''}`,
+  );
+  if (emergency.length > 0)
+    lines.push(
+      `With --emergency REASON and the rights for the write, ${emergency.join(', ')} can write without an approval. That raises an alarm, which a listed person can clear only as an administrator.`,
+    );
+  return lines.map(oneLine);
+}
+
+function removedNames(present: readonly Required<Protection>[], rule: Lists): string[] {
+  return present.flatMap((protection) =>
+    (['pipelines', 'emergency'] as const).flatMap((kind) => {
+      const names = protection[kind].filter((name) => !rule[kind].includes(name));
+      return names.length === 0
+        ? []
+        : oneLine(`Removed from --${kind} of ${formatLinkScope(protection.scope)}: ${names.join(', ')}.`);
+    }),
+  );
 }
 
 async function warningsOf(
@@ -95,13 +153,15 @@ async function list(invocation: Invocation): Promise<void> {
   if (await printAsData(invocation, { protections })) return;
   if (protections.length === 0)
     return await printMessage(invocation.io, "No environment is protected. See 'env-cli protect --help'.");
-  const rows = protections.map(({ scope, approvals, selfApproval, approvers, authors, exempt }) =>
+  const rows = protections.map(({ scope, approvals, selfApproval, approvers, authors, exempt, pipelines, emergency }) =>
     [
       formatLinkScope(scope),
       approvals,
       selfApproval ? 'any writer' : approvers.join(', '),
       authors.join(', '),
       exempt.join(', '),
+      pipelines.join(', '),
+      emergency.join(', '),
     ].map(cell),
   );
   await printData(invocation.io, formatTable(columns, rows, invocation));

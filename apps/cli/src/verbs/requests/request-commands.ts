@@ -75,16 +75,28 @@ function addProtectVerbs(program: Command, state: ProgramState): void {
       'further ones that submit requests; any other author needs one more approval',
       filledNamesArgument,
     )
+    .option('--pipelines <names>', 'jobs and services that count as authors, from any issuer', filledNamesArgument)
+    .option(
+      '--emergency <names>',
+      'principals and groups that can write with --emergency, which raises an alarm',
+      filledNamesArgument,
+    )
     .option('--exempt <names>', 'principals that write without a request', filledNamesArgument)
     .option('--approvals <number>', 'number of approvals, from 1 to 5 (default: 1)', positiveArgument)
     .addOption(
-      new Option('--self-approval', 'let any writer approve, also the author').conflicts(['approvers', 'authors', 'approvals']),
+      new Option('--self-approval', 'let any writer approve, also the author').conflicts([
+        'approvers',
+        'authors',
+        'pipelines',
+        'approvals',
+      ]),
     );
   addExamples(
     protect,
     [
       'env-cli protect payments/prod --self-approval',
       'env-cli protect payments/prod payments/base --approvers group:corp/leads --authors group:corp/dev --exempt rotator',
+      'env-cli protect payments/prod --approvers lea,leo --pipelines service:default/payments/ci --emergency lea,leo,dev',
       'env-cli protect',
     ],
     `It needs the right administer. A second call for a scope replaces its protection with all lists, and raises an alarm.

@@ -25,6 +25,8 @@ export const protectionRecordings: Recordings<typeof Protections> = {
   },
   delete: { verb: 'grant', about: ({ namespace, scopes }) => subjectOf(namespace, 'unprotect', scopes) },
   list: null,
+  changes: null,
+  check: null,
 };
 
 export const requestRecordings: Recordings<typeof ChangeRequests> = {
@@ -58,10 +60,12 @@ export const redactionRecordings: Recordings<typeof Redactions> = {
   },
 };
 
-function textOf({ approvals, approvers, authors, exempt, selfApproval }: Protection): string {
-  if (selfApproval) return `with self-approval${exempt.length > 0 ? ` exempt=${exempt.join(',')}` : ''}`;
-  const lists = Object.entries({ approvers, authors, exempt }).filter(([, names]) => names.length > 0);
-  return [`approvals=${approvals || 1}`, ...lists.map(([list, names]) => `${list}=${names.join(',')}`)].join(' ');
+function textOf({ approvals, approvers, authors, exempt, emergency, pipelines, selfApproval }: Protection): string {
+  const lists = Object.entries({ approvers, authors, exempt, emergency, pipelines }).filter(([, names]) => names.length > 0);
+  return [
+    selfApproval ? 'with self-approval' : `approvals=${approvals || 1}`,
+    ...lists.map(([list, names]) => `${list}=${names.join(',')}`),
+  ].join(' ');
 }
 
 /** The responses of all three methods have the same fields. */

@@ -182,6 +182,7 @@ export type ApiOnlyRefusal =
   | {
       readonly code: 'access-denied';
       readonly neededFor?: string;
+      readonly nextStep?: string;
       readonly principal: string;
       readonly verb: Verb;
       readonly namespace: string;

@@ -380,11 +380,13 @@ export const refusalRows: Rows = {
   },
   'access-denied': {
     reason: 'ACCESS_DENIED',
-    problem: ({ principal, verb, namespace, environments, target, isPrefix = false, neededFor }) =>
-      `${principal} does not have the right "${verb}"${placeOf(namespace, isPrefix ? environments.map(namesWith) : environments)}${target === '' ? '' : ` with the target ${target}`}${neededFor === undefined ? '' : `. It is needed for ${neededFor}`}`,
-    metadata: ({ principal, verb, namespace, environments, target }) => ({
+    problem: ({ principal, verb, namespace, environments, target, isPrefix = false, neededFor, nextStep }) =>
+      `${principal} does not have the right "${verb}"${placeOf(namespace, isPrefix ? environments.map(namesWith) : environments)}${target === '' ? '' : ` with the target ${target}`}${neededFor === undefined ? '' : `. It is needed for ${neededFor}`}${nextStep === undefined ? '' : `. ${nextStep}`}`,
+    namesNextStep: ({ nextStep }) => nextStep !== undefined,
+    metadata: ({ principal, verb, namespace, environments, target, nextStep }) => ({
       principal,
       verb,
+      ...(nextStep === undefined ? {} : { has_next_step: true }),
       ...(namespace === '' ? {} : { namespace }),
       ...(environments.length === 0 ? {} : { environments: environments.join(' ') }),
       ...(target === '' ? {} : { target }),

@@ -90,9 +90,10 @@ export class CallerRights {
   /** The refusal of a caller that lacks at least one right. */
   static denial({ principal }: Identity, missing: readonly Demand[], isNeverRevoked = false): Refused {
     const first = missing[0]!;
-    const { verb, namespace, target = '' } = first;
+    const { verb, namespace, target = '', neededFor, nextStep } = first;
+    const purpose = { ...(neededFor !== undefined && { neededFor }), ...(nextStep !== undefined && { nextStep }) };
     if (isForCluster(first)) {
-      return new Refused({ code: 'access-denied', principal, verb, namespace: '', environments: [], target });
+      return new Refused({ code: 'access-denied', principal, verb, namespace: '', environments: [], target, ...purpose });
     }
     const same = missing.filter((demand) => demand.verb === verb && demand.namespace === namespace && demand.name !== '');
     const environments = [...new Set(same.map(({ name }) => name))].slice(0, deniedNamesMax);
@@ -104,7 +105,7 @@ export class CallerRights {
       environments,
       target,
       isPrefix: first.reach === 'all',
-      ...(first.neededFor !== undefined && { neededFor: first.neededFor }),
+      ...purpose,
       ...(isNeverRevoked && { isNeverRevoked }),
     });
   }

@@ -11,6 +11,8 @@ export interface Demand extends Place {
   readonly target?: string;
   /** For the refusal, if the need for this right is not obvious. */
   readonly neededFor?: string;
+  /** For the refusal, if a grant of this right is not the best remedy. */
+  readonly nextStep?: string;
 }
 
 /** The rights that a request needs. They are determined only if there are rules, and can depend on the present mirrors. */

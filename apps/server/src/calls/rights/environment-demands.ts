@@ -14,7 +14,7 @@ import { invalid, Refused } from '../errors/refusal.ts';
 import { batchNamesMax } from '../requests/list-limits.ts';
 import { environmentName, namespaceOf, writtenName } from '../requests/requested-names.ts';
 import { updatesOf } from '../requests/variable-inputs.ts';
-import { type Demand, forCluster, forOne } from './demand.ts';
+import { type Demand, forOne } from './demand.ts';
 import type { ChangedLabels, MirrorSelections } from './mirror-selections.ts';
 
 /** The right to read an environment with the requested view. */
@@ -55,7 +55,7 @@ export function readsMany({ namespace, names, options }: BatchGetRequest): reado
  * secret before the write is applied.
  *
  * A change of a label by which a mirror selects needs `reveal` too. Otherwise, a caller could send secrets to a target that it can
- * read.
+ * read. An emergency also depends on the state: see `requireEmergency`.
  */
 export function demandsOfWrite(request: WriteRequest, mirrors: MirrorSelections): readonly Demand[] {
   const namespace = namespaceOf(request);
@@ -80,7 +80,6 @@ export function demandsOfWrite(request: WriteRequest, mirrors: MirrorSelections)
     const verb = demand.case !== 'variable' ? 'list' : demand.value.demand.case === 'value' ? 'reveal' : 'read';
     demands.push(forOne(verb, namespace, writtenName(environment, `conditions[${at}].environment`)));
   }
-  if (request.emergency === true) demands.push(...forCluster('administer'));
   return demands;
 }
 

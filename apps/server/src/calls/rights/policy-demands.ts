@@ -1,7 +1,10 @@
+import { PolicySet } from '@env-cli/environments';
+import type { ReadTables } from '@env-cli/keyspace';
+
 import { invalid, Refused } from '../errors/refusal.ts';
 import { namespaceOf, scopeNames } from '../requests/requested-names.ts';
 import type { CallerRights } from './caller-rights.ts';
-import { type Demand, forAll, forScope, isFolder } from './demand.ts';
+import { type Demand, forAll, forCluster, forScope, isFolder } from './demand.ts';
 
 /** A rule tests the values in its scope, and findings show the result. Its author therefore needs `reveal`. */
 export function definesPolicy(
@@ -11,6 +14,16 @@ export function definesPolicy(
   if (policy === undefined) throw invalid('policy', 'is required');
   const scope = scopeNames(policy.scope, 'policy.scope');
   return [forScope('grant', namespaceOf(request), scope), forScope('reveal', namespaceOf(request), scope)];
+}
+
+/** The creator knows a token. An approver could otherwise submit as a listed pipeline, and approve its own change. */
+export function demandsOfPipelineToken(tables: ReadTables, service: string): readonly Demand[] {
+  const isListed = new PolicySet(tables)
+    .allProtections(tables)
+    .some(({ pipelines }) => pipelines?.includes(`service:${service}`));
+  const neededFor = 'a token of a service that a protection lists as a pipeline';
+  const nextStep = 'Ask an administrator to create the token';
+  return isListed ? forCluster('administer').map((demand) => ({ ...demand, neededFor, nextStep })) : [];
 }
 
 /** Whether a scope contains a name that the caller may read. */

@@ -152,12 +152,17 @@ const policies = {
 } as const satisfies Rules<typeof Policies>;
 
 const protections = {
-  put: { requires: administer, fields: { namespace: 'harmless', protections: 'harmless' } },
+  put: { requires: administer, fields: { namespace: 'harmless', protections: 'harmless', clearLists: 'harmless' } },
   delete: { requires: administer, fields: { namespace: 'harmless', scopes: 'harmless' } },
   list: {
     requires: (request) => [forSome('read', namespaceOf(request), '')],
     fields: { namespace: 'checked', environment: 'harmless', pageToken: 'harmless' },
   },
+  changes: {
+    requires: (request) => [forSome('read', namespaceOf(request), '')],
+    fields: { namespace: 'checked', afterVersion: 'harmless' },
+  },
+  check: { requires: 'identity', fields: { without: 'harmless' } },
 } as const satisfies Rules<typeof Protections>;
 
 const redactions = {

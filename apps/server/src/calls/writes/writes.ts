@@ -27,6 +27,7 @@ import type { VariableInputs } from '../requests/variable-inputs.ts';
 import type { AccessControl } from '../rights/access-control.ts';
 import type { CallerRights } from '../rights/caller-rights.ts';
 import type { Demands } from '../rights/demand.ts';
+import { requireEmergency } from '../rights/emergency-demands.ts';
 import { demandsOfWrite } from '../rights/environment-demands.ts';
 import { shownRefusal } from '../rights/shown-refusal.ts';
 import type { Secrets } from '../secrets/secrets.ts';
@@ -110,7 +111,10 @@ export class Writes {
   #startAll(context: CallContext, requests: readonly WriteRequest[], callbacks: WriteCallbacks): void {
     const knownSettings = this.#settings;
     const applyDecides = this.#secrets.seals && this.#member.view().featureLevel >= undeclaredLevel;
-    if (knownSettings !== undefined && !requests.some((request) => needsState(request, applyDecides))) {
+    if (
+      knownSettings !== undefined &&
+      !requests.some((request) => request.emergency === true || needsState(request, applyDecides))
+    ) {
       const inputs = new UndeclaredInputs(noVariables, knownSettings.hashKey);
       for (let at = 0; at < requests.length; at++) this.#start(context, requests[at]!, inputs, knownSettings, callbacks, at);
       return;
@@ -125,7 +129,7 @@ export class Writes {
         for (; started < requests.length; started++) {
           const request = requests[started]!;
           const inputs = this.#inputsOf(request, tables, featureLevel, settings);
-          if (restores(request)) this.#startRestore(context, request, inputs, settings, callbacks, started, tables);
+          if (dependsOnState(request)) this.#startOnState(context, request, inputs, settings, callbacks, started, tables);
           else this.#start(context, request, inputs, settings, callbacks, started);
         }
       })
@@ -194,6 +198,7 @@ export class Writes {
     { isAtCopy, checks }: { readonly isAtCopy: boolean; readonly checks: readonly ValueCheck[] },
   ): Preview & { readonly body: WriteBody } {
     const [settings, namespace] = [this.#settingsOf(tables), namespaceOf(request)];
+    requireEmergency(tables, rights, request);
     const present = new CurrentVariables(tables, request);
     const body = writeBodyOf(request, this.#inputsOf(request, tables, positionOf(tables).featureLevel, settings));
     const proposal = proposalOf(context, body, { namespace, session: null, reason: reasonOfWrite(request) }, rights.version);
@@ -213,8 +218,8 @@ export class Writes {
     return { ...preview, body: sealed };
   }
 
-  /** Starts a write whose rights also depend on the restored states. Never throws. */
-  #startRestore(
+  /** Starts a write whose rights also depend on the restored states, or on protections. Never throws. */
+  #startOnState(
     context: CallContext,
     request: WriteRequest,
     inputs: VariableInputs,
@@ -223,19 +228,21 @@ export class Writes {
     at: number,
     tables: ReadTables,
   ): void {
+    const { accessVersion } = readProgress(tables);
     try {
-      const rights = this.#access.rightsIn(tables, readProgress(tables).accessVersion, context.identity);
+      const rights = this.#access.rightsIn(tables, accessVersion, context.identity);
       // A caller without rights must learn nothing about the restored states.
       if (rights.isLimited) rights.require((mirrors) => demandsOfWrite(request, mirrors));
-      rights.require(() => demandsOfRestores(request, tables, this.#secretHistory.in(tables)));
+      if (restores(request)) rights.require(() => demandsOfRestores(request, tables, this.#secretHistory.in(tables)));
+      requireEmergency(tables, rights, request);
     } catch (error) {
       callbacks.failed(at, error);
       return;
     }
-    this.#start(context, request, inputs, settings, callbacks, at);
+    this.#start(context, request, inputs, settings, callbacks, at, request.emergency === true ? accessVersion : undefined);
   }
 
-  /** Starts one write. Never throws, and reports errors through `callbacks`. */
+  /** Starts one write. Never throws, and reports errors through `callbacks`. An emergency was checked on a state with `emergencyVersion`. */
   #start(
     context: CallContext,
     request: WriteRequest,
@@ -243,6 +250,7 @@ export class Writes {
     settings: ClusterSettings,
     callbacks: WriteCallbacks,
     at: number,
+    emergencyVersion?: number,
   ): void {
     try {
       if (request.home !== undefined) throw homeWithoutPlacement();
@@ -256,7 +264,7 @@ export class Writes {
       const rights = this.#access.rightsOf(context.identity);
       if (isPipelined && !rights.accepts(demands)) {
         this.#access.require(context.identity, demands).then(
-          () => this.#start(context, request, inputs, settings, callbacks, at),
+          () => this.#start(context, request, inputs, settings, callbacks, at, emergencyVersion),
           (denial: unknown) => callbacks.failed(at, denial),
         );
         return;
@@ -264,11 +272,11 @@ export class Writes {
       const metadata = { namespace, session: sessionUseOf(request.session), reason: reasonOfWrite(request) };
       requireProof(context, rights.version);
       const version = isPipelined ? rights.version : this.#checkedVersion(context, demands);
-      const proposal = proposalOf(context, body, metadata, version);
+      const proposal = proposalOf(context, body, metadata, emergencyVersion ?? version);
       // Check the values before they are hashed and encrypted.
       checkProposal(proposal, settings.limits);
       const sealed = sealedBody(body, namespace, this.#secrets, settings.hashKey);
-      this.#propose(context, sealed === body ? proposal : { ...proposal, body: sealed }, demands).then(
+      this.#propose(context, sealed === body ? proposal : { ...proposal, body: sealed }, demands, request).then(
         (done) => callbacks.done(at, done),
         (error: unknown) => callbacks.failed(at, error),
       );
@@ -287,10 +295,10 @@ export class Writes {
     return rights.version;
   }
 
-  #propose(context: CallContext, proposal: Proposal, demands: Demands): Promise<ProposalResult> {
+  #propose(context: CallContext, proposal: Proposal, demands: Demands, write?: WriteRequest): Promise<ProposalResult> {
     return propose(this.#services, proposal, {
       deadline: context.deadline,
-      checkAgain: (appliedIndex) => this.#checkAgain(context, demands, appliedIndex),
+      checkAgain: (appliedIndex) => this.#checkAgain(context, demands, appliedIndex, write),
       resultOf: (applied) => {
         context.applied = applied;
         if (!setsOnlyHashedValues(proposal.body)) this.#plainIndex = Math.max(this.#plainIndex, applied.appliedIndex);
@@ -301,14 +309,19 @@ export class Writes {
     });
   }
 
-  async #checkAgain(context: CallContext, demands: Demands, appliedIndex: number): Promise<number> {
+  async #checkAgain(context: CallContext, demands: Demands, appliedIndex: number, write?: WriteRequest): Promise<number> {
     await this.#access.refresh('any', appliedIndex);
     // The change can also have blocked the caller.
     const refused = context.refusalOfProof();
     if (refused !== null) throw refused;
     const rights = this.#access.rightsOf(context.identity);
     rights.require(demands);
-    return rights.version;
+    if (write?.emergency !== true) return rights.version;
+    return await this.#member.read({ freshness: { kind: 'any' }, appliedIndex, deadline: context.deadline }, (tables) => {
+      const { accessVersion } = readProgress(tables);
+      requireEmergency(tables, this.#access.rightsIn(tables, accessVersion, context.identity), write);
+      return Math.min(accessVersion, rights.version);
+    });
   }
 
   #settingsFor({ deadline }: CallContext): Promise<ClusterSettings> {
@@ -341,7 +354,12 @@ interface ClusterSettings {
 }
 
 function needsNewestState(request: WriteRequest): boolean {
-  return comparesValue(request) || keepsValues(request) || restores(request);
+  return comparesValue(request) || keepsValues(request) || dependsOnState(request);
+}
+
+/** Whether the rights for a write depend on more than the rules. */
+function dependsOnState(request: WriteRequest): boolean {
+  return request.emergency === true || restores(request);
 }
 
 function proposalOf(context: CallContext, body: CommandBody, metadata: CommandMetadata, version: number): Proposal {

@@ -35,6 +35,7 @@ import { AccessControl } from '../../calls/rights/access-control.ts';
 import type { CallerRights } from '../../calls/rights/caller-rights.ts';
 import type { Demand } from '../../calls/rights/demand.ts';
 import { idOfToken, issuerMessageOf, limitMessageOf, settingsOf } from '../../calls/rights/issuer-messages.ts';
+import { demandsOfPipelineToken } from '../../calls/rights/policy-demands.ts';
 import { TokenProofs } from '../../calls/rights/token-proofs.ts';
 import { Writes } from '../../calls/writes/writes.ts';
 import { MEMBER, type Member } from '../../member/member.ts';
@@ -77,12 +78,17 @@ export class TokensController {
     };
     const { access } = this;
     const attempt = async (): Promise<{ readonly header: Header }> => {
-      const rights = await this.#read(context, 'strong', (snapshot) => snapshot.rights);
+      const [rights, ofPipeline] = await this.#read(
+        context,
+        'strong',
+        (snapshot) => [snapshot.rights, demandsOfPipelineToken(snapshot.tables, token.service)] as const,
+      );
       const required = (): void => {
         const newest = access.rightsOf(context.identity);
-        newest.require(() => [{ verb: 'grant', reach: 'one', ...placeOfService(token) }]);
+        newest.require(() => [{ verb: 'grant', reach: 'one', ...placeOfService(token) }, ...ofPipeline]);
         requireCreation(newest, token);
       };
+      rights.require(() => ofPipeline);
       requireCreation(rights, token);
       const hasEveryRight = !rights.isLimited || rights.granted.lastingUntil(untilMs).allowsCluster('administer');
       return await this.#change(

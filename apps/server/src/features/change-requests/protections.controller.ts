@@ -1,8 +1,21 @@
-import { isInScope, isSchemaHead, PolicySet, type Protection, unauthenticatedPrincipal } from '@env-cli/environments';
+import type { MessageInitShape } from '@bufbuild/protobuf';
+import { timestampFromMs } from '@bufbuild/protobuf/wkt';
+import {
+  hasLevel6Lists,
+  isInScope,
+  isSchemaHead,
+  PolicySet,
+  type Protection,
+  readProtectionChanges,
+  unauthenticatedPrincipal,
+} from '@env-cli/environments';
 import { awaitProtectedCopies, requireProtectableCopies } from '@env-cli/federation';
 import {
   type Protection as ProtectionMessage,
   Protections,
+  type ProtectionsChangesRequest,
+  type ProtectionSchema,
+  type ProtectionsCheckRequest,
   type ProtectionsDeleteRequest,
   type ProtectionsListRequest,
   type ProtectionsPutRequest,
@@ -12,24 +25,30 @@ import { GrpcMethod } from '@nestjs/microservices';
 
 import type { CallContext } from '../../calls/admission/call-context.ts';
 import { decodePageToken, encodePageToken, type PageScope } from '../../calls/cursors/page-token.ts';
-import { Refused } from '../../calls/errors/refusal.ts';
+import { invalid, Refused } from '../../calls/errors/refusal.ts';
 import { waitEndOf } from '../../calls/reads/known-federation.ts';
 import { Reads } from '../../calls/reads/reads.ts';
 import { issuerOf } from '../../calls/reads/snapshot.ts';
+import { natural } from '../../calls/requests/integers.ts';
 import { environmentName, namespaceOf } from '../../calls/requests/requested-names.ts';
 import type { Encoded } from '../../calls/requests/service-definition.ts';
 import { responseOf } from '../../calls/responses/response.ts';
+import { AccessControl } from '../../calls/rights/access-control.ts';
+import { forScope } from '../../calls/rights/demand.ts';
+import { demandsOfEmergency } from '../../calls/rights/emergency-demands.ts';
 import { seesScope } from '../../calls/rights/policy-demands.ts';
 import { Writes } from '../../calls/writes/writes.ts';
 import { MEMBER, type Member } from '../../member/member.ts';
 import { quickSurvey } from '../regions/status/federation-view.ts';
 import { requireProtectedSources } from './protected-sources.ts';
+import { ProtectionsCheck } from './protections-check.ts';
 
 const { typeName: service, method } = Protections;
 const strong = { freshness: { kind: 'strong' }, appliedIndex: 0 } as const;
 
 /** This many protections of the largest size fit into a response. */
 const pageProtectionsMax = 100;
+const problemsMax = 1_000;
 
 /** The gRPC service `envcli.v1.Protections`. */
 @Controller()
@@ -38,6 +57,7 @@ export class ProtectionsController {
     @Inject(MEMBER) private readonly member: Member,
     @Inject(Reads) private readonly reads: Reads,
     @Inject(Writes) private readonly writes: Writes,
+    @Inject(AccessControl) private readonly access: AccessControl,
   ) {}
 
   @GrpcMethod(service, 'Put')
@@ -49,9 +69,17 @@ export class ProtectionsController {
     if (context.principal === unauthenticatedPrincipal && !put.every(({ isSelfApproved }) => isSelfApproved))
       throw new Refused({ code: 'protection-without-tls' });
     const replaces = await this.reads.readLocal(context, strong, ({ tables }) => {
-      const policies = new PolicySet(tables);
+      const check = new ProtectionsCheck(tables, this.access.rules);
+      check.requireTrustedTokens(put);
+      const { policies } = check;
       const presentOf = ({ scope }: Protection) =>
         policies.protectionsOf(tables, namespace, scope).find((each) => each.scope === scope);
+      const at = put.map((each) => [each, presentOf(each) ?? each].map(hasLevel6Lists)).findIndex(([has, had]) => had && !has);
+      if (at >= 0 && !request.clearLists)
+        throw invalid(
+          `protections[${at}].scope`,
+          'has a protection with names for emergencies or with pipelines, which this call would remove. Use a client of version 0.6.0 or newer, and repeat the names or set clear_lists',
+        );
       return put.some((each) => ![undefined, JSON.stringify(each)].includes(JSON.stringify(presentOf(each))));
     });
     await requireProtectedSources(this.reads, context, namespace, put);
@@ -87,23 +115,76 @@ export class ProtectionsController {
         .filter((head) => (environment === '' || isInScope(head.scope, environment)) && seesScope(rights, namespace, head.scope));
       const page = heads.slice(0, pageProtectionsMax).map((head) => policies.policy(tables, head) as Protection);
       return responseOf(method.list.output, header, {
-        protections: page.map(({ approvers, authors, exempt, isSelfApproved, ...rest }) => ({
-          scope: rest.scope,
-          approvals: rest.approvals,
-          approvers: [...approvers],
-          authors: [...authors],
-          exempt: [...exempt],
-          selfApproval: isSelfApproved,
-        })),
+        protections: page.map(messageOf),
+        emergencyAllowed:
+          environment !== '' &&
+          seesScope(rights, namespace, environment) &&
+          rights.allowsAll(() => demandsOfEmergency(tables, rights, namespace, [environment])),
         nextPageToken:
           page.length < heads.length ? encodePageToken(issuer, scope, { revision: 0, after: page.at(-1)!.scope }) : '',
       });
     });
   }
+
+  @GrpcMethod(service, 'Changes')
+  changes(request: ProtectionsChangesRequest, context: CallContext): Promise<Encoded> {
+    return this.reads.readLocal(context, strong, ({ tables, rights, header }) => {
+      const [namespace, after] = [namespaceOf(request), natural(request.afterVersion, 'after_version')];
+      const { changes, version: newest, forgottenVersion } = readProtectionChanges(tables, after, pageProtectionsMax);
+      const version = changes.at(-1)?.version ?? newest;
+      return responseOf(method.changes.output, header, {
+        changes: changes
+          .filter((each) => each.namespace === namespace && seesScope(rights, namespace, each.scope))
+          .map((each) => ({
+            version: BigInt(each.version),
+            time: timestampFromMs(each.timeMs),
+            principal: each.principal,
+            scope: each.scope,
+            ...(each.protection !== null && { protection: messageOf(each.protection) }),
+            created: each.isNew,
+          })),
+        version: BigInt(version),
+        more: version < newest,
+        forgottenVersion: BigInt(forgottenVersion),
+      });
+    });
+  }
+
+  @GrpcMethod(service, 'Check')
+  check({ without }: ProtectionsCheckRequest, context: CallContext): Promise<Encoded> {
+    return this.reads.readLocal(context, strong, ({ tables, rights, header }) => {
+      const check = new ProtectionsCheck(tables, this.access.rules, without);
+      // A problem shows the rights of other identities.
+      const sees = (namespace: string, scope: string): boolean =>
+        rights.granted.allowsCluster('audit') || rights.allowsAll(() => [forScope('grant', namespace, scope)]);
+      const problems = check.policies.heads.flatMap((head) => {
+        const { namespace, scope } = head;
+        if (isSchemaHead(head) || !sees(namespace, scope)) return [];
+        const found = check.problemsOf(namespace, check.policies.policy(tables, head) as Protection);
+        return found.map((each) => ({ namespace, scope, ...each }));
+      });
+      return responseOf(method.check.output, header, { problems: problems.slice(0, problemsMax) });
+    });
+  }
+}
+
+function messageOf(protection: Protection): MessageInitShape<typeof ProtectionSchema> {
+  const { scope, approvals, isSelfApproved, approvers, authors, exempt, emergency = [], pipelines = [] } = protection;
+  return {
+    scope,
+    approvals,
+    selfApproval: isSelfApproved,
+    approvers: [...approvers],
+    authors: [...authors],
+    exempt: [...exempt],
+    emergency: [...emergency],
+    pipelines: [...pipelines],
+  };
 }
 
 /** The order of the names must not change the protection, because that would make its requests outdated. */
-function protectionOf({ scope, approvals, selfApproval, approvers, authors, exempt }: ProtectionMessage): Protection {
+function protectionOf(message: ProtectionMessage): Protection {
+  const { scope, approvals, selfApproval, approvers, authors, exempt, emergency, pipelines } = message;
   return {
     kind: 'protection',
     name: '',
@@ -113,6 +194,7 @@ function protectionOf({ scope, approvals, selfApproval, approvers, authors, exem
     approvers: sorted(approvers),
     authors: sorted(authors),
     exempt: sorted(exempt),
+    ...(emergency.length + pipelines.length > 0 && { emergency: sorted(emergency), pipelines: sorted(pipelines) }),
   };
 }
 

@@ -45,6 +45,7 @@ import { natural } from '../../calls/requests/integers.ts';
 import { defaultNamespace } from '../../calls/requests/requested-names.ts';
 import type { Encoded } from '../../calls/requests/service-definition.ts';
 import { responseOf } from '../../calls/responses/response.ts';
+import { requireReviewOfEmergency } from '../../calls/rights/emergency-demands.ts';
 import type { Keyring } from '../../calls/secrets/keyring.ts';
 import { KEYRING } from '../../calls/secrets/open-secrets.ts';
 import { Writes } from '../../calls/writes/writes.ts';
@@ -190,6 +191,8 @@ export class ClusterController {
     }));
     if (clear.length > clearMax)
       throw invalid('clear', `names ${clear.length} alarms, but at most ${clearMax} can be cleared at once`);
+    if (clear.some(({ alarm }) => alarm === 'emergency-write'))
+      await this.reads.readLocal(context, { freshness: { kind: 'strong' }, appliedIndex: 0 }, requireReviewOfEmergency);
     let appliedIndex = 0;
     for (const body of clear) {
       const frame = { namespace: defaultNamespace, session: null, reason: '' };

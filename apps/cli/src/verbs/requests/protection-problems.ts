@@ -1,0 +1,32 @@
+import type { Client, ProtectionProblem } from '@env-cli/client';
+
+import { type Io, printMessage } from '../../output/io.ts';
+import { formatLinkScope } from '../../output/link-text.ts';
+import { oneLine } from '../../output/text.ts';
+
+/** A sentence without its final stop. */
+export function problemText({ namespace, scope, problem }: ProtectionProblem): string {
+  const place = `${formatLinkScope(scope)}${namespace === 'default' ? '' : ` in the namespace ${namespace}`}`;
+  return oneLine(`The protection of ${place} has a problem: ${problem}`);
+}
+
+/**
+ * Warnings about names in protections that cannot do their part. `without` counts as blocked. It never throws, because its callers have
+ * already made their change.
+ */
+export async function protectionWarnings({ protections }: Client, without = ''): Promise<string[]> {
+  try {
+    const lines = (await protections.check({ without })).map((problem) => `${problemText(problem)}.`);
+    return lines.length === 0 ? [] : [...lines, "Correct the grants, or repeat 'env-cli protect' with other names."];
+  } catch (error) {
+    // Members of 0.5.0 have no such check, and a caller can have revoked its own last right.
+    const { code } = error as { readonly code?: string };
+    return code === 'UNIMPLEMENTED' || code === 'PERMISSION_DENIED'
+      ? []
+      : ["The protections were not checked. Run 'env-cli doctor'."];
+  }
+}
+
+export async function printWarnings(io: Io, warnings: readonly string[]): Promise<void> {
+  for (const warning of warnings) await printMessage(io, warning);
+}

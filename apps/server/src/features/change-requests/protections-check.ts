@@ -1,0 +1,131 @@
+import { type AccessRules, isCertificateName, listTokens, type Rights, type ServiceToken } from '@env-cli/access';
+import { isGroup, obstacleOfEmergency, PolicySet, type Protection } from '@env-cli/environments';
+import type { ReadTables } from '@env-cli/keyspace';
+
+import { invalid } from '../../calls/errors/refusal.ts';
+import { isFolder } from '../../calls/rights/demand.ts';
+
+/** Tokens of one service that a check reads. */
+const tokensMax = 1_000;
+const servicePrefix = 'service:';
+
+export interface ProtectionProblem {
+  readonly subject: string;
+  readonly problem: string;
+}
+
+/** Compares the names in protections with the access rules of one state. It reports only what is certain. */
+export class ProtectionsCheck {
+  readonly #tables: ReadTables;
+  readonly #rules: AccessRules;
+  readonly #without: string;
+  readonly policies: PolicySet;
+
+  /** `without` is a principal that counts as blocked. */
+  constructor(tables: ReadTables, rules: AccessRules, without = '') {
+    this.#tables = tables;
+    this.#rules = rules;
+    this.#without = without;
+    this.policies = new PolicySet(tables);
+  }
+
+  problemsOf(namespace: string, protection: Protection): ProtectionProblem[] {
+    const { scope, approvers, emergency = [], pipelines = [] } = protection;
+    const unusable = flawed(approvers, (subject) => this.#flawOf(subject, 'read', namespace, scope));
+    const usable = approvers.filter((name) => !unusable.some(({ subject }) => subject === name));
+    return [
+      ...unusable.map(({ subject, problem }) => ({
+        subject,
+        problem: `the approver ${subject} ${problem}${consequenceOf(protection, usable)}`,
+      })),
+      ...flawed(emergency, (subject) => {
+        const flaw = this.#flawOf(subject, 'write', namespace, scope) ?? this.#omission(subject, namespace, scope);
+        return flaw && `${subject} cannot make an emergency write, because it ${flaw}`;
+      }),
+      ...flawed(pipelines, (subject) => {
+        const [token] = this.#untrustedTokensOf(subject);
+        return token === undefined ? null : textOf(subject, token);
+      }),
+    ];
+  }
+
+  /** Throws `Refused` if a service that becomes a pipeline has a token that a person other than an administrator knows. */
+  requireTrustedTokens(put: readonly Protection[]): void {
+    for (const [at, { pipelines = [] }] of put.entries())
+      for (const subject of pipelines) {
+        const [token] = this.#untrustedTokensOf(subject);
+        if (token !== undefined) throw invalid(`protections[${at}].pipelines`, `is refused: ${textOf(subject, token)}`);
+      }
+  }
+
+  #untrustedTokensOf(subject: string): ServiceToken[] {
+    if (!subject.startsWith(servicePrefix) || this.#rules.mode === 'off') return [];
+    const service = { names: subject.slice(servicePrefix.length), isPrefix: false };
+    return listTokens(this.#tables, [service], { after: null, limit: tokensMax }).filter(
+      ({ untilMs, madeBy }) => untilMs > Date.now() && !this.#possibleRightsOf(madeBy).allowsCluster('administer'),
+    );
+  }
+
+  #flawOf(subject: string, verb: 'read' | 'write', namespace: string, scope: string): string | null {
+    if (subject === this.#without || this.#rules.limitOf(subject)?.blocked === true) return 'is blocked';
+    const issuer = issuerOf(subject);
+    if (issuer !== null && !this.#rules.issuers.some(({ name }) => name === issuer))
+      return 'belongs to no issuer of this cluster';
+    // The members of a group can have grants of their own.
+    if (this.#rules.mode === 'off' || isGroup(subject)) return null;
+    const [rights, place] = [this.#possibleRightsOf(subject), { namespace, name: scope }];
+    const isAllowed = isFolder(scope) ? rights.scopesOf(verb, place).length > 0 : rights.allows(verb, place);
+    return isAllowed ? null : `has no grant to ${verb} there`;
+  }
+
+  /** Another protection that an emergency must pass too. A person can be in the groups that it lists. */
+  #omission(subject: string, namespace: string, scope: string): string | null {
+    if (isGroup(subject)) return null;
+    const { policies } = this;
+    const groups = groupsAmong(
+      subject,
+      policies.allProtections(this.#tables).flatMap(({ emergency = [] }) => emergency),
+    );
+    const found = obstacleOfEmergency({ tables: this.#tables, policies, namespace }, [scope], { principal: subject, groups });
+    if (found?.kind !== 'unlisted') return null;
+    return `is not listed in the protection of ${found.isDependent ? 'a dependent' : found.protection.scope || 'the whole namespace'}`;
+  }
+
+  /** Only the issuer knows the groups of a person, so it counts as a member of all of them. */
+  #possibleRightsOf(principal: string): Rights {
+    const subjects = this.#rules.grants.map(({ subject }) => subject);
+    return this.#rules.rightsOf({ principal, groups: groupsAmong(principal, subjects) }, Date.now());
+  }
+}
+
+function flawed(subjects: readonly string[], flawOf: (subject: string) => string | null): ProtectionProblem[] {
+  return subjects.flatMap((subject) => {
+    const problem = flawOf(subject);
+    return problem === null ? [] : [{ subject, problem }];
+  });
+}
+
+/** Null for a name that no issuer proves. */
+function issuerOf(subject: string): string | null {
+  if (isGroup(subject)) return subject.slice('group:'.length).split('/')[0]!;
+  const kind = subject.split(':')[0]!;
+  return isCertificateName(subject) || kind === 'service' || kind === 'spiffe' ? null : kind;
+}
+
+/** The groups among some subjects that the issuer of a principal could assert. */
+function groupsAmong(principal: string, subjects: readonly string[]): string[] {
+  const issuer = issuerOf(principal);
+  const groups = issuer === null ? [] : subjects.filter((subject) => isGroup(subject) && issuerOf(subject) === issuer);
+  return [...new Set(groups)].map((subject) => subject.slice('group:'.length));
+}
+
+function consequenceOf({ approvals }: Protection, usable: readonly string[]): string {
+  if (usable.some(isGroup) || usable.length > approvals) return '';
+  return usable.length < approvals
+    ? ', so no request can get its approvals'
+    : `, so a request of ${usable.join(' or ')}, or of an author that is not listed, cannot get its approvals`;
+}
+
+function textOf(subject: string, { id, madeBy }: ServiceToken): string {
+  return `${madeBy} is no administrator, and can act as the pipeline ${subject} with a token that it created. Create a new token as an administrator, and run 'env-cli token delete ${id}'`;
+}
