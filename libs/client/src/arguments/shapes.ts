@@ -481,6 +481,7 @@ const alarmKindShape: Shape = {
     'frozen',
     'mirror-abandoned',
     'mirror-fenced',
+    'protected-mirror-changed',
     'protection-changed',
     'space-low',
     'state-disagreed',
@@ -917,7 +918,12 @@ const protectionShape: Shape = {
     'authors?': { items: 'string' },
     'exempt?': { items: 'string' },
     'selfApproval?': 'boolean',
+    'emergency?': { items: 'string' },
+    'pipelines?': { items: 'string' },
   },
+};
+const protectOptionsShape: Shape = {
+  properties: { 'clearLists?': 'boolean', 'namespace?': 'string', 'timeoutMs?': 'limit', 'signal?': 'signal' },
 };
 const protectionListOptionsShape: Shape = {
   properties: { 'environment?': 'string', 'namespace?': 'string', 'timeoutMs?': 'limit', 'signal?': 'signal' },
@@ -1481,9 +1487,16 @@ export const methodSignatures = {
     wait: { rejects: true, parameters: { 'options?': mirrorWaitOptionsShape } },
   },
   Protections: {
-    put: { rejects: true, parameters: { protections: { items: protectionShape }, 'options?': callOptionsShape } },
+    put: { rejects: true, parameters: { protections: { items: protectionShape }, 'options?': protectOptionsShape } },
     delete: { rejects: true, parameters: { scopes: { items: 'string' }, 'options?': callOptionsShape } },
     list: { rejects: false, parameters: { 'options?': protectionListOptionsShape } },
+    changes: { rejects: true, parameters: { afterVersion: 'count', 'options?': callOptionsShape } },
+    check: {
+      rejects: true,
+      parameters: {
+        'options?': { properties: { 'namespace?': 'string', 'timeoutMs?': 'limit', 'signal?': 'signal', 'without?': 'string' } },
+      },
+    },
   },
   Regions: {
     list: { rejects: true, parameters: { 'options?': callOptionsShape } },
