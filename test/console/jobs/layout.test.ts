@@ -83,6 +83,37 @@ describeWhere('the space for the variables in the console', chromiumMissing, () 
     }
   });
 
+  test('on a phone, a folder shows the whole name of a variable, and its value in each environment below it', async () => {
+    const name = 'NEXT_PUBLIC_SUPABASE_DATABASE_URL';
+    for (const each of ['dev', 'staging', 'prod'])
+      await stage.admin.environments.create(`site/${each}`, {
+        variables: {
+          [name]: `https://${each}.example.com`,
+          SESSION_KEY: { value: `${each}-not-real`, secret: true },
+          WORKERS: '4',
+        },
+      });
+    const visitor = await stage.holder('developer', 'site/');
+    const [row, grid] = [visitor.row(name), visitor.page.getByRole('grid')];
+    await visitor.onPhone(async () => {
+      await row.getByText('https://prod').waitFor();
+      await visitor.inspect('folder');
+      expect(await row.locator('.name .clipped').evaluate((part) => part.scrollWidth - part.clientWidth)).toBe(0);
+      const values = await row.locator('code.value').all();
+      expect(await Promise.all(values.map((value) => overhangOf(value, grid)))).toEqual([0, 0, 0]);
+      expect(await overhangOf(row.getByRole('gridcell').last(), row)).toBe(0);
+      const [box, next] = [(await row.boundingBox())!, (await visitor.row('SESSION_KEY').boundingBox())!];
+      expect(next.y).toBe(box.y + box.height);
+      await row.getByText('https://prod').dblclick();
+      await visitor.page.keyboard.insertText('https://example.com');
+      await visitor.inspect('folder-edit');
+      await visitor.press('Enter');
+    });
+    expect((await visitor.page.getByLabel('Pending changes').locator('code.name').last().boundingBox())!.height).toBeLessThan(30);
+    await visitor.save();
+    expect(await stage.stored('site/prod')).toMatchObject({ [name]: 'https://example.com' });
+  });
+
   test('on a phone, a protection and its requests do not push the table down', async () => {
     await stage.admin.protections.put([{ scope: 'checkout/qa', selfApproval: true }]);
     const visitor = await stage.holder('developer', 'checkout/qa');

@@ -94,7 +94,7 @@ describeWhere('the rename of a variable in the console', chromiumMissing, () => 
     await until(() => readFileSync(join(directory, 'app/prod.env'), 'utf8').includes('DB_HOST=prod'), 30_000);
   });
 
-  test('the review of a rename shows a masked template that keeps its result, and a refusal starts as a sentence', async () => {
+  test('the review of a rename shows a masked template that keeps its result, and names whom to ask if a schema refuses', async () => {
     const variables = { HOST: 'db', KEY: secret('key'), PORT: '1', URL: { template: '${KEY}@${HOST}' } };
     await stage.admin.environments.create('masked', { variables });
     await stage.admin.schemas.put({ name: 'masked', scope: 'masked', variables: { PORT: { required: true } } });
@@ -103,7 +103,47 @@ describeWhere('the rename of a variable in the console', chromiumMissing, () => 
     await visitor.sees('same value');
     await visitor.press('Escape');
     await review(visitor, 'PORT', 'HTTP_PORT');
-    expect(await visitor.page.getByRole('dialog').getByRole('alert').textContent()).toMatch(/^The schema masked rejects/);
+    await visitor.sees('has a rule for PORT, and refuses the rename. To rename the rule too, ask a maintainer of masked');
+    expect(await visitor.button('Rename').getAttribute('aria-disabled')).toBe('true');
+    expect(await visitor.page.getByRole('checkbox', { name: 'Rename the rule too' }).count()).toBe(0);
+  });
+
+  test('the rule of a required variable follows its rename, and returns if the write is refused', async () => {
+    const { environments, schemas } = stage.admin;
+    for (const name of ['dev', 'prod']) await environments.create(`ruled/${name}`, { variables: { DB_USER: name } });
+    await schemas.put({
+      name: 'ruled',
+      scope: 'ruled/',
+      closed: true,
+      variables: { DB_USER: { required: true, pattern: '[a-z]+' } },
+    });
+    const rules = async () => (await schemas.list({ name: 'ruled' }).pages().next()).value!.items[0]!.variables;
+    const before = await rules();
+    const visitor = await stage.holder('maintainer', 'ruled/');
+    await visitor.visit('/environments/ruled/dev');
+    await visitor.sees('Last change');
+    await review(visitor, 'DB_USER', 'DB_LOGIN');
+    await visitor.sees('DB_USER keeps an optional copy');
+    await visitor.inspect('rename-rule');
+    await visitor.tick('Rename the rule too');
+    await visitor.sees('and refuses the rename');
+    await visitor.tick('Rename the rule too');
+    await environments.set('ruled/dev', { DB_USER: 'late' });
+    await visitor.push('Rename');
+    await visitor.sees('nothing was renamed');
+    expect(await rules()).toEqual(before);
+    await visitor.push('Review');
+    await visitor.push('Rename');
+    await visitor.sees('Renamed DB_USER to DB_LOGIN.');
+    expect(await stage.stored('ruled/dev')).toEqual({ DB_LOGIN: 'late' });
+    expect(await rules()).toEqual({ DB_LOGIN: before['DB_USER'], DB_USER: { pattern: '[a-z]+' } });
+
+    await visitor.visit('/environments/ruled/prod');
+    await visitor.row('DB_LOGIN').getByText('Required').waitFor();
+    await review(visitor, 'DB_USER', 'DB_LOGIN');
+    await visitor.push('Rename');
+    await visitor.page.getByRole('dialog').waitFor({ state: 'detached' });
+    expect([await stage.stored('ruled/prod'), await rules()]).toEqual([{ DB_LOGIN: 'prod' }, { DB_LOGIN: before['DB_USER'] }]);
   });
 
   test('a temporary value and a pending change prevent a rename', async () => {

@@ -16,6 +16,7 @@ import { Age, Light, Tag } from '../controls/labels.tsx';
 import { NameInput } from '../controls/name-input.tsx';
 import { Page, Table } from '../controls/page.tsx';
 import { Allowed, Empty, Failure, Loaded } from '../controls/states.tsx';
+import { Protections } from '../requests/protections.tsx';
 import { GrantDialog, rolesByPower, scopeOf, SubjectInput } from './grant-dialogs.tsx';
 import { Grants } from './grants.tsx';
 import { Tokens } from './tokens.tsx';
@@ -28,6 +29,7 @@ export function AccessPage(): ReactNode {
       tags={<Tag tone={mode === AccessMode.ON ? 'good' : 'warn'}>access control: {enumName(AccessMode, mode)}</Tag>}
       tabs={{
         Grants: <Grants />,
+        Protections: <Protections scope="" />,
         Denials: (
           <Allowed missing={missing('audit')}>
             <Denials />

@@ -3,7 +3,7 @@ import { keepPreviousData, useQuery } from '@tanstack/react-query';
 
 import { namespace } from '../base/place.ts';
 import { api } from './clients.ts';
-import { lastIdentity, useIdentity, useMissingRight } from './identity.ts';
+import { lastIdentity, useMissingRight } from './identity.ts';
 import { allPages, queries, slowPollMs } from './queries.ts';
 import { needsRequest } from './request-rules.ts';
 
@@ -26,12 +26,6 @@ export function useProtections(names: readonly string[]): readonly Protection[] 
     retry: false,
   });
   return data;
-}
-
-/** Returns whether the user's write to some of these environments must be a request. It defaults to all of them. */
-export function useNeedsRequest(names: readonly string[]): (written?: readonly string[]) => boolean {
-  const [protections, { principal }] = [useProtections(names), useIdentity().data!];
-  return (written = names) => needsRequest(protections, principal, written);
 }
 
 /** Reads the protections on screen again. Returns whether the buttons then offer a request for this environment. */

@@ -19,7 +19,7 @@ import { isTemporary, problemOf } from './problem.ts';
 import { requestAction, rereadProtections } from './protections.ts';
 import { queries } from './queries.ts';
 import { rereadRequests } from './requests.ts';
-import { returnNotes, watchReturns } from './return-notes.ts';
+import { watchReturns } from './return-notes.ts';
 
 export type OperationInit = MessageInitShape<typeof OperationSchema>;
 export type ActionInit = NonNullable<OperationInit['action']>;
@@ -37,18 +37,27 @@ export interface Write {
   readonly atomic?: true;
   /** Whether the write is submitted for approval. It must agree with the title of the button that the user has chosen. */
   readonly isRequest: boolean;
+  /** Whether the write passes the protections without an approval. */
+  readonly isEmergency?: boolean;
 }
+
+/** A change had no response, so it can have happened. */
+export class UnknownOutcome extends Error {}
 
 /** The result of the last submission, until the next write or edit. */
 export const submitted = new Store<ChangeRequestsSubmitResponse | null>(null);
 
+/** The warnings of the last write. They stay until the next write, because a write can lead to another screen. */
+export const writeNotes = new Store<readonly string[]>([]);
+
 /** Earlier members refuse fields that they do not know, so the request has only those that it needs. */
-export function requestOf({ home, freezes, ...content }: Omit<Write, 'isRequest'>): WriteRequest {
+export function requestOf({ home, freezes, isEmergency, ...content }: Omit<Write, 'isRequest'>): WriteRequest {
   return create(WriteRequestSchema, {
     namespace,
     ...content,
     ...(home === '' ? {} : { home }),
     ...(freezes === true && { freezeDependents: true }),
+    ...(isEmergency === true && { emergency: true }),
   });
 }
 
@@ -58,7 +67,7 @@ const retryPauseMs = 500;
 /** The only way of the console to change an environment. Returns null for a request, whose result is in {@link submitted}. */
 export async function write({ isRequest, ...content }: Write): Promise<WriteResponse | null> {
   submitted.set(null);
-  returnNotes.set([]);
+  writeNotes.set([]);
   try {
     if (!isRequest) return await applyAndNote(content);
     submitted.set(await submit(content));
@@ -66,7 +75,7 @@ export async function write({ isRequest, ...content }: Write): Promise<WriteResp
   } catch (error) {
     // A refusal can have a cause that is newer than the preview on screen.
     void queries.invalidateQueries({ queryKey: ['effects'] });
-    throw await withNextStep(error, isRequest);
+    throw await withNextStep(error, isRequest, content.isEmergency);
   } finally {
     // A write can make requests outdated.
     rereadRequests();
@@ -77,10 +86,12 @@ const inOtherRegion = (home: string): string =>
   `Nothing was stored. Submit the request in the console of the home region ${home}.`;
 
 /** The advice of the cluster for these refusals is for the command line. If a protection has changed, the button gets its other title. */
-async function withNextStep(cause: unknown, isRequest: boolean): Promise<unknown> {
+async function withNextStep(cause: unknown, isRequest: boolean, isEmergency = false): Promise<unknown> {
   const { reason, metadata } = problemOf(cause);
   const { environment = '', home = '' } = metadata;
   if (reason === 'NOT_HOME' && isRequest) return new Error(inOtherRegion(home), { cause });
+  if (reason === 'NOT_HOME' && isEmergency)
+    return new Error(`Nothing was saved. Make the emergency write in the console of the home region ${home}.`, { cause });
   if (reason !== 'PROTECTED' && reason !== 'NOT_PROTECTED') return cause;
   const isOffered = await rereadProtections(environment);
   if (isRequest) return new Error(`${environment} is no longer protected. You can make the change without a request.`, { cause });
@@ -106,7 +117,8 @@ async function applyAndNote(content: Omit<Write, 'isRequest'>): Promise<WriteRes
     namesOf(content.operations.filter(({ action }) => action?.case === 'restore')),
   );
   const response = await apply(content);
-  await report();
+  const alarm = 'This emergency write has raised an alarm, which stays until an operator clears it.';
+  writeNotes.set([...(content.isEmergency ? [alarm] : []), ...(await report())]);
   return response;
 }
 
@@ -145,7 +157,7 @@ export function writeIfUnchanged(
   seen: Shown,
   actions: readonly ActionInit[],
   reason: string,
-  { freezes = false, isRequest }: Pick<Write, 'freezes' | 'isRequest'>,
+  { freezes = false, isRequest, isEmergency = false }: Pick<Write, 'freezes' | 'isRequest' | 'isEmergency'>,
 ): Promise<WriteResponse | null> {
   const { name: environment, home } = seen;
   return write({
@@ -155,6 +167,7 @@ export function writeIfUnchanged(
     home,
     freezes,
     isRequest,
+    isEmergency,
   });
 }
 
@@ -175,7 +188,7 @@ async function retriedChange<Result>(call: () => Promise<Result>, doubt: string)
   } catch (error) {
     const { reason, message } = problemOf(error);
     if (!mayBeApplied || reason === 'CONDITION_FAILED' || reason === 'REPLAYED_REFUSAL') throw error;
-    throw new Error(`${doubt} The last attempt failed: ${message}`, { cause: error });
+    throw new UnknownOutcome(`${doubt} The last attempt failed: ${message}`, { cause: error });
   }
 }
 

@@ -5,10 +5,16 @@ import { Store } from './store.ts';
 export const isTabVisible = new Store(!document.hidden);
 document.addEventListener('visibilitychange', () => isTabVisible.set(!document.hidden));
 
+function isBelow(widthPx: number): Store<boolean> {
+  const query = matchMedia(`(width < ${widthPx}px)`);
+  const store = new Store(query.matches);
+  query.addEventListener('change', () => store.set(query.matches));
+  return store;
+}
+
 /** Below this width, the navigation and the panel are overlays. The styles have the same number. */
-const narrow = matchMedia('(width < 1100px)');
-export const isNarrow = new Store(narrow.matches);
-narrow.addEventListener('change', () => isNarrow.set(narrow.matches));
+export const isNarrow = isBelow(1100);
+export const isPhone = isBelow(640);
 
 export function pause(durationMs: number): Promise<void> {
   return new Promise((resolve) => setTimeout(resolve, durationMs));

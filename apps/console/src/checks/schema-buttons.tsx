@@ -18,7 +18,8 @@ import { typeName } from '../values/difference.tsx';
 import { SchemaDialog } from './schema-dialog.tsx';
 
 /** A right for a part of a folder is not enough. Each role with `grant` also has `reveal`. */
-const missingFor = (missing: RightCheck, scope: string): string | null => missing('grant', isFolder(scope) ? `${scope}*` : scope);
+export const missingFor = (missing: RightCheck, scope: string): string | null =>
+  missing('grant', isFolder(scope) ? `${scope}*` : scope);
 
 async function openProposal(name: string, missing: RightCheck): Promise<void> {
   const { variables, parents, modifyRevision } = (await readEnvironments([name]))[0]!;

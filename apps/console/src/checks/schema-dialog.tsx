@@ -46,7 +46,7 @@ function rulesOf(drafts: readonly Draft[]): Schema['variables'] {
 }
 
 /** `Put` replaces any schema with the same name. `before` is the one that the user means to replace. */
-async function requireUnchanged(name: string, before: Policy | null): Promise<void> {
+export async function requireUnchanged(name: string, before: Policy | null): Promise<void> {
   const [stored] = (await read((options, call) => api.policies.list({ namespace, name, options }, call))).policies;
   if (stored === undefined && before === null) return;
   if (before === null) throw new FieldError('name', 'A schema with this name exists.');

@@ -12,12 +12,15 @@ export interface GridPosition {
 export interface GridCell {
   readonly content: ReactNode;
   readonly className?: string;
+  /** The name of its column, which a stacked grid shows beside it. */
+  readonly title?: string;
 }
 
 interface GridProps {
   readonly ref: RefObject<HTMLDivElement | null>;
   readonly label: string;
-  readonly look: string;
+  /** `stacked` has each cell of a row on a line of its own. */
+  readonly look: 'single' | 'matrix' | 'stacked';
   readonly headers: readonly ReactNode[];
   /** The number of columns after the first that can have the focus. */
   readonly columnCount: number;
@@ -66,14 +69,16 @@ export function Grid({
 }: GridProps): ReactNode {
   const head = useRef<HTMLDivElement>(null);
   const [pointed, point] = useState(-1);
+  const heightPx = rowPx * (look === 'stacked' ? columnCount + 1 : 1);
   const rows = useVirtualizer({
     count: rowKeys.length,
     getScrollElement: () => ref.current,
-    estimateSize: () => rowPx,
+    estimateSize: () => heightPx,
     overscan: 6,
     scrollPaddingEnd: headerPxMax,
     rangeExtractor: (range) => [...new Set([...defaultRangeExtractor(range), active.row])].toSorted((a, b) => a - b),
   });
+  useEffect(() => rows.measure(), [rows, heightPx]);
   useEffect(() => {
     const grid = ref.current!;
     // A new page has the focus on its frame, many keys away from the grid.
@@ -136,13 +141,14 @@ export function Grid({
             style={{ top: start }}
             onPointerEnter={() => point(row)}
           >
-            {cellsOf(row, row === active.row || row === pointed).map(({ content, className }, at) => (
+            {cellsOf(row, row === active.row || row === pointed).map(({ content, className, title }, at) => (
               <div
                 key={at}
                 role={at === 0 ? 'rowheader' : 'gridcell'}
                 id={row === active.row && at === active.column + 1 ? activeCellId : undefined}
                 aria-label={at === 0 ? rowKeys[row] : undefined}
                 className={className}
+                data-title={title}
                 // The first click of two can end an edit, whose review then moves another cell below the pointer.
                 onMouseDown={(event) => {
                   // Shift would also select text, which is wanted only inside an overlay.

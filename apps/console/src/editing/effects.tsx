@@ -42,8 +42,8 @@ export function IndirectChanges({
   result,
   named,
   isShown = () => true,
-}: Omit<EffectsProps, 'preview'> & { readonly result: PreviewResponse | undefined }): ReactNode {
-  const { changes = [], frozen = [], dependents, truncated } = result ?? {};
+}: Omit<EffectsProps, 'preview'> & { readonly result: Partial<PreviewResponse> | undefined }): ReactNode {
+  const { changes = [], frozen = [], dependents, truncated, consequences } = result ?? {};
   const others = changes.filter(({ environment }) => !named.includes(environment));
   const derived = changes
     .filter(({ environment }) => named.includes(environment))
@@ -53,6 +53,11 @@ export function IndirectChanges({
   return (
     <>
       <CancelledReturns changes={changes} />
+      {consequences?.notes.map((note) => (
+        <Callout key={note} tone="warn">
+          {note}
+        </Callout>
+      ))}
       {dependents !== undefined && dependents.frozen > 0 && (
         <Callout tone="warn">
           Freezes {counted(dependents.frozen, 'dependent')}
@@ -83,7 +88,7 @@ function IndirectChange({ change: { environment, variables } }: { readonly chang
       <summary className="clipped">
         <strong>{environment}</strong> <code className="muted">{variables.map(({ name }) => name).join(', ')}</code>
       </summary>
-      {isOpen && <DifferenceList differences={{ variables }} />}
+      {isOpen && <DifferenceList differences={{ variables }} showsAll />}
     </details>
   );
 }

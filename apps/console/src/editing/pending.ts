@@ -1,9 +1,12 @@
 import { keyOf, type PendingChange, type PendingChanges, planWrite, rebased, withEdits } from '@env-cli/editing';
 import type { Dependents, VariableType } from '@env-cli/wire/messages';
 
+import { api } from '../api/clients.ts';
 import type { Shown } from '../api/environments.ts';
+import { rereadRequests } from '../api/requests.ts';
 import { type ConditionInit, type OperationInit, submitted, write, type Write } from '../api/write.ts';
 import { Store } from '../base/store.ts';
+import { showFailure } from '../controls/dialog.tsx';
 
 /** Edits stay here until they are saved or discarded, also across screens and logins. They never reach a storage. */
 export const pending = new Store<PendingChanges>(new Map());
@@ -13,6 +16,10 @@ export const saving = new Store<ReadonlySet<PendingChange>>(new Set());
 /** The environments of the last save, until the next edit. */
 export const savedNames = new Store<readonly string[]>([]);
 export const savedDependents = new Store<Dependents | undefined>(undefined);
+
+/** The request that the pending changes repeat. `closes`: it is closed after their save. */
+export const resumed = new Store<{ readonly number: bigint; readonly reason: string; readonly closes: boolean } | null>(null);
+pending.subscribe(() => pending.get().size === 0 && resumed.set(null));
 
 export function closeReceipt(): void {
   savedNames.set([]);
@@ -66,16 +73,28 @@ export function writeOf(changes: readonly PendingChange[], present: readonly Sho
 }
 
 /** Saves the pending changes of these environments in one revision, or submits them as one request. */
-export async function save(present: readonly Shown[], options: Pick<Write, 'reason' | 'freezes' | 'isRequest'>): Promise<void> {
+export async function save(
+  present: readonly Shown[],
+  options: Pick<Write, 'reason' | 'freezes' | 'isRequest' | 'isEmergency'>,
+): Promise<void> {
   const changes = [...pending.get().values()].filter(({ environment }) => present.some(({ name }) => name === environment));
   const planned = writeOf(changes, present);
   saving.set(new Set(changes));
   try {
     const response = await write({ ...planned, ...options });
     savedDependents.set(response?.dependents);
+    const earlier = resumed.get();
     discard(changes);
     savedNames.set(response === null ? [] : environmentsOf(changes));
+    if (earlier?.closes && pending.get().size === 0) await closeReplaced(earlier.number);
   } finally {
     saving.set(new Set());
   }
+}
+
+async function closeReplaced(number: bigint): Promise<void> {
+  const later = submitted.get()?.request?.number;
+  await api.requests
+    .close({ number, reason: later === undefined ? 'replaced by a write' : `replaced by request ${later}` })
+    .then(rereadRequests, (error: unknown) => showFailure(`Request ${number} was not closed`, error));
 }

@@ -4,8 +4,7 @@ import { type ReactNode, useEffect } from 'react';
 import { useLocation } from 'wouter';
 
 import { useEnvironments } from '../api/environments.ts';
-import { returnNotes } from '../api/return-notes.ts';
-import { submitted } from '../api/write.ts';
+import { submitted, writeNotes } from '../api/write.ts';
 import { useStore } from '../base/store.ts';
 import { counted } from '../base/wording.ts';
 import { Button } from '../controls/button.tsx';
@@ -25,7 +24,7 @@ export function Receipt(): ReactNode {
   const { data = [] } = useEnvironments(names);
   const [route] = useLocation();
   const submission = useStore(submitted);
-  const notes = useStore(returnNotes);
+  const notes = useStore(writeNotes);
   useEffect(() => closeReceipt(), [route]);
   if (submission !== null) return <Submission request={submission.request} />;
   if (names.length === 0 && notes.length === 0) return null;
@@ -60,7 +59,7 @@ export function Receipt(): ReactNode {
 }
 
 function close(): void {
-  returnNotes.set([]);
+  writeNotes.set([]);
   closeReceipt();
 }
 

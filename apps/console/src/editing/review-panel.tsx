@@ -1,29 +1,28 @@
 import { compareStages, isConflict, keyOf } from '@env-cli/editing';
 import { useMutation } from '@tanstack/react-query';
 import { CloudUpload, PanelRightClose, PanelRightOpen, X } from 'lucide-react';
-import { type ReactNode, useEffect, useRef, useState } from 'react';
+import { type ReactNode, useEffect, useEffectEvent, useRef, useState } from 'react';
 import { flushSync } from 'react-dom';
 
 import { type Shown, useEachEnvironment } from '../api/environments.ts';
 import { useIdentity } from '../api/identity.ts';
 import { loginState } from '../api/login.ts';
 import { problemOf } from '../api/problem.ts';
-import { requestAction, useNeedsRequest } from '../api/protections.ts';
 import { hasCommandKey, isNarrow, useWindowEvent } from '../base/browser-state.ts';
 import { useStore } from '../base/store.ts';
 import { counted, formatNumber } from '../base/wording.ts';
 import { Button } from '../controls/button.tsx';
 import { Dialog, Modal, openDialog } from '../controls/dialog.tsx';
-import { Input } from '../controls/fields.tsx';
 import { announce } from '../controls/notice.tsx';
 import { Failure } from '../controls/states.tsx';
 import { useMirrorsOfDependents } from '../mirrors/dependent-mirrors.tsx';
 import { useMirrorsOf } from '../mirrors/mirror-queries.ts';
+import { useApproval } from '../requests/approval.tsx';
 import { ChangeList } from './change-list.tsx';
 import { stateOf } from './change-state.ts';
 import { Effects } from './effects.tsx';
 import { usePendingPreview } from './pending-preview.ts';
-import { discard, environmentsOf, pending, save, saving } from './pending.ts';
+import { discard, environmentsOf, pending, resumed, save, saving } from './pending.ts';
 
 /** The pending changes of all environments, and the only way to save them. */
 export function ReviewPanel(): ReactNode {
@@ -34,6 +33,8 @@ export function ReviewPanel(): ReactNode {
   const reads = useEachEnvironment(names);
   const present = new Map(reads.flatMap(({ data = [] }) => data).map((each) => [each.name, each]));
   const [reason, setReason] = useState('');
+  const earlier = useStore(resumed);
+  useEffect(() => setReason(earlier?.reason ?? ''), [earlier]);
   const [isOpen, setOpen] = useState(false);
   const [isCollapsed, setCollapsed] = useState(false);
   const reasonField = useRef<HTMLInputElement>(null);
@@ -46,16 +47,20 @@ export function ReviewPanel(): ReactNode {
     ...useMirrorsOfDependents([...present.values()], preview.result),
   ]);
   const isPreviewed = (saved: readonly string[]): boolean => saved.join() === preview.names.join();
-  const needsRequest = useNeedsRequest(names);
+  const approvalOf = useApproval(names);
+  const approval = approvalOf();
   const write = useMutation({
-    mutationFn: (environments: readonly Shown[]): Promise<void> => {
+    mutationFn: async (environments: readonly Shown[]): Promise<void> => {
       const saved = environments.map(({ name }) => name);
-      return save(environments, { reason, freezes: preview.freezes && isPreviewed(saved), isRequest: needsRequest(saved) });
+      const { isRequest, isEmergency } = approvalOf(saved);
+      await save(environments, { reason, freezes: preview.freezes && isPreviewed(saved), isRequest, isEmergency });
     },
   });
   const [isEmpty, { isError, reset }] = [changes.length === 0, write];
+  const endEmergency = useEffectEvent(approval.endEmergency);
   useEffect(() => {
     if (!isEmpty) return;
+    endEmergency();
     setReason('');
     setOpen(false);
     setCollapsed(false);
@@ -74,12 +79,13 @@ export function ReviewPanel(): ReactNode {
       (change) => saved.includes(change.environment) && stateOf(change, present.get(change.environment), sent) === 'Conflict',
     );
     return [
-      write.isPending && (needsRequest(saved) ? 'Submitting…' : 'Saving…'),
+      write.isPending && (approvalOf(saved).isRequest ? 'Submitting…' : 'Saving…'),
       identity.isError && 'No connection',
       !identity.data!.hasLeader && 'The cluster has no leader',
       conflicts.length > 0 && `Resolve ${counted(conflicts.length, 'conflict')} to save`,
       saved.some((name) => !present.has(name)) && 'Checking for conflicts…',
       preview.isRefused && isPreviewed(saved) && 'Correct the changes to save',
+      approvalOf(saved).isEmergency && reason.trim() === '' && 'Enter a reason to save',
     ].find((each) => each !== false);
   };
   const blocked = obstacleFor(names);
@@ -112,11 +118,11 @@ export function ReviewPanel(): ReactNode {
     names.length > 1 && (
       <Button
         look="small"
-        aria-label={`${needsRequest([name]) ? 'Request' : 'Save'} only this: ${name}`}
+        aria-label={`${approvalOf([name]).isRequest ? 'Request' : 'Save'} only this: ${name}`}
         blocked={obstacleFor([name])}
         onClick={() => write.mutate([present.get(name)!])}
       >
-        {needsRequest([name]) ? 'Request' : 'Save'} only this
+        {approvalOf([name]).isRequest ? 'Request' : 'Save'} only this
       </Button>
     );
   // The cards show a failed condition.
@@ -157,21 +163,21 @@ export function ReviewPanel(): ReactNode {
         <Failure
           error={(isRepeated ? null : error) ?? (identity.isError ? null : (reads.find((each) => each.isError)?.error ?? null))}
         />
-        <Input
-          ref={reasonField}
-          label="Reason"
-          placeholder={needsRequest() ? 'Shown to the approvers' : 'Shown in the history'}
-          value={reason}
-          onChange={({ target }) => setReason(target.value)}
-        />
+        {approval.reasonField({
+          ref: reasonField,
+          placeholder: approval.isRequest ? 'Shown to the approvers' : 'Shown in the history',
+          value: reason,
+          onChange: ({ target }) => setReason(target.value),
+        })}
         <p className="line note">
           <CloudUpload />
           <span className="grow">
-            One {needsRequest() ? 'request' : 'revision'}. {mirrors.size > 0 && `Mirrors: ${[...mirrors].join(', ')}`}
+            One {approval.isRequest ? 'request' : 'revision'}. {earlier?.closes && `Closes request ${earlier.number}. `}
+            {mirrors.size > 0 && `Mirrors: ${[...mirrors].join(', ')}`}
           </span>
         </p>
-        <Button look="filled" aria-live="polite" blocked={blocked} onClick={saveAll}>
-          {blocked ?? (needsRequest() ? requestAction : `Save ${counted(changes.length, 'change')}`)}
+        <Button look={approval.isEmergency ? 'danger' : 'filled'} aria-live="polite" blocked={blocked} onClick={saveAll}>
+          {blocked ?? approval.action(`Save ${counted(changes.length, 'change')}`)}
         </Button>
       </div>
     </aside>

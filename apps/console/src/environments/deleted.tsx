@@ -7,8 +7,8 @@ import { Link, useLocation } from 'wouter';
 
 import { api } from '../api/clients.ts';
 import { listNames } from '../api/environments.ts';
+import { firstPages } from '../api/findings.ts';
 import { useMissingRight } from '../api/identity.ts';
-import { requestAction, useNeedsRequest } from '../api/protections.ts';
 import { slowPollMs, usePages } from '../api/queries.ts';
 import { read, type ReadSource } from '../api/read.ts';
 import { type OperationInit, write } from '../api/write.ts';
@@ -16,11 +16,13 @@ import { namespace, routeOf } from '../base/place.ts';
 import { authorOf, counted } from '../base/wording.ts';
 import { Button } from '../controls/button.tsx';
 import { Dialog, openDialog } from '../controls/dialog.tsx';
-import { type FormFields, Input } from '../controls/fields.tsx';
+import { EnvironmentLink } from '../controls/environment-link.tsx';
+import type { FormFields } from '../controls/fields.tsx';
 import { Age } from '../controls/labels.tsx';
 import { announce } from '../controls/notice.tsx';
 import { Section, Table } from '../controls/page.tsx';
 import { Callout, Empty, Loaded, More } from '../controls/states.tsx';
+import { useApproval } from '../requests/approval.tsx';
 import { operationsOf, readDefinition } from './definitions.ts';
 import { expiryNotes } from './move-plan.ts';
 
@@ -46,7 +48,7 @@ export function RecentlyDeleted({ prefix, isAside = false }: { readonly prefix: 
           ),
           Deleted: ({ deletion }) => <Age time={deletion?.time} />,
           By: ({ deletion }) => authorOf(deletion?.principal ?? ''),
-          Actions: ({ name }) => <RestoreButton name={name} look="small" />,
+          Actions: ({ name, modifyRevision }) => <Whereabouts key={modifyRevision} name={name} />,
         }}
       />
       <More query={query} />
@@ -59,7 +61,21 @@ export function RecentlyDeleted({ prefix, isAside = false }: { readonly prefix: 
   return <Loaded query={query}>{() => (rows.length > 0 || query.hasNextPage ? table : none)}</Loaded>;
 }
 
-export function RestoreButton({ name, look }: { readonly name: string; readonly look: 'small' | 'filled' }): ReactNode {
+/** A moved environment is not lost, so its row leads to the new name. */
+function Whereabouts({ name }: { readonly name: string }): ReactNode {
+  const { data, isPending } = useDeletion(name);
+  return !isPending && (data?.movedTo ? <MovedTo name={data.movedTo} /> : <RestoreButton name={name} look="small" />);
+}
+
+export function MovedTo({ name }: { readonly name: string }): ReactNode {
+  return (
+    <span>
+      Moved to <EnvironmentLink name={name} />
+    </span>
+  );
+}
+
+export function RestoreButton({ name, look }: { readonly name: string; readonly look: 'small' | 'filled' | 'plain' }): ReactNode {
   return (
     <Button
       look={look}
@@ -72,21 +88,39 @@ export function RestoreButton({ name, look }: { readonly name: string; readonly 
   );
 }
 
+const isMove = ({ reason, environment }: Change): boolean => reason.includes(`moved from ${environment}`);
+const namesPerPage = 1000;
+
+/** The environment that the revision of a move has created. Undefined if the user cannot list it. */
+async function createdAt(revision: bigint, home: string): Promise<string | undefined> {
+  const listing = { namespace, namesOnly: true, pageSize: namesPerPage };
+  const pages = await firstPages((pageToken) =>
+    read((options, call) => api.environments.list({ ...listing, pageToken, options: { ...options, revision } }, call), home),
+  ).catch(() => []);
+  return pages.flatMap(({ environments }) => environments).find(({ createRevision }) => createRevision === revision)?.name;
+}
+
 /** The last change of an environment if it is a deletion, or else null. */
-export function useDeletion(name: string): UseQueryResult<(Change & ReadSource) | null> {
+export function useDeletion(
+  name: string,
+): UseQueryResult<(Change & ReadSource & { readonly movedTo: string | undefined }) | null> {
   return useQuery({
     queryKey: ['deletion', name],
+    refetchOnWindowFocus: false,
     queryFn: async () => {
       const { changes, home, isEventual } = await read((options, call) =>
         api.environments.history({ namespace, name, pageSize: 1, options }, call),
       );
-      return changes[0]?.kind === ChangeKind.DELETED ? { ...changes[0], home, isEventual } : null;
+      const [last] = changes;
+      if (last?.kind !== ChangeKind.DELETED) return null;
+      return { ...last, home, isEventual, movedTo: isMove(last) ? await createdAt(last.revision, home) : undefined };
     },
   });
 }
 
 function RestoreDialog({ name }: { readonly name: string }): ReactNode {
-  const [[, navigate], query, isRequest] = [useLocation(), useDeletion(name), useNeedsRequest([name])()];
+  const [[, navigate], query] = [useLocation(), useDeletion(name)];
+  const { isRequest, isEmergency, action, reasonField } = useApproval([name])();
   const noReveal = useMissingRight()('reveal', name);
   const variables = query.data?.variables.flatMap(({ before }) => before ?? []) ?? [];
   const partial = partialUndelete(variables);
@@ -104,21 +138,25 @@ function RestoreDialog({ name }: { readonly name: string }): ReactNode {
       reason: fields('reason') || `undo of the deletion at revision ${revision}`,
       home,
       isRequest,
+      isEmergency,
     });
     if (isRequest) return;
     navigate(routeOf(name));
     announce(`Restored ${name}.`);
   };
-  const notesOf = ({ linksBefore, labelsBefore, reason }: Change): string[] => [
-    ...(reason.includes(`moved from ${name}`) ? ['It was moved to another name. A restore makes a second environment.'] : []),
+  const notesOf = (deletion: Change): string[] => [
+    ...(isMove(deletion) ? ['It was moved to another name. A restore makes a second environment.'] : []),
     ...listNote('These variables are redacted, and do not return', partial?.omitted ?? []),
-    ...listNote('These link grants do not return', linksBefore?.grants.map(({ scope }) => scope || 'all environments') ?? []),
-    ...expiryNotes(labelsBefore),
+    ...listNote(
+      'These link grants do not return',
+      deletion.linksBefore?.grants.map(({ scope }) => scope || 'all environments') ?? [],
+    ),
+    ...expiryNotes(deletion.labelsBefore),
   ];
   return (
     <Dialog
       title={`Restore ${name}`}
-      action={isRequest ? requestAction : 'Restore'}
+      action={action('Restore')}
       blocked={query.data ? (partial?.kept.length ? noReveal : null) : 'The deletion is not known.'}
       onSubmit={submit}
     >
@@ -138,7 +176,7 @@ function RestoreDialog({ name }: { readonly name: string }): ReactNode {
           )
         }
       </Loaded>
-      <Input label="Reason" name="reason" />
+      {reasonField()}
     </Dialog>
   );
 }

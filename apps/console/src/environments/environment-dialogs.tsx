@@ -5,7 +5,6 @@ import { readEnvironments, type Shown } from '../api/environments.ts';
 import { useMissingRight } from '../api/identity.ts';
 import { obstacleOf, usePreview } from '../api/preview.ts';
 import { FieldError } from '../api/problem.ts';
-import { requestAction, useNeedsRequest } from '../api/protections.ts';
 import { type ActionInit, type OperationInit, writeIfUnchanged } from '../api/write.ts';
 import { routeOf } from '../base/place.ts';
 import { counted } from '../base/wording.ts';
@@ -17,6 +16,7 @@ import { Callout } from '../controls/states.tsx';
 import { Effects } from '../editing/effects.tsx';
 import { ParentsInput } from '../links/link-dialogs.tsx';
 import { useMirrorsOf } from '../mirrors/mirror-queries.ts';
+import { useApproval } from '../requests/approval.tsx';
 import { ValueField } from '../values/value-field.tsx';
 import { homeOfNewName, useNewName } from './copy-dialogs.tsx';
 import { type Plan, PlanDialog } from './plan-dialog.tsx';
@@ -77,7 +77,7 @@ export function CreateDialog({ name: proposed }: { readonly name: string }): Rea
 
 export function LabelsDialog({ seen }: { readonly seen: Shown }): ReactNode {
   const [description, setDescription] = useState(seen.description);
-  const isRequest = useNeedsRequest([seen.name])();
+  const approval = useApproval([seen.name])();
   const submit = async (fields: FormFields): Promise<void> => {
     const labels = labelsIn(fields('labels'));
     const set = Object.entries(labels).filter(([key, value]) => seen.labels[key] !== value);
@@ -88,10 +88,10 @@ export function LabelsDialog({ seen }: { readonly seen: Shown }): ReactNode {
     const [present] = await readEnvironments([seen.name]);
     const [before, now] = [seen, present!].map((each) => JSON.stringify([each.labels, each.description]));
     if (before !== now) throw new Error('Another write has changed the labels or the description. Open this dialog again.');
-    await writeIfUnchanged(present!, actions, fields('reason'), { isRequest });
+    await writeIfUnchanged(present!, actions, fields('reason'), approval);
   };
   return (
-    <Dialog title={`Labels and description of ${seen.name}`} action={isRequest ? requestAction : 'Save'} onSubmit={submit}>
+    <Dialog title={`Labels and description of ${seen.name}`} action={approval.action('Save')} onSubmit={submit}>
       <Input
         {...labelsField}
         hint="Mirrors can select environments by their labels."
@@ -102,7 +102,7 @@ export function LabelsDialog({ seen }: { readonly seen: Shown }): ReactNode {
       <Field label="Description" field="description">
         {(id) => <ValueField id={id} className="prose" rows={2} value={description} onChange={setDescription} />}
       </Field>
-      <Input label="Reason" name="reason" />
+      {approval.reasonField()}
     </Dialog>
   );
 }
@@ -110,20 +110,20 @@ export function LabelsDialog({ seen }: { readonly seen: Shown }): ReactNode {
 export function DeleteDialog({ seen }: { readonly seen: Shown }): ReactNode {
   const [typed, setTyped] = useState('');
   const mirrors = useMirrorsOf([seen]);
-  const isRequest = useNeedsRequest([seen.name])();
+  const approval = useApproval([seen.name])();
   const action = { case: 'delete', value: {} } as const;
   const preview = usePreview(`delete ${seen.name}`, () => ({
     operations: [{ environment: seen.name, action }],
     home: seen.home,
   }));
   const submit = async (fields: FormFields): Promise<void> => {
-    await writeIfUnchanged(seen, [action], fields('reason'), { freezes: preview.freezes, isRequest });
-    if (!isRequest) announce(`Deleted ${seen.name}.`);
+    await writeIfUnchanged(seen, [action], fields('reason'), { ...approval, freezes: preview.freezes });
+    if (!approval.isRequest) announce(`Deleted ${seen.name}.`);
   };
   return (
     <Dialog
       title={`Delete ${seen.name}?`}
-      action={isRequest ? requestAction : 'Delete'}
+      action={approval.action('Delete')}
       isDangerous
       blocked={typed === seen.name ? (seen.grants.length > 0 ? obstacleOf(preview) : null) : 'Type the name first.'}
       onSubmit={submit}
@@ -140,7 +140,7 @@ export function DeleteDialog({ seen }: { readonly seen: Shown }): ReactNode {
       {seen.grants.length > 0 && <Callout tone="warn">A restore does not bring back its link grants.</Callout>}
       <Effects preview={preview} named={[seen.name]} />
       <Input label="Name of the environment" className="mono" value={typed} onChange={({ target }) => setTyped(target.value)} />
-      <Input label="Reason" name="reason" />
+      {approval.reasonField()}
     </Dialog>
   );
 }

@@ -1,4 +1,4 @@
-import { Copy, Download, Ellipsis, FileQuestionMark, Pencil, Tags, Trash2 } from 'lucide-react';
+import { Copy, Download, Ellipsis, FileQuestionMark, Pencil, ShieldCheck, Tags, Trash2 } from 'lucide-react';
 import type { ReactNode } from 'react';
 import { Link } from 'wouter';
 
@@ -22,10 +22,12 @@ import { InstancesTab } from '../instances/instances-tab.tsx';
 import { LinksTab } from '../links/links-tab.tsx';
 import { EnvironmentMirrors } from '../mirrors/deliveries.tsx';
 import { EnvironmentRequests } from '../requests/environment-requests.tsx';
+import { ProtectionDialog } from '../requests/protection-dialog.tsx';
+import { Protections } from '../requests/protections.tsx';
 import { AddVariableButton, VariablesView } from '../variables/variables-view.tsx';
 import { CloneDialog, MoveDialog } from './copy-dialogs.tsx';
 import { isOwn } from './definitions.ts';
-import { RestoreButton, useDeletion } from './deleted.tsx';
+import { MovedTo, RestoreButton, useDeletion } from './deleted.tsx';
 import { DownloadDialog } from './download-dialog.tsx';
 import { CreateDialog, DeleteDialog, LabelsDialog } from './environment-dialogs.tsx';
 import { Usage } from './usage.tsx';
@@ -36,7 +38,8 @@ export function EnvironmentPage({ name }: { readonly name: string }): ReactNode 
   const query = useEnvironments(noRead === null ? [name] : []);
   const shown = query.data?.[0];
   const exists = shown !== undefined && shown.modifyRevision > 0n;
-  const isProtected = useProtections([name]).length > 0;
+  const protections = useProtections([name]);
+  const own = protections.find(({ scope }) => scope === name);
   const hasPending = environmentsOf(useStore(pending).values()).includes(name);
   const loaded = (content: ReactNode): ReactNode => (
     <Allowed missing={noRead}>
@@ -61,7 +64,7 @@ export function EnvironmentPage({ name }: { readonly name: string }): ReactNode 
       tags={
         shown && (
           <>
-            {isProtected && <Tag tone="accent">protected</Tag>}
+            {protections.length > 0 && <Tag tone="accent">protected</Tag>}
             {shown.parents.length > 0 && <Tag>inherits {shown.parents.join(', ')}</Tag>}
             <Labels labels={shown.labels} />
           </>
@@ -93,6 +96,12 @@ export function EnvironmentPage({ name }: { readonly name: string }): ReactNode 
                   },
                   { title: 'Rename or move', icon: Pencil, blocked: noMove, run: () => openDialog(<MoveDialog seen={shown} />) },
                   {
+                    title: own ? 'Change the protection' : 'Protect',
+                    icon: ShieldCheck,
+                    blocked: missing('administer'),
+                    run: () => openDialog(<ProtectionDialog scope={name} before={own} />),
+                  },
+                  {
                     title: 'Delete environment',
                     icon: Trash2,
                     blocked: missing('delete', name),
@@ -118,7 +127,12 @@ export function EnvironmentPage({ name }: { readonly name: string }): ReactNode 
         Instances: loaded(exists ? <InstancesTab name={name} /> : absent),
         Checks: loaded(<Checks scope={name} />),
         Mirrors: loaded(shown && <EnvironmentMirrors environment={shown} />),
-        Access: <Grants scope={name} />,
+        Access: (
+          <>
+            <Protections scope={name} />
+            <Grants scope={name} />
+          </>
+        ),
         Use: <Usage name={name} seen={exists ? shown : undefined} />,
       }}
     />
@@ -126,7 +140,8 @@ export function EnvironmentPage({ name }: { readonly name: string }): ReactNode 
 }
 
 function Absent({ name }: { readonly name: string }): ReactNode {
-  const [missing, isDeleted] = [useMissingRight(), Boolean(useDeletion(name).data)];
+  const [missing, deletion] = [useMissingRight(), useDeletion(name).data];
+  const isDeleted = Boolean(deletion) && !deletion!.movedTo;
   return (
     <Empty
       icon={FileQuestionMark}
@@ -134,7 +149,8 @@ function Absent({ name }: { readonly name: string }): ReactNode {
       detail={isDeleted ? 'It was deleted, and you can restore it.' : ''}
       command={commandOf(isDeleted ? 'undelete' : 'create', name)}
     >
-      {isDeleted && <RestoreButton name={name} look="filled" />}
+      {deletion?.movedTo && <MovedTo name={deletion.movedTo} />}
+      {deletion && <RestoreButton name={name} look={isDeleted ? 'filled' : 'plain'} />}
       <Button blocked={missing('write', name)} onClick={() => openDialog(<CreateDialog name={name} />)}>
         Create it
       </Button>

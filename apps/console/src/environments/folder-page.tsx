@@ -18,6 +18,7 @@ import { Allowed, Loaded, Skeleton } from '../controls/states.tsx';
 import { ImportButton } from '../editing/import-dialog.tsx';
 import { environmentsOf, pending } from '../editing/pending.ts';
 import { PromotionDialog } from '../promotion/promotion-dialog.tsx';
+import { Protections } from '../requests/protections.tsx';
 import { AddVariableButton, VariablesView } from '../variables/variables-view.tsx';
 import { RecentlyDeleted } from './deleted.tsx';
 import { CreateDialog } from './environment-dialogs.tsx';
@@ -65,7 +66,19 @@ export function FolderPage({ prefix }: { readonly prefix: string }): ReactNode {
   const tabs =
     prefix === ''
       ? { ...list, ...matrix, ...checks, ...deleted }
-      : { ...matrix, ...list, ...checks, Access: <Grants scope={prefix} />, Audit: <AuditLog scope={prefix} />, ...deleted };
+      : {
+          ...matrix,
+          ...list,
+          ...checks,
+          Access: (
+            <>
+              <Protections scope={prefix} />
+              <Grants scope={prefix} />
+            </>
+          ),
+          Audit: <AuditLog scope={prefix} />,
+          ...deleted,
+        };
   const [tab] = useParameter('tab');
   const isCompared = matrix !== false && (tab === 'compare' || (tab === '' && prefix !== ''));
   return (

@@ -4,14 +4,14 @@ import { type ReactNode, useState } from 'react';
 import { useMissingRight } from '../api/identity.ts';
 import { obstacleOf, usePreview } from '../api/preview.ts';
 import { problemOf } from '../api/problem.ts';
-import { requestAction, useNeedsRequest } from '../api/protections.ts';
 import { queries } from '../api/queries.ts';
 import { type ConditionInit, write, type Write } from '../api/write.ts';
 import { Dialog, staysOpen } from '../controls/dialog.tsx';
-import { Checkbox, type FormFields, Input } from '../controls/fields.tsx';
+import { Checkbox, type FormFields } from '../controls/fields.tsx';
 import { Callout, Failure } from '../controls/states.tsx';
 import { Effects } from '../editing/effects.tsx';
 import { givingOf, missingLinkGrants } from '../links/missing-link-grants.ts';
+import { useApproval } from '../requests/approval.tsx';
 import { DifferenceList } from '../values/difference-list.tsx';
 
 export interface Plan extends Pick<Write, 'operations' | 'home' | 'atomic'> {
@@ -94,7 +94,8 @@ export function PlanDialog({
     data ? () => ({ operations: data.operations(gives), home: data.home, ...(data.atomic && { atomic: true }) }) : null,
   );
   const written = [...new Set([...named, ...(data?.operations(gives).map(({ environment }) => environment!) ?? [])])];
-  const isRequest = useNeedsRequest(written.filter((name) => missing('read', name) === null))() && !isExempt;
+  const approval = useApproval(written.filter((name) => missing('read', name) === null))(isExempt ? [] : written);
+  const { isRequest, isEmergency } = approval;
   const submit = async (fields: FormFields): Promise<unknown> => {
     // From here on, the dialog shows a failure of this plan at its field.
     setSubmittedKey(key);
@@ -110,6 +111,7 @@ export function PlanDialog({
       reason: [origin, fields('reason')].filter(Boolean).join(': '),
       freezes: preview.freezes,
       isRequest,
+      isEmergency,
     }).catch((cause: unknown) => {
       if (problemOf(cause).reason !== 'CONDITION_FAILED') throw cause;
       throw new Error('An environment has changed meanwhile, and nothing was written. Review the change again.', { cause });
@@ -121,7 +123,7 @@ export function PlanDialog({
     <Dialog
       {...dialog}
       isWide={shown !== undefined}
-      action={data || review === 'if needed' ? (isRequest ? requestAction : action) : 'Review'}
+      action={data || review === 'if needed' ? approval.action(action) : 'Review'}
       blocked={obstacleOf({ ...preview, isLoading: preview.isLoading || (isWanted && query.isFetching) })}
       onSubmit={submit}
     >
@@ -149,7 +151,7 @@ export function PlanDialog({
         </div>
       )}
       <Effects preview={preview} named={[...named, ...(data?.grants.map(({ source }) => source.name) ?? [])]} />
-      <Input label="Reason" name="reason" />
+      {approval.reasonField()}
     </Dialog>
   );
 }

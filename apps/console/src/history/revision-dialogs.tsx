@@ -8,16 +8,16 @@ import { readEnvironments } from '../api/environments.ts';
 import { useMissingRight } from '../api/identity.ts';
 import { obstacleOf, usePreview } from '../api/preview.ts';
 import { problemOf } from '../api/problem.ts';
-import { requestAction, useNeedsRequest } from '../api/protections.ts';
 import { read } from '../api/read.ts';
 import { type ActionInit, writeIfUnchanged } from '../api/write.ts';
 import { namespace } from '../base/place.ts';
 import { formatNumber } from '../base/wording.ts';
 import { Dialog } from '../controls/dialog.tsx';
-import { type FormFields, Input } from '../controls/fields.tsx';
+import type { FormFields } from '../controls/fields.tsx';
 import { announce } from '../controls/notice.tsx';
 import { Callout, Loaded } from '../controls/states.tsx';
 import { Effects } from '../editing/effects.tsx';
+import { useApproval } from '../requests/approval.tsx';
 import { DifferenceList, type Differences } from '../values/difference-list.tsx';
 import { PastDifference, type Revisions } from './past-difference.tsx';
 import { readRotated, rollbackActions } from './rotated-values.ts';
@@ -81,7 +81,7 @@ export function RollbackDialog({
   });
   const rotated = query.data?.rotated ?? [];
   const actions = (): Promise<ActionInit[]> => rollbackActions({ name, home }, revision, rotated);
-  const isRequest = useNeedsRequest([name])();
+  const { isRequest, isEmergency, action, reasonField } = useApproval([name])();
   const canPreview = useMissingRight()('reveal', name) === null && query.isSuccess;
   const preview = usePreview(
     `rollback ${name} ${revision} ${query.data?.seen.modifyRevision}`,
@@ -95,7 +95,11 @@ export function RollbackDialog({
   const hasLinks = links !== undefined || [...(query.data?.seen.variables.values() ?? [])].some(isDerived);
   const submit = async (fields: FormFields): Promise<void> => {
     try {
-      await writeIfUnchanged(query.data!.seen, await actions(), fields('reason'), { freezes: preview.freezes, isRequest });
+      await writeIfUnchanged(query.data!.seen, await actions(), fields('reason'), {
+        freezes: preview.freezes,
+        isRequest,
+        isEmergency,
+      });
     } catch (error) {
       if (problemOf(error).reason !== 'CONDITION_FAILED') throw error;
       await query.refetch();
@@ -107,16 +111,14 @@ export function RollbackDialog({
     <Dialog
       title={`Roll back all variables to revision ${formatNumber(revision)}`}
       isWide
-      action={isRequest ? requestAction : 'Roll back'}
+      action={action('Roll back')}
       blocked={query.isSuccess ? obstacleOf(preview) : 'The differences are not loaded.'}
       onSubmit={submit}
     >
-      <Input
-        label="Reason"
-        name="reason"
-        defaultValue={`Roll back to revision ${revision}`}
-        hint="The rollback is a new revision. It restores all variables, the labels and the description."
-      />
+      {reasonField({
+        defaultValue: `Roll back to revision ${revision}`,
+        hint: 'The rollback is a new revision. It restores all variables, the labels and the description.',
+      })}
       <Loaded query={query} rows={3}>
         {({ seen, differences }) => (
           <Comparison

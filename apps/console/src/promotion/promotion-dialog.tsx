@@ -4,15 +4,15 @@ import { type ReactNode, useState } from 'react';
 import { useMissingRight } from '../api/identity.ts';
 import { obstacleOf, usePreview } from '../api/preview.ts';
 import { problemOf } from '../api/problem.ts';
-import { requestAction, useNeedsRequest } from '../api/protections.ts';
 import { writeIfUnchanged } from '../api/write.ts';
 import { counted } from '../base/wording.ts';
 import { Segments } from '../controls/button.tsx';
 import { Dialog } from '../controls/dialog.tsx';
-import { type FormFields, Input, Select } from '../controls/fields.tsx';
+import { type FormFields, Select } from '../controls/fields.tsx';
 import { announce } from '../controls/notice.tsx';
 import { Callout, Loaded } from '../controls/states.tsx';
 import { Effects } from '../editing/effects.tsx';
+import { useApproval } from '../requests/approval.tsx';
 import { Choice, Plan } from './plan.tsx';
 import { promotionActions, readPromotion, stepsOf } from './promotion.ts';
 
@@ -26,7 +26,7 @@ export function PromotionDialog({ names }: { readonly names: readonly string[] }
   const [[source, target], setPair] = useState([names.at(-2)!, names.at(-1)!] as const);
   const [chosen, choose] = useState<readonly string[] | null>(null);
   const missing = useMissingRight();
-  const isRequest = useNeedsRequest([target])();
+  const { isRequest, isEmergency, action, reasonField } = useApproval([target])();
   const query = useQuery({
     queryKey: ['promotion', source, target],
     queryFn: () => readPromotion([source, target]),
@@ -63,6 +63,7 @@ export function PromotionDialog({ names }: { readonly names: readonly string[] }
       await writeIfUnchanged(promotion!.to, await promotionActions(promotion!, chosen), fields('reason') || usualReason, {
         freezes: preview.freezes,
         isRequest,
+        isEmergency,
       });
     } catch (error) {
       if (problemOf(error).reason !== 'CONDITION_FAILED') throw error;
@@ -80,7 +81,7 @@ export function PromotionDialog({ names }: { readonly names: readonly string[] }
     <Dialog
       title="Promote"
       isWide
-      action={isRequest ? requestAction : usualAction}
+      action={action(usualAction)}
       blocked={obstacle ?? obstacleOf(preview) ?? (preview.result?.changes.length === 0 ? 'There is nothing to promote.' : null)}
       onSubmit={submit}
     >
@@ -116,7 +117,7 @@ export function PromotionDialog({ names }: { readonly names: readonly string[] }
         )}
       </Loaded>
       <Effects preview={preview} named={[target]} isShown={(_, variable) => moved.some(({ name }) => name === variable)} />
-      <Input label="Reason" name="reason" placeholder={usualReason} />
+      {reasonField({ placeholder: usualReason })}
     </Dialog>
   );
 }

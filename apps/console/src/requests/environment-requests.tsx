@@ -4,16 +4,17 @@ import { Link } from 'wouter';
 
 import { useMissingRight } from '../api/identity.ts';
 import { problemOf } from '../api/problem.ts';
-import { useNeedsRequest, useProtections } from '../api/protections.ts';
+import { useProtections } from '../api/protections.ts';
 import { useRequests } from '../api/requests.ts';
 import { authorOf, counted } from '../base/wording.ts';
+import { useApproval } from './approval.tsx';
 import { RequestLink, StateTag } from './request-labels.tsx';
 
 const requestsShownMax = 3;
 
 /** The protection of an environment, and its open requests. A scheduled request needs no protection. */
 export function EnvironmentRequests({ name }: { readonly name: string }): ReactNode {
-  const [isProtected, isRequest] = [useProtections([name]).length > 0, useNeedsRequest([name])()];
+  const [isProtected, isRequest] = [useProtections([name]).length > 0, useApproval([name])().isRequest];
   const { data, error } = useRequests({ scope: name });
   const canWrite = useMissingRight()('write', name) === null;
   const requests = data?.requests ?? [];

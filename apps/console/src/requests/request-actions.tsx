@@ -2,28 +2,48 @@ import { type ChangeRequestsShowResponse, RequestState } from '@env-cli/wire/mes
 import { useMutation } from '@tanstack/react-query';
 import { Check } from 'lucide-react';
 import type { ReactNode } from 'react';
+import { useLocation } from 'wouter';
 
 import { api } from '../api/clients.ts';
+import { useIdentity, useMissingRight } from '../api/identity.ts';
 import { queries } from '../api/queries.ts';
+import { routeOf } from '../base/place.ts';
 import { capitalized } from '../base/wording.ts';
 import { Button } from '../controls/button.tsx';
 import { Dialog, openDialog } from '../controls/dialog.tsx';
 import { Input } from '../controls/fields.tsx';
 import { Failure } from '../controls/states.tsx';
+import { obstacleOfResume, resume } from './resume.ts';
 
 const reread = (): Promise<void> => queries.invalidateQueries({ queryKey: ['request'] });
 
 /** The buttons of an open request. */
 export function RequestActions({ review }: { readonly review: ChangeRequestsShowResponse }): ReactNode {
   const { nonce, notApprovable, canClose } = review;
-  const { number, state } = review.request!;
+  const request = review.request!;
+  const { number, state, targets } = request;
+  const [missing, [, navigate]] = [useMissingRight(), useLocation()];
+  const { principal } = useIdentity().data!;
+  const edit = useMutation({
+    mutationFn: () => resume(request, missing),
+    onSuccess: (lacking) => {
+      navigate(routeOf(targets.find(({ actions }) => actions.length > 0)!.environment));
+      if (lacking.length === 0) return;
+      openDialog(
+        <Dialog title="Enter these secrets again">
+          <p>Without the right reveal, you cannot get their values from the request: {lacking.join(', ')}.</p>
+        </Dialog>,
+      );
+    },
+  });
   // The nonce is that of the review on screen, never that of a later read.
   const approval = useMutation({ mutationFn: () => api.requests.approve({ number, nonce }), onSettled: reread });
   const isWaiting = state === RequestState.WAITING;
+  const isOutdated = state === RequestState.OUTDATED;
   const obstacle = isWaiting && notApprovable !== '' ? capitalized(notApprovable) : null;
   return (
     <div className="section">
-      <Failure error={approval.error} />
+      <Failure error={approval.error ?? edit.error} />
       {obstacle && <p className="muted">{obstacle}</p>}
       <div className="line decision">
         {isWaiting && (
@@ -34,6 +54,15 @@ export function RequestActions({ review }: { readonly review: ChangeRequestsShow
             onClick={() => approval.mutate()}
           >
             Approve
+          </Button>
+        )}
+        {(isOutdated || request.author === principal) && (
+          <Button
+            look={isOutdated ? 'filled' : 'plain'}
+            blocked={edit.isPending ? 'The call is running.' : obstacleOfResume(request, missing)}
+            onClick={() => edit.mutate()}
+          >
+            Edit and submit again
           </Button>
         )}
         <Button

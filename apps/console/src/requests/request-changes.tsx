@@ -1,10 +1,18 @@
-import { type Change, ChangeKind, type ChangeRequestsShowResponse, type RequestTarget, View } from '@env-cli/wire/messages';
+import {
+  type Change,
+  ChangeKind,
+  type ChangeRequestsShowResponse,
+  type RequestTarget,
+  type VariableChange,
+  View,
+} from '@env-cli/wire/messages';
 import { CloudUpload, Eye, EyeOff } from 'lucide-react';
 import type { ReactNode } from 'react';
 
 import { api } from '../api/clients.ts';
+import { useEnvironments } from '../api/environments.ts';
 import { useMissingRight } from '../api/identity.ts';
-import { counted } from '../base/wording.ts';
+import { counted, formatNumber } from '../base/wording.ts';
 import { Button } from '../controls/button.tsx';
 import { showFailure } from '../controls/dialog.tsx';
 import { EnvironmentLink } from '../controls/environment-link.tsx';
@@ -12,9 +20,11 @@ import { Tag } from '../controls/labels.tsx';
 import { Section } from '../controls/page.tsx';
 import { Callout } from '../controls/states.tsx';
 import { IndirectChanges } from '../editing/effects.tsx';
+import { Deliveries } from '../mirrors/deliveries.tsx';
 import { DifferenceList } from '../values/difference-list.tsx';
-import { ShowsSecrets } from '../values/difference.tsx';
+import { Difference, ShowsSecrets, Side } from '../values/difference.tsx';
 import { useRevealed } from '../variables/reveal.ts';
+import { MoveCard } from './move-card.tsx';
 
 const hasSecret = ({ variables }: Change): boolean => variables.some(({ before, after }) => before?.secret || after?.secret);
 
@@ -27,17 +37,23 @@ function withoutEnd(change: Change): Change {
   return { ...change, variables };
 }
 
-/** The changes that a request would make now. Without a preview, it shows the names that the request has. */
+/** What a request would change now, or has changed. If neither is known, the values that it has stored. */
+export function changesOf({ preview, applied, stored }: ChangeRequestsShowResponse): Change[] {
+  return preview?.changes ?? [...applied, ...stored];
+}
+
+/** The secrets must belong to the request that Approve names. */
+const contentOf = ({ nonce, preview }: ChangeRequestsShowResponse): string => `${nonce.join()} ${preview === undefined}`;
+
 export function RequestChanges({ review }: { readonly review: ChangeRequestsShowResponse }): ReactNode {
   const { number, targets, revision, temporarySeconds } = review.request!;
   const [revealed, setRevealed] = useRevealed<ChangeRequestsShowResponse>();
-  // The secrets must belong to the request that Approve names.
-  const isRevealed =
-    review.preview !== undefined && revealed?.preview !== undefined && revealed.nonce.join() === review.nonce.join();
-  const { preview: tried } = isRevealed ? revealed : review;
-  const preview = tried && temporarySeconds > 0n ? { ...tried, changes: tried.changes.map(withoutEnd) } : tried;
+  const isRevealed = revealed !== null && contentOf(revealed) === contentOf(review);
+  const shown = isRevealed ? revealed : review;
+  const { preview, stored } = shown;
+  const changes = temporarySeconds > 0n && revision === 0n ? changesOf(shown).map(withoutEnd) : changesOf(shown);
   const missing = useMissingRight();
-  const lacks = preview?.changes.filter(hasSecret).map(({ environment }) => missing('reveal', environment)) ?? [];
+  const lacks = changes.filter(hasSecret).map(({ environment }) => missing('reveal', environment));
   // This response enters no cache.
   const reveal = (): void =>
     void api.requests
@@ -57,22 +73,34 @@ export function RequestChanges({ review }: { readonly review: ChangeRequestsShow
     </>
   );
   const named = targets.filter(({ actions }) => actions.length > 0);
+  const moves = preview?.consequences?.moves ?? [];
+  const changeOf = (name: string): Change | undefined => changes.find(({ environment }) => environment === name);
   return (
-    <Section title="Changes" action={action}>
+    <Section title={stored.length > 0 ? 'Requested values' : 'Changes'} action={action}>
       {review.noPreview && <Callout tone="warn">{review.noPreview}</Callout>}
       <ShowsSecrets value={isRevealed}>
+        {moves.map((move) => (
+          <MoveCard key={move.from} move={move} deleted={changeOf(move.from)} created={changeOf(move.to)} />
+        ))}
         {named.map((target) => {
-          const change = preview?.changes.find(({ environment }) => environment === target.environment);
+          const { environment } = target;
+          if (moves.some(({ from, to }) => environment === from || environment === to)) return null;
+          const change = changeOf(environment);
           return (
-            <div key={target.environment} className="change">
+            <div key={environment} className="change">
               <div className="change-head line">
-                <EnvironmentLink name={target.environment} tab={revision > 0n ? 'history' : 'variables'} />
+                <EnvironmentLink name={environment} tab={revision > 0n ? 'history' : 'variables'} />
                 {change?.kind === ChangeKind.CREATED && <Tag tone="good">New environment</Tag>}
                 {change?.kind === ChangeKind.DELETED && <Tag tone="bad">Deletes the environment</Tag>}
+                {stored.length > 0 && Boolean(change?.revision) && <Tag>Restores revision {formatNumber(change!.revision)}</Tag>}
                 {Boolean(change?.variables.length) && <small>{counted(change!.variables.length, 'variable')}</small>}
               </div>
               {change ? (
-                <DifferenceList differences={change} />
+                <DifferenceList
+                  differences={change}
+                  showsAll={revision === 0n}
+                  {...(stored.length > 0 && { differenceOf: storedValue })}
+                />
               ) : (
                 <p className="side note">{preview ? 'Nothing changes.' : summaryOf(target)}</p>
               )}
@@ -80,7 +108,10 @@ export function RequestChanges({ review }: { readonly review: ChangeRequestsShow
           );
         })}
         <div className="effects stack tight">
-          <IndirectChanges result={preview} named={named.map(({ environment }) => environment)} />
+          <IndirectChanges
+            result={preview ? { ...preview, changes } : { changes }}
+            named={named.map(({ environment }) => environment)}
+          />
         </div>
       </ShowsSecrets>
       {review.mirrors.length > 0 && (
@@ -89,7 +120,28 @@ export function RequestChanges({ review }: { readonly review: ChangeRequestsShow
           <span className="grow">Mirrors: {review.mirrors.join(', ')}</span>
         </p>
       )}
+      <AppliedDeliveries names={review.applied.map(({ environment }) => environment)} />
     </Section>
+  );
+}
+
+/** A stored write has no earlier values, and only the name of a variable that it removes. */
+function storedValue({ after }: VariableChange): ReactNode {
+  return after ? <Difference after={after} /> : <Side side="before">removed</Side>;
+}
+
+/** Each one needs a poll for each of its mirrors. */
+const deliveredEnvironmentsMax = 16;
+
+function AppliedDeliveries({ names }: { readonly names: readonly string[] }): ReactNode {
+  const { data = [] } = useEnvironments(names.slice(0, deliveredEnvironmentsMax));
+  return (
+    <>
+      {data.map((each) => (
+        <Deliveries key={each.name} environment={each} isNamed={names.length > 1} />
+      ))}
+      {names.length > deliveredEnvironmentsMax && <small>Mirrors has the deliveries of the further environments.</small>}
+    </>
   );
 }
 

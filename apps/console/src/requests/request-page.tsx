@@ -1,5 +1,5 @@
 import { durationFromMs, type Timestamp, timestampDate } from '@bufbuild/protobuf/wkt';
-import { type ChangeRequest, type ChangeRequestsShowResponse, RequestState } from '@env-cli/wire/messages';
+import { type Approval, type ChangeRequest, type ChangeRequestsShowResponse, RequestState } from '@env-cli/wire/messages';
 import { useQuery } from '@tanstack/react-query';
 import { type ReactNode, useEffect } from 'react';
 
@@ -51,7 +51,7 @@ export function RequestPage({ number }: { readonly number: string }): ReactNode 
 
 function Review({ review }: { readonly review: ChangeRequestsShowResponse }): ReactNode {
   const request = review.request!;
-  const { author, reason, submitTime, runTime, expireTime, closeTime, temporarySeconds, approvals } = request;
+  const { author, reason, submitTime, runTime, expireTime, closeTime, temporarySeconds, approvals, voidApprovals } = request;
   const { tone, title, detail } = statusOf(request);
   const facts = {
     Reason: reason && <q>{reason}</q>,
@@ -62,13 +62,13 @@ function Review({ review }: { readonly review: ChangeRequestsShowResponse }): Re
       temporarySeconds > 0n &&
       `The values end ${formatDuration(durationFromMs(Number(temporarySeconds) * 1000))} after the write`,
     Freezes: review.freezeDependents && 'Each dependent that cannot be resolved when the request runs',
-    'Approved by':
-      approvals.length > 0 &&
-      approvals.map(({ principal, time }) => (
-        <div key={principal}>
-          {authorOf(principal)} · <Age time={time} />
-        </div>
-      )),
+    'Approved by': approvals.length > 0 && approvals.map(approvalLine),
+    'Void approvals': voidApprovals.length > 0 && (
+      <>
+        {voidApprovals.map(approvalLine)}
+        <small>They no longer count, because the approver has lost a right, or its credential has ended.</small>
+      </>
+    ),
     Expires: request.state === RequestState.WAITING && timeOf(expireTime),
     [title]: timeOf(closeTime),
   };
@@ -82,6 +82,14 @@ function Review({ review }: { readonly review: ChangeRequestsShowResponse }): Re
       </div>
       <RequestChanges review={review} />
       {isOpen(request) && <RequestActions review={review} />}
+    </div>
+  );
+}
+
+function approvalLine({ principal, time }: Approval, at: number): ReactNode {
+  return (
+    <div key={at}>
+      {authorOf(principal)} · <Age time={time} />
     </div>
   );
 }

@@ -32,7 +32,7 @@ export function statusOf({
         ? { tone: 'good', title: 'Approved', detail: 'The cluster is applying it.' }
         : { tone: 'good', title: 'Scheduled', detail: 'It needs no further approval, and runs at its time.' };
     case RequestState.OUTDATED:
-      return { tone: 'warn', title: 'Outdated', detail: `It cannot run: ${problem}. Close it, and submit the change again.` };
+      return { tone: 'warn', title: 'Outdated', detail: `It cannot run: ${problem}. Submit the change again, or close it.` };
     case RequestState.APPLIED: {
       const detail = revision === 0n ? 'Its write changed nothing.' : `Its write is revision ${formatNumber(revision)}.`;
       return { tone: 'good', title: 'Applied', detail };

@@ -67,15 +67,18 @@ function Property({
 export function DifferenceList<Given extends Differences>({
   differences,
   isComparison = false,
+  showsAll = false,
   nameOf,
   differenceOf = ({ before, after }) => <Difference before={before} after={after} />,
 }: {
   readonly differences: Given;
   readonly isComparison?: boolean;
+  /** An approval covers all variables, so its review has no pages. */
+  readonly showsAll?: boolean;
   readonly nameOf?: (name: string) => ReactNode;
   readonly differenceOf?: (variable: Given['variables'][number]) => ReactNode;
 }): ReactNode {
-  const [count, setCount] = useState(variablesPerPage);
+  const [count, setCount] = useState(showsAll ? Infinity : variablesPerPage);
   const { variables, description, labelsBefore, labelsAfter, linksBefore, linksAfter } = differences;
   return (
     <div className="differences">

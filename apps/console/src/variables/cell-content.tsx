@@ -1,10 +1,12 @@
 import { type CellRelation, hasContent, isEmptyValue } from '@env-cli/editing';
 import { Braces, CornerDownRight, Ellipsis, Equal, Lock, Plus, Timer, TriangleAlert } from 'lucide-react';
 import { type ReactNode, useRef, useState } from 'react';
+import { Link } from 'wouter';
 
 import { useNow } from '../base/browser-state.ts';
 import { Button } from '../controls/button.tsx';
 import { keepFocusOnGrid, scrollToOverlay } from '../controls/grid.tsx';
+import { Tag } from '../controls/labels.tsx';
 import { type Action, perform } from '../controls/menu.tsx';
 import { Mask, Value } from '../values/value.tsx';
 import type { Cell } from './cell.ts';
@@ -24,7 +26,7 @@ interface CellContentProps {
 }
 
 export function CellContent({
-  cell: { variable, stored, change, finding, temporary },
+  cell: { variable, stored, change, finding, temporary, request },
   relation,
   tags,
   revealed,
@@ -71,6 +73,11 @@ export function CellContent({
       </div>
     );
   }
+  const requested = request !== undefined && (
+    <Link className="requested" tabIndex={-1} href={`/requests/${request}`} title="An open request changes this variable">
+      <Tag tone="accent">request {String(request)}</Tag>
+    </Link>
+  );
   return (
     <>
       {stored?.modifyRevision !== firstRevision && <span key={stored?.modifyRevision} className="tint" />}
@@ -85,6 +92,7 @@ export function CellContent({
             <span className="grow muted">not set</span>
           )}
           {buttons}
+          {requested}
           <Button look="quiet" tabIndex={-1} icon={Plus} blocked={actions[0]!.blocked} onClick={() => perform(actions[0]!)}>
             Add
           </Button>
@@ -107,6 +115,7 @@ export function CellContent({
           <span className="cell-value">{shown === undefined ? <Mask /> : <Value value={shown} />}</span>
           <span className="cell-tags">{tags}</span>
           {buttons}
+          {requested}
         </>
       )}
     </>

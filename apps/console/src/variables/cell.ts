@@ -21,6 +21,8 @@ export interface Cell {
   readonly finding: Finding | undefined;
   /** Undefined for a permanent value, and if a pending change replaces the value or its end. */
   readonly temporary: TemporaryValue | undefined;
+  /** The number of an open request that changes it. */
+  readonly request: bigint | undefined;
 }
 
 interface CellSources {
@@ -32,9 +34,15 @@ interface CellSources {
   readonly findings: ReadonlyMap<string, readonly Finding[]>;
   /** By the key of the cell that defines the value. */
   readonly temporaries: ReadonlyMap<string, TemporaryValue>;
+  /** By the key of the cell. */
+  readonly requests: ReadonlyMap<string, bigint>;
 }
 
-export function cellOf(environment: Shown, name: string, { changes, sent, known, findings, temporaries }: CellSources): Cell {
+export function cellOf(
+  environment: Shown,
+  name: string,
+  { changes, sent, known, findings, temporaries, requests }: CellSources,
+): Cell {
   const key = keyOf({ environment: environment.name, name });
   const [stored, change] = [environment.variables.get(name), changes.get(key)];
   const variable = change === undefined ? stored : (variableAfter(change) ?? stored ?? change.base);
@@ -50,6 +58,7 @@ export function cellOf(environment: Shown, name: string, { changes, sent, known,
     variable,
     parent,
     finding,
+    request: requests.get(key),
     temporary: temporary?.endTime?.seconds === variable?.expireTime?.seconds ? temporary : undefined,
     state: change && stateOf(change, environment, sent),
   };

@@ -5,18 +5,20 @@ import type { Shown } from '../api/environments.ts';
 import { useMissingRight } from '../api/identity.ts';
 import { obstacleOf, usePreview } from '../api/preview.ts';
 import { FieldError, problemOf } from '../api/problem.ts';
-import { requestAction, useNeedsRequest } from '../api/protections.ts';
 import { write } from '../api/write.ts';
+import { missingFor } from '../checks/schema-buttons.tsx';
 import { Dialog, staysOpen } from '../controls/dialog.tsx';
-import { Checkbox, type FormFields, Input } from '../controls/fields.tsx';
+import { Checkbox, type FormFields } from '../controls/fields.tsx';
 import { NameInput } from '../controls/name-input.tsx';
 import { announce } from '../controls/notice.tsx';
 import { Callout } from '../controls/states.tsx';
 import { Effects } from '../editing/effects.tsx';
 import { pending } from '../editing/pending.ts';
 import { nameRule } from '../editing/variable-dialog.tsx';
+import { useApproval } from '../requests/approval.tsx';
 import { DifferenceList } from '../values/difference-list.tsx';
 import { type PreparedRename, prepareRename } from './rename.ts';
+import { writeWithRules } from './renamed-rules.ts';
 
 let lastPlan = 0;
 
@@ -39,7 +41,15 @@ export function RenameDialog({
   // The fields can change while the reads run.
   const plan = prepared?.input === input ? prepared : null;
   const preview = usePreview(plan?.key ?? 'rename', plan && (() => plan.write));
-  const isRequest = useNeedsRequest(plan?.written ?? roots)();
+  const { isRequest, isEmergency, action, reasonField } = useApproval(plan?.written ?? roots)();
+  const [wantsRules, setWantsRules] = useState(true);
+  const schemas = plan?.schemas ?? [];
+  const foreign = schemas.filter(({ policy }) => missingFor(missing, policy.scope) !== null);
+  const renamed = wantsRules ? schemas.filter((each) => !foreign.includes(each)) : [];
+  // The preview knows only the present rules.
+  const { reason, metadata } = preview.isRefused ? problemOf(preview.error) : {};
+  const refusing = reason === 'SCHEMA_VIOLATION' ? schemas.find(({ policy }) => policy.name === metadata!['policy']) : undefined;
+  const isResolved = renamed.some((each) => each === refusing);
 
   const review = async (): Promise<typeof staysOpen> => {
     if (!variablePattern.test(to)) throw new FieldError('to', nameRule);
@@ -53,7 +63,10 @@ export function RenameDialog({
   };
   const rename = async (fields: FormFields): Promise<void> => {
     try {
-      await write({ ...plan!.write, reason: [`renamed from ${from}`, fields('reason')].filter(Boolean).join(': '), isRequest });
+      const origin = [`renamed from ${from}`, fields('reason')].filter(Boolean).join(': ');
+      await writeWithRules(renamed, { roots, from, to }, isRequest, () =>
+        write({ ...plan!.write, reason: origin, isRequest, isEmergency }),
+      );
     } catch (cause) {
       if (problemOf(cause).reason !== 'CONDITION_FAILED') throw cause;
       setPrepared(null);
@@ -66,8 +79,8 @@ export function RenameDialog({
     <Dialog
       title={`Rename ${from}${environments.length > 1 ? '' : ` in ${environments[0]!.name}`}`}
       isWide
-      action={plan === null ? 'Review' : isRequest ? requestAction : 'Rename'}
-      blocked={chosen.length === 0 ? unchosen : obstacleOf(preview)}
+      action={plan === null ? 'Review' : action('Rename')}
+      blocked={chosen.length === 0 ? unchosen : isResolved ? null : obstacleOf(preview)}
       onSubmit={plan === null ? review : rename}
     >
       <NameInput
@@ -105,14 +118,44 @@ export function RenameDialog({
                 <DifferenceList differences={change} />
               </div>
             ))}
-          <Effects preview={{ ...preview, canFreeze: false }} named={plan.written} />
+          {refusing === undefined && <Effects preview={{ ...preview, canFreeze: false }} named={plan.written} />}
+          {isResolved && (
+            <p>
+              {from} becomes {to} in {plan.written.join(', ')}.
+            </p>
+          )}
+          {schemas.length > foreign.length && (
+            <Checkbox label="Rename the rule too" checked={wantsRules} onChange={({ target }) => setWantsRules(target.checked)} />
+          )}
+          {schemas.map((schema) => {
+            const { name, scope } = schema.policy;
+            const isRenamed = renamed.includes(schema);
+            return (
+              <Callout key={name} tone={isRenamed ? 'neutral' : schema === refusing ? 'bad' : 'warn'}>
+                <p role="status">
+                  The schema {name} has a rule for {from}
+                  {isRenamed
+                    ? `. ${to} gets this rule.`
+                    : schema === refusing
+                      ? ', and refuses the rename.'
+                      : `, which will not apply to ${to}.`}
+                  {foreign.includes(schema) &&
+                    ` To rename the rule too, ask a maintainer of ${scope || 'all environments'} or an administrator.`}
+                  {isRenamed &&
+                    (isRequest || schema.hasOthers) &&
+                    ` ${from} keeps an optional copy, because it stays in use. Where ${to} is required and missing, Checks reports it.`}
+                  {isRenamed && isRequest && ' The schema changes now, also if the request is not approved.'}
+                </p>
+              </Callout>
+            );
+          })}
           <Callout tone="warn">
             <p>Programs that read {from} no longer get it.</p>
             {plan.notes.map((note) => (
               <p key={note}>{note}</p>
             ))}
           </Callout>
-          <Input label="Reason" name="reason" />
+          {reasonField()}
         </>
       )}
     </Dialog>

@@ -22,12 +22,14 @@ import { namespace } from '../base/place.ts';
 import { type Definition, isOwn, operationsOf, readDefinition, withRevealed } from '../environments/definitions.ts';
 import { frozenError, readAllUses, readRotationNotes } from '../environments/name-changes.ts';
 import { unchanged } from '../environments/plan-dialog.tsx';
+import { type RuledSchema, ruledSchemas } from './renamed-rules.ts';
 
 /** It contains revealed secrets, and must enter no cache. */
 export interface PreparedRename {
   readonly write: Pick<Write, 'operations' | 'conditions' | 'home' | 'atomic'>;
   /** The environments that the write names. */
   readonly written: readonly string[];
+  readonly schemas: readonly RuledSchema[];
   readonly notes: readonly string[];
 }
 
@@ -129,9 +131,6 @@ export async function prepareRename(rename: Rename, first: Shown, missing: Right
     family.map(async (name) => notesOfWriters(reader.defined.get(name)!, await requestsFor(name, from))),
   );
   const notes = [
-    ...policies
-      .filter(({ kind }) => kind.value?.variables.some(({ name }) => name === from))
-      .map(({ name }) => `The schema ${name} has a rule for ${from}, which no longer applies to the value.`),
     ...writers.flat(),
     ...(
       await Promise.all(roots.map((name) => readRotationNotes(name, `If it writes ${from}, name ${to} in its field variables`)))
@@ -149,6 +148,7 @@ export async function prepareRename(rename: Rename, first: Shown, missing: Right
       ...(defined.some(({ links }) => links?.grants.length) && { atomic: true }),
     },
     written: [...new Set(planned.map(({ environment }) => environment))],
+    schemas: await ruledSchemas(policies, from, family),
     notes: [...new Set(notes)],
   };
 }

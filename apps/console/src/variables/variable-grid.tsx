@@ -3,7 +3,8 @@ import { type KeyboardEvent, type ReactNode, type RefObject, useState } from 're
 import { useLocation } from 'wouter';
 
 import { useMissingRight } from '../api/identity.ts';
-import { hasCommandKey } from '../base/browser-state.ts';
+import { hasCommandKey, isPhone } from '../base/browser-state.ts';
+import { useStore } from '../base/store.ts';
 import { Button } from '../controls/button.tsx';
 import { activeCellId, Grid, type GridCell, type GridPosition, keepFocusOnGrid } from '../controls/grid.tsx';
 import { type Action, Menu, perform } from '../controls/menu.tsx';
@@ -13,7 +14,7 @@ import { actionsOf, type CellContext, columnAction } from './cell-actions.tsx';
 import { CellContent, Seconds } from './cell-content.tsx';
 import { CellEditor } from './cell-editor.tsx';
 import { ComparisonTag, PropertyTags } from './cell-tags.tsx';
-import type { Cell } from './cell.ts';
+import { type Cell, columnTitle } from './cell.ts';
 import { useGridClipboard } from './grid-clipboard.ts';
 import { useReveal } from './reveal.ts';
 import { useRowSelection } from './row-selection.ts';
@@ -42,7 +43,7 @@ export function VariableGrid({ ref, headers, rows, lastChangeOf, edited, onEdit 
   // By names, so that a live change never moves the focus to another variable.
   const [chosen, choose] = useState({ name: '', environment: '' });
   const [menu, setMenu] = useState<{ readonly anchor: Element; readonly actions: readonly Action[] } | null>(null);
-  const reveal = useReveal();
+  const [reveal, isStacked] = [useReveal(), useStore(isPhone)];
   const found = rows.findIndex(({ name }) => name >= chosen.name);
   const column = Math.max(
     0,
@@ -136,7 +137,8 @@ export function VariableGrid({ ref, headers, rows, lastChangeOf, edited, onEdit 
             hasButtons={isNear}
           />
         );
-      return { content, className: cell.state ? `pending ${toneOfState[cell.state]}` : relation.kind };
+      const className = cell.state ? `pending ${toneOfState[cell.state]}` : relation.kind;
+      return { content, className, title: columnTitle(cell.environment, cells) };
     });
     const heading = (
       <>
@@ -188,7 +190,7 @@ export function VariableGrid({ ref, headers, rows, lastChangeOf, edited, onEdit 
       <Grid
         ref={ref}
         label="Variables"
-        look={lastChangeOf ? 'single' : 'matrix'}
+        look={lastChangeOf ? 'single' : isStacked ? 'stacked' : 'matrix'}
         headers={headers.map(headerOf)}
         columnCount={rows[0]!.cells.length}
         rowKeys={rowKeys}

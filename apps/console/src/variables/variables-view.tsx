@@ -22,6 +22,7 @@ import { ImportButton } from '../editing/import-dialog.tsx';
 import { pending, saving } from '../editing/pending.ts';
 import { VariableDialog } from '../editing/variable-dialog.tsx';
 import { MirrorLight } from '../mirrors/deliveries.tsx';
+import { useRequestedCells } from '../requests/requested-cells.ts';
 import { type Cell, cellOf, columnTitle, variableNames } from './cell.ts';
 import { VariableGrid } from './variable-grid.tsx';
 
@@ -56,6 +57,7 @@ export function VariablesView({
     useParameter('tab'),
   ];
   const temporaries = useTemporaryValues(environments);
+  const requests = useRequestedCells(environments);
   // The row of an open editor stays, even if another write deletes its variable.
   const kept = edited !== null && environments.every(({ variables }) => !variables.has(edited.name)) ? edited.name : null;
   const all = useMemo(() => {
@@ -63,6 +65,7 @@ export function VariablesView({
     const sources = {
       changes,
       sent,
+      requests,
       known: new Map([...environments, ...(parents ?? [])].map((each) => [each.name, each])),
       findings: Map.groupBy(findings, ({ environment, variable }) => keyOf({ environment, name: variable })),
       temporaries: new Map(temporaries.map((each) => [keyOf({ environment: each.environment, name: each.variable }), each])),
@@ -80,7 +83,7 @@ export function VariablesView({
         ),
       };
     });
-  }, [environments, changes, sent, kept, parents, findings, temporaries]);
+  }, [environments, changes, sent, kept, parents, findings, temporaries, requests]);
   const word = useDeferredValue(filter).trim().toLowerCase();
   const rows = all.filter(
     ({ name, compared, cells }) =>

@@ -1,0 +1,159 @@
+import { AccessMode, type Protection } from '@env-cli/wire/messages';
+import { type ReactNode, useState } from 'react';
+
+import { api } from '../api/clients.ts';
+import { readEnvironments } from '../api/environments.ts';
+import { useIdentity } from '../api/identity.ts';
+import { FieldError, problemOf } from '../api/problem.ts';
+import { readProtections } from '../api/protections.ts';
+import { queries } from '../api/queries.ts';
+import { rereadRequests } from '../api/requests.ts';
+import { isFolder, namespace } from '../base/place.ts';
+import { counted } from '../base/wording.ts';
+import { Dialog, staysOpen } from '../controls/dialog.tsx';
+import { Checkbox, type FormFields, Input, namesIn, Select } from '../controls/fields.tsx';
+import { scrollToOverlay } from '../controls/grid.tsx';
+import { NameInput } from '../controls/name-input.tsx';
+import { announce } from '../controls/notice.tsx';
+import { Callout } from '../controls/states.tsx';
+
+const approvalChoices = ['1', '2', '3', '4', '5'];
+
+export function rereadAfter<Result>(change: Promise<Result>): Promise<Result> {
+  return change.finally(() => {
+    rereadRequests();
+    return queries.invalidateQueries({ queryKey: ['protections'] });
+  });
+}
+
+export function AlarmNote(): ReactNode {
+  return (
+    <p>
+      Its open requests become outdated, and the cluster raises an alarm. After a review, clear it with{' '}
+      <code>env-cli cluster alarms --clear protection-changed</code>
+    </p>
+  );
+}
+
+/** The name in a certificate can contain a space, so only commas separate names. */
+const subjectsIn = (list: string): string[] => list.split(',').flatMap((name) => name.trim() || []);
+
+interface Review {
+  readonly warnings: readonly string[];
+  readonly replaced: readonly Protection[];
+}
+
+/** Creates protections, or changes `before`. It shows the warnings of `env-cli protect` before it saves. */
+export function ProtectionDialog({
+  scope,
+  before,
+}: {
+  readonly scope: string;
+  readonly before?: Protection | undefined;
+}): ReactNode {
+  const { mode, principal } = useIdentity().data!;
+  // Without TLS, the cluster accepts no other protection.
+  const [selfApproval, setSelfApproval] = useState(before?.selfApproval ?? principal === '');
+  const [reviewed, setReviewed] = useState<Review | null>(null);
+
+  const submit = async (fields: FormFields): Promise<unknown> => {
+    const typed = [...new Set(namesIn(fields('scope')))];
+    if (typed.length === 0) throw new FieldError('scope', 'Name an environment or a folder.');
+    const scopes = typed.map((each) => (each === '/' ? '' : each));
+    const rule = {
+      selfApproval,
+      approvals: Number(fields('approvals') || 1),
+      approvers: subjectsIn(fields('approvers')),
+      authors: subjectsIn(fields('authors')),
+      exempt: subjectsIn(fields('exempt')),
+    };
+    const [all, named] = await Promise.all([readProtections(''), readEnvironments(scopes.filter((each) => !isFolder(each)))]);
+    const replaced = all.filter((each) => scopes.includes(each.scope));
+    if (before && JSON.stringify([before]) !== JSON.stringify(replaced))
+      throw new Error('The protection was changed or removed meanwhile. Close this dialog, and start again.');
+    const warnings = [
+      mode !== AccessMode.ON && 'Access control is not on, so any client can remove the protection.',
+      !selfApproval &&
+        rule.authors.length === 0 &&
+        'Without authors, a request of anyone but an approver needs one more approval.',
+      ...named.map(
+        ({ name, modifyRevision }) =>
+          modifyRevision === 0n && `${name} does not exist. To protect all environments below it, write ${name}/.`,
+      ),
+    ].filter((each) => each !== false);
+    const review = { warnings, replaced };
+    if (warnings.length + replaced.length > 0 && JSON.stringify(review) !== JSON.stringify(reviewed)) {
+      setReviewed(review);
+      return staysOpen;
+    }
+    const protections = scopes.map((each) => ({ ...rule, scope: each }));
+    const { changed, regionsBehind } = await rereadAfter(api.protections.put({ namespace, protections })).catch(placed);
+    if (regionsBehind.length > 0)
+      throw new Error(
+        `The protection is stored, but these regions have not confirmed it: ${regionsBehind.join(', ')}. Check Regions.`,
+      );
+    return announce(
+      changed
+        ? `A change of ${typed.join(', ')} now needs a request with ${counted(rule.approvals, 'approval')}.`
+        : 'Nothing was changed.',
+    );
+  };
+  const list = (name: 'approvers' | 'authors' | 'exempt', label: string, hint: string): ReactNode => (
+    <Input className="mono" name={name} label={label} hint={hint} defaultValue={before?.[name].join(', ')} />
+  );
+  return (
+    <Dialog
+      title={before ? `Change the protection of ${scope || '/'}` : 'New protection'}
+      isWide
+      action={reviewed ? 'Confirm and save' : 'Save protection'}
+      onSubmit={submit}
+    >
+      <div className="stack" onChange={() => setReviewed(null)}>
+        <NameInput
+          kind="scope"
+          isList
+          label="Environments or folders"
+          name="scope"
+          field="scope protections names"
+          readOnly={before !== undefined}
+          defaultValue={before ? scope || '/' : scope}
+          hint="They change only by an approved request. Include their parents and other sources. / stands for all."
+        />
+        <Checkbox
+          label="Any writer can approve, also the author"
+          checked={selfApproval}
+          onChange={({ target }) => setSelfApproval(target.checked)}
+        />
+        <fieldset className="stack" disabled={selfApproval} hidden={selfApproval}>
+          <div className="approvers">
+            {list('approvers', 'Approvers', 'With commas, such as corp:lea@example.com, group:corp/leads')}
+            <Select label="Approvals" name="approvals" choices={approvalChoices} defaultValue={before?.approvals} />
+          </div>
+          {list('authors', 'Authors', 'A request of any other author needs one more approval.')}
+        </fieldset>
+        {list('exempt', 'Exempt', 'They write without a request, such as a rotation job.')}
+      </div>
+      {reviewed && (
+        <div role="alert" ref={scrollToOverlay}>
+          <Callout tone="warn">
+            {reviewed.warnings.map((warning) => (
+              <p key={warning}>{warning}</p>
+            ))}
+            {reviewed.replaced.length > 0 && (
+              <>
+                <p>This replaces the protection of {reviewed.replaced.map((each) => each.scope || '/').join(', ')}.</p>
+                <AlarmNote />
+              </>
+            )}
+          </Callout>
+        </div>
+      )}
+    </Dialog>
+  );
+}
+
+/** The advice of the cluster for this refusal is for the command line. */
+function placed(error: unknown): never {
+  const { reason, message } = problemOf(error);
+  throw reason === 'PROTECTION_INCOMPLETE' ? new FieldError('scope', message) : error;
+}

@@ -1,0 +1,103 @@
+import { expect, test } from '@jest/globals';
+
+import { person } from '../http/login-cluster.ts';
+import { field, refusedAt } from './jobs/form.ts';
+import type { Stage } from './stage.ts';
+
+const [lea, leo] = ['corp:lea@example.com', 'corp:leo@example.com'];
+
+export function protectionJourneys(stage: Stage): void {
+  const protectionsOf = async (environment: string) =>
+    (await stage.admin.protections.list({ environment }).pages().next()).value!.items;
+  /** Returns the kinds of the active alarms, and clears them. */
+  const takeAlarms = async (): Promise<string[]> => {
+    const { alarms } = await stage.admin.cluster.alarms();
+    await stage.admin.cluster.alarms(alarms);
+    return alarms.map(({ kind }) => kind);
+  };
+
+  test('an administrator creates, changes and removes a protection, and sees each warning before', async () => {
+    await stage.admin.environments.create('vault/prod', { variables: { POOL: '8' } });
+    await takeAlarms();
+    const visitor = await stage.person('/environments/vault/prod');
+    await visitor.push('More actions');
+    await visitor.page.getByRole('menuitem', { name: 'Protect' }).click();
+    await visitor.fill('Environments or folders', 'vault/prod, vault/prd');
+    await visitor.fill('Approvers', lea);
+    await field(visitor, 'Approvals').selectOption('2');
+    await visitor.push('Save protection');
+    await visitor.sees('vault/prd does not exist');
+    await visitor.sees('Without authors');
+    await visitor.inspect('protection');
+    await visitor.push('Confirm and save');
+    await refusedAt(field(visitor, 'Approvers'), 'at least 2 principals');
+    expect(await protectionsOf('vault/prod')).toEqual([]);
+    await visitor.fill('Environments or folders', 'vault/');
+    await visitor.fill('Approvers', `${lea}, ${leo}`);
+    await visitor.fill('Authors', person);
+    await visitor.fill('Exempt', 'rotator');
+    await visitor.push('Save protection');
+    await visitor.sees('Changes need an approval.');
+    const created = { scope: 'vault/', approvals: 2, approvers: [lea, leo], authors: [person], exempt: ['rotator'] };
+    expect([await protectionsOf('vault/prod'), await takeAlarms()]).toMatchObject([[created], []]);
+
+    await visitor.visit('/environments/vault/?tab=access');
+    await visitor.sees(`2 from ${lea}`);
+    await visitor.inspect('protections');
+    await visitor.push('Change the protection of vault/');
+    await field(visitor, 'Approvals').selectOption('1');
+    await visitor.push('Save protection');
+    await visitor.sees('the cluster raises an alarm');
+    await visitor.push('Confirm and save');
+    await visitor.sees(`1 from ${lea}`);
+    expect([await protectionsOf('vault/prod'), await takeAlarms()]).toMatchObject([
+      [{ ...created, approvals: 1 }],
+      ['protection-changed'],
+    ]);
+
+    await visitor.push('Change the protection of vault/');
+    await stage.admin.protections.put([{ scope: 'vault/', approvers: [leo] }]);
+    await visitor.push('Save protection');
+    await visitor.sees('was changed or removed meanwhile');
+    await visitor.press('Escape');
+    await visitor.push('Remove the protection of vault/');
+    await visitor.push('Remove protection');
+    await visitor.sees('No change needs an approval here.');
+    expect(await protectionsOf('vault/prod')).toEqual([]);
+  });
+
+  test('an emergency write needs a reason, raises the alarm, and is offered only to those who may make it', async () => {
+    const { environments, protections } = stage.admin;
+    const { revision } = await environments.create('night/prod', { variables: { POOL: '8', TIMEOUT: '5s' } });
+    await protections.put([{ scope: 'night/', approvers: [lea] }]);
+    await takeAlarms();
+    const maintainer = await stage.holder('maintainer', 'night/prod');
+    await maintainer.edit('POOL', '9');
+    await maintainer.button('Request approval').waitFor();
+    expect(await maintainer.page.getByRole('checkbox', { name: 'Emergency write' }).count()).toBe(0);
+    await maintainer.visit('/environments/night/prod?tab=access');
+    expect(await maintainer.button('Remove the protection of night/').getAttribute('aria-disabled')).toBe('true');
+
+    const visitor = await stage.person('/environments/night/prod');
+    await visitor.edit('POOL', '64');
+    await visitor.tick('Emergency write');
+    await visitor.button('Enter a reason to save').waitFor();
+    await visitor.fill('Reason', 'The pool is exhausted');
+    await visitor.inspect('emergency');
+    await visitor.push('Write without approval');
+    await visitor.sees('has raised an alarm');
+    expect([await stage.stored('night/prod'), await takeAlarms()]).toMatchObject([{ POOL: '64' }, ['emergency-write']]);
+    // The choice covers one write.
+    await visitor.edit('POOL', '65');
+    await visitor.button('Request approval').waitFor();
+    await visitor.push('Discard the change of POOL');
+
+    await visitor.visit('/environments/night/prod?tab=history');
+    await visitor.sees('emergency: The pool is exhausted');
+    await visitor.push(`Restore all to here: revision ${revision}`);
+    await visitor.tick('Emergency write');
+    await visitor.push('Write without approval');
+    await visitor.sees('Rolled back night/prod.');
+    expect([await stage.stored('night/prod'), await takeAlarms()]).toMatchObject([{ POOL: '8' }, ['emergency-write']]);
+  });
+}
