@@ -60,6 +60,7 @@ export {
   regionsLevel,
   levelOfProtections,
   requestsLevel,
+  trackedRequestsLevel,
   undeclaredLevel,
   returnsLevel,
   writeBufferLevel,
@@ -129,7 +130,7 @@ export { emergencyDependentsMax, type EmergencyObstacle, obstacleOfEmergency } f
 export { readProtectionChanges } from './protections/protection-changes.ts';
 export { isGroup } from './protections/protection-rules.ts';
 export { hasLevel6Lists, isListed, type Person, type Protection, strengthOf } from './protections/protection.ts';
-export type { ChangeRequest, NeededRight, Obstacle } from './change-requests/change-request.ts';
+export type { Actor, Approval, ChangeRequest, Credential, NeededRight, Obstacle } from './change-requests/change-request.ts';
 export { readNumber, requestKeys } from './change-requests/request-keys.ts';
 export { requestLimits } from './change-requests/request-limits.ts';
 export { dueRequests, findRequest, findSubmission, requestsAfter, writeOfRequest } from './change-requests/request-rows.ts';
@@ -141,6 +142,7 @@ export {
   protectionsOfRequest,
   refusalOfApproval,
   type RequestState,
+  tracksRequests,
 } from './change-requests/request-status.ts';
 export { contentOfInput, inputsOfRequestRow, storedInputsFrom } from './change-requests/stored-inputs.ts';
 export { dueReverts, type Revert, revertsIn } from './temporary/revert-rows.ts';

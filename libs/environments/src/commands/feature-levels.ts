@@ -82,6 +82,9 @@ export const correctionsLevel = 5;
 /** From this level on, a cluster can have protections, change requests and temporary values. */
 export const requestsLevel = 5;
 
+/** From this level on, the state stores the credentials of requests, outdated requests, and void and further approvals. */
+export const trackedRequestsLevel = 6;
+
 /** From this level on, values that return get the newest data key, a kept value keeps its revert, and a refused revert stores its obstacle. */
 export const returnsLevel = 6;
 
@@ -100,6 +103,7 @@ export function commandLevel(body: CommandBody): number {
   if (body.kind === 'create-mirror' || body.kind === 'update-mirror') return levelOfMirror(body.definition);
   if ((body.kind === 'reseal' && body.row !== undefined) || (body.kind === 'mark-resealed' && body.round)) return returnsLevel;
   if (body.kind === 'submit-request' && body.write.options?.isPermanent) return returnsLevel;
+  if ('credential' in body || (body.kind === 'run-request' && body.isEnded)) return trackedRequestsLevel;
   if (body.kind === 'delete-mirror' && body.release) return adoptionLevel;
   if (body.kind === 'change-regions' && (body.event.kind.endsWith('-reservation') || containsFailover(body.event)))
     return correctionsLevel;

@@ -14,6 +14,10 @@ const problems: Readonly<Record<string, (place: Place) => string>> = {
   late: () => 'it was not approved, or the cluster could not run it, within an hour after its time',
   expired: () => 'it was not approved within 30 days',
   'author-denied': () => 'its author no longer has the rights for the write',
+  'credential-ended': () => 'the token or the certificate of its author is no longer accepted',
+  'inherited-changed': (place) =>
+    `${place.environment === '' ? 'a parent' : subjectOf(place)} has changed since the request was submitted, so another value could be inherited`,
+  'parents-changed': (place) => `the parents of ${subjectOf(place)} have changed since the request was submitted`,
   'other-request': () => 'another request has this number here, for example after a restore or in another region',
   'schema-violation': (place) => `${subjectOf(place)} would violate a schema`,
   'source-unprotected': (place) => `${subjectOf(place)} has a source that needs fewer approvals`,

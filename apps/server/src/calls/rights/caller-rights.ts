@@ -39,6 +39,10 @@ export class CallerRights {
     this.#isIdentified = isIdentified(identity.principal);
   }
 
+  get rules(): AccessRules {
+    return this.#rules;
+  }
+
   /** Whether an administrator blocked the caller, whatever the mode is. */
   get isBlocked(): boolean {
     return !this.#rules.acceptsProof(this.identity.principal, Infinity);
