@@ -22,6 +22,7 @@ export {
   type ServiceToken,
   secretHashBytes,
   type TokenInput,
+  tokensOfServiceMax,
 } from './proof.ts';
 export { isProofEdit, type ProofEdit } from './proof-edit.ts';
 export { type NameRange, type Place, Rights } from './rights.ts';

@@ -10,8 +10,9 @@ import { numberOf } from '../encoding/numbers.ts';
 /**
  * - `waiting`: open, and needs further approvals.
  * - `approved`: open, and runs at once or at its `runTime`.
- * - `outdated`: open, but its variables, its protections or its home have changed. It cannot be approved, and would fail.
- * - `applied`, `closed`, `failed`: its write was executed, a person has closed it, or its write was refused or its time has passed.
+ * - `outdated`: open, but its variables, its protections, its home or the rights of its author have changed. It can never run.
+ * - `applied`, `closed`, `failed`: its write was executed, a person has closed it, or its write was refused, its time has passed
+ *   or the credential of its author has ended.
  * - `unknown`: a state that this client does not know.
  */
 export type RequestState = 'waiting' | 'approved' | 'outdated' | 'applied' | 'closed' | 'failed' | 'unknown';
@@ -41,7 +42,10 @@ export interface ChangeRequest {
   readonly expireTime: Date;
   /** For how long its values stay. 0 if they are permanent. */
   readonly temporaryMs: number;
+  /** The valid approvals. There can be more than it needs. */
   readonly approvals: readonly { readonly principal: string; readonly time: Date }[];
+  /** The last approvals whose approver has lost a right or its credential. `voidTime` is null until the cluster has recorded that. */
+  readonly voidApprovals: readonly { readonly principal: string; readonly time: Date; readonly voidTime: Date | null }[];
   /** The number of further approvals that it needs at least. */
   readonly approvalsMissing: number;
   /** The principals and groups that can give them. Empty if any writer can. */
@@ -50,11 +54,15 @@ export interface ChangeRequest {
   readonly problem: string;
   /** Empty unless the state is `closed`. */
   readonly closedBy: string;
+  /** Null unless it is outdated, and below feature level 6. */
+  readonly outdatedTime: Date | null;
+  /** The service token with which it was submitted, or empty. */
+  readonly tokenId: string;
   /** Null while it is open. */
   readonly closeTime: Date | null;
   /** The revision of its write. 0 unless it was applied and changed something. */
   readonly revision: number;
-  /** The version of the list when it was last submitted, approved or closed. */
+  /** The version of the list at its last change. Below feature level 6, only a submission, an approval and an end count. */
   readonly version: number;
 }
 
@@ -83,7 +91,7 @@ const states: Readonly<Record<number, RequestState>> = {
 };
 
 export function requestOf(message: RequestMessage): ChangeRequest {
-  const { namespace, author, reason, approvalsMissing, approvers, problem, closedBy } = message;
+  const { namespace, author, reason, approvalsMissing, approvers, problem, closedBy, tokenId } = message;
   return {
     number: numberOf(message.number),
     namespace,
@@ -101,10 +109,17 @@ export function requestOf(message: RequestMessage): ChangeRequest {
     expireTime: dateOf(message.expireTime)!,
     temporaryMs: numberOf(message.temporarySeconds) * 1_000,
     approvals: message.approvals.map(({ principal, time }) => ({ principal, time: dateOf(time)! })),
+    voidApprovals: message.voidApprovals.map(({ principal, time, voidTime }) => ({
+      principal,
+      time: dateOf(time)!,
+      voidTime: dateOf(voidTime),
+    })),
     approvalsMissing,
     approvers,
     problem,
     closedBy,
+    outdatedTime: dateOf(message.outdatedTime),
+    tokenId,
     closeTime: dateOf(message.closeTime),
     revision: numberOf(message.revision),
     version: numberOf(message.version),

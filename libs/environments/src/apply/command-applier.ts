@@ -6,6 +6,7 @@ import { hasMovedSince } from '@env-cli/regions';
 import { unreachable } from '@env-cli/support';
 
 import { type AccessCommands, refusalOfOldCheck } from '../access/access-commands.ts';
+import type { Outdating } from '../change-requests/outdating.ts';
 import { RequestCommands } from '../change-requests/request-commands.ts';
 import type { ChangeGate } from '../changes/commit-changes.ts';
 import { ClusterCommands } from '../cluster/cluster-commands.ts';
@@ -39,6 +40,7 @@ const unstoredCodes: ReadonlySet<Refusal['code']> = new Set(['entry-full', 'not-
 export class CommandApplier {
   readonly #transaction: StateTransaction;
   readonly #caches: StateCaches;
+  readonly #outdating: Outdating;
   readonly #writer: WriteApplier;
   readonly #temporary: TemporaryValues;
   readonly #mirrorCommands: MirrorCommands;
@@ -59,6 +61,7 @@ export class CommandApplier {
   ) {
     this.#transaction = transaction;
     this.#caches = caches;
+    this.#outdating = gate.outdating;
     this.#writer = new WriteApplier(transaction, gate);
     this.#temporary = new TemporaryValues(transaction, this.#writer);
     this.#mirrorCommands = new MirrorCommands(transaction, mirrors);
@@ -73,6 +76,16 @@ export class CommandApplier {
 
   /** `bytes` is the length of the encoded command, `term` the term of its log entry. */
   apply(command: Command, bytes: number, term: number, work: WorkMeter): CommandResult {
+    const caches = this.#caches;
+    const { identity, policies, federation } = caches;
+    const result = this.#applyOnce(command, bytes, term, work);
+    if (caches.identity !== identity || caches.policies !== policies || caches.federation !== federation)
+      this.#outdating.afterRules();
+    if (caches.identity !== identity) this.#outdating.checkPins();
+    return result;
+  }
+
+  #applyOnce(command: Command, bytes: number, term: number, work: WorkMeter): CommandResult {
     work.begin();
     const refusal = this.#admissionRefusal(command, bytes, work);
     if (refusal !== null) return { kind: 'refused', refusal };

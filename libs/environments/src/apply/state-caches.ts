@@ -3,6 +3,7 @@ import { type ClusterIdentity, metaKeys, readClusterIdentity, type ReadTables, t
 import type { MirrorCache } from '@env-cli/mirroring';
 import { type Federation, FederationReader } from '@env-cli/regions';
 
+import type { PinnedRequests } from '../change-requests/pinned-requests.ts';
 import type { Limits } from '../limits/cluster-limits.ts';
 import { isSpaceLow, readIntegrity } from '../integrity/integrity.ts';
 import { limitsOf } from '../limits/limits-codec.ts';
@@ -24,6 +25,8 @@ export interface StateCaches {
   /** Null unless the cluster is a region. */
   federation: Federation | null;
   policies: PolicySet;
+  /** Null until `Outdating` has read them. */
+  pinned: PinnedRequests | null;
   /** Only a preview sets it. */
   missingChecks: MissingChecks | null;
 }
@@ -40,6 +43,7 @@ export function readCaches(tables: ReadTables): StateCaches {
     grantEndsNextMs: readAccessHead(tables).endsNextMs,
     federation: new FederationReader().read(tables),
     policies: new PolicySet(tables),
+    pinned: null,
     missingChecks: null,
   };
 }

@@ -1,8 +1,5 @@
-import { type Verb, verbs } from '@env-cli/access';
-import { type ByteReader, ByteWriter } from '@env-cli/support';
+import type { Verb } from '@env-cli/access';
 
-import { readCondition, writeCondition } from '../commands/condition-codec.ts';
-import { readStrings, writeStrings } from '../commands/operation-codec.ts';
 import type { Condition } from '../commands/operation.ts';
 import type { Person } from '../protections/protection.ts';
 
@@ -14,7 +11,7 @@ export interface ChangeRequest {
   readonly nonce: Uint8Array;
   /** A retry of the submission has the same key. */
   readonly submission: Uint8Array;
-  readonly author: Person;
+  readonly author: Actor;
   readonly reason: Uint8Array;
   readonly targets: readonly RequestTarget[];
   /** The rights that the author must still have when the request runs. */
@@ -31,12 +28,37 @@ export interface ChangeRequest {
   /** 0 for permanent values. */
   readonly temporaryMs: number;
   readonly approvals: readonly Approval[];
+  /** The last approvals that the leader has found void. */
+  readonly voidApprovals: readonly VoidApproval[];
   /** When the leader runs it, or lets it fail. */
   readonly dueMs: number;
   /** The value of the counter `version` after its last change. */
   readonly version: number;
   /** Null while it is open. */
   readonly closure: Closure | null;
+  /** Only an open request has it. It is not part of the row: see `outdated-marks.ts`. */
+  readonly outdated?: Outdated;
+}
+
+/** The author or an approver. */
+export interface Actor extends Person {
+  /** Absent without TLS, and if the actor has acted below feature level 6. */
+  readonly credential?: Credential;
+}
+
+/** What an actor has proved its identity with. It contains no secret. */
+export interface Credential {
+  /** The id of a service token, or a hash of the settings of an issuer. Empty for a certificate. */
+  readonly id: string;
+  readonly issuedMs: number;
+  /** 0 if the action outlasts the credential. */
+  readonly endMs: number;
+}
+
+export interface Outdated {
+  readonly obstacle: Obstacle;
+  readonly timeMs: number;
+  readonly version: number;
 }
 
 export interface RequestTarget {
@@ -55,13 +77,19 @@ export interface NeededRight {
   readonly environment: string;
 }
 
-export interface Approval extends Person {
+export interface Approval extends Actor {
   readonly timeMs: number;
+}
+
+export interface VoidApproval {
+  readonly principal: string;
+  readonly timeMs: number;
+  readonly voidMs: number;
 }
 
 /** Why a request cannot run. The state stores it, so it contains no sentences, which could differ between versions. */
 export interface Obstacle {
-  /** The code of a refusal, or `moved`, `late`, `expired`, `protections-changed`, `author-denied` or `other-request`. */
+  /** The code of a refusal, or one of requests, such as `moved`, `late`, `protections-changed` or `credential-ended`. */
   readonly code: string;
   /** Empty if the obstacle has none. */
   readonly environment: string;
@@ -73,82 +101,3 @@ export type Closure = { readonly timeMs: number } & (
   | { readonly kind: 'closed'; readonly principal: string; readonly reason: Uint8Array }
   | { readonly kind: 'failed'; readonly obstacle: Obstacle }
 );
-
-export function encodeRequest(request: ChangeRequest): Uint8Array {
-  const writer = new ByteWriter().varint(request.number).text(request.namespace).bytes(request.nonce).bytes(request.submission);
-  writePerson(writer, request.author).bytes(request.reason).varint(request.targets.length);
-  for (const { environment, actions, variables, variableCount, needsReveal } of request.targets) {
-    writeStrings(writer.text(environment), actions);
-    writeStrings(writer, variables);
-    writer.varint(variableCount).u8(Number(needsReveal));
-  }
-  writeRights(writer, request.rights).varint(request.pins.length);
-  for (const pin of request.pins) writeCondition(writer, pin);
-  writer.bytes(request.protectionsHash).varint(request.federationVersion);
-  writer.varint(request.submittedMs).varint(request.runMs).varint(request.temporaryMs).varint(request.approvals.length);
-  for (const approval of request.approvals) writePerson(writer, approval).varint(approval.timeMs);
-  writer.varint(request.dueMs).varint(request.version);
-  const { closure } = request;
-  if (closure !== null) writer.varint(closure.timeMs).text(closure.kind);
-  if (closure?.kind === 'applied') writer.varint(closure.revision);
-  if (closure?.kind === 'closed') writer.text(closure.principal).bytes(closure.reason);
-  if (closure?.kind === 'failed')
-    writer.text(closure.obstacle.code).text(closure.obstacle.environment).text(closure.obstacle.variable);
-  return writer.take();
-}
-
-export function readRequest(reader: ByteReader): ChangeRequest {
-  return {
-    number: reader.varint(),
-    namespace: reader.text(),
-    nonce: reader.bytes(),
-    submission: reader.bytes(),
-    author: readPerson(reader),
-    reason: reader.bytes(),
-    targets: reader.list(() => ({
-      environment: reader.text(),
-      actions: readStrings(reader),
-      variables: readStrings(reader),
-      variableCount: reader.varint(),
-      needsReveal: reader.u8() === 1,
-    })),
-    rights: readRights(reader),
-    pins: reader.list(readCondition),
-    protectionsHash: reader.bytes(),
-    federationVersion: reader.varint(),
-    submittedMs: reader.varint(),
-    runMs: reader.varint(),
-    temporaryMs: reader.varint(),
-    approvals: reader.list(() => ({ ...readPerson(reader), timeMs: reader.varint() })),
-    dueMs: reader.varint(),
-    version: reader.varint(),
-    closure: reader.remaining === 0 ? null : readClosure(reader),
-  };
-}
-
-function readClosure(reader: ByteReader): Closure {
-  const [timeMs, kind] = [reader.varint(), reader.text()];
-  if (kind === 'applied') return { timeMs, kind, revision: reader.varint() };
-  if (kind === 'closed') return { timeMs, kind, principal: reader.text(), reason: reader.bytes() };
-  const obstacle = { code: reader.text(), environment: reader.text(), variable: reader.text() };
-  return { timeMs, kind: 'failed', obstacle };
-}
-
-function writePerson(writer: ByteWriter, { principal, groups }: Person): ByteWriter {
-  writeStrings(writer.text(principal), groups);
-  return writer;
-}
-
-function readPerson(reader: ByteReader): Person {
-  return { principal: reader.text(), groups: readStrings(reader) };
-}
-
-export function writeRights(writer: ByteWriter, rights: readonly NeededRight[]): ByteWriter {
-  writer.varint(rights.length);
-  for (const { verb, environment } of rights) writer.u8(verbs.indexOf(verb)).text(environment);
-  return writer;
-}
-
-export function readRights(reader: ByteReader): NeededRight[] {
-  return reader.list(() => ({ verb: verbs[reader.u8()] ?? 'administer', environment: reader.text() }));
-}

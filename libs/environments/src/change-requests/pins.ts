@@ -5,7 +5,7 @@ import type { Condition, Operation } from '../commands/operation.ts';
 import type { RequestTarget } from './change-request.ts';
 import { requestLimits } from './request-limits.ts';
 
-type Read = (environment: string) => EnvironmentReader | null;
+export type Read = (environment: string) => EnvironmentReader | null;
 
 export function namesOf({ operations, conditions }: WriteBody): string[] {
   return [...new Set([...operations, ...conditions].map(({ environment }) => environment))];
@@ -19,19 +19,33 @@ export function pinsOf(write: WriteBody, read: Read): Condition[] {
   const hasFewVariables = write.operations.flatMap(variablesOf).length <= requestLimits.pinnedVariablesMax;
   const pins = [...new Set(write.operations.map(({ environment }) => environment))].flatMap((environment): Condition[] => {
     const [operations, live] = [operationsOn(write, environment), read(environment)];
-    if (live === null) return [{ kind: 'environment-absent', environment }];
-    if (!hasFewVariables || !operations.every(changesOnlyItsVariables))
-      return [{ kind: 'environment-at-revision', environment, revision: live.modifyRevision }];
-    const ofVariables = [...new Set(operations.flatMap(variablesOf))].map((variable): Condition => {
-      const revision = live.cursorAt(variable)?.changedRevision;
-      return revision === undefined
-        ? { kind: 'variable-absent', environment, variable }
-        : { kind: 'variable-at-revision', environment, variable, revision };
-    });
+    if (live === null || !hasFewVariables || !operations.every(changesOnlyItsVariables))
+      return [pinOfEnvironment(environment, live)];
+    const ofVariables = [...new Set(operations.flatMap(variablesOf))].map((name) => pinOfVariable(environment, live, name));
     return [{ kind: 'environment-exists', environment }, ...ofVariables];
   });
   // A condition with a plain value stays in the row of the write.
   return [...pins, ...write.conditions.filter(({ kind }) => kind !== 'variable-equals')];
+}
+
+/** Stands for the conditions that {@link pinsOf} omits. */
+export function comparedPinsOf({ conditions }: WriteBody, read: Read): Condition[] {
+  return conditions.flatMap((each) =>
+    each.kind === 'variable-equals' ? pinOfVariable(each.environment, read(each.environment), each.variable) : [],
+  );
+}
+
+export function pinOfEnvironment(environment: string, live: EnvironmentReader | null): Condition {
+  return live === null
+    ? { kind: 'environment-absent', environment }
+    : { kind: 'environment-at-revision', environment, revision: live.modifyRevision };
+}
+
+export function pinOfVariable(environment: string, live: EnvironmentReader | null, variable: string): Condition {
+  const revision = live?.cursorAt(variable)?.changedRevision;
+  return revision === undefined
+    ? { kind: 'variable-absent', environment, variable }
+    : { kind: 'variable-at-revision', environment, variable, revision };
 }
 
 export function targetsOf(write: WriteBody, read: Read): RequestTarget[] {

@@ -8,9 +8,11 @@ import type { WorkMeter } from '../limits/work-meter.ts';
 import { canApprove } from '../protections/protection.ts';
 import { asksForAnotherAttempt, type Refusal } from '../results/command-refusal.ts';
 import type { CommandResult } from '../results/command-result.ts';
+import { aboveRequestLimit, refusalAt } from '../validation/violation.ts';
 import type { Write } from '../writes/write.ts';
 import { writeSettingsOf } from '../writes/write-settings.ts';
 import type { ChangeRequest, Obstacle } from './change-request.ts';
+import { requestLimits } from './request-limits.ts';
 import { findRequest, findSubmission, RequestRows, writeOfRequest } from './request-rows.ts';
 import {
   expireMsOf,
@@ -22,6 +24,7 @@ import {
   refusalOfApproval,
   refusalOfOutdated,
   type RequestState,
+  tracksRequests,
 } from './request-status.ts';
 import { submitRequest } from './submit-request.ts';
 
@@ -39,7 +42,7 @@ export class RequestCommands {
     this.#transaction = transaction;
     this.#caches = caches;
     this.#write = write;
-    this.#rows = new RequestRows(transaction);
+    this.#rows = new RequestRows(transaction, caches);
   }
 
   apply(command: Command, body: RequestBody, work: WorkMeter): CommandResult {
@@ -54,7 +57,7 @@ export class RequestCommands {
   #outcomeOf(state: RequestState, command: Command, body: RequestBody, work: WorkMeter): Outcome {
     if (body.kind === 'submit-request') {
       if (findSubmission(state.tables, body.submission) !== null) return 'unchanged';
-      return submitRequest(this.#transaction, state, command, body) ?? 'applied';
+      return submitRequest(this.#transaction, this.#caches, state, command, body) ?? 'applied';
     }
     const request = findRequest(state.tables, body.number);
     if (request === null) return { code: 'request-not-found', number: body.number };
@@ -79,29 +82,31 @@ export class RequestCommands {
     state: RequestState,
     request: ChangeRequest,
     { principal }: Command,
-    { nonce, groups }: Body<'approve-request'>,
+    { nonce, groups, credential }: Body<'approve-request'>,
   ): Outcome {
     if (!equalBytes(nonce, request.nonce)) return refusalOfOutdated(request.number, obstacle('other-request'));
     const isRepeated = request.approvals.some((each) => each.principal === principal);
     // A retry can arrive after the request has run.
     if (isRepeated && request.closure?.kind === 'applied') return 'unchanged';
-    const approval = { principal, groups, timeMs: state.nowMs };
+    const approval = { principal, groups, timeMs: state.nowMs, ...(credential && { credential }) };
     const refusal = refusalOfApproval(state, request, approval);
     if (refusal !== null) return refusal;
     const protections = protectionsOfRequest(state, request);
-    // Only approvals that count are stored, which limits their number.
     const counts = lackingApprovals(protections, request).some(({ protection }) =>
       canApprove(protection, request.author, approval),
     );
-    if (isRepeated || !counts) return 'unchanged';
+    if (isRepeated || (!counts && !tracksRequests(state))) return 'unchanged';
     const approvals = [...request.approvals, approval];
+    // A further approval counts if another one becomes void. The protections limit the number of those that count now.
+    const excess = counts ? null : aboveRequestLimit('storedApprovalsMax', approvals.length);
+    if (excess !== null) return refusalAt('approvals', excess);
     const isApproved = lackingApprovals(protections, { ...request, approvals }).length === 0;
     this.#rows.update(request, { approvals, dueMs: isApproved ? request.runMs : request.dueMs });
     return 'applied';
   }
 
   /** The write and the closure are one command, so that no change of the leader can repeat the write. */
-  #run(state: RequestState, request: ChangeRequest, { denied, checks }: Body<'run-request'>, work: WorkMeter): Outcome {
+  #run(state: RequestState, request: ChangeRequest, { denied, isEnded, checks }: Body<'run-request'>, work: WorkMeter): Outcome {
     const { nowMs: timeMs } = state;
     const fail = (cause: Obstacle): Outcome => {
       this.#rows.close(request, { kind: 'failed', timeMs, obstacle: cause });
@@ -109,12 +114,14 @@ export class RequestCommands {
     };
     const found = obstacleOf(state, request);
     // A former home must not keep the values until the request is due.
-    if (timeMs < request.dueMs && found?.code !== 'moved') return 'unchanged';
-    if (found !== null) return fail(found);
+    const isEarly = timeMs < request.dueMs && found?.code !== 'moved';
+    if (!isEarly && found !== null) return fail(found);
+    if (isEnded) return fail(obstacle('credential-ended'));
+    if (isEarly) return tracksRequests(state) ? this.#deny(state, request, denied) : 'unchanged';
     if (denied.includes(request.author.principal)) return fail(obstacle('author-denied'));
-    const approvals = request.approvals.filter(({ principal }) => !denied.includes(principal));
-    if (lackingApprovals(protectionsOfRequest(state, request), { ...request, approvals }).length > 0) {
-      this.#rows.update(request, { approvals, dueMs: expireMsOf(request) });
+    const valid = { ...request, ...approvalsWithout(state, request, denied) };
+    if (lackingApprovals(protectionsOfRequest(state, request), valid).length > 0) {
+      this.#rows.update(request, { ...valid, dueMs: expireMsOf(request) });
       return 'applied';
     }
     const stored = writeOfRequest(state.tables, request);
@@ -122,17 +129,39 @@ export class RequestCommands {
     const settings = writeSettingsOf(this.#caches);
     const full = refusalOfQuota(body, this.#transaction.progress.stateBytes, settings.limits);
     if (full !== null) return fail(obstacle(full.code));
-    const reason = reasonOf({ ...request, approvals }, settings.limits.reasonBytesMax);
+    const reason = reasonOf(valid, settings.limits.reasonBytesMax);
     const author = { namespace: request.namespace, principal: request.author.principal, reason };
     const result = this.#write({ cause: 'request', author, body, settings, work });
     if (result.kind === 'refused')
       return asksForAnotherAttempt(result.refusal) ? result.refusal : fail(obstacleIn(result.refusal));
-    this.#rows.close(
-      { ...request, approvals },
-      { kind: 'applied', timeMs, revision: result.kind === 'applied' ? result.revision : 0 },
-    );
+    this.#rows.close(valid, { kind: 'applied', timeMs, revision: result.kind === 'applied' ? result.revision : 0 });
     return 'applied';
   }
+
+  /** Stores the loss of rights before the request is due. It is final, even if the rights return. */
+  #deny(state: RequestState, request: ChangeRequest, denied: readonly string[]): Outcome {
+    const outdates = denied.includes(request.author.principal) && request.outdated === undefined;
+    if (outdates) this.#rows.outdate(new Map([[request.number, obstacle('author-denied')]]));
+    const valid = { ...request, ...approvalsWithout(state, request, denied) };
+    if (valid.approvals.length === request.approvals.length) return outdates ? 'applied' : 'unchanged';
+    const isApproved = lackingApprovals(protectionsOfRequest(state, request), valid).length === 0;
+    this.#rows.update(request, { ...valid, dueMs: isApproved ? request.dueMs : expireMsOf(request) });
+    return 'applied';
+  }
+}
+
+function approvalsWithout(
+  state: RequestState,
+  { approvals, voidApprovals }: ChangeRequest,
+  denied: readonly string[],
+): Pick<ChangeRequest, 'approvals' | 'voidApprovals'> {
+  const voided = approvals
+    .filter(({ principal }) => denied.includes(principal) && tracksRequests(state))
+    .map(({ principal, timeMs }) => ({ principal, timeMs, voidMs: state.nowMs }));
+  return {
+    approvals: approvals.filter(({ principal }) => !denied.includes(principal)),
+    voidApprovals: [...voidApprovals, ...voided].slice(-requestLimits.storedApprovalsMax),
+  };
 }
 
 /** The reason in the history, such as `request 17, approved by bob: more load`. */

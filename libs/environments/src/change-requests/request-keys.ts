@@ -11,6 +11,7 @@ export const requestKeys = {
   closedCount: 'qc',
   countOfAuthor: (principal: string): string => `qa${binaryString(encodeUtf8(principal))}`,
   revertCount: 'vn',
+  outdated: 'qx',
   open: 'qo',
   closed: 'qz',
   /** The operations of an open request, with their values. */

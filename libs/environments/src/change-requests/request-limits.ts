@@ -3,6 +3,8 @@ const dayMs = 86_400_000;
 /** Limits of protections, change requests and temporary values. They are part of feature level 5, because apply enforces them. */
 export const requestLimits = {
   approvalsMax: 5,
+  /** From feature level 6 on, a request stores approvals that it does not need, until it has this many. It keeps as many void ones. */
+  storedApprovalsMax: 16,
   /** Approvers, authors and exempt principals of one protection. */
   protectionNamesMax: 64,
   /** Scopes in one command. */

@@ -3,11 +3,14 @@ import { type Federation, hasMovedSince } from '@env-cli/regions';
 import { ByteWriter, equalBytes, sha256 } from '@env-cli/support';
 
 import type { StateCaches } from '../apply/state-caches.ts';
+import { trackedRequestsLevel } from '../commands/feature-levels.ts';
+import type { Condition } from '../commands/operation.ts';
 import { approvalsFor, canApprove, type Person, type Protection, writeProtection } from '../protections/protection.ts';
 import { refusalOfHome } from '../regions/region-rules.ts';
 import type { Refusal } from '../results/command-refusal.ts';
 import { firstFailedCondition } from '../writes/conditions.ts';
 import type { ChangeRequest, Obstacle } from './change-request.ts';
+import type { PinnedRequest } from './pinned-requests.ts';
 import { requestLimits } from './request-limits.ts';
 
 /** A state, and the time on the clock of the leader. */
@@ -16,9 +19,13 @@ export interface RequestState extends Pick<StateCaches, 'policies' | 'federation
   readonly nowMs: number;
 }
 
+export function tracksRequests({ identity }: Pick<RequestState, 'identity'>): boolean {
+  return (identity?.featureLevel ?? 0) >= trackedRequestsLevel;
+}
+
 /** The protections of the environments that a request changes. */
 export function protectionsOfRequest(
-  { tables, policies }: RequestState,
+  { tables, policies }: Pick<RequestState, 'tables' | 'policies'>,
   { namespace, targets }: Pick<ChangeRequest, 'namespace' | 'targets'>,
 ): Protection[] {
   const changed = targets.filter(({ actions }) => actions.length > 0);
@@ -47,7 +54,7 @@ export function expireMsOf({ runMs, submittedMs }: Pick<ChangeRequest, 'runMs' |
 }
 
 /** An environment of the request that has had another home since the submission. That home can have accepted any change. */
-export function movedTargetOf(federation: Federation | null, request: ChangeRequest): string | undefined {
+export function movedTargetOf(federation: Federation | null, request: PinnedRequest): string | undefined {
   const { namespace, targets, federationVersion } = request;
   return targets
     .map(({ environment }) => environment)
@@ -60,13 +67,26 @@ export function movedTargetOf(federation: Federation | null, request: ChangeRequ
 
 /** Why an open request is outdated, or null. */
 export function obstacleOf(state: RequestState, request: ChangeRequest): Obstacle | null {
+  const ofRules = obstacleOfRules(state, request);
+  if (ofRules?.code === 'moved') return ofRules;
+  if (request.outdated !== undefined) return request.outdated.obstacle;
+  if (state.nowMs >= expireMsOf(request)) return obstacle(request.runMs > 0 ? 'late' : 'expired');
+  if (ofRules !== null) return ofRules;
+  const pin = firstFailedCondition(state.tables, request.namespace, request.pins, state.identity!.hashKey);
+  return pin === undefined ? null : obstacleOfPin(request, pin);
+}
+
+/** Whether a request has another home or other protections than at its submission. */
+export function obstacleOfRules(state: Omit<RequestState, 'nowMs'>, request: PinnedRequest): Obstacle | null {
   const moved = movedTargetOf(state.federation, request);
   if (moved !== undefined) return obstacle('moved', moved);
-  if (state.nowMs >= expireMsOf(request)) return obstacle(request.runMs > 0 ? 'late' : 'expired');
-  if (!equalBytes(hashOfProtections(protectionsOfRequest(state, request)), request.protectionsHash))
-    return obstacle('protections-changed');
-  const pin = firstFailedCondition(state.tables, request.namespace, request.pins, state.identity!.hashKey);
-  return pin === undefined ? null : obstacle('condition-failed', pin.environment, 'variable' in pin ? pin.variable : '');
+  const isSame = equalBytes(hashOfProtections(protectionsOfRequest(state, request)), request.protectionsHash);
+  return isSame ? null : obstacle('protections-changed');
+}
+
+export function obstacleOfPin({ targets }: PinnedRequest, pin: Condition): Obstacle {
+  const code = targets.some(({ environment }) => environment === pin.environment) ? 'condition-failed' : 'inherited-changed';
+  return obstacle(code, pin.environment, 'variable' in pin ? pin.variable : '');
 }
 
 export function obstacle(code: string, environment = '', variable = ''): Obstacle {

@@ -1,38 +1,45 @@
 import type { StateTransaction } from '@env-cli/keyspace';
 import { ByteWriter, sha256 } from '@env-cli/support';
 
+import type { StateCaches } from '../apply/state-caches.ts';
 import type { Command, RequestBody } from '../commands/command.ts';
 import { isGroup } from '../protections/protection-rules.ts';
 import { approvalsFor, type Person, type Protection } from '../protections/protection.ts';
 import { refusalOfHomes, unsteadyPlacementOf } from '../regions/region-rules.ts';
 import type { Refusal } from '../results/command-refusal.ts';
 import { aboveRequestLimit, refusalAt, type Violation, violation } from '../validation/violation.ts';
-import { type ChangeRequest, encodeRequest } from './change-request.ts';
-import { namesOf, pinsOf, targetsOf } from './pins.ts';
+import type { ChangeRequest } from './change-request.ts';
+import { inheritedPinsOf } from './inherited-pins.ts';
+import { Outdating } from './outdating.ts';
+import { comparedPinsOf, namesOf, pinsOf, targetsOf } from './pins.ts';
 import { encodeWrite } from './request-codec.ts';
 import { requestKeys } from './request-keys.ts';
 import { requestLimits } from './request-limits.ts';
+import { encodeRequest } from './request-row-codec.ts';
 import { RequestRows } from './request-rows.ts';
-import { expireMsOf, hashOfProtections, protectionsOfRequest, type RequestState } from './request-status.ts';
+import { expireMsOf, hashOfProtections, protectionsOfRequest, type RequestState, tracksRequests } from './request-status.ts';
 
 type SubmitBody = Extract<RequestBody, { readonly kind: 'submit-request' }>;
 
 const nonceBytes = 16;
+/** The epoch of a restore is its time. This many epochs are about a second. */
+const epochsPerNumber = 2 ** 21;
 
 /** Stores a request with its pins. The proposer has tried the write, because a preview needs value checks. */
 export function submitRequest(
   transaction: StateTransaction,
+  caches: StateCaches,
   state: RequestState,
   { namespace, principal, reason }: Command,
   body: SubmitBody,
 ): Refusal | null {
-  const { write, runMs, rights, submission, groups } = body;
-  const [rows, author] = [new RequestRows(transaction), { principal, groups }];
+  const { write, runMs, rights, submission, groups, credential } = body;
+  const [rows, author] = [new RequestRows(transaction, caches), { principal, groups, ...(credential && { credential }) }];
   const excess =
     aboveRequestLimit('openRequestsMax', rows.count(requestKeys.openCount) + 1) ??
     aboveRequestLimit('requestsOfAuthorMax', rows.count(requestKeys.countOfAuthor(principal)) + 1);
   const refusal =
-    at('write', excess) ?? refusalOfPlace(state, namespace, body) ?? at('run_time', validateTime(runMs, state.nowMs));
+    at('write', excess) ?? refusalOfPlace(state, namespace, body) ?? at('run_time', validateTime(body, state.nowMs));
   if (refusal !== null) return refusal;
   const read = (name: string) => transaction.environments.get(namespace, name)?.live ?? null;
   const targets = targetsOf(write, read);
@@ -42,8 +49,11 @@ export function submitRequest(
   if (unreachable !== undefined)
     return { code: 'too-few-approvers', scope: unreachable.scope, principal, needed: approvalsFor(unreachable, author) };
   const times = { submittedMs: state.nowMs, runMs };
+  const isTracked = tracksRequests(state);
+  // A restore has lost the numbers after its backup. Another restore of that backup must not repeat them either.
+  const numberOfEpoch = isTracked ? Math.floor(state.identity!.epoch / epochsPerNumber) : 0;
   const request: ChangeRequest = {
-    number: rows.count(requestKeys.lastNumber) + 1,
+    number: Math.max(rows.count(requestKeys.lastNumber), numberOfEpoch) + 1,
     namespace,
     nonce: new Uint8Array(0),
     submission,
@@ -51,12 +61,13 @@ export function submitRequest(
     reason,
     targets,
     rights,
-    pins: pinsOf(write, read),
+    pins: [...pinsOf(write, read), ...(isTracked ? [...comparedPinsOf(write, read), ...inheritedPinsOf(write, read)] : [])],
     protectionsHash: hashOfProtections(protections),
     federationVersion: state.federation?.version ?? 0,
     ...times,
     temporaryMs: write.options?.temporaryMs ?? 0,
     approvals: [],
+    voidApprovals: [],
     dueMs: protections.length === 0 ? runMs : expireMsOf(times),
     version: 0,
     closure: null,
@@ -65,6 +76,8 @@ export function submitRequest(
   // Readers see the nonce, and must not be able to test guesses of values with it. Only members know the key.
   const content = new ByteWriter().raw(state.identity!.hashKey).bytes(encodeRequest(request)).bytes(bytes).take();
   rows.add({ ...request, nonce: sha256(content).slice(0, nonceBytes) }, bytes);
+  // A condition of the write can have failed since the proposer tried it.
+  if (isTracked) new Outdating(transaction, caches).checkPins([request]);
   return null;
 }
 
@@ -78,8 +91,10 @@ function refusalOfPlace({ federation }: RequestState, namespace: string, { write
   return at('run_time', unsteady) ?? refusalOfHomes(federation, namespace, write);
 }
 
-function validateTime(runMs: number, nowMs: number): Violation | null {
+function validateTime({ runMs, credential }: SubmitBody, nowMs: number): Violation | null {
   if (runMs > nowMs + requestLimits.waitMsMax) return violation('can be at most 30 days ahead');
+  if (credential !== undefined && credential.endMs > 0 && credential.endMs <= runMs)
+    return violation('is after the end of your token or certificate, so the request would fail. Use one that lasts longer');
   return runMs > 0 && runMs < nowMs - requestLimits.pastMsMax ? violation('is in the past. Check its date and time zone') : null;
 }
 

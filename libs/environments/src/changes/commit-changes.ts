@@ -2,6 +2,7 @@ import { decodeLabels, type NetChange, type Revision, type StateTransaction, typ
 import type { MirrorState, OutboxChange } from '@env-cli/mirroring';
 
 import type { StateCaches } from '../apply/state-caches.ts';
+import { Outdating } from '../change-requests/outdating.ts';
 import { returnsLevel } from '../commands/feature-levels.ts';
 import { cancelReverts } from '../temporary/cancel-reverts.ts';
 import type { Write } from '../writes/write.ts';
@@ -11,10 +12,11 @@ import { bringsStoredValues, noteReturnedKeys } from './returned-values.ts';
 export const noOutboxRows: readonly OutboxChange[] = [];
 
 /**
- * The only place that gives a revision to changes of environments. It also fills the outbox, cancels outdated reverts, and notes values
- * that return with an earlier key.
+ * The only place that gives a revision to changes of environments. It also fills the outbox, cancels outdated reverts, outdates
+ * requests, and notes values that return with an earlier key.
  */
 export class ChangeGate {
+  readonly outdating: Outdating;
   readonly #transaction: StateTransaction;
   readonly #mirrors: MirrorState;
   readonly #caches: StateCaches;
@@ -23,6 +25,7 @@ export class ChangeGate {
     this.#caches = caches;
     this.#transaction = transaction;
     this.#mirrors = mirrors;
+    this.outdating = new Outdating(transaction, caches);
   }
 
   outboxRowsOf(changed: readonly NetChange[]): readonly OutboxChange[] {
@@ -43,6 +46,7 @@ export class ChangeGate {
     if (known !== undefined && bringsStoredValues(known)) noteReturnedKeys(this.#transaction, changed);
     cancelReverts(this.#transaction.requests, changed, known?.body);
     this.#transaction.commit(changed);
+    this.outdating.afterChanges(changed);
     this.#mirrors.enqueueAll(outboxRows, this.#transaction.progress.revision);
   }
 
@@ -53,7 +57,7 @@ export class ChangeGate {
     this.commitChecked(changed);
   }
 
-  /** Commits a write of the direct path, which takes no variable with an expiry. */
+  /** Commits a write of the direct path, which takes no variable with an expiry and no environment with a pin. */
   commitVariable(draft: VariableDraft, outboxRows: readonly OutboxChange[]): Revision {
     const revision = this.#transaction.commitVariable(draft);
     this.#mirrors.enqueueAll(outboxRows, revision);

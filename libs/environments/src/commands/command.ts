@@ -2,7 +2,7 @@ import type { AccessEdit } from '@env-cli/access';
 import type { MemberIdentity, Revision, VariableValue } from '@env-cli/keyspace';
 import type { CustodyChange, MirrorDefinition } from '@env-cli/mirroring';
 
-import type { NeededRight } from '../change-requests/change-request.ts';
+import type { Credential, NeededRight } from '../change-requests/change-request.ts';
 import type { AlarmKind } from '../integrity/integrity-row.ts';
 import type { SchemaPolicy } from '../policies/policy.ts';
 import type { ValueCheck } from '../policies/value-check.ts';
@@ -118,15 +118,26 @@ export type RequestBody =
       /** 0 for no schedule. */
       readonly runMs: number;
       readonly write: WriteBody;
+      /** Feature level 6. */
+      readonly credential?: Credential;
     }
-  | { readonly kind: 'approve-request'; readonly number: number; readonly nonce: Uint8Array; readonly groups: readonly string[] }
+  | {
+      readonly kind: 'approve-request';
+      readonly number: number;
+      readonly nonce: Uint8Array;
+      readonly groups: readonly string[];
+      /** Feature level 6. */
+      readonly credential?: Credential;
+    }
   | { readonly kind: 'close-request'; readonly number: number }
-  /** Executes a request that is due, or lets it fail. */
+  /** Executes a request that is due, or lets it fail. From feature level 6 on, `denied` takes effect before that time too. */
   | {
       readonly kind: 'run-request';
       readonly number: number;
-      /** The author and the approvers that have lost a right. */
+      /** The author and the approvers that have lost a right or their credential. */
       readonly denied: readonly string[];
+      /** The credential of the author has ended. Feature level 6. */
+      readonly isEnded?: true;
       readonly checks: readonly ValueCheck[];
     };
 

@@ -16,7 +16,7 @@ import { encodeLimitsRow, limitsOf } from '../limits/limits-codec.ts';
 import { withFrozenMark } from '../links/link-properties.ts';
 import { decodeResult, encodeResult } from '../results/result-codec.ts';
 import type { CommandResult } from '../results/command-result.ts';
-import { commandOf, input, setOf, writeOf } from '../testing/commands.ts';
+import { bytesOf, commandOf, input, setOf, writeOf } from '../testing/commands.ts';
 import { formatGolden, parseGolden } from '../testing/golden.ts';
 import { sampleBodies, sampleLimits } from '../testing/sample-bodies.ts';
 import { encodeReverts } from '../temporary/revert-rows.ts';
@@ -129,6 +129,34 @@ function rowsOfRequests(): Record<string, Uint8Array> {
   );
 }
 
+/** An outdated request with credentials and a void approval, and the commands that have made it. */
+function samplesOfTrackedRequest(): Record<string, Uint8Array> {
+  const member = TestMember.bootstrapped();
+  const [credential, lists] = [
+    { id: 'id', issuedMs: 300, endMs: 0 },
+    { approvers: [], authors: [], exempt: ['alice'] },
+  ];
+  member.apply({ kind: 'raise-level', featureLevel: 6 });
+  const put = [{ kind: 'protection', name: '', scope: 'a', approvals: 1, isSelfApproved: true, ...lists }] as const;
+  member.apply({ kind: 'set-protections', put, remove: [] });
+  const submission = { ...submit(1, 'A'), runMs: member.stampMs + 60_000, credential };
+  member.apply(submission);
+  const { nonce } = findRequest(member.tables, 1)!;
+  const approval = { kind: 'approve-request', number: 1, nonce, groups: [], credential } as const;
+  for (const principal of ['bob', 'carol']) member.apply(approval, { principal });
+  const denial = { kind: 'run-request', number: 1, denied: ['bob'], checks: [] } as const;
+  member.apply(denial);
+  member.apply(writeOf([setOf('a', input('A', 'other'))]));
+  const rowAt = (key: string): Uint8Array => member.tables.get('requests', encodeUtf8(key))!;
+  return {
+    'submission with a credential (request-codec.ts)': bytesOf(submission),
+    'approval with a credential (request-codec.ts)': bytesOf(approval),
+    'end of a credential (request-codec.ts)': bytesOf({ ...denial, isEnded: true }),
+    'request with details (request-row-codec.ts)': rowAt('qo0000000000000001'),
+    'outdated requests (outdated-marks.ts)': rowAt('qx'),
+  };
+}
+
 const samples: Record<string, Uint8Array> = {};
 for (const [name, command] of Object.entries(commands)) samples[`command 1, ${name} (command-codec.ts)`] = encodeCommand(command);
 samples['entry data 1 (entry-data.ts)'] = encodeEntryData(entryData);
@@ -139,7 +167,7 @@ samples['integrity row (integrity-row.ts)'] = encodeIntegrity(integrity);
 for (const [name, result] of Object.entries(results)) samples[`result, ${name} (result-codec.ts)`] = encodeResult(result);
 for (const level of [4, 5]) samples[`author of a schema, level ${level} (set-policy.ts)`] = authorRowAt(level);
 samples['property frozen (link-properties.ts)'] = withFrozenMark(PropertySection.none, true).get('frozen')!;
-Object.assign(samples, rowsOfRequests());
+Object.assign(samples, rowsOfRequests(), samplesOfTrackedRequest());
 samples['keyring row with a round (keyring-row.ts)'] = encodeKeyring({ ...keyring, scanRound: 300 });
 samples['reverts with an obstacle (revert-rows.ts)'] = encodeReverts([
   { variable: 'A', endMs: 1, dueMs: 2, principal: 'bob', previous: null },

@@ -62,9 +62,13 @@ export function firstFailedCondition(
       const bytes = tables.get('environments', environmentKeyBytes(namespace, name));
       rows.set(name, bytes === undefined ? null : new EnvironmentRow(namespace, name, bytes));
     }
-    const row = rows.get(name) ?? null;
-    return !holds(condition, row, 'variable' in condition ? (row?.live?.cursorAt(condition.variable) ?? null) : null, hashKey);
+    return !holdsIn(rows.get(name) ?? null, condition, hashKey);
   });
+}
+
+/** `row` is that of the environment of the condition. */
+export function holdsIn(row: EnvironmentRow | null, condition: Condition, hashKey: Uint8Array): boolean {
+  return holds(condition, row, 'variable' in condition ? (row?.live?.cursorAt(condition.variable) ?? null) : null, hashKey);
 }
 
 /** Number of bytes that {@link holds} hashes. */

@@ -65,6 +65,7 @@ knows<
   | 'spaceLow'
   | 'grantEndsNextMs'
   | 'policies'
+  | 'pinned'
   | 'missingChecks'
   | 'federation'
 >();

@@ -75,6 +75,8 @@ export class SingleSetApplier {
       return false;
     if (!policies.isEmpty && isUnderPolicy(policies, set.namespace, decodeName(set.bytes, set.nameStart, set.nameEnd)))
       return false;
+    const { requests } = this.#gate.outdating;
+    if (!requests.isEmpty && requests.on(set.namespace, decodeName(set.bytes, set.nameStart, set.nameEnd))) return false;
     return federation === null || isPlainWrite(federation, set.namespace, decodeName(set.bytes, set.nameStart, set.nameEnd));
   }
 

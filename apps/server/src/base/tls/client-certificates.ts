@@ -27,7 +27,7 @@ export class ClientCertificates {
   /** Call it once for each connection, and keep `lastUseMs` of the result current. Null if no person renews the certificate. */
   note({ principal, memberId, startMs, endMs }: CertificateIdentity, nowMs: number): CertificateUse | null {
     if (principal === null || endMs === null || memberId !== null) return null;
-    if (principal.startsWith('spiffe:') || endMs - startMs <= automaticLifetimeMsMax) return null;
+    if (isRenewedAutomatically(principal, endMs - startMs)) return null;
     const key = `${endMs} ${principal}`;
     if (!this.#uses.has(key) && this.#uses.size >= clientCertificatesMax) this.#forgetHalf();
     const use = this.#uses.get(key) ?? { principal, startMs, endMs, lastUseMs: nowMs };
@@ -47,4 +47,9 @@ export class ClientCertificates {
     this.#sinceMs = newestFirst[clientCertificatesMax / 2]![1].lastUseMs;
     this.#uses = new Map(newestFirst.slice(0, clientCertificatesMax / 2));
   }
+}
+
+/** Whether a program renews a certificate, so that its end says nothing about its holder. */
+export function isRenewedAutomatically(principal: string, lifetimeMs: number): boolean {
+  return principal.startsWith('spiffe:') || lifetimeMs <= automaticLifetimeMsMax;
 }

@@ -61,6 +61,8 @@ export interface CallContext {
   readonly path: string;
   /** End of the client's certificate in milliseconds since 1970. Null without TLS, for access tokens and for forwarded calls. */
   readonly certificateEndMs: number | null;
+  /** When the certificate or the access token of the caller was issued. */
+  readonly identityStartMs: number | null;
   /** End of the certificate or of the access token of the caller. */
   readonly identityEndMs: number | null;
   /** The member that forwarded the call. Null if the call came from a client. */

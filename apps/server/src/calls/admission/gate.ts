@@ -39,7 +39,7 @@ export interface GateOptions {
 /** A caller that has proved its identity. */
 export type Caller = Pick<
   CallContext,
-  'principal' | 'proof' | 'identity' | 'forwardedBy' | 'viaRegion' | 'certificateEndMs' | 'identityEndMs'
+  'principal' | 'proof' | 'identity' | 'forwardedBy' | 'viaRegion' | 'certificateEndMs' | 'identityStartMs' | 'identityEndMs'
 >;
 
 const anonymous: Caller = {
@@ -49,6 +49,7 @@ const anonymous: Caller = {
   forwardedBy: null,
   viaRegion: null,
   certificateEndMs: null,
+  identityStartMs: null,
   identityEndMs: null,
 };
 
@@ -162,9 +163,9 @@ export class Gate {
       if (identity === null) return anonymous;
       const principal = clientPrincipal(identity);
       if (!access.rules.acceptsProof(principal, identity.startMs)) throw blockOf(access, principal);
-      const { endMs } = identity;
+      const { startMs, endMs } = identity;
       const named = { principal, identity: { principal, groups: [] }, proof: 'certificate' };
-      return { ...anonymous, ...named, certificateEndMs: endMs, identityEndMs: endMs };
+      return { ...anonymous, ...named, certificateEndMs: endMs, identityStartMs: startMs, identityEndMs: endMs };
     }
     if (identity !== null && identity.memberId !== Number(forwardedBy)) throw new Refused({ code: 'forward-unproven' });
     const [principal = unauthenticatedPrincipal] = call.metadata.get(forwardedPrincipalKey);
@@ -205,8 +206,15 @@ export class Gate {
 function callerWith(proof: TokenProof | null): Caller {
   // The token has ended, or the rules changed since `prove`. The client starts again.
   if (proof === null) throw new Refused({ code: 'token-expired' });
-  const { identity, endMs } = proof;
-  return { ...anonymous, principal: identity.principal, proof: proof.id, identity, identityEndMs: endMs };
+  const { identity, issuedAtMs, endMs } = proof;
+  return {
+    ...anonymous,
+    principal: identity.principal,
+    proof: proof.id,
+    identity,
+    identityStartMs: issuedAtMs,
+    identityEndMs: endMs,
+  };
 }
 
 function blockOf({ rules }: AccessControl, principal: string): Refused {

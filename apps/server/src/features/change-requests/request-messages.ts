@@ -14,11 +14,16 @@ import { type ChangeRequestSchema, RequestState as WireState } from '@env-cli/wi
 
 import { problemOfObstacle } from '../../calls/errors/request-problems.ts';
 import type { CallerRights } from '../../calls/rights/caller-rights.ts';
+import { lapsedApprovalsOf } from './request-actors.ts';
+import { tokenIdOf } from './request-credentials.ts';
 
 type Message = Omit<MessageInitShape<typeof ChangeRequestSchema>, '$typeName'>;
 
 export function requestMessageOf(state: RequestState, rights: CallerRights, request: ChangeRequest): Message {
-  const { number, namespace, author, reason, targets, submittedMs, runMs, temporaryMs, approvals, version } = request;
+  const { number, namespace, author, reason, targets, submittedMs, runMs, temporaryMs, version } = request;
+  // The leader stores their end in a moment.
+  const lapsed = request.closure === null ? lapsedApprovalsOf(state, rights.rules, request) : [];
+  const approvals = request.approvals.filter((each) => !lapsed.includes(each));
   return {
     number: BigInt(number),
     namespace,
@@ -34,14 +39,28 @@ export function requestMessageOf(state: RequestState, rights: CallerRights, requ
     ...(runMs > 0 && { runTime: timestampFromMs(runMs) }),
     expireTime: timestampFromMs(expireMsOf(request)),
     temporarySeconds: BigInt(temporaryMs / 1_000),
-    approvals: approvals.map(({ principal, timeMs }) => ({ principal, time: timestampFromMs(timeMs) })),
+    approvals: approvals.map(approvalOf),
+    voidApprovals: [...request.voidApprovals, ...lapsed].map(approvalOf),
+    tokenId: tokenIdOf(author),
     version: BigInt(version),
-    ...statusOf(state, rights, request),
+    ...statusOf(state, rights, { ...request, approvals }),
   };
 }
 
+function approvalOf({
+  principal,
+  timeMs,
+  voidMs,
+}: {
+  readonly principal: string;
+  readonly timeMs: number;
+  readonly voidMs?: number;
+}) {
+  return { principal, time: timestampFromMs(timeMs), ...(voidMs !== undefined && { voidTime: timestampFromMs(voidMs) }) };
+}
+
 function statusOf(state: RequestState, rights: CallerRights, request: ChangeRequest): Message {
-  const { namespace, closure } = request;
+  const { namespace, closure, outdated } = request;
   // A refusal can name a dependent.
   const problemOf = (found: Obstacle): string =>
     problemOfObstacle(
@@ -49,7 +68,12 @@ function statusOf(state: RequestState, rights: CallerRights, request: ChangeRequ
     );
   if (closure === null) {
     const found = obstacleOf(state, request);
-    if (found !== null) return { state: WireState.OUTDATED, problem: problemOf(found) };
+    if (found !== null)
+      return {
+        state: WireState.OUTDATED,
+        problem: problemOf(found),
+        ...(outdated && { outdatedTime: timestampFromMs(outdated.timeMs) }),
+      };
     const lacking = lackingApprovals(protectionsOfRequest(state, request), request);
     const approvers = new Set(lacking.flatMap(({ protection }) => protection.approvers));
     for (const { principal } of [request.author, ...request.approvals]) approvers.delete(principal);

@@ -3,12 +3,13 @@ import {
   dueRequests,
   dueReverts,
   movedTargetOf,
-  protectionsOfRequest,
   refusalOfHome,
   requestsAfter,
+  type RequestState,
+  tracksRequests,
 } from '@env-cli/environments';
 import { readProgress, type ReadTables } from '@env-cli/keyspace';
-import { type Federation, FederationReader } from '@env-cli/regions';
+import { FederationReader } from '@env-cli/regions';
 
 import type { Log } from '../../base/observability/log.ts';
 import { Refused } from '../../calls/errors/refusal.ts';
@@ -18,7 +19,7 @@ import type { AccessControl } from '../../calls/rights/access-control.ts';
 import type { Secrets } from '../../calls/secrets/secrets.ts';
 import { propose } from '../../calls/writes/proposer.ts';
 import { type Member, MemberUnavailable, type Proposal } from '../../member/member.ts';
-import { demandsOfApprover, demandsOfAuthor } from './request-rights.ts';
+import { lapsedApprovalsOf, standingOfAuthor } from './request-actors.ts';
 import { requestStateOf } from './request-state.ts';
 import { revertsAt } from './return-forecast.ts';
 
@@ -40,13 +41,15 @@ interface RequestWorkerParts {
 /** `subject` names the request or the environment. */
 type Task = { readonly subject: string; readonly proposal: Proposal };
 
-/** Runs due requests and ends temporary values, while this member is the leader. Apply decides again whether they are due. */
+/** Runs due requests, reports lost rights and ends temporary values, while this member is the leader. Apply decides again whether they are due. */
 export class RequestWorker {
   readonly #parts: RequestWorkerParts;
   readonly #federations = new FederationReader();
   readonly #skipped = new Set<string>();
   /** The version of the federation for which this member has removed everything whose home has moved. */
   #sweptVersion = 0;
+  /** The version of the access rules by which all open requests were valid. Credentials also end by time, so it is reset regularly. */
+  #checkedAccessVersion = -1;
   #searches = 0;
   #isRunning = false;
   #isStopped = false;
@@ -57,7 +60,10 @@ export class RequestWorker {
 
   /** Works until nothing is due. */
   async run(): Promise<void> {
-    if (++this.#searches % skippedSearches === 0) this.#skipped.clear();
+    if (++this.#searches % skippedSearches === 0) {
+      this.#skipped.clear();
+      this.#checkedAccessVersion = -1;
+    }
     if (this.#isRunning) return;
     this.#isRunning = true;
     try {
@@ -96,8 +102,12 @@ export class RequestWorker {
 
   *#tasksIn(tables: ReadTables): Generator<Task> {
     const [nowMs, federation] = [Date.now(), this.#federations.read(tables)];
-    for (const request of dueRequests(tables, nowMs)) yield this.#taskOfRequest(tables, federation, request);
+    // Most searches find no request, and must not read the policies.
+    let state: RequestState | undefined;
+    const stateOf = (): RequestState => (state ??= requestStateOf(tables, federation));
+    for (const request of dueRequests(tables, nowMs)) yield this.#taskOfRequest(stateOf(), request);
     for (const place of dueReverts(tables, nowMs)) yield taskOfRevert(place);
+    if (readProgress(tables).accessVersion !== this.#checkedAccessVersion) yield* this.#tasksOfLapses(stateOf());
     // A restored region does not know yet whether it is still a home.
     if (federation === null || federation.version === this.#sweptVersion || federation.restoredRevision !== null) return;
     const moved = [...requestsAfter(tables, 'open')].filter((request) => movedTargetOf(federation, request) !== undefined);
@@ -105,24 +115,38 @@ export class RequestWorker {
       (each) => refusalOfHome(federation, each.namespace, each.environment) !== null,
     );
     if (moved.length + left.length === 0) this.#sweptVersion = federation.version;
-    for (const request of moved) yield this.#taskOfRequest(tables, federation, request);
+    for (const request of moved) yield this.#taskOfRequest(stateOf(), request);
     yield* left.map(taskOfRevert);
   }
 
+  /** The requests whose author or approvers have lost a right or their credential. A change of the rules starts a search at once. */
+  *#tasksOfLapses(state: RequestState): Generator<Task> {
+    let isDone = true;
+    for (const request of tracksRequests(state) ? requestsAfter(state.tables, 'open') : []) {
+      const task = this.#taskOfRequest(state, request);
+      if (!task.isNews) continue;
+      isDone = false;
+      yield task;
+    }
+    if (isDone) this.#checkedAccessVersion = readProgress(state.tables).accessVersion;
+  }
+
   /** Checks the author and the approvers by the present rules. Apply refuses the command if a right has been removed since. */
-  #taskOfRequest(tables: ReadTables, federation: Federation | null, request: ChangeRequest): Task {
-    const { number, namespace, author, approvals } = request;
+  #taskOfRequest(state: RequestState, request: ChangeRequest): Task & { readonly isNews: boolean } {
+    const { number, namespace, author } = request;
     const { access } = this.#parts;
-    access.follow(tables, readProgress(tables).accessVersion);
-    const protections = protectionsOfRequest(requestStateOf(tables, federation), request);
-    const denied = [author, ...approvals].filter((person) => {
-      const rights = access.rightsOf(person);
-      const demands = person === author ? demandsOfAuthor(request) : demandsOfApprover(request, protections, person);
-      return rights.isBlocked || !rights.allowsAll(() => demands);
-    });
-    const body = { kind: 'run-request', number, denied: denied.map((person) => person.principal), checks: [] } as const;
-    const proposal = { ...internalProposal(body, { principal, namespace }), authorisationRevision: access.rules.version };
-    return { subject: `request ${number}`, proposal };
+    // The rules can be newer than the tables, which have the tokens.
+    const { accessVersion: authorisationRevision } = readProgress(state.tables);
+    access.follow(state.tables, authorisationRevision);
+    const [standing, lapsed] = [standingOfAuthor(state, access.rules, request), lapsedApprovalsOf(state, access.rules, request)];
+    const denied = [...(standing === 'valid' ? [] : [author]), ...lapsed].map((actor) => actor.principal);
+    const end = standing === 'ended' && tracksRequests(state) ? ({ isEnded: true } as const) : {};
+    const body = { kind: 'run-request', number, denied, ...end, checks: [] } as const;
+    return {
+      subject: `request ${number}`,
+      proposal: { ...internalProposal(body, { principal, namespace }), authorisationRevision },
+      isNews: standing === 'ended' || lapsed.length > 0 || (standing === 'denied' && request.outdated === undefined),
+    };
   }
 
   /** Returns the index of the command, or 0. */

@@ -40,6 +40,8 @@ import { demandsOfRestores } from '../../calls/writes/restored-secrets.ts';
 import { Writes } from '../../calls/writes/writes.ts';
 import { MEMBER, type Member } from '../../member/member.ts';
 import { CheckedPreviews } from '../environments/checked-previews.ts';
+import { refusalOfReplacement } from './request-actors.ts';
+import { credentialFieldOf } from './request-credentials.ts';
 import { respondToList } from './request-list.ts';
 import { requestMessageOf } from './request-messages.ts';
 import { reviewOf } from './request-review.ts';
@@ -76,10 +78,11 @@ export class RequestsController {
       this.reads.readLocal(context, strong, (snapshot) => {
         if (findSubmission(snapshot.tables, submission) !== null) return null;
         const rights = this.#neededRights(snapshot, request, write);
+        const credential = credentialFieldOf(this.#stateOf(snapshot), snapshot.rights.rules, context, 'author');
         const { result, body } = preview(snapshot, false);
         return result.kind === 'unchanged'
           ? null
-          : { write: body, rights, groups: this.#groupsFor(snapshot, namespaceOf(write), body) };
+          : { write: body, rights, groups: this.#groupsFor(snapshot, namespaceOf(write), body), ...credential };
       }),
     );
     const metadata = { namespace: namespaceOf(write), session: null, reason: write.reason };
@@ -107,12 +110,18 @@ export class RequestsController {
   @GrpcMethod(service, 'Approve')
   async approve(call: ChangeRequestsApproveRequest, context: CallContext): Promise<Encoded> {
     const { identity } = context;
-    const { request, protections } = await this.reads.readLocal(context, strong, (snapshot) => {
+    const { request, protections, credential } = await this.reads.readLocal(context, strong, (snapshot) => {
+      const { rules } = snapshot.rights;
       const [state, found] = [this.#stateOf(snapshot), visibleRequest(snapshot, call.number)];
       // This refusal says more than a missing right. Apply decides about a closed request, because the call can be a retry.
-      const refusal = found.closure === null ? refusalOfApproval(state, found, identity) : null;
+      const refusal =
+        found.closure === null ? (refusalOfApproval(state, found, identity) ?? refusalOfReplacement(state, rules, found)) : null;
       if (refusal !== null) throw new Refused(refusal);
-      return { request: found, protections: protectionsOfRequest(state, found) };
+      return {
+        request: found,
+        protections: protectionsOfRequest(state, found),
+        credential: credentialFieldOf(state, rules, context, 'approver'),
+      };
     });
     if (call.nonce.length === 0 && request.closure === null) throw invalid('nonce', 'is required. Get it with Show');
     const { number, namespace } = request;
@@ -123,7 +132,7 @@ export class RequestsController {
     require();
     const groups = storedGroupsOf(identity, this.access.rules, protections);
     const nonce = call.nonce.length === 0 ? request.nonce : call.nonce.subarray(0, request.nonce.length + 1);
-    const body = { kind: 'approve-request', number, nonce, groups } as const;
+    const body = { kind: 'approve-request', number, nonce, groups, ...credential } as const;
     const { appliedIndex } = await this.writes.propose(context, body, { namespace, session: null, reason: '' }, require);
     return this.#respond(context, method.approve, appliedIndex, (tables) => findRequest(tables, number));
   }

@@ -36,15 +36,20 @@ export const requestMutants: readonly RegionMutant[] = [
     "linkLists.frozen(namespace, 'none/')",
   ),
   bug('an author approves its own request', 'environments canApprove', 'approver.principal !== author.principal', 'true'),
-  bug('one approver counts twice', 'environments RequestCommands.#approve', 'isRepeated || !counts', '!counts'),
+  bug(
+    'one approver counts twice',
+    'environments RequestCommands.#approve',
+    'isRepeated || (!counts && !tracksRequests(state))',
+    'false',
+  ),
   bug('a protected environment takes the direct path', 'environments SingleSetApplier.#isAdmitted', '!policies.isEmpty', 'false'),
   bug('an emergency raises no alarm', 'environments WriteApplier.write', "result.kind !== 'refused'", 'false'),
   // The schedules.
   bug(
     'a request runs without its pins',
     'environments RequestCommands.#run',
-    'found !== null',
-    "found !== null && found.code !== 'condition-failed'",
+    '!isEarly && found !== null',
+    "!isEarly && found !== null && found.code !== 'condition-failed'",
   ),
   bug(
     'an approver sees a changed state',
@@ -60,12 +65,17 @@ export const requestMutants: readonly RegionMutant[] = [
     'isChecked && refusal !== null',
     `isChecked && refusal !== null && (${changesValue})`,
   ),
-  bug(
-    'a home that returns runs its old schedule',
-    'environments movedTargetOf',
-    'hasMovedSince(federation, federationVersion, namespace, name)',
-    'false',
-  ),
+  {
+    name: 'a home that returns runs its old schedule',
+    // The stored mark alone prevents it too.
+    edits: [
+      ...bug('', 'environments movedTargetOf', 'hasMovedSince(federation, federationVersion, namespace, name)', 'false').edits,
+      ...bug('', 'environments CommandApplier.apply', 'caches.federation !== federation', 'false').edits,
+    ],
+  },
+  bug('a write stores no outdated request', 'environments Outdating.afterChanges', 'requests.isEmpty', 'true'),
+  bug('a protection stores no outdated request', 'environments CommandApplier.apply', 'caches.policies !== policies', 'false'),
+  bug('the end of a request leaves its mark', 'environments RequestRows.#unmark', '!marks.delete(number)', 'true'),
   bug('a schedule runs early', 'environments RequestCommands.#run', 'timeMs < request.dueMs', 'false'),
   bug(
     'a late schedule runs',
@@ -77,7 +87,7 @@ export const requestMutants: readonly RegionMutant[] = [
   bug(
     'only a second command closes a request',
     'environments RequestCommands.#run',
-    "this.#rows.close({ ...request, approvals }, { kind: 'applied', timeMs, revision: result.kind === 'applied' ? result.revision : 0 })",
+    "this.#rows.close(valid, { kind: 'applied', timeMs, revision: result.kind === 'applied' ? result.revision : 0 })",
     "result.kind === 'unchanged' && this.#rows.close(request, { kind: 'applied', timeMs, revision: 0 })",
   ),
   // Temporary values.

@@ -11,7 +11,7 @@ import { ProtectedClients } from './protected-clients.ts';
 import { ProtectionChecks } from './protection-checks.ts';
 import { ballastBytes, setQuota } from './quota.ts';
 import { type Change, copyOf, emptyModel, type Observed, type RegionModel, viewOf } from './region-model.ts';
-import { checkRequests } from './request-checks.ts';
+import { checkOutdated, checkRequests } from './request-checks.ts';
 import { checkRows, checkWaiting } from './row-checks.ts';
 import { checkTemporaryValues } from './temporary-checks.ts';
 import { checkThawed, checkWrites } from './write-checks.ts';
@@ -94,6 +94,7 @@ export class ProtectedWorld extends CombinedWorld {
     for (const { name, after } of changes) model.views.set(name, after);
     if (code !== null || !(changes.length > 0 || ownKinds.has(body.kind) || body.kind === 'restore')) return;
     checkWaiting(cluster, model);
+    checkOutdated(observed);
     if (body.kind === 'set-protections' && result.kind === 'applied') checkThawed(cluster, model);
     if (this.scheduler.random.chance(0.2)) checkRows(cluster);
   }

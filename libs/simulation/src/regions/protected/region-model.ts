@@ -31,6 +31,8 @@ export interface OpenRequest {
   readonly pinned: string;
   approvers: readonly Person[];
   hasMoved: boolean;
+  /** The reasons for which it has been outdated at any time, by the code of their failure. */
+  obstacles: readonly string[];
 }
 
 export interface TemporaryValue {

@@ -50,6 +50,22 @@ export function checkRequests(observed: Observed): void {
   count('approval');
 }
 
+/** Checks that the command which outdates a request also stores that. The model must have the changes of the command. */
+export function checkOutdated({ cluster, model, count }: Observed): void {
+  for (const [number, request] of model.requests) {
+    const { write, obstacles } = request;
+    const present = [
+      ...(pinnedOf(model, write) === request.pinned ? [] : ['condition-failed']),
+      ...(isDeepStrictEqual(protectionsOf(model, namesOf(write)), request.protections) ? [] : ['protections-changed']),
+    ];
+    if (obstacles.length > 0 && present.length === 0) count('cause of an outdated request undone');
+    request.obstacles = [...new Set([...obstacles, ...present])];
+    if (request.obstacles.length === 0) continue;
+    const { outdated } = findRequest(cluster.first.tables, number)!;
+    demand(outdated !== undefined, 'an outdated request stays outdated', `${number} in ${cluster.name}`);
+  }
+}
+
 /** Whether a request has the approvals for the protections of its submission. */
 export function isApproved({ protections, author, approvers }: OpenRequest): boolean {
   return protections.every((protection) => {
@@ -83,6 +99,7 @@ function submit(
     pinned: pinnedOf(model, write),
     approvers: [],
     hasMoved: false,
+    obstacles: [],
   });
   count('request submitted');
 }
@@ -92,6 +109,7 @@ function run({ cluster, model, changes, count }: Observed, { number, denied }: B
   const { write, runMs, expireMs, author } = request;
   const what = `${number} in ${cluster.name}`;
   request.approvers = request.approvers.filter(({ principal }) => !denied.includes(principal));
+  if (denied.includes(author.principal)) request.obstacles = [...request.obstacles, 'author-denied'];
   if (closure !== null) model.requests.delete(number);
   // Each rule has the code with which a request must fail if it breaks the rule.
   const rules: Readonly<Record<string, readonly [string, boolean]>> = {
@@ -99,9 +117,9 @@ function run({ cluster, model, changes, count }: Observed, { number, denied }: B
     [runMs > 0 ? 'late' : 'expired']: ['a request runs only before it expires', cluster.wallMs < expireMs],
     'protections-changed': [
       'a request runs only under the protections of its submission',
-      isDeepStrictEqual(protectionsOf(model, namesOf(write)), request.protections),
+      !request.obstacles.includes('protections-changed'),
     ],
-    'author-denied': ['a request runs only while its author has the rights', !denied.includes(author.principal)],
+    'author-denied': ['a request runs only while its author has the rights', !request.obstacles.includes('author-denied')],
   };
   if (closure?.kind !== 'applied') {
     demand(changes.length === 0, 'the command that runs a request closes it', what);
@@ -115,7 +133,7 @@ function run({ cluster, model, changes, count }: Observed, { number, denied }: B
   for (const [rule, holds] of Object.values(rules)) demand(holds, rule, what);
   demand(isApproved(request), 'a request runs only with its approvals', what);
   demand(cluster.wallMs >= runMs, 'a request does not run before its time', what);
-  demand(pinnedOf(model, write) === request.pinned, 'a request runs only with its pins', what);
+  demand(request.obstacles.length === 0, 'a request runs only with its pins', what);
   demand(isWritten(cluster, write), 'an applied request has written its values', what);
   count(request.protections.length === 0 ? 'schedule applied' : runMs > 0 ? 'approved schedule applied' : 'request applied');
 }

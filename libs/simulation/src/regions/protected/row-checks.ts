@@ -39,6 +39,7 @@ export function checkRows({ first: { tables }, name }: Cluster): void {
       expected.set(key, null);
     for (const key of ['qn', `qa${author.principal}`]) add(key, 1);
   }
+  if (open.some(({ outdated }) => outdated !== undefined)) expected.set('qx', null);
   const closedCount = Math.max(numberAt('qc'), closed.length);
   for (const [at, { number }] of closed.toSorted((a, b) => a.version - b.version).entries()) {
     expected.set(`qz${padded(number)}`, null).set('qc', closedCount);

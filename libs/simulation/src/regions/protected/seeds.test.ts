@@ -29,6 +29,7 @@ const rare = [
   ...['author-denied', 'expired', 'late', 'moved', 'no-space', 'protections-changed'].map((code) => `request failed: ${code}`),
   'approved schedule applied',
   'approval withdrawn',
+  'cause of an outdated request undone',
   'request dropped by a restore',
   'change from a source',
   'revocation',

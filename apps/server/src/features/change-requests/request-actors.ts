@@ -1,0 +1,45 @@
+import type { AccessRules } from '@env-cli/access';
+import {
+  type Actor,
+  type Approval,
+  type ChangeRequest,
+  lackingApprovals,
+  protectionsOfRequest,
+  type RequestState,
+  trackedRequestsLevel,
+  tracksRequests,
+} from '@env-cli/environments';
+
+import type { ApiRefusal } from '../../calls/errors/refusal.ts';
+import { CallerRights } from '../../calls/rights/caller-rights.ts';
+import type { Demand } from '../../calls/rights/demand.ts';
+import { noMirrors } from '../../calls/rights/mirror-selections.ts';
+import { hasEnded } from './request-credentials.ts';
+import { demandsOfApprover, demandsOfAuthor } from './request-rights.ts';
+
+/** Whether the author of an open request could still make its write. */
+export function standingOfAuthor(state: RequestState, rules: AccessRules, request: ChangeRequest): 'valid' | 'denied' | 'ended' {
+  if (hasEnded(state, rules, request.author, request.submittedMs)) return 'ended';
+  return allows(rules, request.author, demandsOfAuthor(request)) ? 'valid' : 'denied';
+}
+
+/** The stored approvals of an open request that their approvers could no longer give. */
+export function lapsedApprovalsOf(state: RequestState, rules: AccessRules, request: ChangeRequest): Approval[] {
+  if (request.approvals.length === 0) return [];
+  const protections = protectionsOfRequest(state, request);
+  return request.approvals.filter(
+    (each) => hasEnded(state, rules, each, each.timeMs) || !allows(rules, each, demandsOfApprover(request, protections, each)),
+  );
+}
+
+/** At an earlier feature level, apply counts a void approval until the request is due, and would drop the one that replaces it. */
+export function refusalOfReplacement(state: RequestState, rules: AccessRules, request: ChangeRequest): ApiRefusal | null {
+  if (tracksRequests(state) || lapsedApprovalsOf(state, rules, request).length === 0) return null;
+  return lackingApprovals(protectionsOfRequest(state, request), request).length > 0
+    ? null
+    : { code: 'level-too-low', needed: trackedRequestsLevel, level: state.identity!.featureLevel };
+}
+
+function allows(rules: AccessRules, actor: Actor, demands: readonly Demand[]): boolean {
+  return new CallerRights(rules, noMirrors, actor, () => undefined).allowsAll(() => demands);
+}

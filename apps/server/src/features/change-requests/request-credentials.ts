@@ -1,0 +1,67 @@
+import { hash } from 'node:crypto';
+
+import { type AccessRules, listTokens, readToken, tokensOfServiceMax } from '@env-cli/access';
+import { type Actor, type Credential, type RequestState, tracksRequests } from '@env-cli/environments';
+
+import { isRenewedAutomatically } from '../../base/tls/client-certificates.ts';
+import type { CallContext } from '../../calls/admission/call-context.ts';
+
+const servicePrefix = 'service:';
+const tokenProofPrefix = 'token ';
+const issuerHashDigits = 16;
+
+type Caller = Pick<CallContext, 'principal' | 'proof' | 'identityStartMs' | 'identityEndMs'>;
+
+/** The field of a command with the credential of its caller. An approval is complete when it is given, so it outlasts a certificate. */
+export function credentialFieldOf(
+  state: Pick<RequestState, 'identity'>,
+  rules: AccessRules,
+  { principal, proof, identityStartMs: issuedMs, identityEndMs }: Caller,
+  role: 'author' | 'approver',
+): Pick<Actor, 'credential'> {
+  if (!tracksRequests(state) || issuedMs === null) return {};
+  const endMs = identityEndMs ?? 0;
+  const kind = kindOf(principal);
+  if (kind === 'service') return { credential: { id: proof.slice(tokenProofPrefix.length), issuedMs, endMs } };
+  // The token of a login or of a job lasts minutes, and its request must outlast it.
+  if (kind === 'issuer') return { credential: { id: issuerHashOf(rules, principal) ?? '', issuedMs, endMs: 0 } };
+  const ends = role === 'author' && !isRenewedAutomatically(principal, endMs - issuedMs);
+  return { credential: { id: '', issuedMs, endMs: ends ? endMs : 0 } };
+}
+
+/**
+ * Whether members would reject the credential with which an actor has submitted or approved at `actedMs`. Without a stored credential, it
+ * has ended if all that the actor could have had at that time have ended.
+ */
+export function hasEnded({ tables, nowMs }: RequestState, rules: AccessRules, actor: Actor, actedMs: number): boolean {
+  const { principal, credential } = actor;
+  if (!rules.acceptsProof(principal, credential?.issuedMs ?? actedMs)) return true;
+  if (credential !== undefined && credential.endMs > 0 && credential.endMs <= nowMs) return true;
+  const kind = kindOf(principal);
+  if (kind === 'issuer') return isOtherIssuer(issuerHashOf(rules, principal), credential);
+  if (kind !== 'service') return false;
+  if (credential !== undefined) return readToken(tables, credential.id) === null;
+  const service = { names: principal.slice(servicePrefix.length), isPrefix: false };
+  const tokens = listTokens(tables, [service], { after: null, limit: tokensOfServiceMax });
+  return !tokens.some(({ madeAtMs, untilMs }) => madeAtMs <= actedMs && nowMs < untilMs);
+}
+
+/** Empty unless the actor has used a service token. */
+export function tokenIdOf({ principal, credential }: Actor): string {
+  return kindOf(principal) === 'service' ? (credential?.id ?? '') : '';
+}
+
+function kindOf(principal: string): 'service' | 'issuer' | 'certificate' {
+  if (principal.startsWith(servicePrefix)) return 'service';
+  return principal.includes(':') && !principal.startsWith('spiffe://') ? 'issuer' : 'certificate';
+}
+
+/** A request does not keep the claims of a token, so it cannot tell whether other settings would accept them. */
+function isOtherIssuer(present: string | null, credential: Credential | undefined): boolean {
+  return present === null || (credential !== undefined && credential.id !== present);
+}
+
+function issuerHashOf({ issuers }: AccessRules, principal: string): string | null {
+  const issuer = issuers.find(({ name }) => principal.startsWith(`${name}:`));
+  return issuer === undefined ? null : hash('sha256', issuer.settings).slice(0, issuerHashDigits);
+}
