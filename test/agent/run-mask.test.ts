@@ -1,6 +1,8 @@
 import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 
 import { until } from '@env-cli/support/testing';
 import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
@@ -44,6 +46,35 @@ describeWhere('run --mask', linuxMissing, () => {
     child.stdin.end(bytes);
     const { code, stdout, stderr } = await ended;
     expect([code, stderr, stdout === `***${bytes.toString('latin1')}zebra`]).toEqual([7, 'a ***\n', true]);
+  });
+
+  test('shells, Python, Node.js, jq and curl print no secret with their escapes', async () => {
+    const values = ['otter$Kq7!river', "otter's''river'", 'otter+Ab/river=', 'otter <&"\\%`> river', '#otter\t\u001bö😀river'];
+    await set('escapes', ...values.map((value, index) => `PW${index}=${value}`));
+    const server = createServer((request, response) => response.end(`${request.url}\n`)).listen(0, '127.0.0.1');
+    await once(server, 'listening');
+    const python = 'repr(v), ascii(v), v.encode(), json.dumps(json.dumps(v)), html.escape(v), shlex.quote(v), p.quote_plus(v)';
+    const commands = [
+      'bash --norc -c "export -p; set" | grep "PW[0-9]="',
+      `LC_ALL=C bash --norc -xc 'printf "%q\\n" "$1"; echo "\${1@Q}"' - "$v" 2>&1`,
+      'dash -c "export; set" | grep "PW[0-9]="',
+      `python3 -c 'import html, json, shlex, sys, urllib.parse as p; v = sys.argv[1]; print(${python})' "$v"`,
+      `"${process.execPath}" -p 'v = process.argv[1]; [v, escape(v), encodeURI(v), new URLSearchParams({ v }).toString()]' "$v"`,
+      `jq -nr --arg v "$v" '$v | @json, @html, @uri, @sh, ([.] | @csv, @tsv)'`,
+      `curl -sS --noproxy '*' -G --data-urlencode "v=$v" http://127.0.0.1:${(server.address() as AddressInfo).port}/`,
+    ];
+    const script = `set -e; for v in "$PW0" "$PW1" "$PW2" "$PW3" "$PW4"; do ${commands.join('; ')}; done`;
+    const { code, stdout, stderr } = await start('masked escapes -- sh -c "$1"', script).ended.finally(() => server.close());
+    expect([code, stderr, stdout.match(/.*(otter|river).*/g)]).toEqual([0, '', null]);
+    expect(stdout.match(/^\/\?v=\*\*\*$/gm)).toHaveLength(values.length);
+  });
+
+  test('a program that parses its secrets prints no secret part, also on a terminal', async () => {
+    const account = JSON.stringify({ client_id: 'shop', client_secret: 'otter-7731' }, null, 2);
+    await set('parts', `ACCOUNT=${account}`, 'KEY=-----BEGIN KEY-----\\notterAAAA\\n-----END KEY-----');
+    const program = 'console.log(JSON.parse(process.env.ACCOUNT), process.env.KEY.replaceAll("\\\\n", "\\n"))';
+    const script = `P="$1" NO_COLOR=1 masked parts -- script -qec '"${process.execPath}" -e "$P"' /dev/null`;
+    expect((await start(script, program).ended).stdout).toBe("{ client_id: 'shop', client_secret: '***' } ***\r\n");
   });
 
   test('the streams keep their order in one file, and a short secret is named', async () => {

@@ -3,14 +3,16 @@ import { closeSync, fstatSync } from 'node:fs';
 import type { Readable } from 'node:stream';
 import { isDeepStrictEqual } from 'node:util';
 
-import { refusedError } from '../../errors/cli-error.ts';
-import { type Io, type Sink, writeTo } from '../../output/io.ts';
-import type { CommandEnv } from './command-env.ts';
-import { openOutputPipe } from './output-pipe.ts';
-import { formsOf, maskedBytesMin, secretsOf } from './secret-forms.ts';
-import type { SourceState } from './source.ts';
-import { PatternSet, StreamMasker } from './stream-masker.ts';
-import { printNotice } from './update-notices.ts';
+import { refusedError } from '../../../errors/cli-error.ts';
+import { type Io, type Sink, writeTo } from '../../../output/io.ts';
+import type { CommandEnv } from '../command-env.ts';
+import { openOutputPipe } from '../output-pipe.ts';
+import type { SourceState } from '../source.ts';
+import { printNotice } from '../update-notices.ts';
+import { PatternSet } from './pattern-set.ts';
+import { formsOf, maskedBytesMin } from './secret-forms.ts';
+import { secretsOf } from './secret-parts.ts';
+import { StreamMasker } from './stream-masker.ts';
 
 /** With `--watch`, the secrets of the first state and of this many recent ones are masked. */
 const recentStatesMax = 32;
@@ -41,7 +43,7 @@ export class MaskedOutput {
     ];
     if (!isDeepStrictEqual(secrets, this.#states.at(-1))) {
       if (this.#states.push(secrets) > recentStatesMax + 1) this.#states.splice(1, 1);
-      this.#patterns = new PatternSet([...new Set(this.#states.flat())].flatMap(formsOf));
+      this.#patterns = new PatternSet(formsOf(new Set(this.#states.flat())));
     }
     const short = sources
       .flatMap(({ variables }) => variables)

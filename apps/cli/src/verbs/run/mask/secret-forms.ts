@@ -1,0 +1,46 @@
+import { isUtf8 } from 'node:buffer';
+
+import { partsOf } from './secret-parts.ts';
+
+/** A shorter secret occurs in most output by chance, and its masks would show it. */
+export const maskedBytesMin = 4;
+
+/** The programs base64 and openssl divide their output into lines of these lengths. */
+const base64LineLengths = [76, 64];
+/** After other text, a line can end anywhere in a secret. Then all pieces of this length are masked, except the divided one. */
+const base64PieceLength = 12;
+
+/** `trim` would also remove the byte 0xA0, which can be a part of a character. */
+const trimmed = (text: string): string => text.replace(/^[ \t\r\n]+/, '').replace(/(?<![ \t\r\n])[ \t\r\n]+$/, '');
+
+/** The forms of secrets and of their parts that no escapes of single characters give. Each string has one character for each byte. */
+export function formsOf(secrets: Iterable<string | Uint8Array>): string[] {
+  const forms: string[] = [];
+  const add = (form: string): void => void (form.length >= maskedBytesMin && forms.push(form));
+  for (const secret of secrets) {
+    const bytes = Buffer.from(secret);
+    addForms(bytes, add);
+    if (isUtf8(bytes)) for (const part of new Set(partsOf(bytes.toString()))) addForms(Buffer.from(part), add);
+  }
+  return forms;
+}
+
+function addForms(bytes: Buffer, add: (form: string) => void): void {
+  const whole = trimmed(bytes.toString('latin1'));
+  if (whole.length < maskedBytesMin) return;
+  const lines = whole.split(/\r?\n/);
+  if (lines.length === 1) add(whole);
+  else for (const form of new Set([whole, lines.join('\n'), lines.join('\r\n'), ...lines.map(trimmed)])) add(form);
+  const base64 = bytes.toString('base64');
+  for (const length of base64LineLengths) for (let at = 0; at < base64.length; at += length) add(base64.slice(at, at + length));
+  // Within a longer text, such as `user:password`, a secret has one of three alignments. The characters at its ends depend on that text.
+  const padded = Buffer.from(`\0\0${whole}`, 'latin1');
+  for (const offset of [0, 1, 2]) {
+    const [start, end] = [Math.ceil((offset * 4) / 3), Math.floor(((offset + whole.length) * 4) / 3)];
+    const text = padded.toString('base64', 2 - offset).slice(start, end);
+    const urlText = padded.toString('base64url', 2 - offset).slice(start, end);
+    add(text);
+    if (urlText !== text) add(urlText);
+    for (let at = base64PieceLength; at <= text.length; at += base64PieceLength) add(text.slice(at - base64PieceLength, at));
+  }
+}

@@ -1,0 +1,107 @@
+import type { Variable } from '@env-cli/client';
+import { looksLikeSecret, proposesSecret } from '@env-cli/editing';
+import { percentEncoded, templateToken } from '@env-cli/support';
+
+/** The depth up to which parts are searched, through the levels of JSON and through JSON within its strings. */
+const depthMax = 32;
+
+/** The password of a URL, of a login without a scheme (`user:password@tcp(host)/db`), and of a login for Oracle. */
+const logins = [/:\/\/[^\s/:]*:([^\s/]+)@/g, /^[\w.@-]+:(?!\/\/)(\S+)@/g, /^(?:jdbc:oracle:\w+:)?\w+\/(\S+)@/g];
+/** The name of a setting in a connection string, a query, or a file. */
+const settingName = /(?<![\w.-])([A-Za-z_][\w.-]{0,63})[ \t]*(?:=|:[ \t])[ \t]*/g;
+/** The value of a setting. Formats differ in their quotes and separators, so each reading counts. */
+const settingValues = [
+  /"((?:[^"\\]|\\.|""){1,1024})"/y,
+  /'((?:[^'\\]|\\.|''){1,1024})'/y,
+  /\{((?:[^}]|\}\}){1,1024})\}/y,
+  ...[';', '&', ',', String.raw`\s`].map((separator) => new RegExp(String.raw`([^${separator}\r\n]{1,1024})`, 'y')),
+];
+
+/** The values of the secrets of an environment, and the parts that their templates have from other environments. */
+export function secretsOf(variables: readonly Variable[]): string[] {
+  const values = new Map(variables.map(({ name, value }) => [name, value ?? '']));
+  return variables
+    .filter(({ secret }) => secret)
+    .flatMap(({ value, template }) => [value ?? '', ...foreignParts(template?.text ?? '', value ?? '', values)]);
+}
+
+/** What a program can print after it has parsed a secret. */
+export function partsOf(text: string, depth = 0): string[] {
+  const passwords = [
+    ...logins.flatMap((login) => [...text.matchAll(login)].map(([, password]) => password!)),
+    ...settingsIn(text),
+  ];
+  const parts = passwords.flatMap((password) => [password, percentDecoded(password)]);
+  const json = jsonOf(text);
+  if (json !== undefined) return [...parts, ...fieldsOf(json, '', false, depth)];
+  return text.includes('\\n') ? [...parts, text.replaceAll(/(?:\\{1,4}r)?\\{1,4}n/g, '\n')] : parts;
+}
+
+function jsonOf(text: string): unknown {
+  try {
+    return /^\s*["[{]/.test(text) ? JSON.parse(text.trim()) : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** Ordinary fields, such as `"user": "shop"`, stay readable, because their masks would fill a log. */
+function fieldsOf(value: unknown, name: string, isInSecret: boolean, depth: number): string[] {
+  if (depth === depthMax) return [];
+  const isSecret = isInSecret || isSecretName(name);
+  if (typeof value === 'object' && value !== null)
+    return Object.entries(value).flatMap(([key, field]) => fieldsOf(field, key, isSecret, depth + 1));
+  if (typeof value === 'number') return isSecret ? [String(value)] : [];
+  if (typeof value !== 'string' || isSwitch(value)) return [];
+  return [...(isSecret || proposesSecret(name, value) ? [value] : []), ...partsOf(value, depth + 1)];
+}
+
+function settingsIn(text: string): string[] {
+  if (!/[=:]./.test(text)) return [];
+  return [...text.matchAll(settingName)]
+    .filter(([, name]) => isSecretName(name!))
+    .flatMap(({ 0: { length }, index }) =>
+      settingValues.flatMap((form) => {
+        form.lastIndex = index + length;
+        const value = form.exec(text)?.[1];
+        return value === undefined ? [] : [value, value.replaceAll(/\\(.)|(["'}])\2/g, '$1$2')];
+      }),
+    )
+    .filter((value) => !isSwitch(value.split(/[;&,\s]/)[0]!));
+}
+
+const isSecretName = (name: string): boolean => proposesSecret(name, 'word') || looksLikeSecret('', `${name}=word`);
+
+const isSwitch = (value: string): boolean => /^(?:true|false|null|none)$/i.test(value);
+
+/**
+ * The values that a template has from other environments. The caller can lack all rights there, so the parts are cut out of the result,
+ * and each counts as a secret. A part is cut too short if it contains the characters between it and the next such part.
+ */
+function foreignParts(template: string, value: string, values: ReadonlyMap<string, string>): string[] {
+  const pieces = [''];
+  let end = 0;
+  for (const { 0: token, 1: environment, 2: variable, 3: filter, index } of template.matchAll(templateToken)) {
+    const local = variable === undefined ? '${' : (values.get(variable) ?? '');
+    pieces.push(pieces.pop()! + template.slice(end, index) + (environment ? '' : filter ? percentEncoded(local) : local));
+    if (environment) pieces.push('');
+    end = index + token.length;
+  }
+  const last = pieces.pop()! + template.slice(end);
+  if (pieces.length === 0) return [];
+  let rest = value.slice(pieces[0]!.length, value.length - last.length);
+  const parts = pieces.slice(1).map((piece) => {
+    const part = rest.slice(0, Math.max(0, rest.indexOf(piece)));
+    rest = rest.slice(part.length + piece.length);
+    return part;
+  });
+  return [...parts, rest].flatMap((part) => [part, percentDecoded(part)]);
+}
+
+function percentDecoded(text: string): string {
+  try {
+    return decodeURIComponent(text);
+  } catch {
+    return text;
+  }
+}
