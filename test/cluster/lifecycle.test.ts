@@ -314,6 +314,7 @@ test('under a protection, each verb needs a request or an emergency, and nothing
   }
   expect([await valuesOf('guarded/b'), await valuesOf('guarded/gone')]).toEqual([{ A: '1', B: '1' }, {}]);
   await output('set guarded/b C=1 --request', 'dev');
+  await given(/`env-cli (protect .*)`/.exec(await refusal("move guarded/b free/b --emergency 'an outage'"))![1]!);
   expect(await output("move guarded/b free/b --emergency 'an outage'")).toMatch(
     /but not free\/b: .*the protection of guarded\/[^]*open requests/,
   );

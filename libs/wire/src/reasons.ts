@@ -147,8 +147,8 @@ export const clusterReasons = {
   PROTECTION_INCOMPLETE: {
     code: 'FAILED_PRECONDITION',
     remedy: 'never',
-    meaning: 'A new protection would cover a dependent whose source needs fewer approvals.',
-    next: 'Protect both in one call, or remove the link.',
+    meaning: 'A new protection would cover a dependent whose source needs fewer approvals, or a move would end a protection.',
+    next: 'Protect both in one call, or remove the link. Before a move, protect the new name.',
   },
   PROTECTION_NEEDS_TLS: {
     code: 'FAILED_PRECONDITION',

@@ -132,6 +132,19 @@ export type Refusal =
       readonly variable: string;
     }
   | { readonly code: 'not-approver'; readonly number: number; readonly isAuthor: boolean; readonly isProtected: boolean }
+  /** A move would end a protection. The other fields describe one that is sufficient: lists with commas, and 0 for self-approval. */
+  | {
+      readonly code: 'move-unprotected';
+      readonly namespace: string;
+      readonly environment: string;
+      readonly to: string;
+      readonly approvals: number;
+      readonly approvers: string;
+      readonly authors: string;
+      readonly pipelines: string;
+      readonly exempt: string;
+      readonly emergency: string;
+    }
   | { readonly code: 'last-admin' }
   | { readonly code: 'admin-blocked'; readonly subject: string }
   | { readonly code: 'too-many-grants'; readonly max: number }

@@ -73,6 +73,17 @@ const fieldsByCode = {
   'request-outdated': { number: 'integer', obstacle: 'text', environment: 'text', variable: 'text' },
   'not-approver': { number: 'integer', isAuthor: 'flag', isProtected: 'flag' },
   redacted: { environment: 'text', variable: 'text', oldest: 'integer' },
+  'move-unprotected': {
+    namespace: 'text',
+    environment: 'text',
+    to: 'text',
+    approvals: 'integer',
+    approvers: 'text',
+    authors: 'text',
+    pipelines: 'text',
+    exempt: 'text',
+    emergency: 'text',
+  },
 } as const satisfies { readonly [Code in RefusalCode]: FieldsOf<Code> };
 
 /** All codes of refusals, in the order of their numbers. */

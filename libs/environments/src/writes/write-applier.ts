@@ -9,6 +9,7 @@ import {
 
 import { applies, isUnderPolicy } from '../changes/change-rules.ts';
 import type { ChangeGate } from '../changes/commit-changes.ts';
+import { refusalOfMoves } from '../changes/moves.ts';
 import type { Command, ResolveBody, WriteBody } from '../commands/command.ts';
 import { raiseAlarm } from '../integrity/integrity.ts';
 import { LinkIndex } from '../links/link-index.ts';
@@ -74,7 +75,10 @@ export class WriteApplier {
     const limitRefusal = markOverrides(drafts, body.operations, { read, work });
     if (limitRefusal !== null) return { kind: 'refused', refusal: limitRefusal };
     const propagation = new Propagation(this.#linkedCommand(author, body.options?.checks ?? [], settings, work), drafts);
-    const refusal = propagation.prepareWrite(body, cause, work) ?? work.refusalOf(propagation.rows);
+    const refusal =
+      propagation.prepareWrite(body, cause, work) ??
+      work.refusalOf(propagation.rows) ??
+      refusalOfMoves(this.#transaction.tables, propagation.changes, write);
     work.spendRest(propagation.rows);
     if (refusal !== null) return { kind: 'refused', refusal };
     const result = this.#commitWrite(propagation.changes, write);

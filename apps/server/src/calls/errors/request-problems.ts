@@ -21,6 +21,7 @@ const problems: Readonly<Record<string, (place: Place) => string>> = {
   'other-request': () => 'another request has this number here, for example after a restore or in another region',
   'schema-violation': (place) => `${subjectOf(place)} would violate a schema`,
   'source-unprotected': (place) => `${subjectOf(place)} has a source that needs fewer approvals`,
+  'move-unprotected': (place) => `it would move ${subjectOf(place)} to a name that is not protected as strictly`,
   compacted: () => 'a compaction has removed the revision that it would restore',
   'no-space': () => 'the state had reached its quota',
   'too-large': () => 'the result would exceed a limit',

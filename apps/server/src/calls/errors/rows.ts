@@ -5,6 +5,7 @@ import { promotionLagEntriesMax } from '../../member/membership/change-check.ts'
 import { metadataOfFailure, problemOfFailure } from './link-problems.ts';
 import type { RefusalRow, Rows } from './refusal-row.ts';
 import type { ApiRefusalCode, ShownEnvironment } from './refusal.ts';
+import { moveRows } from './move-rows.ts';
 import { redactionRows } from './redaction-rows.ts';
 import { requestRows } from './request-rows.ts';
 
@@ -27,6 +28,7 @@ const nextStepByLimit: Readonly<Record<string, string>> = {
 export const refusalRows: Rows = {
   ...requestRows,
   ...redactionRows,
+  ...moveRows,
   'source-unprotected': { reason: 'SOURCE_UNPROTECTED', ...failureRow },
   invalid: {
     reason: 'INVALID_FIELD',

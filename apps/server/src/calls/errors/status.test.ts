@@ -89,10 +89,12 @@ test('a long message is shortened to fit into the trailers, and stays well-forme
   expect(() => encodeURI(details)).not.toThrow();
 });
 
-test('each reason of the cluster belongs to exactly one refusal, except UNIDENTIFIED and COMPACTED', () => {
+test('each reason of the cluster belongs to exactly one refusal, except UNIDENTIFIED, COMPACTED and PROTECTION_INCOMPLETE', () => {
   const reasons = Object.values(refusalRows).map(({ reason }) => reason);
-  // An expired certificate and a redacted value have their own messages, and keep reasons that released clients know.
-  expect(reasons.toSorted()).toEqual([...Object.keys(clusterReasons), 'UNIDENTIFIED', 'COMPACTED'].toSorted());
+  // An expired certificate, a redacted value and a move have their own messages, and keep reasons that released clients know.
+  expect(reasons.toSorted()).toEqual(
+    [...Object.keys(clusterReasons), 'UNIDENTIFIED', 'COMPACTED', 'PROTECTION_INCOMPLETE'].toSorted(),
+  );
 });
 
 test('a write that may have been proposed never fails with UNAVAILABLE', () => {
