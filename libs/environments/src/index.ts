@@ -149,3 +149,4 @@ export { dueReverts, type Revert, revertsIn } from './temporary/revert-rows.ts';
 export { protectedAmong } from './protections/protected-writes.ts';
 export { partsWithOrigins, RedactedValues, type RedactionOf, refusalOfRedacted } from './redactions/redacted-values.ts';
 export type { Redaction } from './redactions/redaction.ts';
+export { movesAmong } from './changes/moves.ts';

@@ -160,7 +160,9 @@ export async function remove(invocation: Invocation, environment: string, flags:
   const response = await withClient(invocation, async (client) => {
     const result = await client.environments.delete(environment, setOptions(flags));
     const notes =
-      flags.dryRun === true ? await (await import('../lifecycle/name-notes.ts')).notesOfRemoval(client, environment) : [];
+      flags.dryRun === true
+        ? (result.preview?.notes ?? (await (await import('../lifecycle/name-notes.ts')).notesOfRemoval(client, environment)))
+        : [];
     for (const note of notes) await printMessage(invocation.io, note);
     return result;
   });

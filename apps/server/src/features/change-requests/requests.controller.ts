@@ -37,6 +37,7 @@ import { responseOf } from '../../calls/responses/response.ts';
 import { AccessControl } from '../../calls/rights/access-control.ts';
 import { demandsOfSubmission, submittedWrite } from '../../calls/rights/request-demands.ts';
 import { demandsOfRestores } from '../../calls/writes/restored-secrets.ts';
+import { reasonOfWrite } from '../../calls/writes/write-body.ts';
 import { Writes } from '../../calls/writes/writes.ts';
 import { MEMBER, type Member } from '../../member/member.ts';
 import { CheckedPreviews } from '../environments/checked-previews.ts';
@@ -85,7 +86,7 @@ export class RequestsController {
           : { write: body, rights, groups: this.#groupsFor(snapshot, namespaceOf(write), body), ...credential };
       }),
     );
-    const metadata = { namespace: namespaceOf(write), session: null, reason: write.reason };
+    const metadata = { namespace: namespaceOf(write), session: null, reason: reasonOfWrite(write) };
     const done =
       prepared && (await this.writes.propose(context, { kind: 'submit-request', submission, runMs, ...prepared }, metadata));
     return this.#respond(context, method.submit, done?.appliedIndex ?? 0, (tables) => findSubmission(tables, submission));

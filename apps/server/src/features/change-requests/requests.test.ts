@@ -190,7 +190,7 @@ describe('an outdated, closed or own request cannot be approved, and changes not
     for (const caller of ['eve', 'leo', 'root']) {
       const number = await app.submit('eve', pool, { inMs: 1_000 });
       await app.approve('lea', number);
-      expect(await app.refused(() => close('max', number))).toMatch(/^access-denied/);
+      expect(await app.refused(() => close('ed', number))).toMatch(/^access-denied/);
       expect((await close(caller, number, 'not now')).request).toMatchObject({ closedBy: caller, problem: 'not now' });
       expect(await app.refused(() => app.approve('leo', number))).toMatch(/^request-closed: request \d was closed/);
     }
