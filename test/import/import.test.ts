@@ -254,3 +254,40 @@ describeWhere('files of SOPS', programs.find((each) => 'missing' in each)?.missi
     expect(await valuesOf(`sops/${ending}`)).toEqual({ KEY: secret });
   });
 });
+
+test('the options that the root of a monorepo proposes import only its environments', async () => {
+  for (const [path, content] of Object.entries({
+    '.github/dependabot.yml': 'version: 2',
+    'apps/web/package.json': '{ "scripts": { "start": "node ." } }',
+    'apps/web/locales/en.json': '{ "cart": { "title": "Cart" } }',
+    'apps/web/.next/.env.production': 'PORT=1',
+    'apps/web/.env.production': 'PORT=8080',
+    'apps/web/.env.example': 'PORT=',
+    'apps/web/.env.keys': `DOTENV_PRIVATE_KEY=${secret}`,
+  }))
+    save(`mono/${path}`, content);
+  const root = join(folder, 'mono');
+  for (const command of [`import ${root} mono/`, `import ${root}/apps mono/apps/ --exclude .next`]) {
+    const { exitCode, stderr } = await cli(`${command} --create`);
+    const options = /add (--format dotenv.*?)\.(?: |$)/m.exec(stderr)![1];
+    expect(exitCode).toBe(1);
+    expect(await cli(`${command} --create ${options}`)).toMatchObject(ends(0, 'web/.env.example'));
+    expect((await cli('list mono/ -o json')).stdout.match(/"mono[^"]*"/g)).toEqual(['"mono/apps/web/production"']);
+  }
+  expect(await cli(`import ${root}/apps all/ --create --format dotenv --exclude web/.n*`)).toMatchObject(
+    ends(0, 'To leave them out, add --exclude .env.example --exclude .env.keys.'),
+  );
+  expect(await variablesOf('all/web/keys')).toMatchObject([{ secret: true }]);
+});
+
+test('--comments keeps the comments of a file, also for a value that contains a secret', async () => {
+  const text = `# The login\nKEY=${secret}\n# The address\nURL=pg://\${KEY}@db\nPORT=1`;
+  await cli('import - commented --create', text);
+  expect(await variablesOf('commented')).toMatchObject([{ comment: '' }, { comment: '' }, { comment: '' }]);
+  await cli('import - commented --comments --resolve-references --secret-names KEY', text);
+  expect(await variablesOf('commented')).toMatchObject([
+    { comment: 'The login' },
+    { comment: '' },
+    { comment: 'The address', secret: true },
+  ]);
+});

@@ -35,6 +35,7 @@ test.each([
   ['import many.env a', 'many.env, line 4097: there are more than 4,096 variables'],
   ['import many.json a', 'more than 100,000 JSON values'],
   ['import escapes.env a', 'line 1: the variables have more than 4 MiB'],
+  ['import escapes.env a --format vercel', 'line 1: the value has more than 256 KiB'],
   ['import references.env a --resolve-references', 'line 7: the variables have more than 4 MiB'],
   ['import huge a', 'huge has more than 16 MiB, the limit for a file of variables'],
   ['set a A=@huge', 'huge has more than 4 MiB, the limit for a request. A value has at most 256 KiB'],

@@ -131,4 +131,30 @@ describeWhere('Compose', missing(compose), () => {
     await page.follow('Compose');
     expect(await page.stored()).toEqual(mixed);
   });
+
+  test('the format compose-env reads the dollars of an env_file as Compose does', async () => {
+    const values = [
+      'pass$$1234',
+      '$$2y$$10$$abc',
+      '$$$$',
+      'a$$',
+      'a$$$',
+      '$$HOST',
+      '$${HOST}',
+      '$$${HOST}',
+      '${HOST}$$',
+      '$HOST.$$',
+      '${NONE:-a$$1}',
+      '1$ $$',
+    ];
+    const lines = values.flatMap((value) => [value, `"${value}"`, `'${value}'`]).map((value, at) => `V${at}=${value}`);
+    page.save('dollars.env', ['HOST=db', ...lines, 'ESCAPED="\\$\\$ \\$$$"'].join('\n'));
+    page.save('dollars.yaml', 'services:\n api: {image: a, env_file: dollars.env}');
+    await page.sh(
+      `DOCKER_HOST=unix://${page.folder}/none "${compose}/docker-compose" -f dollars.yaml config | env-cli import - real --create`,
+    );
+    await page.sh('env-cli import dollars.env shop/prod --create --format compose-env --resolve-references');
+    expect(await page.stored()).toEqual(await page.stored('real'));
+    expect((await page.stored()).plain['V0']).toBe('pass$1234');
+  });
 });

@@ -33,6 +33,17 @@ test.each<[string, object, typeof mixed | typeof allSecret]>([
   expect(await page.stored()).toEqual(expected);
 });
 
+test('the recipe for Vercel moves a sample of its file, and a repetition keeps a value that was set by hand', async () => {
+  page.save('sample.env', '# Created by Vercel CLI\nFLAGS="{"cart":true}"\nKEY="[SENSITIVE]"\nPATTERN="a\\\\b\\nc"\nTOKEN=""\n');
+  page.program('vercel', 'cp sample.env "$3"');
+  await page.follow('Vercel');
+  const secrets = { FLAGS: '{"cart":true}', PATTERN: 'a\\\\b\nc' };
+  expect(await page.stored()).toEqual({ plain: {}, secrets });
+  await page.sh('env-cli set shop/prod KEY=1 TOKEN=2 --secret');
+  await page.follow('Vercel');
+  expect(await page.stored()).toEqual({ plain: {}, secrets: { ...secrets, KEY: '1', TOKEN: '2' } });
+});
+
 test('the recipe for dotenv files moves a folder', async () => {
   page.save('envs/.env.prod', `PORT=80\n${quotedDotenvAssignment('API_KEY', secret)}`);
   await page.follow('Dotenv files');

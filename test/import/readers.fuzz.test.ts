@@ -58,7 +58,7 @@ const bytesOf = (texts: fc.Arbitrary<string>): fc.Arbitrary<Uint8Array> => {
   return fc.oneof({ arbitrary: valid, weight: 3 }, mutated(valid));
 };
 
-for (const format of ['dotenv', 'properties', 'systemd', 'env-file'] satisfies ImportFormat[]) {
+for (const format of ['dotenv', 'properties', 'systemd', 'env-file', 'compose-env', 'vercel'] satisfies ImportFormat[]) {
   fuzz(
     `any ${format} file gives valid variables, or a refusal with one of its lines and without a value`,
     fc.tuple(bytesOf(lines.map((text) => `A=${text}`)), fc.boolean()),

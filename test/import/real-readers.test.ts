@@ -1,3 +1,4 @@
+import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -9,6 +10,7 @@ import { LineError } from '../../libs/formats/src/line-error.ts';
 import { parseProperties } from '../../libs/formats/src/properties.ts';
 import { parseSystemd } from '../../libs/formats/src/systemd.ts';
 import type { FileVariable } from '../../libs/formats/src/variable-limits.ts';
+import { parseVariables } from '../../libs/formats/src/variables-file.ts';
 import { javaProperties, systemd } from '../agent/export-readers.ts';
 import { describeWhere } from '../support/capability.ts';
 
@@ -78,5 +80,54 @@ describeWhere('systemd', systemd.missing, () => {
     expect(files.length).toBeGreaterThan(500);
     const read = systemd.read(saved(files), names);
     for (const [index, { text, values }] of files.entries()) expect({ text, ...values }).toEqual({ text, ...read[index] });
+  });
+});
+
+describeWhere('bash', spawnSync('bash', ['-c', ':']).status === 0 ? null : 'bash is not installed', () => {
+  test('a generated line of an .envrc has the same value as in bash, or gets a warning', async () => {
+    const parts = [
+      'x',
+      '/',
+      ':',
+      '=',
+      ' ',
+      ' B=1',
+      ';',
+      '~',
+      '$',
+      '$$',
+      '$HOME',
+      '${HOME}',
+      '$1',
+      '$(echo a)',
+      '$((1))',
+      '`echo a`',
+      '\\',
+      '\\$',
+      '\\`',
+      '"',
+      "'",
+      '#',
+      ' # a',
+      '*',
+      '{a,b}',
+    ];
+    const line = fc.tuple(fc.constantFrom('', '"', "'"), fc.array(fc.constantFrom(...parts), { maxLength: 3 }));
+    const silent: { readonly text: string; readonly value: string }[] = [];
+    for (const [quote, value] of fc.sample(line, { seed: 1, numRuns: 3000 })) {
+      const text = `export A=${quote}${value.join('')}${quote}\n`;
+      const read = await parseVariables('.envrc', Buffer.from(text), { format: null, resolveReferences: false }).catch(
+        () => null,
+      );
+      if (read?.warnings.length === 0) silent.push({ text, value: read.values['A']! });
+    }
+    expect(silent.length).toBeGreaterThan(1000);
+    const script = 'for file; do (. "$file"; printf "%s\\0" "$A"); done';
+    const values = spawnSync('bash', ['-c', script, 'bash', ...saved(silent)], {
+      cwd: folder,
+      encoding: 'utf8',
+      env: { HOME: '/home/a' },
+    }).stdout.split('\0');
+    expect(silent.filter(({ value }, at) => value !== values[at])).toEqual([]);
   });
 });

@@ -1,3 +1,4 @@
+import { withCommentLine } from './line-comments.ts';
 import { LineError } from './line-error.ts';
 import { shellCarriageReturn } from './shell-assignment.ts';
 import { endOfLine, endsWithBackslash, lineCount } from './text-file.ts';
@@ -19,7 +20,14 @@ interface ParsedValue {
 }
 
 /** One variable of a dotenv file. */
-export interface DotenvVariable extends FileVariable, ParsedValue {}
+export interface DotenvVariable extends FileVariable, ParsedValue {
+  /** The value as the file has it: with its quotes, or else with the spaces before it. */
+  readonly written: string;
+  /** Whether the line starts with `export` or `declare -x`. */
+  readonly isExported: boolean;
+  /** The comment lines directly above the assignment, as one line. */
+  readonly comment: string;
+}
 
 const doubleEscapes: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t', '\\': '\\', '"': '"', $: '$', '`': '`' };
 
@@ -48,10 +56,12 @@ export function parseDotenv(text: string): readonly DotenvVariable[] {
   const assignments = new Assignments();
   let line = 1;
   let at = 0;
+  let comment = '';
   while (at < source.length) {
     const end = endOfLine(source, at);
     const whole = source.slice(at, end).trim();
     if (whole === '' || whole.startsWith('#')) {
+      comment = withCommentLine(comment, whole);
       at = end + 1;
       line++;
       continue;
@@ -60,7 +70,9 @@ export function parseDotenv(text: string): readonly DotenvVariable[] {
     const { next, ...read } = parseValueAt(source, at + from, line);
     assignments.add(name, read.value, line);
     // `formatDotenvAssignment` writes this comment after a value that really ends with a backslash.
-    variables.push({ name, line, ...read, doubt: source.startsWith(`#;${name}=`, next) ? null : read.doubt });
+    const doubt = source.startsWith(`#;${name}=`, next) ? null : read.doubt;
+    variables.push({ name, line, ...read, doubt, comment, isExported: /^(?:export|declare -x)\s+[^\s=]/.test(whole) });
+    comment = '';
     line += lineCount(source.slice(at, next)) - 1;
     at = next;
   }
@@ -86,13 +98,18 @@ function parseAssignment(text: string, line: number): { name: string; from: numb
 }
 
 /** Returns the value after a `=`, and the start of the next line. */
-function parseValueAt(source: string, after: number, line: number): ParsedValue & { readonly next: number } {
+function parseValueAt(
+  source: string,
+  after: number,
+  line: number,
+): ParsedValue & { readonly written: string; readonly next: number } {
   const lineEnd = endOfLine(source, after);
   const rawValue = source.slice(after, lineEnd);
   const at = after + rawValue.length - rawValue.trimStart().length;
   const quote = source[at];
   if (at === lineEnd || (quote !== '"' && quote !== "'" && quote !== '`')) {
-    return { ...assertNoZeroByte(parseBareValue(rawValue, line), line), next: lineEnd + 1 };
+    const bare = assertNoZeroByte(parseBareValue(rawValue, line), line);
+    return { ...bare, written: bare.value && source.slice(after, at) + bare.value, next: lineEnd + 1 };
   }
   const { end, ...read } =
     quote === '"' ? parseDoubleQuoted(source, at + 1, line) : parseLiteralQuoted(source, at + 1, quote, line);
@@ -102,7 +119,7 @@ function parseValueAt(source: string, after: number, line: number): ParsedValue 
     const endLine = line + lineCount(source.slice(at, end)) - 1;
     throw new LineError(endLine, `unexpected text after the closing ${quote}`);
   }
-  return { ...assertNoZeroByte(read, line), next: restEnd + 1 };
+  return { ...assertNoZeroByte(read, line), written: source.slice(at, end), next: restEnd + 1 };
 }
 
 function parseBareValue(rawValue: string, line: number): ParsedValue {

@@ -1,9 +1,12 @@
 import { assumedFormat } from './assumed-format.ts';
+import { hasDoubledDollar } from './compose-dollars.ts';
 import type { DotenvVariable } from './dotenv.ts';
 import { conversionAdvice } from './foreign-forms.ts';
-import { findUnresolved } from './references.ts';
+import { findDollarWords, findUnresolved } from './references.ts';
+import { assignmentsAdvice, commandAdvice, shellProblemOf } from './shell-code.ts';
 import { endsWithBackslash, textLinesOf } from './text-file.ts';
 import type { FileVariable } from './variable-limits.ts';
+import { hasVercelHeader, vercelValuesOf } from './vercel.ts';
 
 /** A value that other programs read in another way. */
 export interface FileWarning {
@@ -13,17 +16,21 @@ export interface FileWarning {
   readonly problem: string;
 }
 
-export function warning({ name, line }: FileVariable, problem: string): FileWarning {
+export function warning({ name, line }: Pick<FileVariable, 'name' | 'line'>, problem: string): FileWarning {
   return { name, line, problem };
 }
 
 const joinAdvice = 'To join such lines as sh and systemd do, add --format systemd.';
+const vercelAdvice = "For a file of 'vercel env pull', add --format vercel.";
 
 const problems = {
   reference:
     'references such as ${NAME} were not replaced. To replace them with their values, add --resolve-references. To keep them as links, add --templates.',
   'continued line': `a line ends with a backslash, which remains a part of the value. ${joinAdvice}`,
   'escape of properties': String.raw`the backslash of \: \= or \uXXXX remains a part of the value. For a file of Java, add --format properties.`,
+  dollars: "$$ remains $$. To read it as $, as Compose does, add --format compose-env. For text, quote the value with '…'.",
+  outside: "a $NAME remains text, although a shell or Compose would replace it. Write its value, or quote the value with '…'.",
+  vercel: `a backslash or a quote was read as in dotenv, but Vercel escapes only line breaks. ${vercelAdvice}`,
 } as const;
 
 export function dotenvWarnings(variables: readonly DotenvVariable[]): readonly FileWarning[] {
@@ -33,21 +40,72 @@ export function dotenvWarnings(variables: readonly DotenvVariable[]): readonly F
   ];
 }
 
+/** The programs for which a dotenv file can have been written. */
+interface Origin {
+  readonly file: string;
+  readonly isShell: boolean;
+  readonly isCompose: boolean;
+  readonly hasTemplates: boolean;
+}
+
+/** Warnings about values that a shell, Compose or Vercel means in another way. `variables` still have their references. */
+export function originWarnings(
+  variables: readonly DotenvVariable[],
+  { file, isShell, isCompose, hasTemplates }: Origin,
+): readonly FileWarning[] {
+  if (!isCompose && hasVercelHeader(file)) return vercelWarnings(variables, file);
+  const referring = new Set(findUnresolved(variables));
+  const outside = new Set(findDollarWords(variables, false).map(({ name }) => name));
+  return variables.flatMap((each) => {
+    const isExpanded = isShell || isCompose || each.isExported;
+    const found = [
+      shellProblemOf(each, isShell),
+      hasDoubledDollar(each, hasTemplates) ? problems.dollars : null,
+      isExpanded && outside.has(each.name) && !referring.has(each) ? problems.outside : null,
+    ];
+    return found.filter((problem) => problem !== null).map((problem) => warning(each, problem));
+  });
+}
+
+/** It compares each line separately, because a file that was edited after the download can have other lines too. */
+function vercelWarnings(variables: readonly DotenvVariable[], file: string): readonly FileWarning[] {
+  const byLine = new Map(variables.map((each) => [each.line, each]));
+  const warnings: FileWarning[] = [];
+  for (const { text, line } of textLinesOf(file)) {
+    const variable = byLine.get(line);
+    const meant = variable && vercelValuesOf(text)?.get(variable.name);
+    if (meant !== undefined && meant !== variable!.value) warnings.push(warning(variable!, problems.vercel));
+  }
+  return warnings;
+}
+
 /** Returns a sentence about the format that a file with an error probably has, or null. `isAssumed`: neither an option nor the name gave the format. */
 export function formatAdvice(
   file: string,
   format: string,
-  { line, isAssumed, isImport }: { readonly line: number; readonly isImport: boolean; readonly isAssumed: boolean },
+  {
+    line,
+    isAssumed,
+    isImport,
+    isShell,
+  }: { readonly line: number; readonly isShell: boolean; readonly isImport: boolean; readonly isAssumed: boolean },
 ): string | null {
   if (format === 'json' && /^\s*\{[^\n]*"variables" *: *[[{]/.test(file))
     return isImport ? 'For one environment per line, add --format jsonl.' : "Only 'env-cli import' reads JSON Lines.";
   const conversion = conversionAdvice(file);
   if (conversion !== null || format !== 'dotenv') return conversion;
+  if (hasVercelHeader(file) && vercelValuesOf(file) !== null) return vercelAdvice;
+  let failed = '';
   for (const before of textLinesOf(file)) {
+    failed = before.text;
     if (before.line >= line) break;
     if (before.line === line - 1 && endsWithBackslash(before.text))
       return `Line ${before.line} ends with a backslash. ${joinAdvice}`;
   }
+  if (/["'][\s;]+(?:export )?\w+=/.test(failed)) return assignmentsAdvice;
+  if (failed.includes('$(') || (isShell && !/^\s*(?:export\s+)?\w+=/.test(failed)))
+    return `env-cli runs no code of a shell, so keep only lines with NAME=value. ${commandAdvice}`;
+  if (vercelValuesOf(file) !== null) return vercelAdvice;
   if (assumedFormat(file) === 'json') return 'For JSON, add --format json.';
   return isAssumed
     ? 'The input was read as dotenv. For another format, add --format yaml, properties, systemd or env-file.'

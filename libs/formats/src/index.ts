@@ -10,7 +10,7 @@ export { FormatError } from './format-error.ts';
 export { parseJson } from './json-file.ts';
 export { checkJsonLimits, duplicateName } from './json-text.ts';
 export { LineError } from './line-error.ts';
-export { type Placeholder, placeholderOf } from './placeholders.ts';
+export { losesValue, type Placeholder, placeholderOf, placeholderProblem } from './placeholders.ts';
 export { type ResolvedVariable, withContainers } from './references.ts';
 export { isShellName } from './shell-assignment.ts';
 export type { StructureOptions } from './structured/found-variables.ts';

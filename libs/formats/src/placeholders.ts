@@ -33,8 +33,21 @@ export function placeholderOf(value: string): Placeholder | null {
 /** Sentences for a warning about a placeholder. Null for other values and for empty ones, which are common. */
 export function placeholderProblem(value: string): string | null {
   const placeholder = placeholderOf(value);
-  if (placeholder === 'hidden') return 'the value is a placeholder for a hidden value. Set the real one.';
+  if (placeholder === 'hidden') return "the value is only a placeholder. Set the real one with 'env-cli set ENVIRONMENT NAME=-'.";
   if (placeholder !== 'reference') return null;
   const [, store, step] = referenceForms.find(([form]) => form.test(value.trim()))!;
   return `the value is only an address in ${store}. Get the real one with ${step}, and import that.`;
+}
+
+/**
+ * Whether a write of `value` would lose the present one: no placeholder replaces a secret, and a hidden value replaces no value at all.
+ * A secret whose value the caller does not have counts as a real value.
+ */
+export function losesValue(
+  value: string,
+  present: { readonly secret: boolean; readonly value?: string | null | undefined } | undefined,
+): boolean {
+  const placeholder = placeholderOf(value);
+  if (placeholder === null || present === undefined) return false;
+  return (present.secret || placeholder === 'hidden') && (present.value == null || placeholderOf(present.value) === null);
 }

@@ -58,6 +58,8 @@ function bareNameAt(text: string, dollar: number): string | undefined {
 export interface ResolvedVariable extends DotenvVariable {
   /** The variables whose values were copied into this one. */
   readonly sources: readonly string[];
+  /** The same for empty values, which contain no secret. */
+  readonly emptySources: readonly string[];
 }
 
 /** Returns `names` and all variables that contain one of their values, also through other variables. */
@@ -84,7 +86,8 @@ export function resolveReferences(variables: readonly DotenvVariable[]): readonl
     const { text } = result;
     assignments.add(name, text, line);
     values.set(name, text);
-    return { ...variable, value: text, dollars: [], sources: [...sources] };
+    const sourcesThatAre = (empty: boolean): string[] => [...sources].filter((each) => (values.get(each) === '') === empty);
+    return { ...variable, value: text, dollars: [], sources: sourcesThatAre(false), emptySources: sourcesThatAre(true) };
   });
 }
 
@@ -114,7 +117,7 @@ function expandReferences(text: string, dollars: Iterable<number>, scope: Scope)
     }
     const { name, end, fallback } = reference;
     const value = scope.values.get(name);
-    if (value !== undefined && value !== '') scope.sources.add(name);
+    if (value !== undefined && !(value === '' && fallback?.alsoIfEmpty === true)) scope.sources.add(name);
     result.add(text.slice(copiedUpTo, at));
     if (value !== undefined && !(value === '' && fallback?.alsoIfEmpty === true)) result.add(value);
     else if (fallback !== null) expandReferences(fallback.text, allDollars(fallback.text), { ...scope, depth: depth + 1 });

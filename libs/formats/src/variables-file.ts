@@ -1,22 +1,26 @@
 import { isUtf8, unreachable } from '@env-cli/support';
 
 import { assumedFormat } from './assumed-format.ts';
+import { withSingleDollars } from './compose-dollars.ts';
 import { decodeLatin1 } from './encodings.ts';
 import { FormatError } from './format-error.ts';
 import { parseDotenv } from './dotenv.ts';
 import { assertNotEncoded, encrypterOf, hasSopsChecksum, sopsError } from './encoded-file.ts';
 import { parseEnvFile } from './env-file.ts';
 import { formatByEnding } from './file-endings.ts';
-import { dotenvWarnings, formatAdvice, warning, type FileWarning } from './file-warnings.ts';
+import { dotenvWarnings, formatAdvice, originWarnings, warning, type FileWarning } from './file-warnings.ts';
 import { LineError } from './line-error.ts';
+import { placeholderProblem } from './placeholders.ts';
 import { parseProperties } from './properties.ts';
 import { type DollarWords, findDollarWords, type ResolvedVariable, resolveReferences } from './references.ts';
+import { isShellFile } from './shell-code.ts';
 import type { StructureOptions } from './structured/found-variables.ts';
 import { parseStructured } from './structured/structured-file.ts';
 import { parseSystemd } from './systemd.ts';
 import { templatesOf } from './templates.ts';
 import { decodeText, detectUtf16 } from './text-file.ts';
 import type { FileVariable } from './variable-limits.ts';
+import { hasDoubtfulLineBreak, parseVercel } from './vercel.ts';
 
 /** Signs in a value that the author of a .properties file meant dotenv. */
 const dotenvSigns: readonly (readonly [RegExp, string])[] = [
@@ -25,7 +29,7 @@ const dotenvSigns: readonly (readonly [RegExp, string])[] = [
   [/^[A-Z]:[^\\/]/, 'the value looks like a path that has lost its backslashes. Double them as in Java, or add --format dotenv.'],
 ];
 
-export type ImportFormat = 'dotenv' | 'json' | 'yaml' | 'env-file' | 'properties' | 'systemd';
+export type ImportFormat = 'dotenv' | 'json' | 'yaml' | 'env-file' | 'properties' | 'systemd' | 'compose-env' | 'vercel';
 
 export interface FileVariables {
   readonly values: Readonly<Record<string, string>>;
@@ -39,6 +43,8 @@ export interface FileVariables {
   readonly resolved?: readonly ResolvedVariable[];
   /** Possible references to variables outside of a dotenv file. */
   readonly dollarWords?: readonly DollarWords[];
+  /** The comments above the lines of a dotenv file, if it has any. */
+  readonly comments?: ReadonlyMap<string, string>;
   /** Values that the author of the file probably meant in another way. */
   readonly warnings: readonly FileWarning[];
 }
@@ -66,6 +72,7 @@ export async function parseVariables(from: string, bytes: Uint8Array, options: F
   assertNotEncoded(from, bytes, command);
   const text = named === 'properties' && isLatin1(bytes) ? decodeLatin1(bytes) : decodeText(from, bytes);
   const format = named === null || named === 'jsonl' ? assumedFormat(text) : named;
+  const isShell = isShellFile(from, text);
   try {
     const {
       variables,
@@ -74,8 +81,9 @@ export async function parseVariables(from: string, bytes: Uint8Array, options: F
       secretNames,
       jsonNames,
       resolved,
+      comments,
       dollarWords = [],
-    } = await parse(text, format, options);
+    } = await parse(text, format, options, isShell);
     if (options.select !== undefined && format !== 'json' && format !== 'yaml')
       throw new LineError(1, '--select requires JSON or YAML');
     if (variables.some(({ name, value }) => name === 'sops_mac' && encrypterOf(value) === 'SOPS')) throw sopsError(from, command);
@@ -86,13 +94,15 @@ export async function parseVariables(from: string, bytes: Uint8Array, options: F
       ...(jsonNames && { jsonNames }),
       ...(resolved && { resolved }),
       ...(dollarWords.length > 0 && { dollarWords }),
-      warnings: [...warnings, ...variables.flatMap(warningIfEncrypted)],
+      ...(comments?.size && { comments }),
+      warnings: [...warnings, ...variables.flatMap(valueWarnings)],
     };
   } catch (error) {
     if (!(error instanceof LineError)) throw error;
     if (hasSopsChecksum(text)) throw sopsError(from, command);
     const advice = formatAdvice(text, format, {
       line: error.line,
+      isShell,
       isAssumed: named === null,
       isImport: options.command === undefined,
     });
@@ -107,31 +117,35 @@ function isLatin1(bytes: Uint8Array): boolean {
   return !isUtf8(bytes) && detectUtf16(bytes) === null && !bytes.includes(0);
 }
 
-function warningIfEncrypted(variable: FileVariable): readonly FileWarning[] {
+/** The warnings about a value in any format. */
+function valueWarnings(variable: FileVariable): readonly FileWarning[] {
   const program = encrypterOf(variable.value);
-  if (program === null) return [];
-  return [
-    warning(variable, `the value is encrypted by ${program}, and was stored as it is. Decrypt the file, and import it again.`),
-  ];
+  const problem =
+    program === null
+      ? placeholderProblem(variable.value)
+      : `the value is encrypted by ${program}, and was stored as it is. Decrypt the file, and import it again.`;
+  return problem === null ? [] : [warning(variable, problem)];
 }
 
-interface Parsed extends Pick<FileVariables, 'templates' | 'secretNames' | 'jsonNames' | 'resolved' | 'dollarWords'> {
+interface Parsed extends Pick<
+  FileVariables,
+  'templates' | 'secretNames' | 'jsonNames' | 'resolved' | 'dollarWords' | 'comments'
+> {
   readonly variables: readonly FileVariable[];
   readonly warnings?: readonly FileWarning[];
 }
 
-async function parse(text: string, format: ImportFormat, options: FileOptions): Promise<Parsed> {
+async function parse(text: string, format: ImportFormat, options: FileOptions, isShell: boolean): Promise<Parsed> {
   switch (format) {
-    case 'dotenv': {
-      const written = parseDotenv(text);
-      const resolved = options.resolveReferences ? resolveReferences(written) : null;
-      const variables = resolved ?? written;
-      const read = { variables, dollarWords: findDollarWords(written, resolved !== null), ...(resolved && { resolved }) };
-      if (options.templates !== true) return { ...read, warnings: dotenvWarnings(variables) };
+    case 'dotenv':
+    case 'compose-env':
+      return readDotenv(text, options, { isShell, isCompose: format === 'compose-env' });
+    case 'vercel': {
+      const variables = parseVercel(text);
+      const problem = String.raw`\n or \r became a line break, but Vercel does not show whether it was one. Check the value.`;
       return {
-        ...read,
-        templates: templatesOf(variables),
-        warnings: dotenvWarnings(variables.map((each) => ({ ...each, dollars: [] }))),
+        variables,
+        warnings: variables.filter(({ value }) => hasDoubtfulLineBreak(value)).map((each) => warning(each, problem)),
       };
     }
     case 'json':
@@ -154,4 +168,29 @@ async function parse(text: string, format: ImportFormat, options: FileOptions): 
     default:
       return unreachable(format);
   }
+}
+
+function readDotenv(
+  file: string,
+  options: FileOptions,
+  origin: { readonly isShell: boolean; readonly isCompose: boolean },
+): Parsed {
+  const hasTemplates = options.templates === true;
+  const written = origin.isCompose ? parseDotenv(file).map(withSingleDollars) : parseDotenv(file);
+  const resolved = options.resolveReferences ? resolveReferences(written) : null;
+  const variables = resolved ?? written;
+  // dotenvx keeps the keys of its encrypted files in `.env.keys`.
+  const keys = variables.map(({ name }) => name).filter((name) => name.startsWith('DOTENV_PRIVATE_KEY'));
+  return {
+    variables,
+    dollarWords: findDollarWords(written, resolved !== null),
+    comments: new Map(variables.filter(({ comment }) => comment !== '').map(({ name, comment }) => [name, comment])),
+    ...(resolved && { resolved }),
+    ...(hasTemplates && { templates: templatesOf(variables) }),
+    ...(keys.length > 0 && { secretNames: new Set(keys) }),
+    warnings: [
+      ...dotenvWarnings(hasTemplates ? variables.map((each) => ({ ...each, dollars: [] })) : variables),
+      ...originWarnings(written, { ...origin, file, hasTemplates }),
+    ],
+  };
 }

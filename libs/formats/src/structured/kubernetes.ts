@@ -1,3 +1,4 @@
+import { type FileWarning, warning } from '../file-warnings.ts';
 import { LineError } from '../line-error.ts';
 import type { FoundVariables, StructureOptions } from './found-variables.ts';
 import { type Named, selectedParts } from './selection.ts';
@@ -14,12 +15,57 @@ export function readKubernetes(documents: readonly Tree[], found: FoundVariables
     const command = isOwn ? 'env-cli apply -f FILE' : 'kubectl get secret NAME -o json | env-cli import - ENVIRONMENT';
     throw new LineError(documents[0]!.line, `the manifests contain no Secret and no ConfigMap. Run '${command}'`);
   }
-  for (const [name, object] of selectedParts(objects, select)) {
-    if (hasVariables(object)) addObject(object, found);
-    else
-      found.warnings.push({ name, line: object.line, problem: 'not imported, because it is neither a Secret nor a ConfigMap.' });
+  const namespace = select?.includes('/') ? select.slice(0, select.indexOf('/')) : undefined;
+  const candidates = namespace === undefined ? objects : objectsIn(namespace, objects);
+  const selectedName = namespace === undefined ? select : select!.slice(namespace.length + 1) || undefined;
+  const selected = selectedParts(candidates, selectedName);
+  const namespaces = namespacesOf(selected.filter(([, object]) => hasVariables(object)));
+  const choice = `Add --select with one of them: ${namespaces.map((each) => `${each}/${select ?? ''}`).join(', ')}`;
+  const mixture = namespaces.length > 1 ? `the objects are in several namespaces. ${choice}` : null;
+  for (const [name, object] of selected) {
+    const program = selectedName === undefined ? creatorOf(name, object) : null;
+    const problem = `the object ${name} is only for ${program}. Add --select with the name of another object, or with ${namespaceOf(object) ?? 'NAMESPACE'}/ for all others`;
+    if (!hasVariables(object) || (program !== null && namespace !== undefined)) {
+      const reason = program === null ? 'it is neither a Secret nor a ConfigMap' : `it is only for ${program}`;
+      found.warnings.push({ name, line: object.line, problem: `not imported, because ${reason}.` });
+      continue;
+    }
+    try {
+      const doubts = [mixture, program && problem].filter((doubt) => doubt !== null);
+      for (const variable of addObject(object, found))
+        found.warnings.push(...doubts.map((doubt) => warning(variable, `${doubt}.`)));
+    } catch (error) {
+      const cause = mixture ?? (program && problem);
+      throw error instanceof LineError && cause !== null ? new LineError(error.line, `${error.message}; ${cause}`) : error;
+    }
   }
   return true;
+}
+
+function namespaceOf(object: Tree): string | undefined {
+  return textAt(fieldOf(object, 'metadata'), 'namespace');
+}
+
+function namespacesOf(objects: readonly Named[]): readonly string[] {
+  return [...new Set(objects.flatMap(([, object]) => namespaceOf(object) ?? []))];
+}
+
+/** An object without a namespace gets the one in which it is applied. */
+function objectsIn(namespace: string, objects: readonly Named[]): readonly Named[] {
+  const known = namespacesOf(objects);
+  if (known.includes(namespace)) return objects.filter(([, object]) => (namespaceOf(object) ?? namespace) === namespace);
+  const problem =
+    known.length === 0
+      ? 'the objects have no namespace, so --select must be a name'
+      : `--select must start with one of these namespaces: ${known.join('/, ')}/`;
+  throw new LineError(objects[0]![1].line, problem);
+}
+
+/** The program whose own state an object is, or null. `kubectl get secrets` lists such objects too. */
+function creatorOf(name: string, object: Tree): string | null {
+  const type = textAt(object, 'type') ?? '';
+  if (type.startsWith('helm.sh/')) return 'Helm';
+  return name === 'kube-root-ca.crt' || /^kubernetes\.io\/(?:service-account-token|docker)/.test(type) ? 'Kubernetes' : null;
 }
 
 function objectsOf(document: Tree): readonly Tree[] {
@@ -31,12 +77,15 @@ function hasVariables(object: Tree): boolean {
   return textAt(object, 'apiVersion') === 'v1' && ['Secret', 'ConfigMap'].includes(textAt(object, 'kind') ?? '');
 }
 
-function addObject(object: Tree, found: FoundVariables): void {
+/** Returns the names and lines of the added variables. */
+function addObject(object: Tree, found: FoundVariables): readonly Pick<FileWarning, 'name' | 'line'>[] {
   const isSecret = textAt(object, 'kind') === 'Secret';
   const strings = fieldsAt(object, isSecret ? 'stringData' : 'data');
-  for (const [name, value] of fieldsAt(object, isSecret ? 'data' : 'binaryData')) {
+  const encoded = fieldsAt(object, isSecret ? 'data' : 'binaryData');
+  for (const [name, value] of encoded) {
     // In a Secret, stringData overrides data.
     if (!isSecret || !strings.has(name)) found.addBase64(name, value, isSecret);
   }
   for (const [name, value] of strings) found.addText(name, value, isSecret);
+  return [...new Map([...encoded, ...strings])].map(([name, { line }]) => ({ name, line }));
 }

@@ -1,11 +1,17 @@
-import type { Client, EnvCliError, Environment, SetOptions, Updates, Variable, WriteAnswer } from '@env-cli/client';
+import type { Client, Condition, Environment, Operation, SetOptions, Updates, Variable, WriteAnswer } from '@env-cli/client';
 import { type ResolvedVariable, withContainers } from '@env-cli/formats';
 
-interface FileContent {
-  readonly environment: string;
-  readonly variables: Updates;
-  readonly resolved: readonly ResolvedVariable[];
-}
+import {
+  type EmptyFlags,
+  type FileContent,
+  type KeptValues,
+  keptValuesOf,
+  lossError,
+  needsGuard,
+  readIfAllowed,
+  withoutKept,
+} from './kept-values.ts';
+import { untilUnchanged } from './value-guard.ts';
 
 export interface FileWrite {
   readonly response: WriteAnswer;
@@ -15,54 +21,75 @@ export interface FileWrite {
   readonly marked: readonly string[];
   /** The variables before the write. Empty without the right to read them. */
   readonly before: readonly Variable[];
+  readonly kept: KeptValues;
 }
 
-/** Writes the variables of a file. An export contains resolved values, so a derived variable with an equal value keeps its link. */
+/** Writes the variables of a file, unless one of them would replace a secret by an empty value or a placeholder. */
 export async function writeFileVariables(
   client: Client,
   file: FileContent,
-  { replace, ...options }: SetOptions & { readonly replace: boolean },
+  options: SetOptions,
+  flags: EmptyFlags,
 ): Promise<FileWrite> {
+  const write = (): Promise<FileWrite> => readAndWrite(client, file, options, flags);
+  return await (needsGuard(file, flags) ? untilUnchanged(write) : write());
+}
+
+async function readAndWrite(client: Client, file: FileContent, options: SetOptions, flags: EmptyFlags): Promise<FileWrite> {
   const { environment } = file;
+  const { ifRevision, createIfAbsent = false } = options;
+  const replace = flags.replace === true;
   const masked = await readIfAllowed(client, environment, 'masked');
+  const kept = await keptValuesOf(client, file, masked, flags);
+  if (kept.problem !== null) throw lossError(kept.problem, `Nothing was written to ${environment}. `);
   const before = masked?.variables ?? [];
-  const containers = secretContainers(file, before);
+  const containers = secretContainers(file, before).filter(({ name }) => !kept.names.has(name));
   const given: Updates = {
     ...file.variables,
-    ...Object.fromEntries(containers.map(({ name, value }) => [name, { value, secret: true }])),
+    ...Object.fromEntries(
+      containers.map(({ name, value }) => [name, { ...propertiesOf(file.variables[name]!), value, secret: true }]),
+    ),
   };
-  const marked = containers.map(({ name }) => name);
-  if (masked === null || !(masked.links?.parents.length || masked.variables.some(isDerived)))
-    return {
-      response: await client.environments[replace ? 'replace' : 'set'](environment, given, options),
-      overridden: [],
-      marked,
-      before,
-    };
+  const found = { marked: containers.map(({ name }) => name), before, kept };
+  const send = (
+    operations: readonly Operation[],
+    revision: number | undefined,
+    home: string | undefined,
+  ): Promise<WriteAnswer> => {
+    const atRevision: Condition[] = revision === undefined ? [] : [{ kind: 'at-revision', environment, revision }];
+    return client.environments.write(
+      { operations, conditions: [...atRevision, ...kept.conditions] },
+      { ...options, ...(ifRevision === undefined && home !== undefined && { home }) },
+    );
+  };
+  if (masked === null || !(masked.links?.parents.length || masked.variables.some(isDerived))) {
+    const variables = withoutKept(given, kept, replace ? masked : null);
+    const operation: Operation = { kind: replace ? 'replace' : 'set', environment, variables, createIfAbsent };
+    const response = await send([operation], ifRevision, kept.conditions.length === 0 ? undefined : masked?.home);
+    return { ...found, response, overridden: [] };
+  }
+  // An export contains resolved values, so a derived variable with an equal value keeps its link.
+  const written = withoutKept(given, kept, null);
   const derivedOf = ({ variables }: Environment): Variable[] =>
-    variables.filter((each) => isDerived(each) && Object.hasOwn(given, each.name));
+    variables.filter((each) => isDerived(each) && Object.hasOwn(written, each.name));
   const needsSecrets = derivedOf(masked).some(({ secret }) => secret);
   const present = (needsSecrets ? await readIfAllowed(client, environment, 'full') : null) ?? masked;
   const derived = derivedOf(present);
-  const kept = new Set(derived.filter((each) => holds(each, given[each.name]!)).map(({ name }) => name));
+  const linked = new Set(derived.filter((each) => holds(each, written[each.name]!)).map(({ name }) => name));
   const removed = present.variables.filter(({ name, origin }) => replace && origin === undefined && !Object.hasOwn(given, name));
-  const { ifRevision } = options;
-  const revision = ifRevision ?? (replace ? present.modifyRevision : undefined);
-  const response = await client.environments.write(
-    {
-      operations: [
-        { kind: 'set', environment, variables: Object.fromEntries(Object.entries(given).filter(([name]) => !kept.has(name))) },
-        { kind: 'unset', environment, names: removed.map(({ name }) => name) },
-      ],
-      conditions: revision === undefined ? [] : [{ kind: 'at-revision', environment, revision }],
-    },
-    { ...options, ...(ifRevision === undefined && present.home !== undefined && { home: present.home }) },
+  const response = await send(
+    [
+      { kind: 'set', environment, variables: Object.fromEntries(Object.entries(written).filter(([name]) => !linked.has(name))) },
+      { kind: 'unset', environment, names: removed.map(({ name }) => name) },
+    ],
+    ifRevision ?? (replace ? present.modifyRevision : undefined),
+    present.home,
   );
-  return { response, marked, before, overridden: derived.map(({ name }) => name).filter((name) => !kept.has(name)) };
+  return { ...found, response, overridden: derived.map(({ name }) => name).filter((name) => !linked.has(name)) };
 }
 
 /** The variables into which a reference has copied a secret. A variable keeps its present mark, unless the import declares one. */
-function secretContainers({ variables, resolved }: FileContent, before: readonly Variable[]): readonly ResolvedVariable[] {
+function secretContainers({ variables, resolved = [] }: FileContent, before: readonly Variable[]): readonly ResolvedVariable[] {
   const stored = new Set(before.filter(({ secret }) => secret).map(({ name }) => name));
   const isSecret = (name: string): boolean => {
     const update = variables[name]!;
@@ -72,14 +99,8 @@ function secretContainers({ variables, resolved }: FileContent, before: readonly
   return resolved.filter(({ sources }) => sources.some((source) => secrets.has(source)));
 }
 
-/** Returns null after a refusal. If its cause also concerns the write, the write reports it. */
-async function readIfAllowed({ environments }: Client, name: string, view: 'masked' | 'full'): Promise<Environment | null> {
-  try {
-    return (await environments.get(name, { view })).environment;
-  } catch (error) {
-    if (['UNAVAILABLE', 'DEADLINE_EXCEEDED', 'RESOURCE_EXHAUSTED'].includes((error as EnvCliError).code)) throw error;
-    return null;
-  }
+function propertiesOf(update: Updates[string]): { readonly comment?: string } {
+  return typeof update === 'string' || update.comment === undefined ? {} : { comment: update.comment };
 }
 
 function isDerived({ origin, template }: Variable): boolean {

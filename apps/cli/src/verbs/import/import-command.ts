@@ -1,6 +1,6 @@
 import { Option, type Command } from 'commander';
 
-import { namesArgument } from '../../arguments/argument-parsers.ts';
+import { namesArgument, repeatedArgument } from '../../arguments/argument-parsers.ts';
 import {
   addDryRunOption,
   addExamples,
@@ -22,7 +22,13 @@ export function addImportVerb(program: Command, state: ProgramState): void {
   addOutputOption(addWaitOption(addWriteOptions(importVerb)))
     .option('--create', 'create the environment if it does not exist')
     .option('--replace', 'remove the variables that the file does not contain')
-    .option('--allow-empty', 'with --replace: accept a file without variables, which removes all variables')
+    .option(
+      '--allow-empty',
+      'let empty values and placeholders replace secrets; with --replace, also accept a file without variables',
+    )
+    .addOption(
+      new Option('--skip-empty', 'leave out empty values and placeholders, and keep the present values').conflicts('allowEmpty'),
+    )
     .option('--secret', 'mark all variables as secrets')
     .option(
       '--no-secret',
@@ -33,6 +39,12 @@ export function addImportVerb(program: Command, state: ProgramState): void {
     .option('--resolve-references', 'in a dotenv file, replace ${NAME} and ${NAME:-default} with the values of earlier lines')
     .addOption(
       new Option('--templates', 'in a dotenv file, store values with references as templates').conflicts('resolveReferences'),
+    )
+    .option('--comments', 'in a dotenv file, keep the comment above a line as the comment of its variable')
+    .option(
+      '--exclude <name>',
+      'in a folder, leave out files and folders with this name or path, in which * stands for any characters; repeatable',
+      repeatedArgument,
     )
     .option('--flatten', 'in JSON Lines, import the resolved values of environments with links');
   addExamples(
@@ -53,6 +65,7 @@ Secrets and ConfigMaps, and JSON of Vault, Doppler, Infisical, Parameter Store, 
 and keep their secret marks. Encrypted and compressed files are refused.
 The verb names values that look like secrets. 'env-cli mark' marks them.
 Inherited variables and templates keep their links if the file has their present values.
+An empty value or a placeholder, such as [SENSITIVE] or op://…, replaces a secret only with --allow-empty.
 
 A dotenv file has lines of the form NAME=value:
   "…"         supports the escapes \\n \\r \\t \\\\ \\" \\$, and can contain line breaks
@@ -61,7 +74,8 @@ A dotenv file has lines of the form NAME=value:
   \${NAME}     is kept as it is, unless --resolve-references or --templates is given
 
 properties is the format of Java. systemd is the format of EnvironmentFile=, in which a backslash joins the next line.
-env-file is the format of docker run --env-file, which has no quotes. A file has at most 16 MiB and 4,096 variables.
+env-file is the format of docker run --env-file, which has no quotes. compose-env is dotenv in which $$ is $, as in
+an env_file of Compose. vercel is the format of vercel env pull. A file has at most 16 MiB and 4,096 variables.
 
 A file of JSON Lines (.jsonl, .ndjson) has one environment per line, in the form of 'env-cli list --reveal -o jsonl':
   {"name": "shop/prod", "variables": {"PORT": "8080", "KEY": {"value": "s3cret", "secret": true}}}

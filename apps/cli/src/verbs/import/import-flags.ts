@@ -1,12 +1,10 @@
 import type { ImportFormat, StructureOptions } from '@env-cli/formats';
 
 import type { WriteFlags } from '../environments/write.ts';
+import type { EmptyFlags } from './kept-values.ts';
 
-export interface ImportFlags extends WriteFlags, StructureOptions {
+export interface ImportFlags extends WriteFlags, EmptyFlags, StructureOptions {
   readonly create?: boolean;
-  readonly replace?: boolean;
-  /** With `replace`: accept a file without variables, which removes all variables. */
-  readonly allowEmpty?: boolean;
   readonly secret?: boolean;
   readonly secretNames?: readonly string[];
   readonly format?: ImportFormat | 'jsonl';
@@ -14,6 +12,10 @@ export interface ImportFlags extends WriteFlags, StructureOptions {
   readonly resolveReferences?: boolean;
   /** Store values of dotenv files that have references as templates. */
   readonly templates?: boolean;
+  /** Keep the comments above the lines of a dotenv file. */
+  readonly comments?: boolean;
+  /** In a folder: the names or paths to leave out. */
+  readonly exclude?: readonly string[];
   /** Accept JSON Lines with links, and import their resolved values. */
   readonly flatten?: boolean;
   readonly timeout?: string;

@@ -2,7 +2,7 @@ import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 
 import type { Client, Updates } from '@env-cli/client';
-import { assertNotEncoded, LineError } from '@env-cli/formats';
+import { assertNotEncoded, LineError, placeholderProblem } from '@env-cli/formats';
 import { formatDuration } from '@env-cli/support';
 
 import { CliError, refusedError, usageError } from '../../errors/cli-error.ts';
@@ -14,7 +14,7 @@ import { withClient, type Invocation } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { printMessage } from '../../output/io.ts';
 import { inputBytesOf, RateProgress } from '../../output/progress.ts';
-import { formatCount } from '../../output/text.ts';
+import { formatCount, oneLine } from '../../output/text.ts';
 import { untilAborted } from '../../until-aborted.ts';
 import { withInterruption } from '../backup/interruption.ts';
 import { endDryRuns, printPreview } from '../environments/dry-run.ts';
@@ -23,9 +23,13 @@ import { SecretMarksHint } from '../environments/secret-marks-hint.ts';
 import type { ImportFlags } from './import-flags.ts';
 import { folderOfPrefix } from './import-folder.ts';
 import { LineWriter, type FailedLine } from './line-writer.ts';
+import { placeholdersOf } from './value-guard.ts';
 
 /** Time limit of a write without --timeout, in milliseconds. An import continues after the election of a leader. */
 const writeTimeoutMs = 60_000;
+
+/** Maximum number of warnings that are printed. */
+const notesMax = 50;
 
 const canRepeat = 'You can import the same file again: equal values change nothing.';
 const keepLinks = "To keep them, use 'env-cli export --manifest' and 'env-cli apply'. To import resolved values, add --flatten";
@@ -42,6 +46,9 @@ export async function importLines(invocation: Invocation, file: string, prefix: 
   const progress = new RateProgress(io, 'environment', file === '-' ? null : await sizeOf(file));
   const wait = new MirrorWait(flags);
   const hint = new SecretMarksHint(invocation);
+  const notes: string[] = [];
+  let noteCount = 0;
+  const note = (sentence: string): void => void (noteCount++ < notesMax && notes.push(sentence));
   let readBytes = 0;
   let lastLine = 0;
   let isInterrupted = false;
@@ -62,6 +69,10 @@ export async function importLines(invocation: Invocation, file: string, prefix: 
         const variables = flags.secret === false ? declaredPlain(environment.variables) : environment.variables;
         const name = folderOfPrefix(prefix) + environment.name;
         hint.add(name, variables);
+        for (const [variable, value] of flags.skipEmpty === true ? [] : placeholdersOf(variables)) {
+          const problem = placeholderProblem(value);
+          if (problem !== null) note(`${from}, line ${line} (${oneLine(variable)}): ${problem}`);
+        }
         await writer.add(line, { ...environment, name, variables }, text.length);
         lastLine = line;
       }
@@ -73,6 +84,8 @@ export async function importLines(invocation: Invocation, file: string, prefix: 
     const failure = new AbortController();
     const writer: LineWriter = new LineWriter(client, {
       replace: flags.replace === true,
+      allowEmpty: flags.allowEmpty === true,
+      skipEmpty: flags.skipEmpty === true,
       createIfAbsent: flags.create === true,
       write: {
         timeoutMs: flags.timeout === undefined ? writeTimeoutMs : invocation.settings.timeoutMs,
@@ -81,6 +94,7 @@ export async function importLines(invocation: Invocation, file: string, prefix: 
       wait,
       onResponse: (response) => printPreview(invocation, response),
       onWritten: () => isDry || progress.reached(writer.written, readBytes),
+      onKept: note,
       onFailed: () => failure.abort(),
     });
     try {
@@ -91,6 +105,9 @@ export async function importLines(invocation: Invocation, file: string, prefix: 
     }
     await writer.end();
     progress.end();
+    if (noteCount > notesMax)
+      notes.push(`${formatCount(noteCount - notesMax, 'more warning')} about empty values and placeholders.`);
+    for (const sentence of notes) await printMessage(io, sentence);
     if (!isInterrupted && !isDry) await hint.print(client);
     return writer;
   };
@@ -138,6 +155,7 @@ function checkFlags(flags: ImportFlags): void {
     ['--secret-names', flags.secretNames, 'each line marks its own secrets'],
     ['--resolve-references', flags.resolveReferences, 'it requires a dotenv file'],
     ['--templates', flags.templates, 'it requires a dotenv file'],
+    ['--comments', flags.comments, 'each line has its own comments'],
     ['--nested', flags.nested, 'it requires a JSON or YAML file'],
     ['--select', flags.select, 'it requires a JSON or YAML file'],
   ] as const;

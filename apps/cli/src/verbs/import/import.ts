@@ -20,7 +20,10 @@ import { shellNameWarnings } from '../run/shell-names.ts';
 import { printRequests, submits } from '../requests/submission.ts';
 import { writeFileVariables } from './file-write.ts';
 import type { ImportFlags } from './import-flags.ts';
-import { summarizeNames, readFolder } from './import-folder.ts';
+import { readFolder } from './import-folder.ts';
+import { keptValuesOf, lossError, needsGuard, readIfAllowed } from './kept-values.ts';
+import { listNames, summarizeNames } from './name-list.ts';
+import { placeholdersOf } from './value-guard.ts';
 
 /** Maximum number of concurrent writes. */
 const concurrentWritesMax = 16;
@@ -43,13 +46,13 @@ export async function importFile(
   environment: string | undefined,
   flags: ImportFlags,
 ): Promise<void> {
-  if (flags.allowEmpty === true && flags.replace !== true) throw usageError('--allow-empty requires --replace');
   if (environment === '' && flags.replace === true) {
     const advice = 'For a folder or JSON Lines without a prefix, write /';
     throw usageError(`the environment is empty, so --replace could remove variables of the wrong environments. ${advice}`);
   }
   const prefix = environment === '/' ? '' : environment;
   if (file !== '-' && (await isFolder(file))) return await importFolder(invocation, file, required(prefix, file), flags);
+  if (flags.exclude !== undefined) throw usageError('--exclude requires a folder');
   const format = flags.format ?? importFormatOf(file);
   if (format === 'jsonl' && submits(flags))
     throw usageError(
@@ -77,9 +80,11 @@ interface VariablesFile {
 async function importVariables(invocation: Invocation, source: VariablesFile, flags: ImportFlags): Promise<void> {
   const { io } = invocation;
   const { file, format, environment } = source;
-  if (flags.resolveReferences === true && format !== null && format !== 'dotenv')
-    throw usageError('--resolve-references requires a dotenv file');
-  if (flags.templates === true && format !== null && format !== 'dotenv') throw usageError('--templates requires a dotenv file');
+  if (format !== null && format !== 'dotenv' && format !== 'compose-env') {
+    if (flags.resolveReferences === true) throw usageError('--resolve-references requires a dotenv file');
+    if (flags.templates === true) throw usageError('--templates requires a dotenv file');
+    if (flags.comments === true) throw usageError('--comments requires a dotenv file');
+  }
   const read = await parseImport(source, await readInput(io, file, inputLimits.variables), flags);
   const { from, variables } = read;
   const names = Object.keys(variables);
@@ -88,12 +93,12 @@ async function importVariables(invocation: Invocation, source: VariablesFile, fl
   const hint = new SecretMarksHint(invocation, { comparesFolder: flags.secretNames === undefined });
   hint.add(environment, variables, read.resolved);
   await withClient(invocation, async (client) => {
-    const response = await write(invocation, client, read, flags, writeModeOf(flags));
+    const { response, keptCount } = await write(invocation, client, read, flags, writeModeOf(flags));
     const foreign = format === null ? foreignFormatOf(file) : null;
     if (foreign !== null)
       await printMessage(io, `${from} was read as dotenv, because env-cli does not read ${foreign}. Check the values.`);
     await printWarnings(invocation, [read]);
-    const sentence = `${environment} has the values of ${from} (${formatCount(names.length, 'variable')}), at revision ${writtenRevision(response)}`;
+    const sentence = `${environment} has the values of ${from} (${keptCount === 0 ? '' : `${names.length - keptCount} of `}${formatCount(names.length, 'variable')}), at revision ${writtenRevision(response)}`;
     await confirm(invocation, response, flags, sentence, () => hint.print(client));
   });
 }
@@ -112,16 +117,18 @@ async function importFolder(invocation: Invocation, folder: string, prefix: stri
     throw usageError('--if-revision cannot be used with a folder, because it applies to a single environment');
   const { format: only } = flags;
   if (only === 'jsonl') throw usageError('--format jsonl requires a file, not a folder');
-  const { files, skipped } = await readFolder(folder, prefix, only);
+  const { files, skipped, foreign, explain } = await readFolder(folder, prefix, only, flags.exclude);
   const all: Import[] = [];
   const total = new InputTotal('Import the subfolders separately, or use JSON Lines.');
   for (const { path: file, format, environment } of files) {
     const bytes = await readInput(invocation.io, file, inputLimits.variables);
     total.add(bytes.length);
-    all.push(await parseImport({ file, format, environment }, bytes, flags));
+    all.push(await parseImport({ file, format, environment }, bytes, flags).catch((error: unknown) => explain(file, error)));
   }
   const imports = withVariables(all, flags);
   if (flags.create !== true) await withClient(invocation, (client) => assertEnvironmentsExist(client, prefix, imports));
+  const guarded = flags.skipEmpty === true ? [] : imports.filter((each) => needsGuard(each, flags));
+  if (guarded.length > 0) await withClient(invocation, (client) => assertNoLosses(client, guarded));
   if (skipped.length > 0) await printMessage(invocation.io, `Not imported from ${folder}: ${summarizeNames(skipped)}.`);
   const empty = all.filter((each) => !imports.includes(each)).map(({ from }) => from);
   if (empty.length > 0)
@@ -154,6 +161,7 @@ async function importFolder(invocation: Invocation, folder: string, prefix: stri
     progress.end();
   }
   await printWarnings(invocation, imports);
+  if (foreign !== null) await printMessage(invocation.io, foreign);
   const changed = written.filter((response) => response.changed).length;
   if (flags.dryRun === true) {
     for (const response of written) await printPreview(invocation, response);
@@ -186,6 +194,17 @@ async function assertEnvironmentsExist({ environments }: Client, prefix: string,
   if (absent.size === 0) return;
   const advice = 'To create missing environments, add --create. Nothing was written.';
   throw new CliError(exitCodes.notFound, `environment ${summarizeNames([...absent])} does not exist. ${advice}`);
+}
+
+/** Each write checks this again. The check before the first one keeps a refusal from leaving a part of the folder imported. */
+async function assertNoLosses(client: Client, imports: readonly Import[]): Promise<void> {
+  const problemOf = async (file: Import): Promise<string | null> =>
+    (await keptValuesOf(client, file, await readIfAllowed(client, file.environment, 'masked'), {})).problem;
+  const problems: (string | null)[] = [];
+  for (let at = 0; at < imports.length; at += concurrentWritesMax)
+    problems.push(...(await Promise.all(imports.slice(at, at + concurrentWritesMax).map(problemOf))));
+  const found = problems.filter((problem) => problem !== null);
+  if (found.length > 0) throw lossError(summarizeNames(found), 'Nothing was written. ');
 }
 
 /** Protected environments come first, so that their refusal leaves the others unchanged. */
@@ -227,7 +246,7 @@ async function writeAll(
     for (const each of rest) {
       if (failed) return;
       try {
-        written.push(await wait.write((options) => write(invocation, client, each, flags, options)));
+        written.push(await wait.write(async (options) => (await write(invocation, client, each, flags, options)).response));
         progress.add(1);
       } catch (error) {
         if (!failed)
@@ -251,6 +270,7 @@ async function parseImport({ file, format, environment }: VariablesFile, bytes: 
     templates = {},
     secretNames: marked,
     jsonNames,
+    comments,
     resolved = [],
     dollarWords = [],
   } = await parseVariables(from, bytes, {
@@ -267,12 +287,22 @@ async function parseImport({ file, format, environment }: VariablesFile, bytes: 
   const variables: Updates = Object.fromEntries(
     Object.entries(values).map(([name, value]) => {
       const secret = secretNames.includes(name) || marked?.has(name) === true || flags.secret;
-      if (jsonNames?.has(name) === true) return [name, { value, type: 'json', ...(secret !== undefined && { secret }) }];
-      if (Object.hasOwn(templates, name)) return [name, { template: templates[name]!, ...(secret !== undefined && { secret }) }];
-      return [name, secret === undefined ? value : { value, secret }];
+      const comment = flags.comments === true ? comments?.get(name) : undefined;
+      const properties = { ...(secret !== undefined && { secret }), ...(comment !== undefined && { comment }) };
+      if (jsonNames?.has(name) === true) return [name, { value, type: 'json', ...properties }];
+      if (Object.hasOwn(templates, name)) return [name, { template: templates[name]!, ...properties }];
+      return [name, (secret ?? comment) === undefined ? value : { value, ...properties }];
     }),
   );
-  return { environment, from, variables, warnings, resolved, dollarWords };
+  const skipped = flags.skipEmpty === true ? placeholdersOf(variables) : undefined;
+  return {
+    environment,
+    from,
+    variables,
+    warnings: warnings.filter(({ name }) => skipped?.has(name) !== true),
+    resolved,
+    dollarWords,
+  };
 }
 
 async function printWarnings({ io }: Invocation, imports: readonly Import[]): Promise<void> {
@@ -292,7 +322,7 @@ async function printWarnings({ io }: Invocation, imports: readonly Import[]): Pr
 }
 
 function placesOf(from: string, variables: readonly { readonly name: string; readonly line: number }[]): string {
-  return `${from}, ${summarizeNames(variables.map(({ name, line }) => `line ${line} (${name})`))}`;
+  return `${from}, ${listNames(variables.map(({ name, line }) => `line ${line} (${name})`))}`;
 }
 
 /** A failed command in a pipe produces empty input. With `--replace`, it would remove all variables. */
@@ -309,10 +339,11 @@ async function write(
   file: Import,
   { wait: _wait, ...flags }: ImportFlags,
   wait: WriteOptions,
-): Promise<WriteAnswer> {
-  const options = { ...setOptions(flags), ...wait, replace: flags.replace === true };
+): Promise<{ readonly response: WriteAnswer; readonly keptCount: number }> {
+  const options = { ...setOptions(flags), ...wait };
   const { environment, from, variables, dollarWords } = file;
-  const { response, overridden, marked, before } = await writeFileVariables(client, file, options);
+  const { response, overridden, marked, before, kept } = await writeFileVariables(client, file, options, flags);
+  if (kept.note !== null) await printMessage(io, kept.note);
   if (marked.length > 0)
     await printMessage(io, `These values of ${from} contain a secret, so they are secrets too: ${summarizeNames(marked)}.`);
   const known = new Set([...before.map(({ name }) => name), ...Object.keys(variables)]);
@@ -329,5 +360,5 @@ async function write(
       io,
       `The file overrides inherited variables or templates of ${environment}: ${summarizeNames(overridden)}.`,
     );
-  return response;
+  return { response, keptCount: kept.names.size };
 }

@@ -1,7 +1,10 @@
 import type { Client, EnvCliError, Operation, WriteAnswer, WriteOptions } from '@env-cli/client';
 
+import { CliError } from '../../errors/cli-error.ts';
 import type { EnvironmentLine } from '../../formats/environment-line.ts';
 import type { MirrorWait } from '../environments/mirror-wait.ts';
+import { type EmptyFlags, keptValuesOf, lossError, needsGuard, nothingKept, readIfAllowed, withoutKept } from './kept-values.ts';
+import { untilUnchanged } from './value-guard.ts';
 
 export const lineWriterLimits = {
   /** Maximum number of environments in one write. Measured: 10 need a quarter less processor time than 1, and 100 not less than 10. */
@@ -14,7 +17,7 @@ export const lineWriterLimits = {
   inFlightCharactersMax: 16 * 1024 * 1024,
 } as const;
 
-export interface LineWriterOptions {
+export interface LineWriterOptions extends EmptyFlags {
   readonly replace: boolean;
   readonly createIfAbsent: boolean;
   readonly write: WriteOptions;
@@ -22,6 +25,8 @@ export interface LineWriterOptions {
   /** Called when environments are written. */
   readonly onWritten: (count: number) => void;
   readonly onResponse?: (response: WriteAnswer) => Promise<void>;
+  /** Called with a sentence about variables that were left out. */
+  readonly onKept?: (note: string) => void;
   /** Called when a line was not written. */
   readonly onFailed?: () => void;
 }
@@ -30,7 +35,7 @@ export interface LineWriterOptions {
 export interface FailedLine {
   readonly line: number;
   readonly environment: EnvironmentLine;
-  readonly error: EnvCliError;
+  readonly error: EnvCliError | CliError;
 }
 
 interface Entry {
@@ -68,7 +73,10 @@ export class LineWriter {
   async add(line: number, environment: EnvironmentLine, characters: number): Promise<void> {
     const { writeEnvironmentsMax, writeCharactersMax } = lineWriterLimits;
     const isFull = this.#next.length === writeEnvironmentsMax || this.#nextCharacters + characters > writeCharactersMax;
-    if (isFull) await this.#send();
+    // The guard reads the state before the write, so it would not see a secret of an earlier line in the same write.
+    const followsOwnLine =
+      this.#next.some((each) => each.environment.name === environment.name) && needsGuard(environment, this.#options);
+    if (isFull || followsOwnLine) await this.#send();
     // A write that ends can send the next one, which can contain an earlier line of the same environment.
     while (this.#writeOf.has(environment.name)) await this.#writeOf.get(environment.name);
     this.#next.push({ line, environment });
@@ -117,23 +125,55 @@ export class LineWriter {
   async #write(entries: readonly Entry[]): Promise<void> {
     const [first] = entries;
     try {
+      const isGuarded = entries.some(({ environment }) => needsGuard(environment, this.#options));
       const operations = entries.flatMap(({ environment }) => this.#operationsOf(environment));
-      const send = (wait: WriteOptions): Promise<WriteAnswer> =>
-        this.#client.environments.write({ operations }, { ...this.#options.write, ...wait });
-      const response = await (this.#options.wait?.write(send) ?? send({}));
+      const response = await (isGuarded ? untilUnchanged(() => this.#writeGuarded(entries)) : this.#call({ operations }));
       if (this.#options.onResponse) await this.#options.onResponse(response);
       this.changed ||= response.changed;
       this.written += entries.length;
       this.#options.onWritten(entries.length);
     } catch (error) {
-      const isRefused = (error as EnvCliError).details?.metadata['reason'] !== undefined;
+      const isRefused = error instanceof CliError || (error as EnvCliError).details?.metadata['reason'] !== undefined;
       if (entries.length > 1 && isRefused) {
         for (const entry of entries) if (!this.#hasFailedBefore(entry.line)) await this.#write([entry]);
       } else if (!this.#hasFailedBefore(first!.line)) {
-        this.failed = { ...first!, error: error as EnvCliError };
+        this.failed = { ...first!, error: error as EnvCliError | CliError };
         this.#options.onFailed?.();
       }
     }
+  }
+
+  async #writeGuarded(entries: readonly Entry[]): Promise<WriteAnswer> {
+    const parts = await Promise.all(
+      entries.map(async ({ environment: line }) => {
+        if (!needsGuard(line, this.#options)) return { line, kept: nothingKept, home: undefined };
+        const present = await readIfAllowed(this.#client, line.name, 'masked');
+        const kept = await keptValuesOf(
+          this.#client,
+          { environment: line.name, variables: line.variables },
+          present,
+          this.#options,
+        );
+        if (kept.problem !== null) throw lossError(kept.problem);
+        const variables = withoutKept(line.variables, kept, this.#options.replace ? present : null);
+        return { line: { ...line, variables }, kept, home: present?.home };
+      }),
+    );
+    const response = await this.#call(
+      {
+        operations: parts.flatMap(({ line }) => this.#operationsOf(line)),
+        conditions: parts.flatMap(({ kept }) => kept.conditions),
+      },
+      parts.find(({ home }) => home !== undefined)?.home,
+    );
+    for (const { kept } of parts) if (kept.note !== null) this.#options.onKept?.(kept.note);
+    return response;
+  }
+
+  #call(write: Parameters<Client['environments']['write']>[0], home?: string): Promise<WriteAnswer> {
+    const send = (wait: WriteOptions): Promise<WriteAnswer> =>
+      this.#client.environments.write(write, { ...this.#options.write, ...wait, ...(home !== undefined && { home }) });
+    return this.#options.wait?.write(send) ?? send({});
   }
 
   #hasFailedBefore(line: number): boolean {

@@ -1,6 +1,6 @@
 import { type Command, Option } from 'commander';
 
-const formats = ['dotenv', 'json', 'yaml', 'env-file', 'properties', 'systemd'];
+const formats = ['dotenv', 'json', 'yaml', 'env-file', 'properties', 'systemd', 'compose-env', 'vercel'];
 
 /** Adds the options that the errors of the file readers propose. Each verb that reads a file of variables needs them. */
 export function addReaderOptions(command: Command, ...otherFormats: readonly string[]): Command {
@@ -11,6 +11,6 @@ export function addReaderOptions(command: Command, ...otherFormats: readonly str
     .addOption(new Option('--nested <mode>', nestedText).choices(['flatten', 'json']))
     .option(
       '--select <part>',
-      'read only this service of Compose, Kubernetes objects of this name, or this folder of AWS or Consul',
+      'read only this service of Compose, these Kubernetes objects (NAME, NAMESPACE/NAME or NAMESPACE/), or this folder of AWS or Consul',
     );
 }

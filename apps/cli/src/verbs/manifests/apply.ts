@@ -96,7 +96,9 @@ export async function apply(invocation: Invocation, flags: ApplyFlags): Promise<
 export async function diffManifests(invocation: Invocation, flags: ManifestFlags): Promise<number> {
   const { io } = invocation;
   const manifests = await manifestsOf(invocation, flags);
-  const plan = await withClient(invocation, (client) => planAndWarn(invocation, client, manifests, flags));
+  const plan = await withClient(invocation, (client) =>
+    planAndWarn(invocation, client, manifests, { ...flags, allowEmpty: true }),
+  );
   const items = itemsOf(plan);
   const effects = plan.schemas.flatMap((step) => step.effects);
   await printAsData(invocation, { items, ...(effects.length > 0 && { effects }) }).catch(ignoreClosedPipe);
@@ -114,7 +116,7 @@ async function planAndWarn({ io }: Invocation, client: Client, manifests: readon
   const plan = await makePlan(client, manifests, flags, io.now());
   const schemas = manifests.filter((each) => each.kind === 'Schema').map(({ schema }) => schema);
   const declared = plan.environments.flatMap(({ manifest }) => manifest?.name ?? []);
-  for (const warning of await emptyScopeWarnings(client, schemas, declared))
+  for (const warning of [...plan.warnings, ...(await emptyScopeWarnings(client, schemas, declared))])
     await printMessage(io, warning).catch(ignoreClosedPipe);
   return plan;
 }
@@ -161,7 +163,7 @@ function countsOf(items: readonly PlanItem[]): string {
 
 function outcomeOf(
   { schemas, revisions, mirrors, wait: { dependents } }: PlanWriter,
-  { doubts }: Plan,
+  { doubts, warnings }: Plan,
   namespace: string,
 ): string {
   const parts: string[] = [];
@@ -169,6 +171,8 @@ function outcomeOf(
   if (revisions.length === 1) parts.push(`the environments at revision ${revisions[0]}`);
   if (revisions.length > 1) parts.push(`the environments in ${revisions.length} writes, up to revision ${revisions.at(-1)}`);
   if (mirrors.length > 0) parts.push(formatCount(mirrors.length, 'mirror'));
+  // A secret that was left alone can differ from its manifest.
+  if (parts.length === 0 && warnings.length > 0) return 'Nothing was written.';
   if (parts.length === 0)
     return doubts.length === 0
       ? noDifference

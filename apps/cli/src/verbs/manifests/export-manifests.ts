@@ -5,7 +5,7 @@ import { CliError, exitCodes, usageError } from '../../errors/cli-error.ts';
 import { type Invocation, readOptions, withClient } from '../../invocation.ts';
 import { printData, printMessage } from '../../output/io.ts';
 import { formatJson } from '../../output/json.ts';
-import { summarizeNames } from '../import/import-folder.ts';
+import { summarizeNames } from '../import/name-list.ts';
 import { exportedObjectOf, looksEncrypted } from './exported-object.ts';
 import { type KeyFlags, publicKeyOf } from './public-key.ts';
 import { ownVariables } from './variable-step.ts';

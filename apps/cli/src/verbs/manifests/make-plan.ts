@@ -3,6 +3,7 @@ import { isDeclaredByOperator, setLabel } from '@env-cli/editing';
 
 import { refusedError } from '../../errors/cli-error.ts';
 import { environmentStepOf } from './environment-step.ts';
+import { type GuardedManifest, guardManifest, lossOf } from './guarded-manifest.ts';
 import { locatedError, locatedSchemaError } from './located-error.ts';
 import { type EnvironmentManifest, type Manifest, type MirrorManifest } from './manifest.ts';
 import { mirrorStepOf } from './mirror-step.ts';
@@ -37,11 +38,12 @@ async function planEnvironments(
   manifests: readonly EnvironmentManifest[],
   flags: PlanFlags,
   now: Date,
-): Promise<Pick<Plan, 'environments' | 'brake' | 'doubts'>> {
+): Promise<Pick<Plan, 'environments' | 'brake' | 'doubts' | 'warnings'>> {
   const names = new Set(manifests.map(({ name }) => name));
   const found = names.size === 0 ? [] : (await client.environments.batchGet([...names], strong)).environments;
   const byName = new Map(found.map((environment) => [environment.name, requireHeld(environment)]));
   const doubtsOf = new Map<string, readonly Doubt[]>();
+  const guards = new Map<string, GuardedManifest>();
   const stepOf = async (manifest: EnvironmentManifest) => {
     const masked = byName.get(manifest.name);
     const current = masked === undefined ? null : await withTemplates(client, manifest, masked);
@@ -54,7 +56,9 @@ async function planEnvironments(
         ? { results: [] }
         : await client.environments.compareSecrets(manifest.name, candidates).catch(locate);
     const { names: temporary, doubts } = await temporariesOf(client, manifest, current, now).catch(locate);
-    const step = environmentStepOf(manifest, current, { comparisons, temporary }, flags);
+    const guard = await guardManifest(client, manifest, current, flags).catch(locate);
+    guards.set(manifest.name, guard);
+    const step = environmentStepOf(guard.manifest, current, { comparisons, temporary }, flags);
     doubtsOf.set(
       manifest.name,
       doubts.filter(({ item: { key } }) => !step?.items.some((item) => item.key === key)),
@@ -66,8 +70,10 @@ async function planEnvironments(
     steps.push(...(await Promise.all(manifests.slice(at, at + comparisonsMax).map(stepOf))).filter((step) => step !== null));
   }
   const doubts = manifests.flatMap(({ name }) => doubtsOf.get(name) ?? []);
+  const guarded = manifests.map(({ name }) => guards.get(name)!);
+  const [warnings, loss] = [guarded.flatMap((each) => each.warnings), lossOf(guarded)];
   if (flags.prune !== true || flags.set === undefined)
-    return { environments: inLinkOrder(steps, manifests, found), doubts, brake: null };
+    return { environments: inLinkOrder(steps, manifests, found), doubts, warnings, brake: loss };
 
   const owned = await environmentsOfSet(client, flags.set);
   const surplus = owned.filter(({ name }) => !names.has(name));
@@ -83,7 +89,12 @@ async function planEnvironments(
       : [];
   const environments = inLinkOrder([...steps, ...surplus.map(deletionOf)], manifests, [...found, ...deleted]);
   const variables = owned.reduce((sum, { name }) => sum + ownVariables(byName.get(name)).length, 0);
-  return { environments, doubts, brake: brakeOf(environments, { environments: owned.length, variables }, flags.deleteBrake) };
+  return {
+    environments,
+    doubts,
+    warnings,
+    brake: loss ?? brakeOf(environments, { environments: owned.length, variables }, flags.deleteBrake),
+  };
 }
 
 /** The masked view hides the string of a template whose result is secret. */

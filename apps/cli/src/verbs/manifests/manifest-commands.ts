@@ -21,6 +21,7 @@ export function addApplyVerb(program: Command, state: ProgramState): void {
     .option('--set <name>', 'mark the environments as parts of this set')
     .option('--prune', 'delete the environments, variables and link grants of the set that the files lack')
     .option('--delete-brake <percent>', 'maximum share of the set that --prune deletes (default: 50)', percentArgument)
+    .option('--allow-empty', 'let empty values and placeholders replace secrets')
     .option('--split', 'use several writes if the changes do not fit into one')
     .option('--reason <text>', 'reason for the change, shown in the history');
   addExamples(

@@ -59,7 +59,9 @@ export interface Plan {
   readonly mirrors: readonly MirrorStep[];
   /** The declared variables that can return to another value, although no write would change them. */
   readonly doubts: readonly Doubt[];
-  /** Why the delete brake stops the plan, or null. */
+  /** Sentences about empty values and placeholders that do not stop the plan. */
+  readonly warnings: readonly string[];
+  /** Why the delete brake or the loss of a secret stops the plan, or null. */
   readonly brake: string | null;
 }
 
@@ -70,6 +72,8 @@ export interface PlanFlags {
   readonly split?: boolean;
   /** In percent. */
   readonly deleteBrake?: number;
+  /** Lets empty values and placeholders replace secrets. */
+  readonly allowEmpty?: boolean;
 }
 
 export interface WriteFlags extends WaitFlags, Pick<PlanFlags, 'split'> {

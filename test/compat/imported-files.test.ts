@@ -1,0 +1,143 @@
+import { execFile } from 'node:child_process';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+
+import { type Client, connect } from '@env-cli/client';
+import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
+import * as fc from 'fast-check';
+
+import { run } from '../../apps/cli/src/testing/run-program.ts';
+import { type FileOptions, parseVariables } from '../../libs/formats/src/variables-file.ts';
+import { LocalCluster } from '../support/cluster.ts';
+import { isFullRun } from '../support/full-run.ts';
+import { folderOf, serverOf } from './packed-build.ts';
+
+jest.setTimeout(300_000);
+
+const build = 'level-5-5b21c1f';
+const folder = mkdtempSync(join(tmpdir(), 'env-cli-imported-files-'));
+let cluster: LocalCluster;
+let client: Client;
+
+beforeAll(async () => {
+  cluster = await LocalCluster.start({ memberCount: 1, program: () => serverOf(build) });
+  client = await connect(cluster.addresses, { timeoutMs: 60_000 });
+}, 120_000);
+afterAll(async () => {
+  await client?.close();
+  await cluster?.close();
+  rmSync(folder, { recursive: true });
+});
+
+/** Parts of values that a shell, Compose, Vercel or another store means in its own way. */
+const parts = [
+  'a',
+  ' ',
+  '$',
+  '$$',
+  '$HOST',
+  '${HOST}',
+  '$(a b)',
+  '`a`',
+  ' B=1',
+  ';',
+  '~',
+  '\\',
+  '\\\\',
+  '\\n',
+  '\\"',
+  '"',
+  "'",
+  ' # a',
+  '[SENSITIVE]',
+  'op://a/b/c',
+];
+const value = fc.array(fc.constantFrom(...parts), { maxLength: 3 }).map((each) => each.join(''));
+const assignment = fc.tuple(fc.constantFrom('', 'export ', '# a\n'), fc.constantFrom('', '"', '"', "'"), value);
+const dotenv = fc
+  .tuple(fc.constantFrom('', '# Created by Vercel CLI\n', '#!/bin/sh\n'), fc.array(assignment, { minLength: 1, maxLength: 3 }))
+  .map(
+    ([head, lines]) =>
+      `${head}HOST=db\n${lines.map(([start, quote, text], at) => `${start}V${at}=${quote}${text}${quote}\n`).join('')}`,
+  );
+const object = fc.record({
+  apiVersion: fc.constant('v1'),
+  kind: fc.constant('Secret'),
+  type: fc.constantFrom('Opaque', 'helm.sh/release.v1', 'kubernetes.io/service-account-token'),
+  metadata: fc.record(
+    { name: fc.constantFrom('api', 'db'), namespace: fc.constantFrom('prod', 'dev') },
+    { requiredKeys: ['name'] },
+  ),
+  stringData: fc.dictionary(fc.constantFrom('A', 'B', 'C', 'D', 'E'), value, { minKeys: 1, maxKeys: 1 }),
+});
+const objects = fc
+  .array(object, { minLength: 1, maxLength: 3 })
+  .map((items) => JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
+const flat = fc.dictionary(fc.constantFrom('A', 'B'), value, { minKeys: 1 }).map((each) => JSON.stringify(each));
+const projectFiles = { '.env.example': 'A=', '.env.keys': 'DOTENV_PRIVATE_KEY=1', 'package.json': '{"name": "shop"}' };
+
+const released = (...words: readonly string[]) =>
+  promisify(execFile)(
+    process.execPath,
+    [join(folderOf(build), 'dist', 'cli.js'), ...words, '-e', cluster.addresses, '--timeout', '60s'],
+    { env: {} },
+  );
+
+async function valuesBelow(prefix: string): Promise<Record<string, object>> {
+  const found: Record<string, object> = {};
+  for await (const { name, variables } of client.environments.list({ prefix, view: 'full' }))
+    found[name.slice(prefix.length)] = variables.map((each) => [each.name, each.value, each.template?.text, each.comment]);
+  return found;
+}
+
+test.each<[string, string, fc.Arbitrary<string>, readonly string[], Partial<FileOptions>]>([
+  ['dotenv', 'env', dotenv, [], {}],
+  ['resolved', 'env', dotenv, ['--resolve-references'], { resolveReferences: true }],
+  ['templates', 'env', dotenv, ['--templates'], { templates: true }],
+  ['json', 'json', fc.oneof(flat, objects), [], {}],
+])(
+  'generated files (%s) get the same values as with 0.5.0, and can be imported again',
+  async (kind, ending, files, flags, options) => {
+    const path = join(folder, kind);
+    const count = isFullRun ? 3000 : 150;
+    mkdirSync(path);
+    const refused: string[] = [];
+    for (const [at, text] of fc.sample(files, { seed: 1, numRuns: count }).entries()) {
+      const reading = parseVariables(`a.${ending}`, Buffer.from(text), { format: null, resolveReferences: false, ...options });
+      await reading.then(
+        () => writeFileSync(join(path, `${at}.${ending}`), text),
+        () => refused.push(text),
+      );
+    }
+    for (const [name, text] of Object.entries(projectFiles)) writeFileSync(join(path, name), text);
+    const words = (prefix: string): string[] => ['import', path, `${kind}/${prefix}/`, '--create', '--secret', ...flags];
+    await released(...words('old'));
+    const expected = await valuesBelow(`${kind}/old/`);
+    expect(Object.keys(expected).length).toBeGreaterThan(count / 2);
+    for (const prefix of ['new', 'old']) {
+      expect(await run([...words(prefix), '-e', cluster.addresses, '--timeout', '60s'])).toMatchObject({ exitCode: 0 });
+      expect(await valuesBelow(`${kind}/${prefix}/`)).toEqual(expected);
+    }
+    // Each file that this version refuses needs a process of 0.5.0.
+    for (const text of refused.slice(0, isFullRun ? 60 : 2)) {
+      writeFileSync(join(folder, `refused.${ending}`), text);
+      await expect(released('import', join(folder, `refused.${ending}`), 'refused', '--create', ...flags)).rejects.toThrow(
+        ', line ',
+      );
+    }
+  },
+);
+
+test('a member of 0.5.0 keeps a secret that a file has only as a placeholder', async () => {
+  await client.environments.create('kept', { variables: { KEY: { value: 'real', secret: true }, OLD: '1' } });
+  const words = ['import', '-', 'kept', '--replace', '-e', cluster.addresses, '--timeout', '60s'];
+  const stdin = 'KEY=[SENSITIVE]\nPORT=1';
+  expect((await run(words, { stdin })).stderr).toContain('a placeholder would replace KEY');
+  expect(await run([...words, '--skip-empty'], { stdin })).toMatchObject({ exitCode: 0 });
+  expect((await client.environments.get('kept', { view: 'full' })).environment.variables).toMatchObject([
+    { name: 'KEY', value: 'real', secret: true },
+    { name: 'PORT' },
+  ]);
+});

@@ -1,0 +1,190 @@
+import { mkdirSync } from 'node:fs';
+import { join } from 'node:path';
+
+import { type Client, connect } from '@env-cli/client';
+import { afterAll, beforeAll, beforeEach, describe, expect, jest, test } from '@jest/globals';
+
+import { writeFileVariables } from '../../apps/cli/src/verbs/import/file-write.ts';
+import { LineWriter } from '../../apps/cli/src/verbs/import/line-writer.ts';
+import { attempt, cluster, file, folder, output, secret, submit, useApprovalCluster } from '../access/approval-cluster.ts';
+import { environmentYaml } from '../gitops/manifests.ts';
+
+jest.setTimeout(120_000);
+useApprovalCluster(1);
+
+type Values = Readonly<Record<string, string>>;
+
+const stored = { KEY: `${secret}-1`, PASSWORD: `${secret}-2`, PORT: '80' };
+const pulled = { KEY: '[SENSITIVE]', PASSWORD: '', PORT: '3000' };
+let client: Client;
+let count = 0;
+/** An environment with `stored`, in a folder of its own. `robot` can write it, but cannot reveal its secrets. */
+let name: string;
+
+const pem = (stem: string): string => join(folder, 'certs', `${stem}.pem`);
+
+beforeAll(async () => {
+  const tls = { caFile: pem('ca'), certFile: pem('user-root'), keyFile: pem('user-root-key') };
+  client = await connect(cluster.addresses, { tls, timeoutMs: 60_000 });
+  await output('root', 'access grant robot editor shop/');
+  await output('root', 'access grant dev developer shop/');
+});
+afterAll(() => client?.close());
+beforeEach(async () => {
+  name = `shop/${++count}/prod`;
+  const variables = { KEY: { value: stored.KEY, secret: true }, PASSWORD: { value: stored.PASSWORD, secret: true }, PORT: '80' };
+  await client.environments.create(name, { variables });
+});
+
+async function valuesOf(environment = name): Promise<object> {
+  const { variables } = (await client.environments.get(environment, { view: 'full' })).environment;
+  return Object.fromEntries(variables.map((each) => [each.name, each.value]));
+}
+
+const linesOf = (values: Values): string => Object.entries(values).reduce((text, [key, value]) => `${text}${key}=${value}\n`, '');
+const lineOf = (environment: string, variables: object): string => `${JSON.stringify({ name: environment, variables })}\n`;
+
+function folderWith(files: Values): string {
+  mkdirSync(join(folder, `files-${count}`), { recursive: true });
+  for (const [path, text] of Object.entries(files)) file(`files-${count}/${path}`, text);
+  return join(folder, `files-${count}`);
+}
+
+const imports: Readonly<Record<string, (values: Values) => string>> = {
+  dotenv: (values) => `import ${file('a.env', linesOf(values))} ${name}`,
+  'dotenv with --replace': (values) => `import ${file('a.env', linesOf(values))} ${name} --replace`,
+  JSON: (values) => `import ${file('a.json', JSON.stringify(values))} ${name}`,
+  YAML: (values) => `import ${file('a.yaml', JSON.stringify(values))} ${name}`,
+  properties: (values) => `import ${file('a.properties', linesOf(values))} ${name}`,
+  'a folder': (values) => `import ${folderWith({ 'prod.env': linesOf(values) })} shop/${count}/`,
+  'JSON Lines': (values) => `import ${file('a.jsonl', lineOf(name, values))}`,
+  'JSON Lines with --replace': (values) => `import ${file('a.jsonl', lineOf(name, values))} --replace`,
+};
+const commands = { ...imports, manifests: (values: Values) => `apply -f ${file('a.yaml', environmentYaml(name, values))}` };
+
+describe.each(['dev', 'robot'])('as %s', (user) => {
+  test.each(Object.entries(commands))('a placeholder in %s replaces a secret only with --allow-empty', async (_form, command) => {
+    for (const flags of ['', ' --dry-run']) {
+      const { exitCode, stderr } = await attempt(user, command(pulled) + flags);
+      expect(stderr).toContain(`in ${name}, a placeholder would replace KEY, and the secret PASSWORD would become empty.`);
+      expect([exitCode, await valuesOf()]).toEqual([1, stored]);
+    }
+    await output(user, `${command(pulled)} --allow-empty`);
+    expect(await valuesOf()).toEqual(pulled);
+  });
+
+  test.each(Object.entries(imports))('--skip-empty imports the other variables of %s', async (_form, command) => {
+    const messages = await output(user, `${command({ ...pulled, NEW: 'op://shop/a/b' })} --skip-empty`);
+    expect(messages).toContain('because the value is missing: KEY, PASSWORD, NEW.');
+    expect(await valuesOf()).toEqual({ ...stored, PORT: '3000' });
+    expect(await output('root', `get ${name}`)).not.toContain(secret);
+  });
+});
+
+test.each(Object.entries(commands))(
+  'an empty secret in %s can be imported again, with and without the right reveal',
+  async (_form, command) => {
+    await client.environments.set(name, { PASSWORD: '' });
+    const values = { ...stored, PASSWORD: '' };
+    expect(await output('dev', command(values))).not.toContain('PASSWORD,');
+    await output('robot', command({ ...values, PORT: '' }));
+    expect(await valuesOf()).toEqual({ ...values, PORT: '' });
+  },
+);
+
+test.each(Object.entries(commands))(
+  'an empty value in %s leaves a secret alone that the user cannot see',
+  async (_form, command) => {
+    const values = { ...stored, PASSWORD: '', PORT: '81' };
+    expect((await attempt('dev', command(values))).exitCode).toBe(1);
+    expect(await output('robot', command(values))).toContain(`Not changed in ${name}: PASSWORD, because`);
+    expect(await valuesOf()).toEqual({ ...stored, PORT: '81' });
+  },
+);
+
+test.each(Object.entries(commands))(
+  'the address of a secret in %s gets a warning, and replaces no secret',
+  async (_form, command) => {
+    const values = { ...stored, TOKEN: 'op://shop/api/token' };
+    expect(await output('dev', command(values))).toMatch(/\(TOKEN\): the value is only an address in 1Password.*op inject/);
+    await output('root', `mark ${name} TOKEN --secret`);
+    await output('dev', command(values));
+    expect((await attempt('dev', command({ ...values, TOKEN: 'op://shop/api/other' }))).stderr).toContain('would replace TOKEN');
+    expect(await valuesOf()).toEqual(values);
+  },
+);
+
+test('a mask replaces no plain value either', async () => {
+  expect((await attempt('dev', imports['JSON']!({ PORT: '********' }))).stderr).toContain('a placeholder would replace PORT');
+});
+
+test('an empty value does not override an inherited secret', async () => {
+  await output('root', `link grant ${name} ${name}-child`);
+  await client.environments.create(`${name}-child`, { parents: [name] });
+  const command = `import - ${name}-child`;
+  const stdin = 'PASSWORD=\nPORT=81';
+  expect((await attempt('dev', command, { stdin })).stderr).toContain('the secret PASSWORD would become empty');
+  await output('dev', `${command} --skip-empty --replace`, { stdin });
+  expect(await valuesOf(`${name}-child`)).toEqual({ ...stored, PORT: '81' });
+});
+
+test('a value that was built from a missing secret does not replace the complete one', async () => {
+  const [command, stdin] = [`import - ${name} --resolve-references`, 'PASSWORD=\nKEY=pg://app:${PASSWORD}@db\nPORT=81'];
+  expect((await attempt('robot', command, { stdin })).exitCode).toBe(1);
+  expect(await output('robot', `${command} --skip-empty`, { stdin })).toMatch(/missing: PASSWORD, KEY\.[^]*\(1 of 3 variables\)/);
+  expect(await valuesOf()).toEqual({ ...stored, PORT: '81' });
+});
+
+test('a folder with one placeholder for a secret writes no environment', async () => {
+  const files = folderWith({ 'dev.env': 'PORT=1', 'prod.env': linesOf(pulled) });
+  expect((await attempt('dev', `import ${files} shop/${count}/ --create`)).stderr).toContain('Nothing was written.');
+  await expect(valuesOf(`shop/${count}/dev`)).rejects.toMatchObject({ reason: 'ENVIRONMENT_NOT_FOUND' });
+});
+
+test('a line does not empty the secret of an earlier line', async () => {
+  const stdin = lineOf(name, { NEW: { value: secret, secret: true } }) + lineOf(name, { NEW: '' });
+  expect((await attempt('dev', 'import - --format jsonl', { stdin })).stderr).toContain(`line 2: in ${name}, the secret NEW`);
+  expect(await valuesOf()).toEqual({ ...stored, NEW: secret });
+});
+
+test('a request cannot contain a placeholder for a secret, and one with --skip-empty keeps the secret', async () => {
+  await output('root', `protect ${name} --approvers root --authors dev`);
+  const command = `${imports['dotenv with --replace']!(pulled)} --request`;
+  expect((await attempt('dev', command)).stderr).toContain('a placeholder would replace KEY');
+  await output('root', `request approve ${await submit(`${command} --skip-empty`)} --yes`);
+  expect(await valuesOf()).toEqual({ ...stored, PORT: '3000' });
+});
+
+/** Another user sets the secret NEW_0 directly before each write of this client. */
+function overtakenClient(): Client {
+  const { environments } = client;
+  const write: typeof environments.write = async (...parameters) => {
+    await environments.set(name, { NEW_0: { value: secret, secret: true } });
+    return await environments.write(...parameters);
+  };
+  return { environments: { get: environments.get.bind(environments), write } } as Client;
+}
+
+describe.each([1, 600])('with %d empty values', (emptyCount) => {
+  const variables = Object.fromEntries(Array.from({ length: emptyCount }, (_, at) => [`NEW_${at}`, '']));
+
+  test('a file does not empty a secret that was set between its read and its write', async () => {
+    await expect(writeFileVariables(overtakenClient(), { environment: name, variables }, {}, {})).rejects.toThrow(
+      'NEW_0 would become empty',
+    );
+    expect(await valuesOf()).toEqual({ ...stored, NEW_0: secret });
+  });
+
+  test('a line does not empty a secret that was set between its read and its write', async () => {
+    const writer = new LineWriter(overtakenClient(), {
+      replace: false,
+      createIfAbsent: false,
+      write: {},
+      onWritten: () => undefined,
+    });
+    await writer.add(1, { name, variables, labels: {}, description: '' }, 1);
+    await writer.end();
+    expect(writer.failed?.error.message).toContain('NEW_0 would become empty');
+    expect(await valuesOf()).toEqual({ ...stored, NEW_0: secret });
+  });
+});
