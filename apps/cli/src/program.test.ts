@@ -1267,7 +1267,7 @@ describe('errors', () => {
     ['set x A=- B=-', 'only one value can come from standard input'],
     ['set x A=1 --type text', 'Allowed choices are'],
     ['unset x A=1', "'A=…' is not a name. unset accepts only names"],
-    ['import x.env x --allow-empty', '--allow-empty requires --replace'],
+    ['import x.env x --allow-empty --skip-empty', 'cannot be used with'],
     ['import x.json x --resolve-references', '--resolve-references requires a dotenv file'],
     ['diff a b c', "unexpected argument 'c'"],
     ['diff a@x b', "'a@x' does not end with a revision"],

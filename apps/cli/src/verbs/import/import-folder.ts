@@ -146,5 +146,3 @@ function assertValidNames(files: readonly FolderFile[], project: ProjectFiles): 
     fileOf.set(environment, path);
   }
 }
-
-export { summarizeNames };

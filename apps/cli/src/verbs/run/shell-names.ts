@@ -1,6 +1,6 @@
 import { isShellName } from '@env-cli/formats';
 
-import { summarizeNames } from '../import/import-folder.ts';
+import { summarizeNames } from '../import/name-list.ts';
 
 /** Whether a program is sh, or is known to start its commands with it. */
 export function usesShell(program: string): boolean {
