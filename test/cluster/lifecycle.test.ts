@@ -7,10 +7,8 @@ import { EnvCliError, type Environment } from '@env-cli/client';
 import { afterAll, afterEach, beforeAll, describe, expect, jest, test } from '@jest/globals';
 
 import { run, type RunOptions, type RunResult } from '../../apps/cli/src/testing/run-program.ts';
-import { ChangeRequests } from '../../libs/client/src/change-requests/change-requests.ts';
 import { Environments } from '../../libs/client/src/environments/environments.ts';
 import { Mirrors } from '../../libs/client/src/mirrors/mirrors.ts';
-import { Schemas } from '../../libs/client/src/schemas/schemas.ts';
 import { environmentYaml } from '../gitops/manifests.ts';
 import { LocalCluster } from '../support/cluster.ts';
 
@@ -264,7 +262,7 @@ describe('move', () => {
     expect(file('g/one')).toEqual({ B: '1' });
     await output(`rollback g/one ${start} A --wait mirrored`);
     expect(await output('move g/one guarded/one --dry-run')).toContain(
-      'These match g/one, but not guarded/one: the grant of viewer to dev for g/one, the mirror files.\n' +
+      'These match g/one, but not guarded/one: the mirror files, the grant of viewer to dev for g/one.\n' +
         'These match guarded/one, but not g/one: the grant of developer to lea for guarded/.\n',
     );
     await output('move g/one g/two --wait mirrored');
@@ -279,21 +277,11 @@ describe('move', () => {
 const fail = (): never => {
   throw new EnvCliError({ reason: 'DEADLINE_EXCEEDED', message: 'no response' });
 };
-const unread = (subject: string): string => `Not checked, because the ${subject} could not be read: no response\n`;
 
-test('a rename and a move say what they could not read, and a move needs the list of mirrors', async () => {
+test('a move needs the list of mirrors', async () => {
   await given('create unread/one A=1');
-  const list = Reflect.get(Environments.prototype, 'list');
-  jest.spyOn(Environments.prototype, 'list').mockImplementation(function (this: Environments, options) {
-    return options?.selector === 'rotation/state' ? fail() : list.call(this, options);
-  });
-  jest.spyOn(ChangeRequests.prototype, 'list').mockImplementation(fail);
-  expect(await output('move unread/one unread/two')).toContain(unread('open requests') + unread('rotations'));
-  jest.spyOn(Schemas.prototype, 'list').mockImplementation(fail);
-  expect(await output('rename unread/two A B')).toContain(unread('schemas') + unread('open requests') + unread('rotations'));
   jest.spyOn(Mirrors.prototype, 'list').mockImplementation(fail);
-  expect(await output('delete unread/two --dry-run')).toContain(unread('mirrors'));
-  expect(await refusal('move unread/two unread/three')).toMatch(/^5 /);
+  expect(await refusal('move unread/one unread/two')).toMatch(/^5 /);
 });
 
 test('under a protection, each verb needs a request or an emergency, and nothing expires', async () => {

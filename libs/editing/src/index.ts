@@ -24,8 +24,9 @@ export { planMove } from './environment-move.ts';
 export { compareLinkedRow } from './linked-comparison.ts';
 export {
   listNote,
-  type MatchFinders,
   mirrorProblemOfMove,
+  moveLine,
+  noteOfKeptGrant,
   notesOfMatches,
   notesOfRotations,
   notesOfWithdrawal,

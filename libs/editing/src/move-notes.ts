@@ -12,28 +12,43 @@ export function listNote(title: string, items: readonly string[]): string[] {
   return names.length === 0 ? [] : [`${title}: ${names.slice(0, namesMax).join(', ')}${rest}.`];
 }
 
-/** By the kind of a rule or target, such as `grants`: returns those that select an environment, or null if the user cannot list them. */
-export type MatchFinders = Readonly<Record<string, (environment: string) => Promise<readonly string[] | null>>>;
+/** The rules and targets that select the old and the new name of a moved environment, and the kinds that the user cannot list. */
+export type Matches = Readonly<Record<'before' | 'after' | 'unlisted', readonly string[]>>;
 
-/** The rules and targets that select only one of the two names of a moved environment. */
-export async function notesOfMatches(
+/** Names those that select only one of the names. */
+export function notesOfMatches(
   { from, to }: Readonly<Record<'from' | 'to', string>>,
-  finders: MatchFinders,
-): Promise<string[]> {
-  const [lost, gained, unchecked]: [string[], string[], string[]] = [[], [], []];
-  for (const [kind, find] of Object.entries(finders)) {
-    const [before, after] = await Promise.all([find(from), find(to)]);
-    if (before === null || after === null) unchecked.push(kind);
-    else {
-      lost.push(...before.filter((each) => !after.includes(each)));
-      gained.push(...after.filter((each) => !before.includes(each)));
-    }
-  }
+  { before, after, unlisted }: Matches,
+): string[] {
   return [
-    ...listNote(`These match ${from}, but not ${to}`, lost),
-    ...listNote(`These match ${to}, but not ${from}`, gained),
-    ...listNote('Not compared, because you cannot list them here', unchecked),
+    ...listNote(
+      `These match ${from}, but not ${to}`,
+      before.filter((each) => !after.includes(each)),
+    ),
+    ...listNote(
+      `These match ${to}, but not ${from}`,
+      after.filter((each) => !before.includes(each)),
+    ),
+    ...listNote('Not compared, because you cannot list them here', unlisted),
   ];
+}
+
+/** One line about a move in a review. */
+export function moveLine({
+  from,
+  to,
+  differing,
+  uncompared,
+}: Record<'from' | 'to', string> & Record<'differing' | 'uncompared', readonly string[]>): string {
+  const notes = [
+    ...listNote('These variables differ', differing),
+    ...listNote('Not compared, because you may not reveal them', uncompared),
+  ];
+  return [`${from} moves to ${to}.`, ...notes, `All ${notes.length === 0 ? '' : 'other '}values are equal.`].join(' ');
+}
+
+export function noteOfKeptGrant(source: string, from: string): string {
+  return `${source} keeps its link grant for ${from}. Ask its maintainer to revoke it.`;
 }
 
 /** The declarations, and the open requests with these numbers, that would write an old name again. */

@@ -1,28 +1,18 @@
-import {
-  expiryLabel,
-  listNote,
-  mirrorProblemOfMove,
-  notesOfMatches,
-  notesOfWithdrawal,
-  notesOfWriters,
-  planMove,
-} from '@env-cli/editing';
+import { expiryLabel, listNote, mirrorProblemOfMove, planMove } from '@env-cli/editing';
 import { WithdrawalPolicy } from '@env-cli/wire/messages';
 
 import { api } from '../api/clients.ts';
 import type { Shown } from '../api/environments.ts';
-import { readPolicies } from '../api/findings.ts';
-import { concerns, readGrants, type RightCheck } from '../api/identity.ts';
-import { readProtections } from '../api/protections.ts';
+import type { RightCheck } from '../api/identity.ts';
 import { readTemporaryValues } from '../api/temporary-values.ts';
 import { namespace } from '../base/place.ts';
 import { counted } from '../base/wording.ts';
 import { selects } from '../mirrors/mirror-queries.ts';
 import { type Definition, isOwn, operationsOf, readDefinition, withRevealed } from './definitions.ts';
-import { frozenError, readAllUses, readRotationNotes } from './name-changes.ts';
+import { frozenError, readAllUses } from './name-changes.ts';
 import { type Plan, unchanged } from './plan-dialog.tsx';
 
-/** The write of a move, with the same operations and notes as on the command line. */
+/** The write of a move, with the same operations as on the command line. Its preview has further notes. */
 export async function planOfMove(seen: Shown, to: string, missing: RightCheck): Promise<Plan> {
   const { name: from } = seen;
   const root = await readDefinition(from);
@@ -39,8 +29,7 @@ export async function planOfMove(seen: Shown, to: string, missing: RightCheck): 
   const parents = sources.filter(({ name }) => moved.links?.parents.includes(name));
   const operations = operationsOf(planMove({ moved, to, dependents, parents, grantors }));
   const updated = operations.map(({ environment }) => environment!).filter((name) => name !== from && name !== to);
-  const { requests } = await api.requests.list({ namespace, scope: from }).catch(() => ({ requests: [] }));
-  const kept = granting.filter((each) => !grantors.includes(each)).map(({ name }) => name);
+  await assertKeepsStores(seen, to);
   return {
     operations,
     home: moved.home,
@@ -48,18 +37,7 @@ export async function planOfMove(seen: Shown, to: string, missing: RightCheck): 
     conditions: () => [moved, ...dependents, ...grantors].map(unchanged),
     // The cluster would freeze a new dependent that does not fit into the revision, and not refuse the write.
     ...(mayHaveDependents && { atomic: true }),
-    notes: [
-      ...listNote('These get the new name in their links', updated),
-      ...(await notesOfRules(seen, to, missing)),
-      ...(await notesOfMirrors(seen, to)),
-      ...notesOfWriters(
-        moved,
-        requests.map(({ number }) => String(number)),
-      ),
-      ...listNote(`These keep their link grant for ${from}, because you cannot change it`, kept),
-      ...(await readRotationNotes(from, `Set its field environment to ${to}`)),
-      ...expiryNotes(moved.labels),
-    ],
+    notes: [...listNote('These get the new name in their links', updated), ...expiryNotes(moved.labels)],
   };
 }
 
@@ -92,38 +70,9 @@ async function readSources(moved: Definition, missing: RightCheck): Promise<Defi
   return [...found.values()].slice(1);
 }
 
-const ifListed = (find: (name: string) => Promise<string[]>) => (name: string) => find(name).catch(() => null);
-
-/** Throws if the move would empty a store. */
-async function notesOfMirrors(seen: Shown, to: string): Promise<string[]> {
-  const mirrors = await api.mirrors.list({ namespace }).then(
-    (response) => response.mirrors,
-    () => [],
-  );
+async function assertKeepsStores(seen: Shown, to: string): Promise<void> {
+  const { mirrors } = await api.mirrors.list({ namespace }).catch(() => ({ mirrors: [] }));
   const deleting = mirrors.filter((mirror) => selects(mirror, seen) && mirror.withdrawal !== WithdrawalPolicy.LEAVE);
   const problem = mirrorProblemOfMove({ from: seen.name, to }, deleting);
   if (problem !== null) throw new Error(problem);
-  return notesOfWithdrawal(seen.name, deleting);
-}
-
-function notesOfRules(seen: Shown, to: string, missing: RightCheck): Promise<string[]> {
-  return notesOfMatches(
-    { from: seen.name, to },
-    {
-      grants: ifListed(async (name) =>
-        (await readGrants())
-          .filter((grant) => concerns(grant, name))
-          .map(({ subject, role, environments }) => `the grant of ${role} to ${subject} for ${environments}`),
-      ),
-      // Without one of these rights, the list has only the user's own grants.
-      'the grants of others': async (name) => (missing('audit') !== null && missing('grant', name) !== null ? null : []),
-      schemas: ifListed(async (name) => (await readPolicies({ ...seen, name })).map((policy) => `the schema ${policy.name}`)),
-      protections: ifListed(async (name) => (await readProtections(name)).map(({ scope }) => `the protection of ${scope}`)),
-      mirrors: ifListed(async (name) =>
-        (await api.mirrors.list({ namespace })).mirrors
-          .filter((mirror) => selects(mirror, { ...seen, name }))
-          .map((mirror) => `the mirror ${mirror.name}`),
-      ),
-    },
-  );
 }

@@ -155,6 +155,12 @@ export class LaterSecrets {
     return (variable) => this.#someSource(place, variable, ({ variables }, part) => variables?.find(part.name)?.secret === true);
   }
 
+  /** Whether a change that is not compacted has replaced or removed a secret with this name. */
+  wasEverSecret(place: Place, variable: string): boolean {
+    const present = this.#presentOf(place);
+    return present !== null && this.#wasSecret(present, variable, this.#floor, this.#floor, 'recorded');
+  }
+
   /** During a freeze, a new template or a fill stores values of sources whose age is unknown. */
   #mayBeFrozen({ row }: Present, revision: number): boolean {
     if (revision <= this.#floor) return true;

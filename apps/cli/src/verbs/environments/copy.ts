@@ -7,6 +7,7 @@ import { readOptions, withClient, type Invocation } from '../../invocation.ts';
 import { printMessage } from '../../output/io.ts';
 import { writtenRevision } from '../../output/written-revision.ts';
 import { oneLine } from '../../output/text.ts';
+import { submits } from '../requests/submission.ts';
 import { temporaryNamesOf } from '../requests/temporary-values.ts';
 import { writeModeOf } from './mirror-wait.ts';
 import { confirm, type WriteFlags } from './write.ts';
@@ -36,7 +37,9 @@ export async function copy(invocation: Invocation, source: string, target: strin
     const revision = ifRevision ?? before?.modifyRevision;
     invocation.attempt = { ...invocation.attempt, ifRevision: revision };
     const conditions: Condition[] = revision === undefined ? [] : [{ kind: 'at-revision', environment: target, revision }];
-    const reason = flags.reason ?? `copy of ${source} at revision ${sourceEnvironment.modifyRevision}`;
+    const origin = `copy of ${source} at revision ${sourceEnvironment.modifyRevision}`;
+    // A review hides the copied secrets from a reader that may not reveal this origin.
+    const reason = submits(flags) && flags.reason !== undefined ? `${origin}: ${flags.reason}` : (flags.reason ?? origin);
     return await client.environments.write(
       {
         operations: copyOperations(target, flags.flatten ? flattened(sourceEnvironment) : sourceEnvironment, before),

@@ -22,8 +22,29 @@ export interface LinkedWrite {
 /** A temporary value ends within 30 days. */
 const temporaryMsMax = 30 * 24 * 3_600_000;
 
+/** Sends a write, and returns it with the notes of its preview. `earlierNotes` computes them for members that report none. */
+export async function writeWithNotes(
+  client: Client,
+  write: LinkedWrite,
+  flags: WriteFlags,
+  earlierNotes: () => Promise<readonly string[]>,
+): Promise<{ readonly response: WriteAnswer; readonly notes: string[] }> {
+  const { ifRevision, dryRun } = flags;
+  const tried = await writeLinked(
+    client,
+    write,
+    dryRun ? flags : { dryRun: true, ...(ifRevision !== undefined && { ifRevision }) },
+  ).catch((error: EnvCliError) => {
+    // The write itself reports other refusals. For this one, it would first propose a request that is refused too.
+    if (dryRun || error.reason === 'PROTECTION_INCOMPLETE') throw error;
+    return null;
+  });
+  const notes = [...(tried?.preview?.notes ?? (await earlierNotes()))];
+  return { response: dryRun ? tried! : await writeLinked(client, write, flags), notes };
+}
+
 /** Sends the write of a rename or a move. It fails if an environment has changed since its read, or if a dependent would fail. */
-export async function writeLinked(
+async function writeLinked(
   client: Client,
   { operations, read, origin, mayHaveDependents }: LinkedWrite,
   flags: WriteFlags,

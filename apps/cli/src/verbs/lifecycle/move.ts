@@ -1,5 +1,5 @@
 import type { Client, Environment } from '@env-cli/client';
-import { listNote, planMove } from '@env-cli/editing';
+import { listNote, noteOfKeptGrant, planMove } from '@env-cli/editing';
 
 import { refusedError, usageError } from '../../errors/cli-error.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
@@ -10,8 +10,8 @@ import type { WriteFlags } from '../environments/write.ts';
 import { hintReader } from '../links/hint-reader.ts';
 import { expiryWarnings } from './expiry.ts';
 import { LinkedReader } from './linked-reader.ts';
-import { assertNoTemporaryValue, confirmWithNotes, writeLinked } from './linked-write.ts';
-import { notesOfMove } from './name-notes.ts';
+import { assertNoTemporaryValue, confirmWithNotes, writeWithNotes } from './linked-write.ts';
+import { assertKeepsStores, notesOfMove } from './name-notes.ts';
 
 /** `env-cli move OLD NEW`. */
 export async function move(
@@ -38,21 +38,22 @@ export async function move(
     const [moved = root, ...dependents] = reader.environments;
     await assertNoTemporaryValue(invocation, client, reader.environments);
     const sources = await readSources(client, moved);
-    const notes = await notesOfMove(invocation, client, moved, to);
-    notes.push(...expiryWarnings(invocation, to, moved.labels));
-    const grantors: Environment[] = [];
+    await assertKeepsStores(client, from, to);
+    const [grantors, kept]: [Environment[], string[]] = [[], []];
     for (const source of sources.filter(({ links }) => links?.grants.some(({ scope }) => scope === from))) {
       if (await mayGrant(client, source.name)) grantors.push(source);
-      else
-        notes.push(
-          `${source.name} keeps its link grant for ${from}, because you cannot change it. Ask its maintainer to revoke it.`,
-        );
+      else kept.push(noteOfKeptGrant(source.name, from));
     }
     const parents = sources.filter(({ name }) => moved.links?.parents.includes(name));
     const operations = planMove({ moved, to, dependents, parents, grantors });
     invocation.attempt = { ...invocation.attempt, environment: to };
     const read = [moved, ...dependents, ...grantors];
-    const response = await writeLinked(client, { operations, read, origin: `moved from ${from}`, mayHaveDependents }, flags);
+    const write = { operations, read, origin: `moved from ${from}`, mayHaveDependents };
+    const { response, notes } = await writeWithNotes(client, write, flags, async () => [
+      ...(await notesOfMove(invocation, client, moved, to)),
+      ...kept,
+    ]);
+    notes.push(...expiryWarnings(invocation, to, moved.labels));
     const others = [...new Set(operations.map((each) => each.environment))].filter((name) => name !== from && name !== to);
     if (response.changed && response.preview === undefined) notes.unshift(...listNote('Also updated', others));
     await confirmWithNotes(invocation, response, flags, `${from} is now ${to}, at revision ${writtenRevision(response)}`, notes);

@@ -1,3 +1,4 @@
+/** From version 0.6.0 on, members report these notes in a preview. The command line computes them only for earlier members. */
 import type { Client, EnvCliError, Environment, Mirror, Use } from '@env-cli/client';
 import {
   coversName,
@@ -28,16 +29,20 @@ async function notesOr(subject: string, read: () => Promise<readonly string[]>):
   }
 }
 
-/** The rules and targets that select only one of the two names of a moved environment. Throws if the move would empty a store. */
-export async function notesOfMove({ settings }: Invocation, client: Client, moved: Environment, to: string): Promise<string[]> {
-  const { name: from } = moved;
-  // Without the right to list mirrors, the notes name them as not compared. After another error, the move could empty a store.
+/** Throws if a move would empty a store. */
+export async function assertKeepsStores(client: Client, from: string, to: string): Promise<void> {
+  // After another error than a missing right, the move could empty a store.
   const deleting = await deletingMirrors(client, from).catch((error: EnvCliError) => {
     if (error.code !== 'PERMISSION_DENIED') throw error;
     return [];
   });
   const problem = mirrorProblemOfMove({ from, to }, deleting);
   if (problem !== null) throw refusedError(problem);
+}
+
+/** The rules and targets that select only one of the two names of a moved environment. */
+export async function notesOfMove({ settings }: Invocation, client: Client, moved: Environment, to: string): Promise<string[]> {
+  const { name: from } = moved;
   const inNamespace = ({ namespace }: { readonly namespace: string }): boolean => [settings.namespace, '*'].includes(namespace);
   const finders: Readonly<Record<string, (environment: string) => Promise<readonly string[]>>> = {
     grants: async (name) =>
@@ -55,10 +60,18 @@ export async function notesOfMove({ settings }: Invocation, client: Client, move
             .filter((placement) => inNamespace(placement) && name.startsWith(placement.prefix))
             .map(({ prefix }) => `the placement ${prefix}`),
   };
-  const guarded = Object.entries(finders).map(([kind, find]) => [kind, (name: string) => find(name).catch(ifListed)] as const);
+  const matches: Record<'before' | 'after' | 'unlisted', string[]> = { before: [], after: [], unlisted: [] };
+  for (const [kind, find] of Object.entries(finders)) {
+    const [before, after] = await Promise.all([from, to].map((name) => find(name).catch(ifListed)));
+    if (!before || !after) matches.unlisted.push(kind);
+    else {
+      matches.before.push(...before);
+      matches.after.push(...after);
+    }
+  }
   return [
-    ...(await notesOfMatches({ from, to }, Object.fromEntries(guarded))),
-    ...notesOfWithdrawal(from, deleting),
+    ...notesOfMatches({ from, to }, matches),
+    ...(await notesOfRemoval(client, from)),
     ...(await notesOfOldName(client, moved)),
     ...(await notesOfRotation(client, from, `Set its field environment to ${to}`)),
   ];

@@ -9,7 +9,7 @@ import { oneLine } from '../../output/text.ts';
 import { writtenRevision } from '../../output/written-revision.ts';
 import { assertOnlyNames, type WriteFlags } from '../environments/write.ts';
 import { LinkedReader } from './linked-reader.ts';
-import { assertNoTemporaryValue, confirmWithNotes, writeLinked } from './linked-write.ts';
+import { assertNoTemporaryValue, confirmWithNotes, writeWithNotes } from './linked-write.ts';
 import { notesOfRename } from './name-notes.ts';
 
 interface Rename {
@@ -45,9 +45,10 @@ export async function rename(invocation: Invocation, names: Rename, flags: Write
     const read = reader.environments;
     await assertNoTemporaryValue(invocation, client, read);
     const operations = planRename(planned, read);
-    const notes = await notesOfRename(client, names, familyOf(planned.roots, read), found.uses);
     const write = { operations, read, origin: `renamed from ${from}`, mayHaveDependents: isGranted };
-    const response = await writeLinked(client, write, flags);
+    const { response, notes } = await writeWithNotes(client, write, flags, () =>
+      notesOfRename(client, names, familyOf(planned.roots, read), found.uses),
+    );
     const others = [...new Set(operations.map((each) => each.environment))].filter((name) => name !== environment);
     if (response.changed && response.preview === undefined) {
       notes.unshift(...listNote('Also updated', others));

@@ -31,7 +31,9 @@ export async function close(
   invocation.attempt = { checkCommand: `env-cli request show ${number}` };
   const response = await withClient(invocation, ({ requests }) => requests.close(number, { reason })).catch((error: unknown) => {
     if ((error as EnvCliError).reason !== 'ACCESS_DENIED') throw error;
-    throw refusedError(`only its author, an approver or an administrator can close request ${number}.`);
+    throw refusedError(
+      `only its author, an approver or an administrator can close request ${number}. A maintainer can also close a schedule.`,
+    );
   });
   if (!(await printAsData(invocation, response))) await printMessage(invocation.io, formatState(response.request));
 }

@@ -1,4 +1,4 @@
-import type { Client, EnvCliError, RequestReview, VariableChange } from '@env-cli/client';
+import type { Client, EnvCliError, RequestReview } from '@env-cli/client';
 
 import { confirm, type ConfirmFlags } from '../../arguments/confirm.ts';
 import { CliError, exitCodes, refusedError } from '../../errors/cli-error.ts';
@@ -6,10 +6,9 @@ import { type Invocation, withClient } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { printData, printMessage } from '../../output/io.ts';
 import { formatTime, oneLine } from '../../output/text.ts';
-import { wholeVariableLine } from '../environments/change-lines.ts';
-import { printPreview } from '../environments/dry-run.ts';
 import { formatSpan, formatState, formatTargets } from './request-text.ts';
 import { printResult } from './result.ts';
+import { printChanges } from './review-changes.ts';
 
 /** `env-cli request show NUMBER`. */
 export async function show(invocation: Invocation, number: number): Promise<void> {
@@ -53,10 +52,14 @@ async function printReview(invocation: Invocation, review: RequestReview): Promi
   const { io, settings } = invocation;
   const { request, preview, mirrors, noPreview } = review;
   const { namespace, author, submitTime, reason, temporaryMs, approvals } = request;
+  const moves = preview?.moves ?? [];
+  const others = request.targets.filter(({ environment }) => !moves.some(({ from, to }) => [from, to].includes(environment)));
   const facts = Object.entries({
     Author: `${author}, ${formatTime(submitTime)}`,
     Namespace: namespace === 'default' ? '' : namespace,
-    Change: formatTargets(request),
+    Change: [...moves.map(({ from, to }) => `${from}: move to ${to}`), formatTargets({ ...request, targets: others })]
+      .filter(Boolean)
+      .join('; '),
     Reason: reason,
     Temporary: temporaryMs === 0 ? '' : `the values end after ${formatSpan(temporaryMs)}`,
     Freezes: review.freezeDependents ? 'each dependent that cannot be resolved when the request runs' : '',
@@ -68,26 +71,5 @@ async function printReview(invocation: Invocation, review: RequestReview): Promi
     `${formatState(request)}\n${facts.map(([name, text]) => `${`${name}:`.padEnd(11)}${oneLine(text)}\n`).join('')}`,
   );
   if (noPreview !== '') await printMessage(io, oneLine(noPreview));
-  if (preview === undefined) return;
-  await printData(io, '\n');
-  await printPreview({ ...invocation, settings: { ...settings, namespace } }, review, (change, style) =>
-    wholeVariableLine(temporaryMs === 0 ? change : withoutExpiry(change), style),
-  );
-  const masked = preview.changes.filter(({ variables }) => variables.some(({ after }) => after?.secret && after.value === null));
-  const names = masked.map(({ environment }) => environment).join(', ');
-  if (names !== '')
-    await printMessage(
-      io,
-      settings.reveal
-        ? `The secrets of ${names} stay masked, because you lack the right reveal.`
-        : 'To see the values of secrets, add --reveal.',
-    );
-}
-
-/** The preview counts the end of a temporary value from now, and not from the execution. */
-function withoutExpiry({ name, ...sides }: VariableChange): VariableChange {
-  const [before = null, after = null] = [sides.before, sides.after].map(
-    (side) => side && (({ expireTime: _end, ...rest }) => rest)(side),
-  );
-  return { name, before, after };
+  await printChanges({ ...invocation, settings: { ...settings, namespace } }, review);
 }

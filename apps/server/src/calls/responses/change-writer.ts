@@ -25,6 +25,7 @@ import {
   type VariableContext,
   writeLabels,
   writeRedacted,
+  writeTemplateOnly,
   writeTime,
   writeVariable,
 } from './environment-writer.ts';
@@ -72,6 +73,9 @@ const kinds: Readonly<Record<RecordedKind, ChangeKind>> = {
   recreated: ChangeKind.CREATED,
 };
 
+/** What a preview omits of a new variable: the result of its template, its value and template, or its whole change. */
+export type Hiding = 'result' | 'value' | 'variable';
+
 /** How to display a change. `left` means that the environment no longer matches the filter of the watch. */
 export interface ChangeOptions {
   readonly view: ValueView;
@@ -88,6 +92,8 @@ export interface ChangeOptions {
   readonly namesOnly?: boolean;
   /** Omits all earlier values, also those of deleted variables. Defaults to false. */
   readonly isBrief?: boolean;
+  /** By the name of a variable. */
+  readonly hidings?: ReadonlyMap<string, Hiding> | undefined;
 }
 
 export function isShownWhole(change: ChangeReader): boolean {
@@ -111,6 +117,8 @@ export function writeChange(writer: ProtoWriter, change: ChangeReader, options: 
   const redactionBefore = redacted && redacted.at(change, change.revision - 1);
   const redactionAfter = redacted && redacted.at(change, change.revision);
   for (const { name, before, after } of namesOnly ? [] : change.variableChanges()) {
+    const hiding = options.hidings?.get(name);
+    if (hiding === 'variable') continue;
     const redaction = options.isWatched && view === 'full' && after !== null ? redactionAfter?.(after) : null;
     if (redaction) throw new Refused(refusalOfRedacted(change, name, redaction));
     const start = writer.begin(field.variables);
@@ -120,7 +128,7 @@ export function writeChange(writer: ProtoWriter, change: ChangeReader, options: 
     const wasMarked = before !== null && isSecretBefore(before);
     if ((isMarked || wasMarked) && view === 'full') {
       reveals.add(change.namespace, change.name, change.revision);
-      for (const side of [before, isMarked ? after : null]) if (side !== null) addOrigins(reveals, side);
+      for (const side of [before, isMarked && hiding === undefined ? after : null]) if (side !== null) addOrigins(reveals, side);
     }
     const shown: VariableContext = {
       view: viewOfPair(view, before, after, isMarked),
@@ -133,7 +141,8 @@ export function writeChange(writer: ProtoWriter, change: ChangeReader, options: 
     const shownBefore = wasMarked ? { ...shown, view: viewOfPair(view, before, after, true) } : shown;
     if (before !== null && (isWhole || after === null))
       writeValue(writer, 'before', before, isBrief ? { ...shown, view: 'blank' } : shownBefore, redactionBefore);
-    if (after !== null) writeValue(writer, 'after', after, shown, redactionAfter);
+    if (hiding === 'result') writeSide(writer, variableField.after, () => writeTemplateOnly(writer, after!, shown));
+    else if (after !== null) writeValue(writer, 'after', after, hiding ? { ...shown, view: 'blank' } : shown, redactionAfter);
     writer.end(start);
   }
   if (change.labelBytesBefore.length > 0) writeLabels(writer, field.labelsBefore, change.labelsBefore());

@@ -171,7 +171,7 @@ export function writeVariable(
 ): void {
   cursor.writeName(writer, variableField.name);
   if (secret && view === 'full') reveals.add(namespace, environment, revision, selected);
-  const isShown = view === 'full' || ((view === 'masked' || view === 'concealed') && !secret);
+  const isShown = shows(view, secret);
   const isMeasured = view !== 'blank' && (!secret || (view !== 'concealed' && (!cursor.isTemplate || secrets.hashKey !== null)));
   // The state has neither the length nor the hash of the result of a template.
   const result = isMeasured && cursor.isTemplate ? plaintextOf(secrets, { namespace, environment }, cursor) : null;
@@ -188,6 +188,20 @@ export function writeVariable(
   if (details === undefined) return;
   if (secret && view === 'full') addOrigins(reveals, { secret: cursor.secret, details });
   writeDetails(writer, cursor, details, { namespace, environment }, isShown ? secrets : null);
+}
+
+/** Like {@link writeVariable}, for a template whose result is hidden. Its text follows the view. */
+export function writeTemplateOnly(writer: ProtoWriter, cursor: VariableCursor, context: VariableContext): void {
+  const { view, secrets, reveals, namespace, environment, revision } = context;
+  if (cursor.secret && view === 'full') reveals.add(namespace, environment, revision);
+  cursor.writeName(writer, variableField.name);
+  writer.bool(variableField.secret, cursor.secret);
+  writer.bytes(variableField.comment, cursor.comment);
+  writeDetails(writer, cursor, cursor.details!, context, shows(view, cursor.secret) ? secrets : null);
+}
+
+function shows(view: ValueView, secret: boolean): boolean {
+  return view === 'full' || ((view === 'masked' || view === 'concealed') && !secret);
 }
 
 /** Like {@link writeVariable}, for a value that no caller gets. */

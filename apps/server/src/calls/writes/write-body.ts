@@ -23,6 +23,7 @@ import { invalid } from '../errors/refusal.ts';
 import { natural } from '../requests/integers.ts';
 import { timeMs } from '../requests/time.ts';
 import type { VariableInputs } from '../requests/variable-inputs.ts';
+import { givenReason } from './given-reason.ts';
 import { keyedHash } from '../secrets/keyed-hash.ts';
 import type { Secrets } from '../secrets/secrets.ts';
 import { templateInputOf } from './template-inputs.ts';
@@ -127,7 +128,7 @@ export function writeBodyOf(request: WriteRequest, inputs: VariableInputs): Writ
 
 /** The reason that the history records. */
 export function reasonOfWrite({ reason, emergency }: WriteRequest): string {
-  return emergency === true ? `emergency: ${reason}` : reason;
+  return emergency === true ? `emergency: ${reason}` : givenReason(reason);
 }
 
 /** The session and sequence of a write, or null. */

@@ -38,7 +38,7 @@ export function demandsOfAuthor({ namespace, rights }: ChangeRequest): Demand[] 
   return rights.map(({ verb, environment }) => forOne(verb, namespace, environment));
 }
 
-/** The author and the approvers need nothing further. */
+/** The author and the approvers need nothing further. A maintainer of all changed environments can close a schedule. */
 export function demandsOfClosing(
   request: ChangeRequest,
   protections: readonly Protection[],
@@ -49,10 +49,11 @@ export function demandsOfClosing(
     return [];
   const isWriter = (): boolean => caller.allowsAll(() => demandsOfApprover(request, protections, person));
   if (protections.some(({ isSelfApproved }) => isSelfApproved) && isWriter()) return [];
-  return forCluster('administer').map((demand) => ({
-    ...demand,
-    neededFor: 'closing a request as neither its author nor an approver',
-  }));
+  const { namespace, targets, runMs } = request;
+  const changed = targets.filter(({ actions }) => actions.length > 0);
+  const demands =
+    runMs > 0 ? changed.map(({ environment }) => forOne('grant', namespace, environment)) : forCluster('administer');
+  return demands.map((demand) => ({ ...demand, neededFor: 'closing a request as neither its author nor an approver' }));
 }
 
 /** The groups that a request stores: those that a grant or a protection names. */

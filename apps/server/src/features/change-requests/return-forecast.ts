@@ -22,7 +22,10 @@ export function revertsAt(tables: ReadTables, { namespace, environment }: Place)
 }
 
 /** Tries the next returns of an environment in their order. Returns the obstacle of each one that it has tried, or null, by variable. */
-export function forecastReturns({ tables: present, secrets }: Snapshot, place: Place): ReadonlyMap<string, Obstacle | null> {
+export function forecastReturns(
+  { tables: present, secrets }: Pick<Snapshot, 'tables' | 'secrets'>,
+  place: Place,
+): ReadonlyMap<string, Obstacle | null> {
   const { namespace, environment } = place;
   const first: Proposal = internalProposal({ kind: 'revert', environment, checks: [] }, { principal: 'forecast', namespace });
   const obstacles = new Map<string, Obstacle | null>();

@@ -1,4 +1,5 @@
 import { create } from '@bufbuild/protobuf';
+import { protectedAmong } from '@env-cli/environments';
 import { Consistency, type PreviewRequest, PreviewRequestSchema, ReadOptionsSchema, type WriteRequest } from '@env-cli/wire';
 import { Controller, Inject } from '@nestjs/common';
 import { GrpcMethod } from '@nestjs/microservices';
@@ -14,6 +15,8 @@ import { namespaceOf } from '../../calls/requests/requested-names.ts';
 import type { Encoded } from '../../calls/requests/service-definition.ts';
 import { previewedWrite } from '../../calls/rights/environment-demands.ts';
 import { CheckedPreviews } from './checked-previews.ts';
+import { consequencesOf } from './previews/consequences.ts';
+import { PreviewSight } from './previews/preview-sight.ts';
 import { respondToPreview } from './responses.ts';
 
 /** `Environments.Preview`. It is a strong read, and proposes no write. */
@@ -28,9 +31,17 @@ export class PreviewController {
   async preview(request: PreviewRequest, context: CallContext): Promise<Encoded> {
     const write = previewedWrite(request);
     return await this.previews.run(context, write, (preview) =>
-      this.#serve(request, context, (snapshot, requirements) =>
-        respondToPreview(snapshot, requirements, namespaceOf(write), preview(snapshot, this.#isAtCopy(snapshot, write))),
-      ),
+      this.#serve(request, context, (snapshot, requirements) => {
+        const { tables, rights } = snapshot;
+        const tried = { ...preview(snapshot, this.#isAtCopy(snapshot, write)), namespace: namespaceOf(write) };
+        // A caller that needs no approval can write at once, and then read the result.
+        const needsApproval =
+          protectedAmong(tables, tried.namespace, rights.identity.principal, tried.body.operations).length > 0;
+        const sight = needsApproval ? new PreviewSight(snapshot, tried) : null;
+        const surroundings = { federation: this.reads.regions?.known.in(tables) ?? null };
+        const consequences = consequencesOf(snapshot, surroundings, tried, sight);
+        return respondToPreview(snapshot, requirements, tried, { sight, consequences });
+      }),
     );
   }
 

@@ -1,3 +1,4 @@
+import { create, toBinary } from '@bufbuild/protobuf';
 import type { NameRange } from '@env-cli/access';
 import {
   causesOf,
@@ -7,15 +8,14 @@ import {
   history,
   type IsLaterSecret,
   list,
-  type Preview,
   protectedAmong,
   variablesWith,
-  type WriteBody,
 } from '@env-cli/environments';
 import { type ChangeReader, type Revision, toRevision, type VariableCursor } from '@env-cli/keyspace';
 import { equalBytes } from '@env-cli/support';
 import {
   type BatchGetRequest,
+  ConsequencesSchema,
   type DiffRequest,
   type GetRequest,
   type HistoryRequest,
@@ -42,6 +42,8 @@ import { shownDependents, writeDependents } from '../../calls/responses/link-wri
 import { writeHeader } from '../../calls/responses/response-header.ts';
 import { listVerbOf } from '../../calls/rights/environment-demands.ts';
 import { plainSecrets, type Secrets, plaintextOf } from '../../calls/secrets/secrets.ts';
+import type { Consequences } from './previews/consequences.ts';
+import { type PreviewSight, shownCountOf, type TriedWrite } from './previews/preview-sight.ts';
 
 /**
  * Size of a response with several parts. It leaves a margin below 4 MiB, the default limit of gRPC clients. A single part can be
@@ -82,7 +84,7 @@ const listField = {
   mixed: 8,
 } as const;
 const historyField = { changes: 2, nextPageToken: 3, compacted: 4 } as const;
-const previewField = { changes: 2, truncated: 3, dependents: 4, frozen: 5, protected: 6 } as const;
+const previewField = { changes: 2, truncated: 3, dependents: 4, frozen: 5, protected: 6, consequences: 7 } as const;
 const diffField = { variables: 2, labelsBefore: 3, labelsAfter: 4, leftExists: 5, rightExists: 6 } as const;
 
 /** Creates the response to `Get`. A response inside a pipeline has no header. */
@@ -337,21 +339,28 @@ export function respondToHistory(
   return writer.take();
 }
 
-/** Creates the response to `Preview`. `isBrief` leaves its space to the new values of the named environments. */
+interface PreviewParts {
+  /** Null if the view decides alone. */
+  readonly sight: PreviewSight | null;
+  readonly consequences: Consequences | undefined;
+  /** Leaves the space to the new values of the first changes. */
+  readonly isBrief?: boolean;
+}
+
+/** Creates the response to `Preview`. */
 export function respondToPreview(
   snapshot: Snapshot,
   requirements: ReadRequirements,
-  namespace: string,
-  preview: Preview & { readonly body: WriteBody },
-  { isBrief = false } = {},
+  preview: TriedWrite,
+  { sight, consequences, isBrief = false }: PreviewParts,
 ): Encoded {
   const { secrets, reveals, rights } = snapshot;
+  const { namespace } = preview;
   const named = new Set(preview.body.operations.map(({ environment }) => environment));
   // A dependent that only freezes or thaws gets no values. Clients would show its change as one that follows the source.
   const hasContent = (change: ChangeReader): boolean =>
-    change.variableChangeCount > 0 || named.has(change.name) || causesOf(change.propertiesAfter).length === 0;
+    shownCountOf(change, sight) > 0 || named.has(change.name) || causesOf(change.propertiesAfter).length === 0;
   const changes = preview.changes.filter((change) => hasContent(change) && rights.allows('read', change));
-  if (isBrief) changes.sort((one, other) => Number(named.has(other.name)) - Number(named.has(one.name)));
   const write = (change: ChangeReader, namesOnly: boolean): void => {
     const start = writer.begin(previewField.changes);
     writeChange(writer, change, {
@@ -364,6 +373,7 @@ export function respondToPreview(
       left: false,
       namesOnly,
       isBrief,
+      hidings: sight?.hidingsOf(change.name),
     });
     writer.end(start);
   };
@@ -375,11 +385,17 @@ export function respondToPreview(
   }
   writer.bool(previewField.truncated, isTruncated || isBrief || !changes.every(isShownWhole));
   const dependents = preview.result.kind === 'applied' ? preview.result.dependents : undefined;
-  if (dependents !== undefined) writeDependents(writer, previewField.dependents, shownDependents(dependents));
+  // The count must not tell what the changes omit.
+  const changed =
+    (dependents?.changed ?? 0) - preview.changes.filter((each) => each.variableChangeCount > 0 && !hasContent(each)).length;
+  if (dependents !== undefined && (changed > 0 || dependents.frozen.length > 0 || dependents.isPending))
+    writeDependents(writer, previewField.dependents, shownDependents({ ...dependents, changed }));
   for (const name of dependents?.frozen ?? [])
     if (rights.allows('list', { namespace, name })) writer.string(previewField.frozen, name);
   for (const name of protectedAmong(snapshot.tables, namespace, rights.identity.principal, preview.body.operations))
     writer.string(previewField.protected, name);
+  if (consequences !== undefined)
+    writer.presentBytes(previewField.consequences, toBinary(ConsequencesSchema, create(ConsequencesSchema, consequences)));
   return writer.take();
 }
 

@@ -1,0 +1,65 @@
+import { connect, EnvCliError } from '@env-cli/client';
+import { until } from '@env-cli/support/testing';
+import { afterAll, afterEach, beforeAll, expect, jest, test } from '@jest/globals';
+
+import { run } from '../../apps/cli/src/testing/run-program.ts';
+import { ChangeRequests } from '../../libs/client/src/change-requests/change-requests.ts';
+import { Mirrors } from '../../libs/client/src/mirrors/mirrors.ts';
+import { Schemas } from '../../libs/client/src/schemas/schemas.ts';
+import { UpgradedMember } from './upgraded-member.ts';
+
+jest.setTimeout(180_000);
+
+const member = new UpgradedMember('level-5-5b21c1f');
+beforeAll(() => member.start());
+afterEach(() => void jest.restoreAllMocks());
+afterAll(() => member.close());
+
+async function output(line: string): Promise<string> {
+  const { stdout, stderr } = await run(line.split(' '), { env: member.env, now: () => new Date() });
+  return stdout + stderr;
+}
+
+const fail = (): never => {
+  throw new EnvCliError({ reason: 'DEADLINE_EXCEEDED', message: 'no response' });
+};
+const unread = (subject: string): string => `Not checked, because the ${subject} could not be read: no response\n`;
+
+test('with a member of 0.5.0, the command line computes the notes, and says what it could not read', async () => {
+  await member.released('create unread/one A=1');
+  jest.spyOn(ChangeRequests.prototype, 'list').mockImplementation(fail);
+  expect(await output('move unread/one unread/two')).toContain(unread('open requests'));
+  jest.spyOn(Schemas.prototype, 'list').mockImplementation(fail);
+  expect(await output('rename unread/two A B')).toContain(unread('schemas') + unread('open requests'));
+  jest.spyOn(Mirrors.prototype, 'list').mockImplementation(fail);
+  expect(await output('delete unread/two --dry-run')).toContain(unread('mirrors'));
+});
+
+test('a move out of a protection that 0.5.0 stored is reviewed at level 5, and fails at level 6', async () => {
+  const lost = 'These match shop/prod, but not shop/production: the protection of shop/prod.';
+  await member.released('create shop/prod POOL_SIZE=10');
+  await member.released('protect shop/prod --self-approval');
+  expect(await output('move shop/prod shop/production --request')).toContain(lost);
+  expect(await output('request show 1')).toContain('shop/production would be created');
+
+  await member.restart('present');
+  expect(await output('request show 1')).toContain(`shop/prod moves to shop/production. All values are equal.\n\n${lost}`);
+  expect(await member.released('request show 1')).toContain('shop/production would be created');
+
+  await member.present('cluster level --raise');
+  await until(async () => (await output('request show 1')).includes('would be refused now'), 120_000);
+  const client = await connect(member.cluster.addresses);
+  await client.requests.approve(1, (await client.requests.show(1)).nonce);
+  expect((await client.requests.wait(1)).request).toMatchObject({
+    state: 'failed',
+    problem: 'it would move shop/prod to a name that is not protected as strictly',
+  });
+
+  await client.close();
+
+  const refusal = await member.released('move shop/prod shop/production --request').catch((error: Error) => error.message);
+  await member.released(/`env-cli (protect shop\/production --self-approval)`/.exec(refusal)![1]!);
+  await member.released('move shop/prod shop/production --request');
+  await member.released('request approve 2 --yes');
+  await expect(member.released('set shop/production POOL_SIZE=0')).rejects.toThrow('is protected');
+});
