@@ -12,10 +12,10 @@ const secret = (value: string) => ({ value, secret: true });
 const parents = (...names: string[]): Operation => child(web, ...names)[1]!;
 let app: ProtectedApi;
 
-/** `junior` can read everything, and reveal only the dependent. `guest` has rights only for the dependent. */
+/** `junior` can read everything, and reveal only the dependent. `intern` has rights only for the dependent. */
 beforeEach(async () => {
   app = await ProtectedApi.start();
-  const grants = [grantOf('junior', 'viewer', 'app/'), grantOf('junior', 'developer', web), grantOf('guest', 'developer', web)];
+  const grants = [grantOf('junior', 'viewer', 'app/'), grantOf('junior', 'developer', web), grantOf('intern', 'developer', web)];
   await changeAccess(
     app.api.member,
     grants.map((each) => ({ kind: 'give', grant: each })),
@@ -110,12 +110,12 @@ test('a review does not tell whether a frozen dependent still has the present se
 test('neither a review nor a preview shows the variables of a new parent that the reader cannot read', async () => {
   await app.write([grant(db, web)]);
   const preview = async (): Promise<string> =>
-    textOf(await app.api.calls.call(Environments.method.preview, { write: { operations: [parents(db)] } }, 'guest'));
+    textOf(await app.api.calls.call(Environments.method.preview, { write: { operations: [parents(db)] } }, 'intern'));
   // Without a protection, the caller could write at once.
   expect(await preview()).toContain('db.internal');
   await app.protect('app/');
   const number = await app.submit('max', [parents(db)]);
-  for (const seen of [await seenBy('guest', number), await preview()]) {
+  for (const seen of [await seenBy('intern', number), await preview()]) {
     expect(seen).not.toMatch(/PRIVATE_HOST|db\.internal|PASSWORD|zebra/);
     expect(seen).toContain('origins: another source.');
   }
@@ -126,7 +126,7 @@ test('an approver sees the text of a new template, and its result if the depende
   await app.write([grant(db, web), set(web, { URL: { template: '${app/db:PASSWORD}' } })]);
   await app.protect('app/');
   const templates = { KNOWN: { template: 'a:${app/db:PASSWORD}' }, NEW: { template: 'b:${app/db:PRIVATE_HOST}' } };
-  const { preview } = await app.show('guest', await app.submit('max', [set(web, templates)]), View.FULL);
+  const { preview } = await app.show('intern', await app.submit('max', [set(web, templates)]), View.FULL);
   expect(preview!.changes[0]!.variables.map(({ after }) => [after!.value, after!.template!.text])).toEqual([
     ['a:zebra', templates.KNOWN.template],
     [undefined, templates.NEW.template],

@@ -1,6 +1,14 @@
 import { everyNamespace, type Grant, readAccessRules } from '@env-cli/access';
 import { notesOfRotations, notesOfWriters, stateLabel, stateVariable } from '@env-cli/editing';
-import { isInScope, isSchemaHead, list, PolicySet, refusalOfHome, requestsAfter } from '@env-cli/environments';
+import {
+  type ChangeRequest,
+  isInScope,
+  isSchemaHead,
+  list,
+  PolicySet,
+  refusalOfHome,
+  requestsAfter,
+} from '@env-cli/environments';
 import type { ChangeReader, Label } from '@env-cli/keyspace';
 import { type MirrorRow, readMirrors, selects } from '@env-cli/mirroring';
 import { type Federation, placedAt } from '@env-cli/regions';
@@ -27,6 +35,7 @@ export class NameUsers {
   readonly #policies: PolicySet;
   readonly #mirrors: readonly MirrorRow[];
   #grants: readonly Grant[] | undefined;
+  #requests: readonly ChangeRequest[] | undefined;
   #rotations: ReturnType<typeof list> | undefined;
 
   constructor(snapshot: Snapshot, namespace: string, surroundings: Surroundings) {
@@ -91,7 +100,7 @@ export class NameUsers {
     const { tables, rights } = this.#snapshot;
     const { federation, request: own } = this.#surroundings;
     const { namespace, name } = change;
-    const open = [...requestsAfter(tables, 'open')].filter(
+    const open = (this.#requests ??= [...requestsAfter(tables, 'open')]).filter(
       (request) =>
         request.namespace === namespace &&
         request.number !== own &&
