@@ -2,7 +2,7 @@
 // This file is plain JavaScript, so that npm can link the program before the first build. It is CommonJS, which Node.js starts faster.
 'use strict';
 
-const { existsSync } = require('node:fs');
+const { existsSync, statSync } = require('node:fs');
 const paths = require('node:path');
 
 /** Programs wait for these verbs. tools/build/bundle-start.mjs bundles them separately. */
@@ -39,5 +39,15 @@ function cacheDirectory() {
   const { NODE_COMPILE_CACHE, NODE_DISABLE_COMPILE_CACHE, XDG_CACHE_HOME, HOME, LOCALAPPDATA } = process.env;
   if (NODE_DISABLE_COMPILE_CACHE) return null;
   const cache = XDG_CACHE_HOME || (process.platform === 'win32' ? LOCALAPPDATA : HOME && `${HOME}/.cache`);
-  return NODE_COMPILE_CACHE || (cache ? `${cache}/env-cli/compiled` : null);
+  const directory = NODE_COMPILE_CACHE || (cache ? `${cache}/env-cli/compiled` : null);
+  return directory !== null && process.getuid?.() === 0 && !belongsToRoot(directory) ? null : directory;
+}
+
+/** `sudo -E` keeps the home of a user, who could not use a `~/.cache` of root. For a missing directory, its parent decides. */
+function belongsToRoot(directory) {
+  try {
+    return statSync(directory).uid === 0;
+  } catch {
+    return paths.dirname(directory) !== directory && belongsToRoot(paths.dirname(directory));
+  }
 }

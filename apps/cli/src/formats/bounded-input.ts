@@ -30,6 +30,11 @@ export const inputLimits = {
   /** A member starts the next file at 16 MiB. */
   audit: { bytesMax: 128 * mebibyte, of: 'an audit file', advice: 'Name the files of the members, not an export.' },
   settings: { bytesMax: 16 * mebibyte, of: 'a file of settings', advice: 'Check that this is the right file.' },
+  clusterFile: {
+    bytesMax: mebibyte,
+    of: 'a file in the folder of a cluster',
+    advice: 'Correct it, or move it out of the folder.',
+  },
   invitation: { bytesMax: 64 * 1024, of: 'an invitation', advice: 'Check that this is the right file.' },
   /** Bundles of public CAs have about 200 KiB. */
   credential: { bytesMax: 4 * mebibyte, of: 'a key, a certificate or a token', advice: 'Check that this is the right file.' },

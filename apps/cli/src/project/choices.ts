@@ -8,7 +8,7 @@ import { inputLimits, readFileWithin } from '../formats/bounded-input.ts';
 import type { Io } from '../output/io.ts';
 import { contextsPath } from '../settings/contexts.ts';
 import { withFileLock } from '../settings/file-lock.ts';
-import { writePrivateFile } from '../settings/private-file.ts';
+import { writeSettingsFile } from '../settings/private-file.ts';
 
 /** What a user has chosen for a folder with `env-cli setup`. */
 export interface Choice {
@@ -78,5 +78,5 @@ function isChoice(value: Partial<Choice> | null): value is Choice {
 export async function changeChoices(env: Io['env'], change: (before: readonly Choice[]) => readonly Choice[]): Promise<void> {
   const path = choicesPath(env);
   if (path === null) throw refusedError('the directory for your settings is unknown. Set HOME or XDG_CONFIG_HOME');
-  await withFileLock(`${path}.lock`, () => writePrivateFile(path, `${JSON.stringify(change(readChoices(env)), null, 2)}\n`));
+  await withFileLock(`${path}.lock`, () => writeSettingsFile(path, `${JSON.stringify(change(readChoices(env)), null, 2)}\n`));
 }

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { existsSync, mkdirSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
 import { connectRegions, type RegionEndpoint, type RouterOptions, type TrafficRouter } from '@env-cli/client';
@@ -12,7 +12,7 @@ import { printMessage } from '../output/io.ts';
 import { contextsPath } from '../settings/contexts.ts';
 import { credentialsOf, noteIgnoredToken } from '../settings/credentials.ts';
 import { withFileLock } from '../settings/file-lock.ts';
-import { writePrivateFile } from '../settings/private-file.ts';
+import { writeSettingsFile } from '../settings/private-file.ts';
 
 /** The regions of `--region-contexts`, or the only cluster. */
 export function endpointsOf({ io, settings }: Invocation): (RegionEndpoint & { readonly addresses: string })[] {
@@ -44,11 +44,10 @@ export async function withRouter<T>(invocation: Invocation, work: (router: Traff
   });
   const save = async (): Promise<void> => {
     if (router.seen === before[0]) return;
-    mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
     await withFileLock(`${path}.lock`, async () => {
       // Another command can have ended meanwhile.
       const merged = await connectRegions(regions, { seen: [...read().filter((text) => text !== before[0]), router.seen] });
-      writePrivateFile(path, merged.seen);
+      writeSettingsFile(path, merged.seen);
       await merged.close();
     });
   };

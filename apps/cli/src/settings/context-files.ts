@@ -8,7 +8,7 @@ import { refusedError } from '../errors/cli-error.ts';
 import { inputLimits, readFileWithin } from '../formats/bounded-input.ts';
 import type { Io } from '../output/io.ts';
 import { type Context, contextsPath, findContext, readContexts, writeContexts } from './contexts.ts';
-import { writePrivateFile } from './private-file.ts';
+import { writeSettingsFile } from './private-file.ts';
 
 /** The contents of the TLS files of a context. */
 export type ContextFiles = Pick<Context, 'ca' | 'cert' | 'key'>;
@@ -40,7 +40,7 @@ export function replaceContextFiles(env: Io['env'], name: string, files: Context
     const [text, present] = [files[option], context[option]];
     if (text === undefined || text === readContextFile(present)) continue;
     const path = present?.startsWith(copies + sep) === true ? present : join(folder, `${option}.pem`);
-    writePrivateFile(path + stagedSuffix, text);
+    writeSettingsFile(path + stagedSuffix, text);
     staged.push(path);
     if (path !== present) paths[option] = path;
   }

@@ -6,7 +6,7 @@ import { shellWord } from '@env-cli/support';
 import { CliError, exitCodes, refusedError } from '../errors/cli-error.ts';
 import { inputLimits, readFileWithin } from '../formats/bounded-input.ts';
 import { contextOptionNames, globalOptions, type OptionName } from './global-options.ts';
-import { writePrivateFile } from './private-file.ts';
+import { writeSettingsFile } from './private-file.ts';
 
 /** The options of one context, in the form of the file. */
 export type Context = Readonly<Partial<Record<OptionName, string>>>;
@@ -88,7 +88,7 @@ function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
 export function writeContexts(env: Env, contexts: Contexts): void {
   const path = contextsPath(env);
   if (path === null) throw refusedError('the directory for contexts is unknown. Set HOME or XDG_CONFIG_HOME');
-  writePrivateFile(path, `${JSON.stringify(contexts, null, 2)}\n`);
+  writeSettingsFile(path, `${JSON.stringify(contexts, null, 2)}\n`);
 }
 
 export function findContext({ contexts }: Contexts, name: string): Context {

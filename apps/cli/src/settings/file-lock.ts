@@ -1,6 +1,8 @@
-import { mkdirSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';
+import { rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+
+import { makeHomeFolder } from '@env-cli/system';
 
 import { refusedError } from '../errors/cli-error.ts';
 
@@ -33,7 +35,7 @@ export async function withFileLock<T>(path: string, work: () => T | Promise<T>):
 
 function tryLock(path: string): boolean {
   try {
-    mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
+    makeHomeFolder(dirname(path));
     const held = statSync(path, { throwIfNoEntry: false });
     // The time is in the future if the clock was set back.
     if (held !== undefined && Math.abs(Date.now() - held.mtimeMs) > abandonedMs) rmSync(path, { force: true });

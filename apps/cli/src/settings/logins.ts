@@ -5,7 +5,7 @@ import { CliError, refusedError } from '../errors/cli-error.ts';
 import { inputLimits, readFileWithin } from '../formats/bounded-input.ts';
 import { contextsPath } from './contexts.ts';
 import { withFileLock } from './file-lock.ts';
-import { writePrivateFile } from './private-file.ts';
+import { writeSettingsFile } from './private-file.ts';
 
 /** The tokens of a login. */
 export interface Login {
@@ -63,7 +63,7 @@ export function changeLogin<T>(env: Env, endpoint: string, change: (store: Store
   const store: StoreLogin = (login) => {
     const { [endpoint]: _before, ...others } = readLogins(env);
     const all = login === null ? others : { ...others, [endpoint]: login };
-    writePrivateFile(path, `${JSON.stringify(all, null, 2)}\n`);
+    writeSettingsFile(path, `${JSON.stringify(all, null, 2)}\n`);
   };
   const result = withFileLock(`${path}.lock`, () => change(store));
   lastChange = Promise.allSettled([lastChange, result]).then(() => undefined);

@@ -5,7 +5,7 @@ import { dirname, join, resolve } from 'node:path';
 import { CliError, exitCodes, refusedError, usageError } from '../errors/cli-error.ts';
 import type { Io } from '../output/io.ts';
 import { type Context, contextNameProblem, contextsPath, readContexts, writeContexts } from './contexts.ts';
-import { writePrivateFile } from './private-file.ts';
+import { writeSettingsFile } from './private-file.ts';
 
 /** A context with its own copies of its files. */
 interface NewContext {
@@ -34,7 +34,7 @@ export function addContext(env: Io['env'], { name, options, files, isDefault }: 
   try {
     for (const [option, text] of Object.entries(files)) {
       const path = join(folder, `${option}.pem`);
-      writePrivateFile(path, text);
+      writeSettingsFile(path, text);
       paths[option] = path;
     }
     const { current, contexts } = readContexts(env);

@@ -1,8 +1,10 @@
 import { spawnSync } from 'node:child_process';
-import { copyFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { copyFileSync, existsSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
+
+import { makeHomeFolder } from '@env-cli/system';
 
 /** The oldest Node.js that a member runs on: earlier ones lack the SQLite that locks the data directory. */
 const memberNodeMin = { major: 22, minor: 19 } as const;
@@ -70,7 +72,7 @@ function cachedFolder({ name, version, integrity, bin }: NodePackage): string {
   const folder = resolve(cache, 'env-cli', `${name}-${version}`);
   const program = join(folder, bin.node);
   if (existsSync(program)) return folder;
-  mkdirSync(dirname(program), { recursive: true, mode: 0o700 });
+  makeHomeFolder(dirname(program));
   const work = mkdtempSync(join(folder, 'download-'));
   try {
     const manifest = { dependencies: { [name]: version } };

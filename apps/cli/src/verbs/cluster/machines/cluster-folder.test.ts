@@ -1,10 +1,12 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
 
 import { ClusterFolder } from './cluster-folder.ts';
+import { environmentOf } from './member-environment.ts';
+import { unitName } from './wanted-state.ts';
 
 let folder: ClusterFolder;
 beforeEach(() => {
@@ -42,4 +44,13 @@ test.each(['', 'member-1 -v', '../member-1 one', 'member-1 one\nmember-2 one'])(
 test.each(['utf8', 'utf16le'] as const)('a file in %s loses its byte order mark and its carriage returns', (encoding) => {
   writeFileSync(folder.pathOf('member.env'), '\uFEFFA=ä\r\n', encoding);
   expect(folder.read('member.env')).toBe('A=ä\n');
+});
+
+test.each(['member.env', unitName])('an oversized file %s is refused before it is read as a whole', (name) => {
+  folder.write({ 'member-1/member.env': '', [`member-1/${unitName}`]: '' });
+  // No string is this long.
+  truncateSync(folder.pathOf(`member-1/${name}`), 2 ** 30);
+  expect(() => environmentOf(folder, 'member-1', '/etc')).toThrow(
+    `${name} has more than 1 MiB, the limit for a file in the folder`,
+  );
 });

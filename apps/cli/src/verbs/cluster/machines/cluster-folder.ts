@@ -1,11 +1,12 @@
-import { existsSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { existsSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { dirname, join, posix, resolve } from 'node:path';
 
 import type { Credential } from '@env-cli/certificates';
 import { shellWord } from '@env-cli/support';
 import { syncDirectory } from '@env-cli/system';
 
-import { refusedError, usageError } from '../../../errors/cli-error.ts';
+import { CliError, refusedError, usageError } from '../../../errors/cli-error.ts';
+import { inputLimits, readFileWithin } from '../../../formats/bounded-input.ts';
 import { writePrivateFile } from '../../../settings/private-file.ts';
 import { type MemberConfiguration, parseConfiguration, plainText } from './member-configuration.ts';
 
@@ -108,9 +109,11 @@ export class ClusterFolder {
 
   bytes(file: string): Buffer {
     const planned = this.#planned[file];
+    const limit = file === journalFile ? inputLimits.settings : inputLimits.clusterFile;
     try {
-      return typeof planned === 'string' ? Buffer.from(planned) : readFileSync(this.pathOf(file));
+      return typeof planned === 'string' ? Buffer.from(planned) : readFileWithin(this.pathOf(file), limit);
     } catch (error) {
+      if (error instanceof CliError) throw error;
       const { code } = error as NodeJS.ErrnoException;
       throw refusedError(`cannot read ${this.pathOf(file)} (${code}). Restore the file, or use a complete copy of the folder`);
     }

@@ -46,12 +46,19 @@ export function parseConfiguration(text: string, where: string): MemberConfigura
   };
 }
 
-/** Refuses a line of `member.env` that systemd would ignore. A quoted value can have several lines. */
+/** Refuses a line of `member.env` that systemd would ignore, or whose comment it would add to the value. A quoted value can have several lines. */
 export function checkVariables(text: string, where: string): void {
-  const lines = /[ \t]*(?:[#;].*|[A-Za-z_]\w*[ \t]*=[ \t]*(?:'[^']*'|"(?:\\[^]|[^"\\])*"|(?![ \t'"]))(?:\\\n|.)*)?(?:\n|$)/gy;
-  const valid = text.match(lines)?.join('') ?? '';
-  if (valid !== text)
-    throw refusedError(`${where}, line ${valid.split('\n').length}: write NAME=value, without 'export' and with closed quotes`);
+  const lines = /[ \t]*(?:[#;].*|[A-Za-z_]\w*[ \t]*=([ \t]*)('[^']*'|"(?:\\[^]|[^"\\])*"|(?![ \t'"]))((?:\\\n|.)*))?(?:\n|$)/gy;
+  let end = 0;
+  const refused = (problem: string): Error => refusedError(`${where}, line ${text.slice(0, end).split('\n').length}: ${problem}`);
+  for (const [line, blanks, quoted, rest = ''] of text.matchAll(lines)) {
+    if (/[ \t]#/.test(quoted === '' ? blanks + rest : rest))
+      throw refused(
+        'systemd reads a comment after a value as a part of it. Move the comment to a line of its own, or put the whole value in quotes',
+      );
+    end += line.length;
+  }
+  if (end < text.length) throw refused("write NAME=value, without 'export' and with closed quotes");
 }
 
 export function changedOptions({ options: before }: MemberConfiguration, { options: after }: MemberConfiguration): string[] {

@@ -3,6 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { refusedError } from '../../../errors/cli-error.ts';
+import { inputLimits } from '../../../formats/bounded-input.ts';
 import type { ClusterFolder, FolderMember } from './cluster-folder.ts';
 import { checkVariables, type MemberConfiguration } from './member-configuration.ts';
 
@@ -36,7 +37,7 @@ export const unitName = 'env-cli-server.service';
 const requiredNames = ['member.toml', 'ca.pem', 'member.pem', 'member-key.pem', unitName];
 /** Also the leftovers of editors, of file managers and of an interrupted write. */
 export const unsentNames = /^(install|new-cluster|Thumbs\.db|desktop\.ini)$|^[.#]|(~|\.(bak|orig|swp|\d{2,}))$/;
-export const fileBytesMax = 1024 * 1024;
+export const fileBytesMax = inputLimits.clusterFile.bytesMax;
 
 function hashOf(content: Buffer | string): string {
   return createHash('sha256').update(content).digest('hex');
@@ -91,8 +92,6 @@ export function wantedStateOf(folder: ClusterFolder, member: FolderMember, wante
   const entries = [...names].toSorted().map((name) => {
     const path = `${member.name}/${name}`;
     const bytes = /\.(toml|service|env)$/.test(name) ? Buffer.from(folder.read(path)) : folder.bytes(path);
-    if (bytes.length > fileBytesMax)
-      throw refusedError(`${folder.pathOf(path)} is larger than 1 MiB. Move it out of the folder of the member`);
     if (name === 'member.env') checkVariables(String(bytes), folder.pathOf(path));
     return [name, bytes] as const;
   });
