@@ -5,11 +5,12 @@ import { describeWhere } from '../../support/capability.ts';
 import { chromiumMissing } from '../browser.ts';
 import { Stage } from '../stage.ts';
 import type { Visitor } from '../visitor.ts';
+import { output } from './environment-steps.ts';
 
 const secret = (value: string) => ({ value: `${value}-not-real`, secret: true });
 
-async function showReaders(visitor: Visitor): Promise<void> {
-  await visitor.visit('/environments/shop/db');
+async function showReaders(visitor: Visitor, environment = 'shop/db'): Promise<void> {
+  await visitor.visit(`/environments/${environment}`);
   await visitor.select('PASSWORD');
   await visitor.choose('Who read this');
 }
@@ -71,6 +72,38 @@ describeWhere('the readers of a secret in the console', chromiumMissing, () => {
     await administrator.sees('through hidden/app');
     await developer.sees('You need the role maintainer for shop/db, or the role auditor.');
     expect(await developer.page.getByRole('group', { name: 'Readers' }).count()).toBe(0);
+  });
+
+  test('the readers of a secret include those before a move and a rename, and the audit log names the earlier name', async () => {
+    await stage.admin.environments.create('old/app', { variables: { KEY: secret('key'), KEPT: secret('kept') } });
+    for (const name of ['KEY', 'KEPT'])
+      await asService(`old/${name.toLowerCase()}`, 'consumer', 'old/', (client) =>
+        client.environments.get('old/app', { view: 'full', variables: [name] }),
+      );
+    await output(stage, 'move old/app shop/app');
+    await output(stage, 'rename shop/app KEY PASSWORD');
+    const [administrator, maintainer] = [await stage.person('/'), await stage.holder('maintainer', 'shop/')];
+    for (const visitor of [administrator, maintainer]) await showReaders(visitor, 'shop/app');
+    const readers = administrator.page.getByRole('group', { name: 'Readers' });
+    await readers.getByRole('row', { name: /old\/key by a name that no longer exists in old\/app/ }).waitFor();
+    expect(await readers.textContent()).not.toContain('old/kept');
+    await administrator.inspect('readers-after-move');
+    await maintainer.sees('Reads under the earlier name old/app are missing. You need the role maintainer for old/app');
+
+    await administrator.press('Escape');
+    await administrator.visit('/audit');
+    const searchFor = async (scope: string): Promise<void> => {
+      await administrator.fill('Environment or folder', scope);
+      await administrator.push('Search');
+    };
+    await searchFor('old');
+    await administrator.sees('There are records of the folder old/ (with the slash).');
+    await administrator.inspect('audit-without-slash');
+    await searchFor('shop/app');
+    await administrator.sees('shop/app had the name old/app before a move.');
+    await administrator.inspect('audit-after-move');
+    await administrator.push('Search old/app');
+    await administrator.sees('service:default/old/kept');
   });
 
   test('a maintainer gets no other records, and none of another environment or a folder', async () => {

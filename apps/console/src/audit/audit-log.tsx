@@ -1,4 +1,4 @@
-import { timestampDate, timestampFromDate, timestampFromMs } from '@bufbuild/protobuf/wkt';
+import { timestampDate, timestampFromDate } from '@bufbuild/protobuf/wkt';
 import { verbs } from '@env-cli/access';
 import { AuditOutcome, type AuditRecord } from '@env-cli/wire/messages';
 import { useQuery } from '@tanstack/react-query';
@@ -8,14 +8,14 @@ import { type ReactNode, useState } from 'react';
 import { SubjectInput } from '../access/grant-dialogs.tsx';
 import { useMissingRight } from '../api/identity.ts';
 import { namespace } from '../base/place.ts';
-import { authorOf, capitalized, counted, enumName, formatNumber } from '../base/wording.ts';
+import { authorOf, capitalized, counted, enumName, formatNumber, formatTime } from '../base/wording.ts';
 import { Button } from '../controls/button.tsx';
 import { fieldsOf, Input, Select } from '../controls/fields.tsx';
 import { Light, Tag } from '../controls/labels.tsx';
 import { NameInput } from '../controls/name-input.tsx';
 import { Table } from '../controls/page.tsx';
 import { Allowed, Callout, Empty, Loaded } from '../controls/states.tsx';
-import { hourMs, missingMembersNote, ranges, searchAudit } from './audit-search.ts';
+import { hourMs, ranges, searchAudit, type SearchEnd } from './audit-search.ts';
 
 const recordsMax = 1000;
 const namesShownMax = 3;
@@ -30,27 +30,29 @@ const times = new Intl.DateTimeFormat('en', {
 
 type Filters = Readonly<Record<'hours' | 'until' | 'principal' | 'verb' | 'environment', string>>;
 
-interface Found {
+interface Found extends SearchEnd {
   readonly records: readonly AuditRecord[];
   readonly totalCount: number;
-  readonly missingMembers: readonly bigint[];
+  /** The searched times, with their zone. */
+  readonly range: string;
 }
 
 /** The stream starts with the oldest record, and only its end stays in memory. */
 async function search({ hours, until, ...filters }: Filters, signal: AbortSignal): Promise<Found> {
   const end = until === '' ? undefined : new Date(until);
+  const start = new Date((end?.getTime() ?? Date.now()) - Number(hours) * hourMs);
   const request = {
     ...filters,
     namespace: filters.environment && namespace,
-    since: timestampFromMs((end?.getTime() ?? Date.now()) - Number(hours) * hourMs),
+    since: timestampFromDate(start),
     until: end && timestampFromDate(end),
   };
   let [newest, totalCount]: [readonly AuditRecord[], number] = [[], 0];
-  const missingMembers = await searchAudit(request, signal, (records) => {
+  const found = await searchAudit(request, signal, (records) => {
     newest = [...records.toReversed(), ...newest].slice(0, recordsMax);
     totalCount += records.length;
   });
-  return { records: newest, totalCount, missingMembers };
+  return { ...found, records: newest, totalCount, range: `${formatTime(start)} to ${end ? formatTime(end) : 'now'}` };
 }
 
 const listed = (names: readonly string[]): string =>
@@ -62,6 +64,7 @@ export function AuditLog({ scope = '' }: { readonly scope?: string }): ReactNode
     filters: { hours: '24', until: '', principal: '', verb: '', environment: scope },
     run: 0,
   });
+  const [chosen, setChosen] = useState(scope);
   const query = useQuery({
     queryKey: ['audit', filters, run],
     queryFn: ({ signal }) => search(filters, signal),
@@ -84,7 +87,14 @@ export function AuditLog({ scope = '' }: { readonly scope?: string }): ReactNode
       >
         <SubjectInput label="Caller" name="principal" placeholder="All" />
         <Select label="Right" name="verb" choices={[['', 'All'], ...verbs]} />
-        <NameInput kind="scope" label="Environment or folder" name="environment" placeholder="All" defaultValue={scope} />
+        <NameInput
+          key={chosen}
+          kind="scope"
+          label="Environment or folder"
+          name="environment"
+          placeholder="All"
+          defaultValue={chosen}
+        />
         <Select label="Range" name="hours" choices={ranges} defaultValue={filters.hours} />
         <Input label="Until (empty for now)" name="until" type="datetime-local" />
         <Button type="submit" icon={Search}>
@@ -92,10 +102,30 @@ export function AuditLog({ scope = '' }: { readonly scope?: string }): ReactNode
         </Button>
       </form>
       <Loaded query={query}>
-        {({ records, totalCount, missingMembers }) => (
+        {({ records, totalCount, notes, earlierNames, range }) => (
           <>
             <div className="section">
-              {missingMembers.length > 0 && <Callout tone="warn">{missingMembersNote(missingMembers)}</Callout>}
+              {notes.length > 0 && <Callout tone="warn">{notes.join(' ')}</Callout>}
+              {earlierNames.map(({ environment, earlier }) => (
+                <Callout
+                  key={environment + earlier}
+                  tone="warn"
+                  action={
+                    <Button
+                      look="small"
+                      onClick={() => {
+                        setChosen(earlier);
+                        setSearch({ filters: { ...filters, environment: earlier }, run: run + 1 });
+                      }}
+                    >
+                      Search {earlier}
+                    </Button>
+                  }
+                >
+                  {environment} had the name {earlier} before a move.
+                </Callout>
+              ))}
+              <small>From {range}</small>
               {totalCount > records.length && (
                 <Callout tone="neutral">
                   These are the newest {formatNumber(recordsMax)} of {counted(totalCount, 'record')}. Narrow the search, or use{' '}

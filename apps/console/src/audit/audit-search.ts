@@ -1,5 +1,5 @@
 import type { MessageInitShape } from '@bufbuild/protobuf';
-import type { AccessAuditRequestSchema, AuditRecord } from '@env-cli/wire/messages';
+import type { AccessAuditRequestSchema, AuditEarlierName, AuditRecord } from '@env-cli/wire/messages';
 
 import { api } from '../api/clients.ts';
 
@@ -14,19 +14,25 @@ export const ranges = [
   [720, '30 days'],
 ] as const;
 
-/** Passes on the records, oldest first. Resolves to the members that did not respond. */
+export interface SearchEnd {
+  /** Sentences that say why records can be missing. */
+  readonly notes: string[];
+  readonly earlierNames: AuditEarlierName[];
+}
+
+/** Passes on the records, oldest first. */
 export async function searchAudit(
   request: MessageInitShape<typeof AccessAuditRequestSchema>,
   signal: AbortSignal,
   take: (records: readonly AuditRecord[]) => void,
-): Promise<readonly bigint[]> {
-  let missing: readonly bigint[] = [];
-  for await (const { records, missingMemberIds } of api.access.audit(request, { signal, timeoutMs: searchTimeoutMs })) {
-    take(records);
-    missing = missingMemberIds;
+): Promise<SearchEnd> {
+  const end: SearchEnd = { notes: [], earlierNames: [] };
+  for await (const message of api.access.audit(request, { signal, timeoutMs: searchTimeoutMs })) {
+    const missing = message.missingMemberIds.join(', ');
+    take(message.records);
+    if (missing) end.notes.push(`The records of these members are missing, because they did not respond: ${missing}.`);
+    end.notes.push(...message.hints, ...message.gaps);
+    end.earlierNames.push(...message.earlierNames);
   }
-  return missing;
+  return end;
 }
-
-export const missingMembersNote = (members: readonly bigint[]): string =>
-  `The records of these members are missing, because they did not respond: ${members.join(', ')}.`;

@@ -13,9 +13,11 @@ import { Age, Tag } from '../controls/labels.tsx';
 import { Table } from '../controls/page.tsx';
 import { Callout, Loaded } from '../controls/states.tsx';
 import { useOwnRegion } from '../regions/region-status.tsx';
-import { hourMs, missingMembersNote, ranges, searchAudit } from './audit-search.ts';
+import { hourMs, ranges, searchAudit } from './audit-search.ts';
 
 const readersMax = 1000;
+/** The leader dates a move, and each member dates its records. A member can also serve the earlier name a little longer. */
+const clockSlackMs = 60_000;
 
 interface Secret {
   readonly environment: string;
@@ -33,18 +35,24 @@ interface Reader {
   readonly revision: bigint;
 }
 
-function wayOf({ object, variables }: AuditRecord): string {
+function wayOf({ object, variables }: AuditRecord, variable: string): string {
   if (object === 'through') return 'through a dependent';
-  return object || (variables.length > 0 ? 'by its name' : 'with the whole environment');
+  if (variables.length === 0) return object || 'with the whole environment';
+  return variables.includes(variable) ? 'by its name' : 'by a name that no longer exists';
 }
 
-async function findReaders({ environment, variable }: Secret, hours: number, isAuditor: boolean, signal: AbortSignal) {
+type MissingRight = ReturnType<typeof useMissingRight>;
+
+async function findReaders({ environment, variable }: Secret, hours: number, missing: MissingRight, signal: AbortSignal) {
   const readers = new Map<string, Reader>();
+  const present = (await readEnvironments([environment]))[0]!.variables;
   let isCut = false;
-  const add = (record: AuditRecord): void => {
+  const add = (record: AuditRecord, name: string): void => {
     const { principal, variables, address, revision, count, until } = record;
-    if (record.reason !== '' || (variables.length > 0 && !variables.includes(variable))) return;
-    const way = wayOf(record);
+    // A name that no longer exists can be that of the secret before a rename.
+    if (record.reason !== '' || (variables.length > 0 && variables.every((each) => each !== variable && present.has(each))))
+      return;
+    const way = wayOf(record, variable) + (name === environment ? '' : ` in ${name}`);
     const known = readers.get(`${principal} ${way}`);
     if (known === undefined && readers.size === readersMax) isCut = true;
     else
@@ -57,30 +65,44 @@ async function findReaders({ environment, variable }: Secret, hours: number, isA
         revision: known !== undefined && known.revision > revision ? known.revision : revision,
       });
   };
-  const request = { namespace, environment, since: timestampFromMs(Date.now() - hours * hourMs) };
-  const [[present], missingMembers] = await Promise.all([
-    readEnvironments([environment]),
-    searchAudit({ ...request, ...(isAuditor ? { verb: 'reveal' } : { readers: true }) }, signal, (records) =>
-      records.forEach(add),
-    ),
-  ]);
+  const since = timestampFromMs(Date.now() - hours * hourMs);
+  const search = (name: string, until?: Timestamp) =>
+    searchAudit(
+      {
+        namespace,
+        environment: name,
+        since,
+        until,
+        ...(missing('grant', name) === null ? { readers: true } : { verb: 'reveal' }),
+      },
+      signal,
+      (records) => records.forEach((record) => add(record, name)),
+    );
+  const { notes, earlierNames } = await search(environment);
+  for (const { earlier, moveTime } of earlierNames) {
+    if (mayFind(missing, earlier))
+      notes.push(...(await search(earlier, timestampFromMs(timestampMs(moveTime!) + clockSlackMs))).notes);
+    else notes.push(`Reads under the earlier name ${earlier} are missing. ${roleNote(earlier)}`);
+  }
   return {
     readers: [...readers.values()].toSorted((one, other) => timestampMs(other.last) - timestampMs(one.last)),
-    changed: present!.variables.get(variable)?.modifyRevision ?? 0n,
-    missingMembers,
+    changed: present.get(variable)?.modifyRevision ?? 0n,
+    notes: [...new Set(notes)],
     isCut,
   };
 }
+
+const mayFind = (missing: MissingRight, name: string): boolean => missing('grant', name) === null || missing('audit') === null;
+const roleNote = (name: string): string => `You need the role maintainer for ${name}, or the role auditor.`;
 
 /** The callers that have received a secret, from the audit log. */
 export function ReadersDialog({ environment, variable }: Secret): ReactNode {
   const [missing, region] = [useMissingRight(), useOwnRegion()];
   const [hours, setHours] = useState(168);
-  const isMaintainer = missing('grant', environment) === null;
-  const isAllowed = isMaintainer || missing('audit') === null;
+  const isAllowed = mayFind(missing, environment);
   const query = useQuery({
     queryKey: ['readers', environment, variable, hours],
-    queryFn: ({ signal }) => findReaders({ environment, variable }, hours, !isMaintainer, signal),
+    queryFn: ({ signal }) => findReaders({ environment, variable }, hours, missing, signal),
     enabled: isAllowed,
     staleTime: Infinity,
     retry: false,
@@ -91,9 +113,9 @@ export function ReadersDialog({ environment, variable }: Secret): ReactNode {
         <>
           <Select label="In the last" choices={ranges} value={hours} onChange={({ target }) => setHours(Number(target.value))} />
           <Loaded query={query} rows={3}>
-            {({ readers, changed, missingMembers, isCut }) => (
+            {({ readers, changed, notes, isCut }) => (
               <>
-                {missingMembers.length > 0 && <Callout tone="warn">{missingMembersNote(missingMembers)}</Callout>}
+                {notes.length > 0 && <Callout tone="warn">{notes.join(' ')}</Callout>}
                 {isCut && (
                   <Callout tone="warn">These are only the first {formatNumber(readersMax)} readers. Shorten the range.</Callout>
                 )}
@@ -126,7 +148,7 @@ export function ReadersDialog({ environment, variable }: Secret): ReactNode {
           </Loaded>
         </>
       ) : (
-        <Callout tone="neutral">You need the role maintainer for {environment}, or the role auditor.</Callout>
+        <Callout tone="neutral">{roleNote(environment)}</Callout>
       )}
     </Dialog>
   );

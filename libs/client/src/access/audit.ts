@@ -71,6 +71,12 @@ export interface AuditPage {
   readonly records: readonly AuditRecord[];
   /** The members whose records are missing, because they did not respond. Only in the last part. */
   readonly missingMembers: readonly number[];
+  /** Other reasons why matching records can be missing, as sentences. Only in the last part, from version 0.6.0 on. */
+  readonly gaps: readonly string[];
+  /** If no record matches: what you can have meant, as sentences. Only in the last part, from version 0.6.0 on. */
+  readonly hints: readonly string[];
+  /** The names of the selected environments before a move, whose records need another search. Only in the last part, from version 0.6.0 on. */
+  readonly earlierNames: readonly { readonly environment: string; readonly earlier: string; readonly moveTime: Date }[];
 }
 
 /** Reads the matching records from one member, which asks the others. */
@@ -82,9 +88,19 @@ export async function* readAudit(members: Members, filter: AuditFilter, bounds: 
     ...(until === undefined ? {} : { until: timestampFromDate(until) }),
   });
   const channel = await members.channel(bounds);
-  for await (const { records, missingMemberIds } of channel.serverStream(Service.method.audit, request, bounds)) {
-    if (records.length + missingMemberIds.length > 0)
-      yield { records: records.map(recordOf), missingMembers: missingMemberIds.map(numberOf) };
+  for await (const message of channel.serverStream(Service.method.audit, request, bounds)) {
+    const page: AuditPage = {
+      records: message.records.map(recordOf),
+      missingMembers: message.missingMemberIds.map(numberOf),
+      gaps: message.gaps,
+      hints: message.hints,
+      earlierNames: message.earlierNames.map(({ environment, earlier, moveTime }) => ({
+        environment,
+        earlier,
+        moveTime: timestampDate(moveTime!),
+      })),
+    };
+    if (Object.values(page).some(({ length }: readonly unknown[]) => length > 0)) yield page;
   }
 }
 

@@ -6,6 +6,15 @@ import type { RecordFilter } from './record-filter.ts';
 /** An event without its time. Empty fields can be omitted. */
 export type AuditedEvent = Pick<AuditEvent, 'verb' | 'outcome'> & Partial<Omit<AuditEvent, 'timeMs'>>;
 
+/** What the files of a member contain. */
+export interface AuditCoverage {
+  /** The creation of the oldest file, or the present time without a file. */
+  readonly startMs: number;
+  readonly hasDeleted: boolean;
+  /** Whether records wait for a failed disk, or were lost since the start of the process. */
+  readonly hasUnwritten: boolean;
+}
+
 /** Receives the events that operators must find later. Calls and mirrors report to it. */
 export interface Audit {
   /** Records an event without waiting for the disk. */
@@ -14,11 +23,17 @@ export interface Audit {
   require(): void;
   /** The matching records of this member, oldest first. */
   records(filter: RecordFilter): AsyncIterable<readonly AuditRecord[]>;
+  coverage(): Promise<AuditCoverage>;
 }
 
 async function* noRecords(): AsyncGenerator<never> {}
 
 /** Records nothing. For tests of other parts. */
-export const noAudit: Audit = { record: () => undefined, require: () => undefined, records: noRecords };
+export const noAudit: Audit = {
+  record: () => undefined,
+  require: () => undefined,
+  records: noRecords,
+  coverage: () => Promise.resolve({ startMs: 0, hasDeleted: false, hasUnwritten: false }),
+};
 
 export const AUDIT = token<Audit>('audit');

@@ -1,10 +1,10 @@
 import { type AuditBatch, AuditChain, type AuditEvent, type AuditRecord, type ChainPosition, MergedEvents } from '@env-cli/audit';
 
-import type { Audit, AuditedEvent } from '../../calls/audit/audit.ts';
+import type { Audit, AuditCoverage, AuditedEvent } from '../../calls/audit/audit.ts';
 import type { RecordFilter } from '../../calls/audit/record-filter.ts';
 import { Refused } from '../../calls/errors/refusal.ts';
 import { AuditFiles, type AuditFilesOptions, sha256Of } from './audit-files.ts';
-import { readFiles } from './read-files.ts';
+import { createdMsOf, readFiles } from './read-files.ts';
 
 /** Interval in milliseconds at which records are written and synced. A crash can lose the records of this time. */
 const writeIntervalMs = 1_000;
@@ -99,6 +99,15 @@ export class AuditLog implements Audit {
       this.#files.numbers().map((number) => this.#files.pathOf(number)),
       filter,
     );
+  }
+
+  async coverage(): Promise<AuditCoverage> {
+    const [oldest] = this.#files.numbers();
+    return {
+      startMs: oldest === undefined ? this.#options.nowMs() : await createdMsOf(this.#files.pathOf(oldest)),
+      hasDeleted: (oldest ?? this.#files.end.sequence + 1) > 1,
+      hasUnwritten: this.#problem !== null || this.#lost > 0,
+    };
   }
 
   /** Writes all waiting records. Resolves after they are synced, or after a failed attempt. */

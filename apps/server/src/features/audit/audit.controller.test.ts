@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
@@ -19,6 +19,7 @@ let leader: FakeMember;
 let servers: TestServer[];
 let logs: AuditLog[];
 let betweenMs: number;
+let nowMs = 1_000;
 
 /** Reads the audit log through the first member. */
 async function audited(filter: MessageInitShape<typeof AccessAuditRequestSchema> = {}) {
@@ -27,22 +28,23 @@ async function audited(filter: MessageInitShape<typeof AccessAuditRequestSchema>
   const request = create(Access.method.audit.input, filter);
   const found: string[] = [];
   const missing: bigint[] = [];
-  for await (const { records, missingMemberIds } of client.makeServerStreamRequest(
+  const gaps: string[] = [];
+  for await (const { records, missingMemberIds, gaps: more } of client.makeServerStreamRequest(
     path,
     requestSerialize,
     responseDeserialize,
     request,
   )) {
     for (const { memberId, verb, environments } of records) found.push(`${memberId} ${verb} ${environments.join(',')}`);
+    gaps.push(...more);
     missing.push(...missingMemberIds);
   }
   client.close();
-  return { found, missing };
+  return { found, missing, gaps };
 }
 
 beforeAll(async () => {
   folder = mkdtempSync(join(tmpdir(), 'env-cli-audit-'));
-  let nowMs = 1_000;
   const options = (memberId: number) => ({
     folder: join(folder, String(memberId)),
     clusterId: 'c',
@@ -81,6 +83,7 @@ test('the records of all members and the history are merged by time', async () =
   expect(await audited()).toEqual({
     found: ['0 write a', '0 write b/1', '0 write b/2', '1 reveal a', '2 reveal b/1', '1 reveal b/2', '2 reveal a'],
     missing: [],
+    gaps: [],
   });
 });
 
@@ -111,4 +114,24 @@ test('a member that does not respond is named', async () => {
   const { found, missing } = await audited({ verb: 'reveal' });
   expect([found.length, new Set(missing)]).toEqual([4, new Set([3n, 4n])]);
   leader.others = others;
+});
+
+test('another member that has deleted records of the searched time, or cannot write its log, is named', async () => {
+  const log = logs[1]!;
+  const recordOnNextDay = async (): Promise<void> => {
+    nowMs += 86_400_000;
+    log.record({ verb: 'backup', outcome: 'allowed', object: String(nowMs) });
+    await log.write();
+  };
+  await recordOnNextDay();
+  rmSync(log.files.pathOf(1));
+  expect((await audited({ verb: 'reveal' })).gaps).toEqual([
+    expect.stringMatching(/^Member 2 has no records from before 2.*deleted/),
+  ]);
+  const since = timestampFromMs(nowMs);
+  expect((await audited({ since })).gaps).toEqual([]);
+  // The next file cannot be created.
+  symlinkSync(join(folder, 'missing', 'file'), log.files.pathOf(3));
+  await recordOnNextDay();
+  expect((await audited({ since })).gaps).toEqual(['Records of member 2 are missing, because it could not write its audit log.']);
 });

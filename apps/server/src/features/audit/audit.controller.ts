@@ -1,4 +1,4 @@
-import { create, fromBinary } from '@bufbuild/protobuf';
+import { create, fromBinary, type MessageInitShape } from '@bufbuild/protobuf';
 import { timestampFromMs } from '@bufbuild/protobuf/wkt';
 import type { AuditRecord } from '@env-cli/audit';
 import { readAuditAnchors } from '@env-cli/environments';
@@ -8,6 +8,7 @@ import {
   type AccessAuditRequest,
   AccessAuditRequestSchema,
   AccessAuditResponseSchema,
+  type AuditEarlierNameSchema,
 } from '@env-cli/wire';
 import { Controller, Inject } from '@nestjs/common';
 import { GrpcMethod } from '@nestjs/microservices';
@@ -19,17 +20,33 @@ import { invalid } from '../../calls/errors/refusal.ts';
 import { forwardedRead, LeaderCalls } from '../../calls/leader-calls.ts';
 import { Reads } from '../../calls/reads/reads.ts';
 import { natural } from '../../calls/requests/integers.ts';
-import { namespaceOf } from '../../calls/requests/requested-names.ts';
+import { defaultNamespace, namespaceOf } from '../../calls/requests/requested-names.ts';
 import type { Encoded } from '../../calls/requests/service-definition.ts';
 import { messageOf, responseOf } from '../../calls/responses/response.ts';
 import type { CallerRights } from '../../calls/rights/caller-rights.ts';
 import { MEMBER, type Member } from '../../member/member.ts';
+import { earlierNamesOf } from './earlier-names.ts';
 import { mergedRecords } from './merged-records.ts';
-import { readHistory } from './read-history.ts';
+import { nearMisses } from './near-misses.ts';
+import { readHistory, readState } from './read-history.ts';
 import { readsAmong } from './readers.ts';
 import { messageOfRecord, recordOfMessage } from './record-message.ts';
+import { historyGaps, logGaps, otherLogs } from './search-gaps.ts';
 
 const memberIdMax = 0xffff_ffff;
+/** A search accepts any string, but only a name or a prefix can be part of a key. */
+const keyPartPattern = /^[\w./-]{1,256}$/;
+
+interface Missing {
+  readonly missingMemberIds: bigint[];
+  readonly gaps: string[];
+}
+
+/** The last message of a search. Earlier consoles read the missing members only from there. */
+interface SearchEnd extends Missing {
+  readonly hints: string[];
+  readonly earlierNames: MessageInitShape<typeof AuditEarlierNameSchema>[];
+}
 
 /** The methods for the audit log of the gRPC service `envcli.v1.Access`. */
 @Controller()
@@ -73,24 +90,55 @@ export class AuditController {
     rights: CallerRights,
   ): AsyncGenerator<Encoded> {
     yield first;
+    const { readers, environment } = request;
+    const end: SearchEnd = { missingMemberIds: [], gaps: [], hints: [], earlierNames: [] };
+    let isEmpty = true;
+    for await (const records of this.#records(request, context, end)) {
+      const shown = readers ? readsAmong(records, environment, rights) : records;
+      if (shown.length === 0) continue;
+      isEmpty = false;
+      yield messageOf(AccessAuditResponseSchema, { records: shown.map(messageOfRecord) });
+    }
+    await this.#addGaps(request, end);
+    if (isEmpty && !request.onlyMember) {
+      const wider = { ...request, principal: '', namespace: '', environment: '' };
+      // A search for readers has no right to other records.
+      if (!readers)
+        end.hints.push(...(await nearMisses(request, () => this.#records(wider, context, { missingMemberIds: [], gaps: [] }))));
+      end.hints.push(...(await readState(this.member, otherLogs)));
+    }
+    if (Object.values(end).some(({ length }) => length > 0)) yield messageOf(AccessAuditResponseSchema, end);
+  }
+
+  #records(request: AccessAuditRequest, context: CallContext, missing: Missing): AsyncIterable<readonly AuditRecord[]> {
     const { member, auditLog: audit } = this;
     const filter = new RecordFilter(request.readers ? { ...request, namespace: namespaceOf(request), verb: 'reveal' } : request);
     const sources: AsyncIterable<readonly AuditRecord[]>[] = [audit.records(filter)];
-    const missing: bigint[] = [];
     if (!request.onlyMember) {
       if (!request.readers) sources.push(readHistory(member, filter));
       const { members, memberId } = member.view();
       for (const other of members) {
         if (other.memberId === memberId) continue;
-        if (other.apiAddress === null) missing.push(BigInt(other.memberId));
+        if (other.apiAddress === null) missing.missingMemberIds.push(BigInt(other.memberId));
         else sources.push(this.#recordsOf(other.memberId, other.apiAddress, request, context, missing));
       }
     }
-    for await (const records of mergedRecords(sources)) {
-      const shown = request.readers ? readsAmong(records, request.environment, rights) : records;
-      if (shown.length > 0) yield messageOf(AccessAuditResponseSchema, { records: shown.map(messageOfRecord) });
-    }
-    if (missing.length > 0) yield messageOf(AccessAuditResponseSchema, { missingMemberIds: missing });
+    return mergedRecords(sources);
+  }
+
+  async #addGaps(request: AccessAuditRequest, { gaps, earlierNames }: SearchEnd): Promise<void> {
+    const { member } = this;
+    const { environment, verb, readers } = request;
+    const { sinceMs } = new RecordFilter(request);
+    const coverage = await this.auditLog.coverage();
+    gaps.push(...(await readState(member, (tables) => logGaps(tables, member.identity.memberId, coverage, sinceMs))));
+    if (request.onlyMember) return;
+    if (!readers) gaps.push(...(await readState(member, (tables) => historyGaps(tables, verb, sinceMs))));
+    const namespace = request.namespace || defaultNamespace;
+    if (!keyPartPattern.test(namespace) || !keyPartPattern.test(environment)) return;
+    const { names, isComplete } = await earlierNamesOf(member, { namespace, environment, sinceMs });
+    for (const { moveTimeMs, ...name } of names) earlierNames.push({ ...name, moveTime: timestampFromMs(moveTimeMs) });
+    if (!isComplete) gaps.push(`If ${environment} got its name by a move, records of the earlier name can be missing.`);
   }
 
   /** The records of another member. If it does not respond, adds its id to `missing`. */
@@ -99,18 +147,19 @@ export class AuditController {
     address: string,
     request: AccessAuditRequest,
     context: CallContext,
-    missing: bigint[],
+    missing: Missing,
   ): AsyncGenerator<readonly AuditRecord[]> {
     const own = create(AccessAuditRequestSchema, { ...request, onlyMember: true });
     const call = forwardedRead('/envcli.v1.Access/Audit', AccessAuditRequestSchema, own);
     try {
       for await (const bytes of this.leader.streamFromMember(address, call, context)) {
-        const { records } = fromBinary(AccessAuditResponseSchema, bytes);
+        const { records, gaps } = fromBinary(AccessAuditResponseSchema, bytes);
+        missing.gaps.push(...gaps);
         if (records.length > 0) yield records.map(recordOfMessage);
       }
     } catch {
       // The member is away, or it runs a version without this method.
-      missing.push(BigInt(memberId));
+      missing.missingMemberIds.push(BigInt(memberId));
     }
   }
 }

@@ -22,7 +22,7 @@ export async function* readFiles(paths: readonly string[], filter: RecordFilter)
 }
 
 /** 0 if the file has no header, so that it is read. */
-async function createdMsOf(path: string): Promise<number> {
+export async function createdMsOf(path: string): Promise<number> {
   for await (const bytes of partsOf(path)) return headerIn(bytes)?.timeMs ?? 0;
   return 0;
 }

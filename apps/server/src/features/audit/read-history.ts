@@ -13,7 +13,7 @@ const objectLengthMax = 512;
 
 /** Reads the matching writes of the history, oldest first. The history has no addresses and no methods. */
 export async function* readHistory(member: Member, filter: RecordFilter): AsyncGenerator<readonly AuditRecord[]> {
-  let after = await read(member, (tables) => revisionAtTime(tables, readProgress(tables), filter.sinceMs - 1));
+  let after = await readState(member, (tables) => revisionAtTime(tables, readProgress(tables), filter.sinceMs - 1));
   for (;;) {
     const { changes, upTo, more } = await changesOf(member, after, readLimit);
     const records = changes.flatMap(recordsOfChange);
@@ -25,7 +25,7 @@ export async function* readHistory(member: Member, filter: RecordFilter): AsyncG
 }
 
 function changesOf(member: Member, after: Revision, limit: { readonly rowsMax: number; readonly bytesMax: number }) {
-  return read(member, (tables) => {
+  return readState(member, (tables) => {
     const { floor } = readProgress(tables);
     const result = changesAfter(tables, toRevision(Math.max(after, floor)), limit);
     // The state was replaced by an older one, so it contains no further changes.
@@ -33,7 +33,7 @@ function changesOf(member: Member, after: Revision, limit: { readonly rowsMax: n
   });
 }
 
-function read<T>(
+export function readState<T>(
   member: Member,
   work: Parameters<Member['read']>[1] extends (tables: infer Tables) => unknown ? (tables: Tables) => T : never,
 ): Promise<T> {

@@ -14,6 +14,7 @@ import { CallFailed, TestClient, TestServer } from '../../testing/test-server.ts
 
 /** Keeps the events in memory. */
 class FakeAudit implements Audit {
+  readonly coverage = () => noAudit.coverage();
   readonly events: AuditedEvent[] = [];
   readonly records: Audit['records'] = (filter) => noAudit.records(filter);
   isWritable = true;

@@ -1,0 +1,87 @@
+import {
+  afterPrefix,
+  changeAt,
+  environmentKeyBytes,
+  EnvironmentRow,
+  keyAfter,
+  nameOfKey,
+  readProgress,
+  type ReadTables,
+  type Revision,
+  toRevision,
+} from '@env-cli/keyspace';
+import { decodeUtf8 } from '@env-cli/support';
+
+import type { Member } from '../../member/member.ts';
+import { readState } from './read-history.ts';
+
+export interface EarlierName {
+  readonly environment: string;
+  readonly earlier: string;
+  readonly moveTimeMs: number;
+}
+
+export interface EarlierNames {
+  readonly names: EarlierName[];
+  /** False if a limit or the start of the history has ended the search. */
+  isComplete: boolean;
+}
+
+interface Scope {
+  readonly namespace: string;
+  /** A name, or a prefix that ends in `/`. */
+  readonly environment: string;
+  readonly sinceMs: number;
+}
+
+/** Limits one read, so that other calls do not wait long. */
+const rowsMax = 200;
+const namesMax = 20;
+/** The creations of one environment, under all its names. */
+const creationsMax = 16;
+
+/** The names outside of a scope that its environments have had since a time. Only the reason of a write shows a move. */
+export async function earlierNamesOf(member: Member, scope: Scope): Promise<EarlierNames> {
+  const { namespace, environment } = scope;
+  const found: EarlierNames = { names: [], isComplete: true };
+  let from: Uint8Array | null = environmentKeyBytes(namespace, environment);
+  const to = environment.endsWith('/') ? afterPrefix(namespace, environment) : keyAfter(from);
+  while (from !== null) {
+    const range = { from, to, limit: rowsMax, keysOnly: true };
+    from = await readState(member, (tables): Uint8Array | null => {
+      const rows = tables.range('environments', range);
+      for (const { key } of rows) addEarlierNames(tables, scope, nameOfKey(key), found);
+      return rows.length < rowsMax ? null : keyAfter(rows.at(-1)!.key);
+    });
+  }
+  return found;
+}
+
+function addEarlierNames(tables: ReadTables, scope: Scope, environment: string, found: EarlierNames): void {
+  const { namespace, sinceMs } = scope;
+  const { floor, revision: newest } = readProgress(tables);
+  const open: [name: string, before: Revision][] = [[environment, newest]];
+  for (const [name, revision] of open) {
+    const bytes = tables.get('environments', environmentKeyBytes(namespace, name));
+    if (bytes === undefined) continue;
+    const row = new EnvironmentRow(namespace, name, bytes);
+    const last = changeAt(tables, row, revision, floor);
+    const head = last === 'compacted' ? (revision === newest ? row.live : null) : last?.head;
+    if (!head || head.createTimeMs < sinceMs) continue;
+    const creation = head.createRevision > floor ? changeAt(tables, row, head.createRevision, floor) : null;
+    if (creation === null || creation === 'compacted' || open.length > creationsMax || found.names.length === namesMax) {
+      found.isComplete = false;
+      return;
+    }
+    const before = toRevision(head.createRevision - 1);
+    // The name can have belonged to another environment before.
+    if (name === environment) open.push([name, before]);
+    // The reason of a request starts with its number and its approvers.
+    const [, earlier] = /^(?:request \d+.*?: )?moved from ([a-z0-9][\w./-]*)/.exec(decodeUtf8(creation.reason)) ?? [];
+    if (earlier === undefined) continue;
+    open.push([earlier, before]);
+    const isInside = scope.environment.endsWith('/') ? earlier.startsWith(scope.environment) : earlier === environment;
+    const isListed = found.names.some((each) => each.environment === environment && each.earlier === earlier);
+    if (!isInside && !isListed) found.names.push({ environment, earlier, moveTimeMs: head.createTimeMs });
+  }
+}
