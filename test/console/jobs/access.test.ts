@@ -1,7 +1,11 @@
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+
 import { expect, test } from '@jest/globals';
 
 import { run } from '../../../apps/cli/src/testing/run-program.ts';
 import { describeWhere } from '../../support/capability.ts';
+import { LocalCluster } from '../../support/cluster.ts';
 import { chromiumMissing } from '../browser.ts';
 import { Stage } from '../stage.ts';
 import type { Visitor } from '../visitor.ts';
@@ -36,7 +40,11 @@ describeWhere('tokens, grants and proposals in the console', chromiumMissing, ()
       await visitor.push('Create');
       const token = await copied(visitor, 'Copy the token');
       const command = await copied(visitor, 'Copy the command');
-      expect(command).toContain(`env-cli run ${name} -- npm start`);
+      expect(command).toContain(`env-cli run ${name} --mask -- npm start`);
+      await visitor.inspect('token-created');
+      const [ca] = await Promise.all([visitor.page.waitForEvent('download'), visitor.push('Download ca.pem')]);
+      expect(readFileSync(await ca.path(), 'utf8')).toBe(readFileSync(stage.site.adminEnv['ENV_CLI_CA']!, 'utf8'));
+      expect(await visitor.page.getByText('require client certificates').count()).toBe(0);
       expect(command).not.toContain(token);
       const endpoint = /ENV_CLI_ENDPOINT=(\S+)/.exec(command)![1];
       expect((await withToken(token, `export ${name} --reveal`, endpoint)).stdout).toContain(secret.value);
@@ -44,6 +52,35 @@ describeWhere('tokens, grants and proposals in the console', chromiumMissing, ()
       expect((await withToken(token, `set ${name} A=1`)).exitCode).not.toBe(0);
     },
   );
+
+  test("'env-cli console' warns that members require certificates, and offers only the certificates of its CA file", async () => {
+    const { adminEnv } = stage.site;
+    const folder = adminEnv['XDG_CONFIG_HOME']!;
+    const pem = (name: string): string => join(folder, `${name}.pem`);
+    const ca = readFileSync(pem('ca'), 'utf8');
+    writeFileSync(pem('ca-with-key'), ca + readFileSync(pem('ca-key'), 'utf8'));
+    const flags = [`--tls-ca=${pem('ca')}`, `--tls-cert=${pem('member-1')}`, `--tls-key=${pem('member-1-key')}`];
+    const strict = await LocalCluster.start({ memberCount: 1, flags });
+    const env = { ...adminEnv, ENV_CLI_ENDPOINT: strict.addresses, ENV_CLI_CA: pem('ca-with-key'), ENV_CLI_TIMEOUT: '30s' };
+    const [interruption, link] = [new AbortController(), Promise.withResolvers<string>()];
+    await run(['create', 'shop/prod'], { env });
+    const served = run(['console'], { env, interrupted: interruption.signal, onOutput: link.resolve });
+    try {
+      const visitor = await stage.open((await link.promise).trim());
+      await visitor.visit('/environments/shop/prod?tab=use');
+      await visitor.push('New token');
+      await visitor.sees('no client can connect with a token alone');
+      await visitor.push('Create');
+      const [file] = await Promise.all([visitor.page.waitForEvent('download'), visitor.push('Download ca.pem')]);
+      expect(readFileSync(await file.path(), 'utf8')).toBe(ca);
+      await visitor.sees('no client can connect with a token alone');
+      await visitor.inspect('token-needs-certificate');
+    } finally {
+      interruption.abort();
+      await served;
+      await strict.close();
+    }
+  });
 
   test('a token whose grant fails does not remain, and one without grants gets a warning', async () => {
     await stage.admin.environments.create('ci/prod', { variables: { PORT: '80' } });

@@ -3,14 +3,15 @@ import { isPattern, type Role } from '@env-cli/access';
 import { shellWord } from '@env-cli/support';
 import type { AccessGrant } from '@env-cli/wire/messages';
 import { useQuery } from '@tanstack/react-query';
-import { Ticket } from 'lucide-react';
+import { Download, Ticket } from 'lucide-react';
 import { type ReactNode, useState } from 'react';
 
 import { api } from '../api/clients.ts';
 import { readGrants, useMissingRight } from '../api/identity.ts';
-import { loginState } from '../api/login.ts';
+import { loginState, postLogin } from '../api/login.ts';
 import { FieldError, problemOf } from '../api/problem.ts';
 import { commandOf, isFolder, namespace } from '../base/place.ts';
+import { saveFile } from '../base/saved-file.ts';
 import { counted } from '../base/wording.ts';
 import { Button } from '../controls/button.tsx';
 import { Command } from '../controls/command.tsx';
@@ -44,6 +45,18 @@ export function NewTokenButton({ scope = '' }: { readonly scope?: string }): Rea
 
 const appliesTo = ({ subject }: AccessGrant, principal: string): boolean =>
   isPattern(subject) ? principal.startsWith(subject.slice(0, -1)) : subject === principal;
+
+function CertificateWarning(): ReactNode {
+  const { data } = useQuery({ queryKey: ['access', 'login'], queryFn: () => api.access.loginOptions({}) });
+  return (
+    data?.certificateRequired && (
+      <Callout tone="warn">
+        The members require client certificates, so no client can connect with a token alone. Start them with{' '}
+        <code>--client-certificates optional</code>.
+      </Callout>
+    )
+  );
+}
 
 function TokenDialog({ proposed }: { readonly proposed: string }): ReactNode {
   const missing = useMissingRight();
@@ -95,6 +108,7 @@ function TokenDialog({ proposed }: { readonly proposed: string }): ReactNode {
   };
   return (
     <Dialog title={proposed === '' ? 'New token' : `New token for ${proposed}`} action="Create" onSubmit={submit}>
+      <CertificateWarning />
       {proposed === '' && (
         <NameInput
           kind="scope"
@@ -148,6 +162,7 @@ function CreatedToken({
   scope,
 }: Readonly<Record<'token' | 'subject' | 'role' | 'scope', string>>): ReactNode {
   const { endpoint = 'localhost:7371' } = loginState.get()!;
+  const { data: ca } = useQuery({ queryKey: ['ca'], queryFn: () => postLogin<{ pem: string }>('ca') });
   const reveals = role === 'consumer' || role === 'developer';
   const command =
     role === ''
@@ -155,18 +170,32 @@ function CreatedToken({
       : isFolder(scope)
         ? commandOf('list', scope)
         : reveals
-          ? `${commandOf('run', scope)} -- npm start`
+          ? `${commandOf('run', scope, '--mask')} -- npm start`
           : commandOf('get', scope);
   return (
     <Dialog title="Copy the token now">
+      <CertificateWarning />
       <p>
         Store it as the secret <code>ENV_CLI_TOKEN</code> of your CI system. It cannot be read again.
       </p>
       <Command label="Copy the token">{token}</Command>
       <p>
         The command reads the token from that variable. <code>ca.pem</code> is the CA certificate of the cluster.
+        {command.includes(' --mask') && (
+          <>
+            {' '}
+            <code>--mask</code> hides the secrets in the log of the job.
+          </>
+        )}
       </p>
       <Command label="Copy the command">{`export ENV_CLI_ENDPOINT=${shellWord(endpoint)}\nexport ENV_CLI_CA=ca.pem\n${command}`}</Command>
+      {ca?.pem && (
+        <div className="line">
+          <Button icon={Download} onClick={() => saveFile('ca.pem', ca.pem)}>
+            Download ca.pem
+          </Button>
+        </div>
+      )}
       <small>
         The token proves {subject}
         {role && `, which has the role ${role} for ${scope}`}.

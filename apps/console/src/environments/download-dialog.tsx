@@ -6,6 +6,7 @@ import { type ReactNode, useState } from 'react';
 import type { Shown } from '../api/environments.ts';
 import { useMissingRight } from '../api/identity.ts';
 import { FieldError } from '../api/problem.ts';
+import { saveFile } from '../base/saved-file.ts';
 import { capitalized, counted } from '../base/wording.ts';
 import { Dialog, staysOpen } from '../controls/dialog.tsx';
 import { type FormFields, Select } from '../controls/fields.tsx';
@@ -19,15 +20,6 @@ const endings: Readonly<Partial<Record<ExportFormat, string>>> = {
   systemd: 'conf',
   powershell: 'ps1',
 };
-/** A browser reads the content some time after the click. */
-const urlLifetimeMs = 10_000;
-
-function saveFile(name: string, text: string): void {
-  // With a type of text, a browser would add `.txt` to the name.
-  const href = URL.createObjectURL(new Blob([text], { type: 'application/octet-stream' }));
-  Object.assign(document.createElement('a'), { href, download: name }).click();
-  setTimeout(() => URL.revokeObjectURL(href), urlLifetimeMs);
-}
 
 export function DownloadDialog({ seen: { name, variables } }: { readonly seen: Shown }): ReactNode {
   const noReveal = useMissingRight()('reveal', name);

@@ -34,14 +34,23 @@ export function noLogin(mode: 'open' | 'unavailable'): Login {
   return { actions: {}, stateOf: () => ({ mode, loggedIn: mode === 'open', issuers: [] }), credentialsOf: () => null };
 }
 
-/** `POST /login/ACTION`. The console uses `cluster` in the commands that it proposes. */
-export function loginRoute(login: Login, cluster: { readonly tls: boolean; readonly endpoint: string }): Route {
+/** How a client reaches the cluster. The console uses it in the commands that it proposes. */
+interface ClusterAccess {
+  readonly tls: boolean;
+  readonly endpoint: string;
+  /** The present certificates of the CAs that sign those of the members, as PEM. Empty if they are unknown. */
+  readonly ca: () => string;
+}
+
+/** `POST /login/ACTION`. */
+export function loginRoute(login: Login, cluster: ClusterAccess): Route {
   const state: LoginAction = async (exchange) => {
     const found = await login.stateOf(exchange);
     return { ...found, tls: cluster.tls, ...(found.loggedIn && { endpoint: cluster.endpoint }) };
   };
+  const ca: LoginAction = async (exchange) => ({ pem: (await login.stateOf(exchange)).loggedIn ? cluster.ca() : '' });
   const actions = new Map(
-    Object.entries<LoginAction>({ ...login.actions, state }).map(([name, action]) => [`/login/${name}`, action]),
+    Object.entries<LoginAction>({ ...login.actions, state, ca }).map(([name, action]) => [`/login/${name}`, action]),
   );
   return {
     name: 'login',

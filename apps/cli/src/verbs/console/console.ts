@@ -7,6 +7,7 @@ import { ClientBackend } from '@env-cli/http-api/client-backend';
 import { refusedError } from '../../errors/cli-error.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
 import { printData, printMessage } from '../../output/io.ts';
+import { readContextFile } from '../../settings/context-files.ts';
 import { withInterruption } from '../backup/interruption.ts';
 
 const host = '127.0.0.1';
@@ -39,7 +40,7 @@ async function serve({ io, settings }: Invocation, { client, port, principal, si
   const listener = new ApiListener({
     routes: [
       methodsRoute(new ClientBackend(client), login),
-      loginRoute(login, { tls: settings.tls !== null, endpoint: settings.endpoint }),
+      loginRoute(login, { tls: settings.tls !== null, endpoint: settings.endpoint, ca: () => caOf(settings) }),
       consoleRoute(),
     ],
     tls: null,
@@ -56,6 +57,12 @@ async function serve({ io, settings }: Invocation, { client, port, principal, si
   } finally {
     await listener.close(0);
   }
+}
+
+/** Only the certificates, because the file can also contain a key. */
+function caOf({ tls }: Invocation['settings']): string {
+  const blocks = readContextFile(tls?.caFile).match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? [];
+  return blocks.map((block) => `${block}\n`).join('');
 }
 
 /** The console continues if the reader of its output has ended. */

@@ -70,7 +70,11 @@ function listenerOf(get: Providers, isReady: () => boolean): ApiListener {
       valuesRoute({ backend, hasTls, historyId, stopping: get(STOPPING) }),
       healthRoute(isReady),
       vaultRoute(backend, hasTls),
-      loginRoute(login, { tls: hasTls, endpoint: showAddress(options['server.advertise'] ?? options['server.listen']) }),
+      loginRoute(login, {
+        tls: hasTls,
+        endpoint: showAddress(options['server.advertise'] ?? options['server.listen']),
+        ca: () => tls?.memberAuthorities.join('') ?? '',
+      }),
       consoleRoute(),
       documentRoute(openapiJson),
     ],
