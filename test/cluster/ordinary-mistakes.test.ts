@@ -36,6 +36,12 @@ const ends = (exitCode: number, message: string | RegExp) => ({
   stderr: typeof message === 'string' ? expect.stringContaining(message) : expect.stringMatching(message),
 });
 
+const valueOf = async (name: string): Promise<string> => (await given(`get ${name} KEY --reveal`)).stdout;
+const eve = (command: string, stdin = ''): Promise<RunResult> => attempt(command, { user: 'eve', stdin });
+const search = (words: string): Promise<RunResult> => attempt(`audit search ${words}`, { user: 'ada' });
+const commandsOf = async (words: string): Promise<string[]> =>
+  [...(await search(`--verb reveal ${words}`)).stderr.matchAll(/had the name .* run '(.*)'/g)].map(([, command]) => command!);
+
 beforeAll(async () => {
   await world.start();
   await given(...['eve', 'ada'].map((name) => `certs user ${name} --directory ${world.folder}`));
@@ -93,5 +99,102 @@ describe('times', () => {
     });
     expect(stdout).toContain(name);
     expect(stderr).toContain(`(${dayAfter(0)} 00:00:00${offset})`);
+  });
+});
+
+describe('empty values and placeholders', () => {
+  beforeAll(async () => {
+    await given('create shop/key --secret KEY=example-key', 'link grant shop/key shop/', 'create shop/child --parents shop/key');
+  });
+
+  test.each([
+    ['an empty pipe', 'shop/key --secret KEY=-', ''],
+    ['a line end', 'shop/key KEY=-', '\r\n'],
+    ['several line ends', 'shop/key KEY=-', '\n\n'],
+    ['an empty file', 'shop/key KEY=@/dev/null', ''],
+    ['an unset variable of the shell', 'shop/key OTHER=1 KEY=', ''],
+    ['an empty template', 'shop/key --template KEY=', ''],
+    ['an empty schedule', 'shop/key KEY= --at 1h', ''],
+    ['an empty override', 'shop/child KEY=-', ''],
+    ['a placeholder', 'shop/key KEY=-', '[SENSITIVE]\n'],
+  ])('%s does not replace a secret', async (_what, words, stdin) => {
+    expect(await eve(`set ${words}`, stdin)).toMatchObject(ends(1, /KEY.*Nothing was written.*add --allow-empty/));
+    expect(await valueOf('shop/child')).toBe('example-key\n');
+  });
+
+  test('--allow-empty empties a secret, and an empty value that replaces no secret gets at most a warning', async () => {
+    await given('create shop/empty --secret KEY=example-key');
+    expect(await eve('set shop/empty KEY=- --allow-empty')).toMatchObject(ends(0, /^shop.empty is at revision \d+\.\n$/));
+    expect(await valueOf('shop/empty')).toBe('\n');
+    expect(await given('set shop/empty KEY= PLAIN=')).toMatchObject(ends(0, /^shop.empty is at revision \d+\.\n$/));
+    for (const command of ['set shop/empty NEW=-', 'create shop/new --secret NEW=', 'set shop/newer NEW=- --create'])
+      expect(await eve(command)).toMatchObject(ends(0, 'Warning: the input for NEW is empty'));
+  });
+
+  test('an editor empties a secret only with --allow-empty, and no placeholder is sealed', async () => {
+    await given('create shop/edited --secret KEY=example-key');
+    const env = { EDITOR: 'sed -i s/example-key//' };
+    expect(await attempt('edit shop/edited --reveal', { env })).toMatchObject(ends(1, /KEY would become empty.*--allow-empty/));
+    expect(await valueOf('shop/edited')).toBe('example-key\n');
+    expect(await attempt('edit shop/edited --reveal --allow-empty', { env })).toMatchObject(ends(0, 'is at revision'));
+    for (const stdin of ['\n\n', '[SENSITIVE]'])
+      expect(await eve('seal shop/key KEY', stdin)).toMatchObject(ends(1, 'Check the file'));
+  });
+});
+
+test('a value that is set again without --for stays after the end of the temporary one', async () => {
+  await given('create pool POOL_SIZE=10', 'set pool POOL_SIZE=40 --for 1h');
+  expect(await given('set pool POOL_SIZE=40')).toMatchObject(ends(0, 'has cancelled the return of POOL_SIZE'));
+  expect((await world.admin.requests.temporaryValues({ scope: 'pool' }).pages().next()).value?.items ?? []).toEqual([]);
+});
+
+describe('searches of the audit log', () => {
+  beforeAll(async () => {
+    await given('create bank/prod --secret KEY=example-key', 'get bank/prod KEY --reveal', 'create vault A=1 -n other');
+  });
+
+  test.each([
+    ['--verb reveal --environment bank --since 1h', 'There are records of the folder bank/ (with the slash).'],
+    ['--environment Bank/*', 'There are records of the folder bank/ (with the slash).'],
+    ['--environment bank/prod/', 'There are records of the environment bank/prod.'],
+    ['--environment bank/prd', 'There are records of the environment bank/prod.'],
+    ['--environment bnak/x/', 'No event matches for bnak/x/ in the namespace default.'],
+    ['--environment vault', 'There are records of the environment vault in the namespace other.'],
+    ['--environment /', 'To search all environments, name none.'],
+    ['--who admn --verb reveal', 'There are records of the principal admin.'],
+    ['--who Admin', 'There are records of the principal admin.'],
+    ['--who group:leads', 'no group or pattern'],
+    ['--verb revael', 'No record can have the verb revael. The verbs are'],
+    ['--verb read --environment bank/prod', 'A read of a secret has the verb reveal.'],
+    ['--since 2026-03-01 --until 2026-03-01', 'one day needs the next date'],
+  ])('the empty search %s says why it can be empty', async (words, message) => {
+    expect(await search(words)).toMatchObject({ ...ends(0, message), stdout: '' });
+  });
+
+  test('a search with results, and one that is rightly empty, propose nothing', async () => {
+    expect(await search('--verb reveal --environment bank/')).toMatchObject({
+      stdout: expect.stringContaining('KEY'),
+      stderr: '',
+    });
+    expect((await search('--who eve --environment bank/prod')).stderr).toBe(
+      'No event matches for bank/prod in the namespace default.\n',
+    );
+  });
+
+  test('a search names each earlier name with a command that finds its reads, unless the move was before its time', async () => {
+    await given('move bank/prod bank/live', 'move bank/live cash/live', 'set cash/live A=1');
+    const commands = await commandsOf('--environment cash/live --since 1h');
+    expect(commands).toEqual([expect.stringContaining('bank/live'), expect.stringContaining('bank/prod')]);
+    expect((await attempt(commands[1]!, { user: 'ada' })).stdout).toMatch(/admin +reveal +bank.prod @\d+ KEY/);
+    expect(await commandsOf('--environment cash/')).toHaveLength(2);
+    expect(await commandsOf('--environment bank/')).toEqual([]);
+    expect(await commandsOf('--environment cash/live --since 2099-01-01')).toEqual([]);
+  });
+
+  test('after a compaction, a search says that writes and earlier names can be missing', async () => {
+    const { revision } = await world.admin.environments.set('cash/live', { A: '2' });
+    await given(`cluster compact ${revision} --yes`);
+    expect(await search('--verb write --since 1h')).toMatchObject(ends(0, 'because the history was compacted'));
+    expect(await search('--verb reveal --environment cash/live')).toMatchObject(ends(0, 'If cash/live got its name by a move'));
   });
 });

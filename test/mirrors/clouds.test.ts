@@ -116,6 +116,8 @@ const moto = emulatorOrSkip('moto');
   test('environments of other programs can be changed and deleted', async () => {
     await store.putParameter('/env-cli/theirs/A', '1');
     await store.putParameter('/env-cli/theirs/B', '2');
+    const refused = await cli('update', 'theirs', 'B=[SENSITIVE]', '--aws-ssm');
+    expect(refused).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('--allow-empty') });
     expect(await cli('update', 'theirs', 'A=changed', '--aws-ssm')).toMatchObject({ exitCode: 0 });
     expect(Object.fromEntries(await store.parameters('/env-cli/theirs'))).toEqual({ A: 'changed', B: '2' });
     expect(await cli('delete', 'theirs', '--aws-ssm')).toMatchObject({ exitCode: 0 });

@@ -168,4 +168,30 @@ describeWhere('jobs in the table of variables', chromiumMissing, () => {
     await visitor.choose('Who read this');
     expect(await visitor.page.getByRole('dialog').getAttribute('aria-label')).toBe('Who read KEY of asked');
   });
+
+  test('a blank value or a placeholder replaces a secret only after a confirmation', async () => {
+    await stage.admin.environments.create('guarded', { variables: { KEY: secret('real') } });
+    const visitor = await stage.holder('editor', 'guarded');
+    const question = visitor.page.getByRole('dialog', { name: 'Replace KEY?' });
+    await visitor.edit('KEY', ' ');
+    await question.waitFor();
+    await visitor.inspect('placeholder-question');
+    await visitor.press('Escape');
+    await question.waitFor({ state: 'detached' });
+    await visitor.select('KEY');
+    await visitor.choose('Details');
+    await visitor.fill('Value', '********');
+    await visitor.push('Apply');
+    await visitor.sees('The new value is empty or a placeholder.');
+    await visitor.inspect('placeholder-refused');
+    expect(await visitor.page.getByText('1 pending change').count()).toBe(0);
+    await visitor.tick('Allow an empty value or a placeholder');
+    await visitor.push('Apply');
+    await visitor.save();
+    expect(await stage.stored('guarded')).toEqual({ KEY: 'secret:********' });
+    await visitor.select('KEY');
+    await visitor.paste('[SENSITIVE]');
+    await visitor.push('Replace');
+    await visitor.sees('1 pending change');
+  });
 });

@@ -41,6 +41,10 @@ export function addWriteOptions(command: Command): Command {
     .option('--reason <text>', 'reason for the change, shown in the history');
 }
 
+export function addAllowEmptyOption(command: Command): Command {
+  return command.option('--allow-empty', 'let an empty value or a placeholder replace a secret');
+}
+
 export function addDryRunOption(command: Command): Command {
   return command.option('--dry-run', 'show the changes, and write nothing');
 }

@@ -16,6 +16,7 @@ export const topics: Readonly<Record<string, Topic>> = {
   manual: { title: 'Location of pages such as docs/security.md', text: manualHelp },
   options: { title: 'Connection, namespace and other options of every verb', text: optionsHelp },
   roles: { title: 'Roles for access control, and their rights', text: rolesHelp },
+  times: { title: 'Dates and times in options and files', text: timesHelp },
   values: { title: 'Values from files and from standard input', text: valuesHelp },
   verbs: { title: 'All verbs, with their descriptions', text: verbsHelp },
 };
@@ -95,6 +96,26 @@ Roles for the whole cluster:
 `;
 }
 
+function timesHelp(): string {
+  return `Times of --at, --delete-after, --expires, --since and --until:
+  2027-03-01T09:30Z       a time with its zone: Z, UTC or an offset such as +01:00
+  '2027-03-01 09:30'      local time
+  2027-03-01              midnight in UTC; for --since and --until, local midnight; not for --at
+  09:30                   the next such local time; for --since and --until, the last one
+  7d                      this long after now; for --since and --until, before now
+  never                   no end, for --delete-after and --expires
+
+The units are s, m (minutes), h and d. After a command, a message shows how each time was understood.
+'until' in a file of grants accepts the first three forms, and 'expires' in a manifest the first and the third.
+
+These times are refused:
+  - 12.01.2031 and 1/12/31, because the order of day and month is ambiguous
+  - a day that does not exist
+  - a local time that a change of the clock skips or repeats; add its offset
+  - a past time for --at or --delete-after; --expires gives a warning
+`;
+}
+
 function valuesHelp(): string {
   return `Values of 'set' and 'create':
   NAME=text      the value text
@@ -103,6 +124,9 @@ function valuesHelp(): string {
   NAME=@@text    the value @text
   --secret NAME  asks for the value on a terminal, and does not show it
   --literal      @ and - have no special meaning
+
+An empty value, or a placeholder such as [SENSITIVE], replaces a secret only with --allow-empty. A command that fails
+before a pipe, or an unset variable of the shell, therefore costs no secret.
 
 With --template 'NAME=text', the text can contain references. Other values are never parsed.
   \${NAME}              a variable of the same environment

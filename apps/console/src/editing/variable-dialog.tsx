@@ -1,5 +1,5 @@
 import { type Edit, hasContent, isSecretAfter, keyOf, merged, startOf } from '@env-cli/editing';
-import { variablePattern } from '@env-cli/formats';
+import { losesValue, variablePattern } from '@env-cli/formats';
 import { decodeUtf8, encodeUtf8, isUtf8 } from '@env-cli/support';
 import { VariableType } from '@env-cli/wire/messages';
 import { useMutation } from '@tanstack/react-query';
@@ -26,6 +26,7 @@ import { pending, stage } from './pending.ts';
 const valueBytesMax = 256 * 1024;
 const tooLarge = `A value has at most ${formatBytes(valueBytesMax)}.`;
 export const nameRule = 'A name starts with a letter or _, and contains letters, digits and _ . -';
+export const lossWarning = 'The new value is empty or a placeholder.';
 const templateHint = '${NAME} or ${ENVIRONMENT:NAME} inserts a value, and ${NAME|url} percent-encodes it. $${ is a literal ${.';
 const types = Object.values(VariableType).map((type) => [type, typeName(type)] as const);
 
@@ -78,6 +79,7 @@ export function VariableDialog({
   const total = { base: stored, edit: merged(change?.edit, result) };
   const needsReveal = hasContent(total.edit) ? isTemplate : (edit.secret === false && stored?.secret) || edit.type !== undefined;
   const expireSeconds = variableAfter({ ...startOf(first, name ?? ''), ...total })!.expireTime?.seconds;
+  const isLoss = !isGenerated && !keepsValue && losesValue(value, stored);
   const [typedDay, setTypedDay] = useState<string>();
   const lackIn = (each: Shown): string | null =>
     missing('write', each.name) ?? (needsReveal ? missing('reveal', each.name) : null);
@@ -89,6 +91,7 @@ export function VariableDialog({
     const taken = starts.find((start) => name === undefined && (start.base !== undefined || pending.get().has(keyOf(start))));
     if (!variablePattern.test(variable)) throw new FieldError('Name', nameRule);
     if (encodeUtf8(value).length > valueBytesMax) throw new FieldError('value', tooLarge);
+    if (isLoss && fields('loss') === '') throw new FieldError('value', lossWarning);
     if (targets.length === 0) throw new Error('Choose at least one environment.');
     if (taken)
       throw new FieldError('Name', `${taken.environment} already has ${variable}. Edit that variable, or choose another name.`);
@@ -132,6 +135,7 @@ export function VariableDialog({
           )}
         </Field>
       )}
+      {isLoss && <Checkbox label="Allow an empty value or a placeholder" name="loss" />}
       <div className="line">
         <div className="grow">
           <Checkbox
@@ -182,6 +186,7 @@ export function VariableDialog({
         <Input
           label="Expires (UTC)"
           type="date"
+          hint={expireSeconds && expireSeconds * 1000n < Date.now() ? 'This day has already begun.' : ''}
           min="1970-01-02"
           max="9999-12-31"
           value={typedDay ?? (expireSeconds ? formatDay(expireSeconds) : '')}

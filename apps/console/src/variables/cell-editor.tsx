@@ -3,7 +3,8 @@ import { type KeyboardEvent, type ReactNode, useEffect, useEffectEvent, useRef, 
 import { hasCommandKey } from '../base/browser-state.ts';
 import { scrollToOverlay } from '../controls/grid.tsx';
 import { ValueField } from '../values/value-field.tsx';
-import { type Cell, stageValue } from './cell.ts';
+import type { Cell } from './cell.ts';
+import { enterValue } from './entered-value.tsx';
 
 const linesShownMax = 10;
 
@@ -25,7 +26,7 @@ export function CellEditor({ cell, row, revealed, onEnd }: CellEditorProps): Rea
     if (hasEnded.current) return;
     hasEnded.current = true;
     const keepsSecret = variable?.secret === true && value === '';
-    if (keepsInput && value !== initial && !keepsSecret) stageValue(cell, row, value);
+    if (keepsInput && value !== initial && !keepsSecret) enterValue(cell, row, value);
     onEnd(returnsFocus);
   };
   // The screen can close without a blur, for example by the back button.

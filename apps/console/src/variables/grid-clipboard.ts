@@ -7,7 +7,8 @@ import { nameIn } from '../base/place.ts';
 import { type Action, perform } from '../controls/menu.tsx';
 import { announce } from '../controls/notice.tsx';
 import { openImport, pastedFiles } from '../editing/import-dialog.tsx';
-import { type Cell, stageValue } from './cell.ts';
+import type { Cell } from './cell.ts';
+import { enterValue } from './entered-value.tsx';
 
 interface ActiveCell {
   readonly cell: Cell;
@@ -31,12 +32,12 @@ export function useGridClipboard(grid: RefObject<HTMLElement | null>, { cell, ro
     event.preventDefault();
     const text = event.clipboardData!.files.length > 0 ? '' : event.clipboardData!.getData('text/plain');
     const { blocked } = actions[0]!;
-    const take = text === '' || blocked || cell.variable?.template ? null : () => stageValue(cell, row, text);
+    const take = text === '' || blocked || cell.variable?.template ? null : () => enterValue(cell, row, text);
     if (!isOneValue(text, { isForCell: true }))
       openImport(pastedFiles(event), place, { environment: cell.environment.name, name: cell.name, take });
     else if (cell.variable?.template) announce(`${cell.name} is a template. Press Enter to edit it.`);
     else if (blocked) announce(blocked);
-    else stageValue(cell, row, text);
+    else enterValue(cell, row, text);
   };
   // This precedes the import of lines that are pasted anywhere.
   useWindowEvent('paste', onPaste, { capture: true });

@@ -1,4 +1,5 @@
-import type { Client, CloudPlace, CloudUpdates } from '@env-cli/client';
+import type { Client, CloudPlace } from '@env-cli/client';
+import { losesValue, placeholderOf } from '@env-cli/formats';
 import { shellWord } from '@env-cli/support';
 
 import { readAssignments } from '../../arguments/assignments.ts';
@@ -6,13 +7,16 @@ import { usageError } from '../../errors/cli-error.ts';
 import { withClient, type Invocation } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { printMessage } from '../../output/io.ts';
+import { type EmptyFlags, lossError } from '../environments/empty-values.ts';
 import { type PlaceFlags, placeOf } from './place.ts';
 
-export interface ChangeFlags extends PlaceFlags {
+export interface ChangeFlags extends PlaceFlags, EmptyFlags {
   readonly plain?: boolean;
   readonly unset?: readonly string[];
   readonly ifVersion?: string;
 }
+
+type NewValues = Readonly<Record<string, { readonly value: string; readonly plain: boolean }>>;
 
 /** `env-cli cloud create ENVIRONMENT NAME=value…`. */
 export async function create(
@@ -40,9 +44,10 @@ export async function update(
   if (assignments.length === 0 && unset.length === 0) throw usageError('there is nothing to change. Use NAME=value or --unset');
   const set = await updatesOf(invocation, assignments, flags);
   invocation.attempt = attemptOf(name);
-  const response = await withClient(invocation, async (client) =>
-    client.clouds.update(place, name, { set, unset }, { version: await versionOf(client, place, name, flags) }),
-  );
+  const response = await withClient(invocation, async (client) => {
+    if (flags.allowEmpty !== true) await refuseLosses(client, place, name, set);
+    return await client.clouds.update(place, name, { set, unset }, { version: await versionOf(client, place, name, flags) });
+  });
   if (!(await printAsData(invocation, response))) await printMessage(invocation.io, `${name} was changed in the store.`);
 }
 
@@ -56,13 +61,18 @@ export async function remove(invocation: Invocation, name: string, flags: Change
   if (!(await printAsData(invocation, response))) await printMessage(invocation.io, `${name} was deleted from the store.`);
 }
 
-async function updatesOf(
-  { io }: Invocation,
-  assignments: readonly string[],
-  { plain = false }: ChangeFlags,
-): Promise<CloudUpdates> {
+async function updatesOf({ io }: Invocation, assignments: readonly string[], { plain = false }: ChangeFlags): Promise<NewValues> {
   const values = await readAssignments(assignments, io, { literal: false });
   return Object.fromEntries(Object.entries(values).map(([name, value]) => [name, { value, plain }]));
+}
+
+async function refuseLosses(client: Client, place: CloudPlace, environment: string, set: NewValues): Promise<void> {
+  if (Object.values(set).every(({ value }) => placeholderOf(value) === null)) return;
+  const { variables } = await client.clouds.get(place, environment);
+  const losses = variables
+    .filter((each) => Object.hasOwn(set, each.name) && losesValue(set[each.name]!.value, each))
+    .map(({ name }) => ({ name, isEmpty: placeholderOf(set[name]!.value) === 'empty', isCertain: true }));
+  if (losses.length > 0) throw lossError(environment, losses);
 }
 
 async function versionOf(client: Client, place: CloudPlace, name: string, { ifVersion }: ChangeFlags): Promise<string> {

@@ -4,7 +4,13 @@ import { parseDurationMs } from '@env-cli/support';
 import { Argument, InvalidArgumentError, type Command } from 'commander';
 
 import { durationArgument, namesArgument } from '../../arguments/argument-parsers.ts';
-import { addExamples, addOutputOption, addRevealOption, addYesOption } from '../../arguments/command-options.ts';
+import {
+  addAllowEmptyOption,
+  addExamples,
+  addOutputOption,
+  addRevealOption,
+  addYesOption,
+} from '../../arguments/command-options.ts';
 import { applyAlias } from '../../arguments/released-spellings.ts';
 import { confirmDeletion, type ConfirmFlags } from '../../arguments/confirm.ts';
 import { setAction, type ProgramState } from '../../verb-action.ts';
@@ -92,7 +98,7 @@ export function addCloudVerbs(program: Command, state: ProgramState): void {
     .command('update <environment> [assignments...]')
     .description('Set or remove variables of an environment that no mirror owns; other variables stay');
   addExamples(
-    addVersionOption(addPlaceOptions(addOutputOption(update)))
+    addVersionOption(addPlaceOptions(addOutputOption(addAllowEmptyOption(update))))
       .option('--unset <names>', 'remove these variables: A,B,C', namesArgument)
       .option('--plain', 'allow the store to keep new variables unencrypted'),
     [

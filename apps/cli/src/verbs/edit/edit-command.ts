@@ -1,6 +1,7 @@
 import { Option, type Command } from 'commander';
 
 import {
+  addAllowEmptyOption,
   addDryRunOption,
   addExamples,
   addOutputOption,
@@ -12,7 +13,7 @@ import type { EditFlags } from './edit.ts';
 
 export function addEditVerb(program: Command, state: ProgramState): void {
   const edit = program.command('edit <environment>').description('Change an environment in your editor');
-  addOutputOption(addWaitOption(addRevealOption(edit)))
+  addOutputOption(addWaitOption(addRevealOption(addAllowEmptyOption(edit))))
     .addOption(
       new Option('--format <format>', 'dotenv: only the variables; yaml: also labels, description, templates, types and comments')
         .choices(['dotenv', 'yaml'])

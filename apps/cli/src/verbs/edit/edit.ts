@@ -3,6 +3,8 @@ import type { Client, EnvCliError, Environment, Operation, Reason, WriteAnswer }
 import { ProtectedError, refusedError } from '../../errors/cli-error.ts';
 import { writtenRevision } from '../../output/written-revision.ts';
 import { printDryRun } from '../environments/dry-run.ts';
+import type { EmptyFlags } from '../environments/empty-values.ts';
+import { formatLosses, guardOf } from '../import/value-guard.ts';
 import { afterEdit, mergeEdit, type EditConflict, type MergedEdit } from './edit-merge.ts';
 import {
   EditError,
@@ -23,7 +25,7 @@ import { printMessage } from '../../output/io.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { printSubmission, submits } from '../requests/submission.ts';
 
-export interface EditFlags extends WaitFlags {
+export interface EditFlags extends WaitFlags, EmptyFlags {
   readonly format: EditFormat;
   readonly create?: boolean;
   readonly reason?: string;
@@ -147,6 +149,11 @@ async function write({ invocation, environment, flags, before: first }: EditSess
   if (operations.length === 0) return null;
   const options = { ...(flags.reason === undefined ? {} : { reason: flags.reason }), ...writeModeOf(flags) };
   return await withClient(invocation, async (client) => {
+    for (const operation of flags.allowEmpty === true ? [] : operations) {
+      const { losses = [] } = operation.kind === 'set' ? await guardOf(client, environment, before, operation.variables) : {};
+      if (losses.length > 0)
+        throw new EditError(null, `${formatLosses(environment, losses)}. Write a real value, or run edit with --allow-empty`);
+    }
     for (let merges = 0; ; merges++) {
       const revision = before?.modifyRevision ?? 0;
       invocation.attempt = { environment, ifRevision: revision };

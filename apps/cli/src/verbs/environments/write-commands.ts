@@ -8,6 +8,7 @@ import {
   requiredRevisionArgument,
 } from '../../arguments/argument-parsers.ts';
 import {
+  addAllowEmptyOption,
   addDryRunOption,
   addExamples,
   addOutputOption,
@@ -206,7 +207,7 @@ function deleteAfterOption(): Option {
 }
 
 function addValueOptions(command: Command): Command {
-  return addPropertyOptions(command)
+  return addAllowEmptyOption(addPropertyOptions(command))
     .option('--literal', 'give @ and - no special meaning in values')
     .option('--template <assignment>', "set a value with references: 'URL=https://${HOST}/'; can be repeated", repeatedArgument)
     .option(

@@ -20,6 +20,7 @@ import { expiryChangeOf } from '../lifecycle/expiry.ts';
 import { warnOfLostOverrides } from '../links/lost-overrides.ts';
 import { printSubmission, submits } from '../requests/submission.ts';
 import { printDryRun } from './dry-run.ts';
+import { type EmptyFlags, refuseLosses, warnOfEmptyValues } from './empty-values.ts';
 import { generatedValues } from './generated-values.ts';
 import { endWrite, type WaitFlags, writeModeOf } from './mirror-wait.ts';
 import { SecretMarksHint } from './secret-marks-hint.ts';
@@ -36,7 +37,7 @@ export interface PropertyFlags {
   readonly expires?: Date | null;
 }
 
-export interface SetFlags extends WriteFlags, PropertyFlags {
+export interface SetFlags extends WriteFlags, PropertyFlags, EmptyFlags {
   readonly create?: boolean;
   readonly literal?: boolean;
   readonly generate?: readonly string[];
@@ -76,6 +77,7 @@ export async function set(
   const hint = new SecretMarksHint(invocation);
   hint.add(environment, variables);
   await withClient(invocation, async (client) => {
+    await refuseLosses(client, environment, variables, flags);
     const expiry = await expiryChangeOf(client, environment, flags);
     const { ifRevision: _revision, createIfAbsent = false, ...options } = setOptions({ ...flags, returns: 'cancel' });
     const response = await client.environments.write(
@@ -96,6 +98,7 @@ export async function set(
       hint.print(client),
     );
   });
+  await warnOfEmptyValues(invocation, assignments, variables, flags);
 }
 
 /** `env-cli unset ENVIRONMENT NAME…`. */
@@ -152,6 +155,7 @@ export async function create(
       },
     );
   });
+  await warnOfEmptyValues(invocation, assignments, variables, flags);
 }
 
 /** `env-cli delete ENVIRONMENT`. */

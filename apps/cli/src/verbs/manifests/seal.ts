@@ -1,6 +1,7 @@
 import { ReadStream } from 'node:tty';
 
 import { seal } from '@env-cli/client';
+import { placeholderOf } from '@env-cli/formats';
 
 import { readValueFrom } from '../../arguments/assignments.ts';
 import { promptHidden } from '../../arguments/hidden-prompt.ts';
@@ -41,7 +42,12 @@ export async function sealValue(invocation: Invocation, operands: readonly strin
   if (!variableRule.pattern.test(variable)) throw usageError(`the name of the variable must be ${variableRule.allowed}`);
   const publicKey = await publicKeyOf(invocation, flags);
   const value = await valueOf(invocation.io, variable, flags.fromFile);
-  if (value === '') throw refusedError('the value is empty. Check the file or the program that it comes from.');
+  const placeholder = placeholderOf(value);
+  // `apply` cannot see a sealed value, so only this check keeps it from replacing a secret.
+  if (placeholder === 'empty' || placeholder === 'hidden')
+    throw refusedError(
+      `the value is ${placeholder === 'empty' ? 'empty' : 'a placeholder'}. Check the file or the program that it comes from.`,
+    );
   if (value.includes('\0'))
     throw refusedError('the value contains a zero byte. Save it as UTF-8, or encode binary data as base64.');
   if (Buffer.byteLength(value) > valueBytesMax)
