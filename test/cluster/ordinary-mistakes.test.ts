@@ -131,6 +131,11 @@ describe('empty values and placeholders', () => {
       expect(await eve(command)).toMatchObject(ends(0, 'Warning: the input for NEW is empty'));
   });
 
+  test.each(['--keys', '--issuer-ca'])('an empty file for %s of an issuer is refused', async (option) => {
+    const command = `issuer create corp --url https://127.0.0.1 --audience env-cli ${option} /dev/null`;
+    expect(await attempt(command)).toMatchObject(ends(1, '/dev/null is empty'));
+  });
+
   test('an editor empties a secret only with --allow-empty, and no placeholder is sealed', async () => {
     await given('create shop/edited --secret KEY=example-key');
     const env = { EDITOR: 'sed -i s/example-key//' };

@@ -41,7 +41,6 @@ describeWhere('tokens, grants and proposals in the console', chromiumMissing, ()
       const token = await copied(visitor, 'Copy the token');
       const command = await copied(visitor, 'Copy the command');
       expect(command).toContain(`env-cli run ${name} --mask -- npm start`);
-      await visitor.inspect('token-created');
       const [ca] = await Promise.all([visitor.page.waitForEvent('download'), visitor.push('Download ca.pem')]);
       expect(readFileSync(await ca.path(), 'utf8')).toBe(readFileSync(stage.site.adminEnv['ENV_CLI_CA']!, 'utf8'));
       expect(await visitor.page.getByText('require client certificates').count()).toBe(0);
@@ -74,6 +73,8 @@ describeWhere('tokens, grants and proposals in the console', chromiumMissing, ()
       const [file] = await Promise.all([visitor.page.waitForEvent('download'), visitor.push('Download ca.pem')]);
       expect(readFileSync(await file.path(), 'utf8')).toBe(ca);
       await visitor.sees('no client can connect with a token alone');
+      // No screenshot may contain a token.
+      await visitor.page.getByText(/^envcli_/).evaluate((code) => code.replaceChildren('TOKEN'));
       await visitor.inspect('token-needs-certificate');
     } finally {
       interruption.abort();

@@ -85,7 +85,7 @@ describeWhere('the readers of a secret in the console', chromiumMissing, () => {
     const [administrator, maintainer] = [await stage.person('/'), await stage.holder('maintainer', 'shop/')];
     for (const visitor of [administrator, maintainer]) await showReaders(visitor, 'shop/app');
     const readers = administrator.page.getByRole('group', { name: 'Readers' });
-    await readers.getByRole('row', { name: /old\/key by a name that no longer exists in old\/app/ }).waitFor();
+    await readers.getByRole('row', { name: /old\/key in old\/app, as KEY, which can be its earlier name 1/ }).waitFor();
     expect(await readers.textContent()).not.toContain('old/kept');
     await administrator.inspect('readers-after-move');
     await maintainer.sees('Reads under the earlier name old/app are missing. You need the role maintainer for old/app');

@@ -176,7 +176,7 @@ function CreatedToken({
     <Dialog title="Copy the token now">
       <CertificateWarning />
       <p>
-        Store it as the secret <code>ENV_CLI_TOKEN</code> of your CI system. It cannot be read again.
+        Store the token as the secret <code>ENV_CLI_TOKEN</code> of your CI system. It cannot be read again.
       </p>
       <Command label="Copy the token">{token}</Command>
       <p>

@@ -31,14 +31,13 @@ interface Reader {
   readonly count: bigint;
   readonly last: Timestamp;
   readonly address: string;
-  /** The newest revision that it has read. 0 for a read through a dependent. */
+  /** The newest revision that it has read. 0 for a read through a dependent, or under an earlier name. */
   readonly revision: bigint;
 }
 
-function wayOf({ object, variables }: AuditRecord, variable: string): string {
+function wayOf({ object, variables }: AuditRecord): string {
   if (object === 'through') return 'through a dependent';
-  if (variables.length === 0) return object || 'with the whole environment';
-  return variables.includes(variable) ? 'by its name' : 'by a name that no longer exists';
+  return object || (variables.length > 0 ? 'by its name' : 'with the whole environment');
 }
 
 type MissingRight = ReturnType<typeof useMissingRight>;
@@ -48,11 +47,14 @@ async function findReaders({ environment, variable }: Secret, hours: number, mis
   const present = (await readEnvironments([environment]))[0]!.variables;
   let isCut = false;
   const add = (record: AuditRecord, name: string): void => {
-    const { principal, variables, address, revision, count, until } = record;
+    const { principal, variables, address, count, until } = record;
     // A name that no longer exists can be that of the secret before a rename.
-    if (record.reason !== '' || (variables.length > 0 && variables.every((each) => each !== variable && present.has(each))))
-      return;
-    const way = wayOf(record, variable) + (name === environment ? '' : ` in ${name}`);
+    const isDirect = variables.length === 0 || variables.includes(variable);
+    const former = isDirect ? undefined : variables.find((each) => !present.has(each));
+    if (record.reason !== '' || !(isDirect || former)) return;
+    const way = (name === environment ? '' : `in ${name}, `) + (former ? `as ${former}, which can be its earlier name` : wayOf(record));
+    // A move or a rename is a change that keeps the value.
+    const revision = former || name !== environment ? 0n : record.revision;
     const known = readers.get(`${principal} ${way}`);
     if (known === undefined && readers.size === readersMax) isCut = true;
     else

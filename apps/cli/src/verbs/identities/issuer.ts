@@ -104,7 +104,10 @@ function tokenAgeDefaultS({ clientId = '', scope = [] }: IssuerFlags): number {
 
 function textOf(path: string): string {
   try {
-    return readFileWithin(path, inputLimits.credential).toString();
+    const text = readFileWithin(path, inputLimits.credential).toString();
+    // The cluster would take it for an omitted option, and trust more than the user intends.
+    if (text.trim() === '') throw refusedError(`${path} is empty. Check the command that has written it, or omit the option`);
+    return text;
   } catch (error) {
     throw error instanceof CliError ? error : refusedError(`cannot read ${path}: ${(error as NodeJS.ErrnoException).code}`);
   }
