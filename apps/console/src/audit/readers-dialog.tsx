@@ -52,7 +52,8 @@ async function findReaders({ environment, variable }: Secret, hours: number, mis
     const isDirect = variables.length === 0 || variables.includes(variable);
     const former = isDirect ? undefined : variables.find((each) => !present.has(each));
     if (record.reason !== '' || !(isDirect || former)) return;
-    const way = (name === environment ? '' : `in ${name}, `) + (former ? `as ${former}, which can be its earlier name` : wayOf(record));
+    const way =
+      (name === environment ? '' : `in ${name}, `) + (former ? `as ${former}, which can be its earlier name` : wayOf(record));
     // A move or a rename is a change that keeps the value.
     const revision = former || name !== environment ? 0n : record.revision;
     const known = readers.get(`${principal} ${way}`);

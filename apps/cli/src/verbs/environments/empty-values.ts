@@ -1,10 +1,11 @@
-import type { Client, Environment, Updates } from '@env-cli/client';
+import type { Client, Updates } from '@env-cli/client';
 import { placeholderOf } from '@env-cli/formats';
 
 import { refusedError } from '../../errors/cli-error.ts';
 import type { Invocation } from '../../invocation.ts';
 import { printMessage } from '../../output/io.ts';
 import { oneLine } from '../../output/text.ts';
+import { readIfAllowed } from '../import/kept-values.ts';
 import { formatLosses, guardOf, type Loss, placeholdersOf } from '../import/value-guard.ts';
 
 export interface EmptyFlags {
@@ -14,9 +15,8 @@ export interface EmptyFlags {
 /** Refuses empty values and placeholders that would replace secrets. Reads the environment only if there is such a value. */
 export async function refuseLosses(client: Client, environment: string, variables: Updates, flags: EmptyFlags): Promise<void> {
   if (flags.allowEmpty === true || placeholdersOf(variables).size === 0) return;
-  const present: Environment | undefined = (await client.environments.batchGet([environment], { view: 'masked' }))
-    .environments[0];
-  const { losses } = await guardOf(client, environment, present ?? null, variables);
+  const present = await readIfAllowed(client, environment, 'masked');
+  const { losses } = await guardOf(client, environment, present, variables);
   if (losses.length > 0) throw lossError(environment, losses);
 }
 
