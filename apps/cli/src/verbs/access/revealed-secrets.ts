@@ -42,8 +42,9 @@ export async function secretsRevealedBy(client: Client, principal: string): Prom
   const [all, gaps] = [new Map<string, Reads>(), new Set<string>()];
   const environments: RevealedEnvironment[] = [];
   try {
-    for await (const { records, missingMembers } of client.access.audit({ principal, verb: 'reveal' })) {
+    for await (const { records, missingMembers, gaps: missing } of client.access.audit({ principal, verb: 'reveal' })) {
       for (const member of missingMembers) gaps.add(`member ${member} has not responded`);
+      for (const gap of missing) gaps.add(gap.replace(/^./, (first) => first.toLowerCase()).replace(/\.$/, ''));
       for (const { namespace, environments: names, outcome, until, variables, object, firstRevision, revision } of records) {
         const [environment] = names;
         if (outcome !== 'allowed' || environment === undefined) continue;
