@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect } from '@jest/globals';
 
 import { run, type RunOptions, type RunResult } from '../../apps/cli/src/testing/run-program.ts';
-import { LocalCluster } from '../support/cluster.ts';
+import { type ClusterOptions, LocalCluster } from '../support/cluster.ts';
 import { restoreInto } from '../support/restore.ts';
 
 export const folder = mkdtempSync(join(tmpdir(), 'env-cli-approvals-'));
@@ -61,14 +61,14 @@ export function file(name: string, text: string, mode = 0o600): string {
 }
 
 /** Gives the suite a cluster with access control, and with the users root, lea, leo, dev and robot. */
-export function useApprovalCluster(memberCount: number): void {
+export function useApprovalCluster(memberCount: number, optionsOf: () => ClusterOptions = () => ({})): void {
   beforeAll(async () => {
     for (const words of [
       ['create', certs, '--members', String(memberCount), '--user', 'root'],
       ['user', 'lea', 'leo', 'dev', 'robot', '--directory', certs],
     ])
       assert.equal((await run(['certs', ...words], { env: { HOME: folder }, now: () => new Date() })).exitCode, 0);
-    cluster = await LocalCluster.start({ memberCount, memberFlags });
+    cluster = await LocalCluster.start({ ...optionsOf(), memberCount, memberFlags });
     for (const command of [
       `set payments/prod POOL_SIZE=10 OLD=1 --create`,
       `set payments/prod TOKEN=tiger --secret`,

@@ -57,3 +57,21 @@ export function managedBy({ name }: Manager): Hold {
     `it is managed by ${name}, so the mirror does not change it: unset its variables, or update the mirror with --adopt-managed`,
   );
 }
+
+const outranked = 'has the same place at the target and needs more approvals, so the mirror changes nothing there for this one';
+const toDeliver = 'Use another name, or ask an administrator to protect this one in the same way';
+const toWithdraw = 'To remove its variables, ask an administrator to protect its name in the same way';
+
+/** Why a mirror changes nothing for an environment that meets a protected one. */
+export function outrankedReason(superior: string, kind: 'deliver' | 'withdraw'): string {
+  return `the protected environment ${superior} ${outranked}. ${kind === 'deliver' ? toDeliver : toWithdraw}`;
+}
+
+/** An {@link outrankedReason} without names, for any reader of the environment. Null for another reason. */
+export function outrankedSummaryOf(reason: string): string | null {
+  if (!reason.includes(outranked)) return null;
+  return `a protected environment ${outranked}. ${reason.includes(toWithdraw) ? toWithdraw : toDeliver}`;
+}
+
+export const protectedLeftoverReason =
+  'it belongs to a protected environment that the mirror does not select: select it, or remove the object at the target';

@@ -49,7 +49,16 @@ export {
   problemOf,
   type StepResult,
 } from './outcome.ts';
-export type { Hold } from './holds.ts';
+export { type Hold, outrankedReason, outrankedSummaryOf, protectedLeftoverReason } from './holds.ts';
+export { type MirrorChange, protectedAffectedBy } from './protected-deliveries.ts';
+export {
+  isFolderScope,
+  type NameRange,
+  type ProtectedScope,
+  scopesOver,
+  selectablePart,
+  trackedNames,
+} from './protected-scopes.ts';
 export { plan, type Plan, type PlanAction, type PlanItem, type PlanRequest, type Step } from './plan.ts';
 export { defaultRetryPolicy, type Failure, type FailureClass, isRetried, type RetryPolicy } from './retry.ts';
 export { formatLabelSelector, type LabelRequirement, type LabelSelector, matchesLabels } from './selector.ts';

@@ -79,6 +79,10 @@ export class MirrorState {
     return this.#mirrors.size === 0;
   }
 
+  get(namespace: string, name: string): MirrorRow | null {
+    return this.#mirrors.get(namespace, name);
+  }
+
   /**
    * The outbox rows that a change of an environment requires. `before` and `after` return null if the environment does not exist.
    */

@@ -60,4 +60,6 @@ export interface ObservedTarget {
   readonly keys: readonly ObservedKey[];
   /** The workloads of the environment that do not exist. Absent if there are none. */
   readonly missingWorkloads?: readonly string[];
+  /** The stamps of other environments and mirrors in the workloads of the environment. */
+  readonly sharers?: readonly Stamp[];
 }

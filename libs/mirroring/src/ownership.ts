@@ -15,6 +15,8 @@ export interface Claim {
   readonly ownerlessKeys?: ReadonlySet<string>;
   /** Keys whose stamp has no origin, but which the mirror has created according to the store. */
   readonly createdKeys?: ReadonlySet<string>;
+  /** Keys of this mirror for an environment that needs fewer approvals. The writer takes them over. */
+  readonly yieldedKeys?: ReadonlySet<string>;
 }
 
 /** Who owns a key at the target. */
@@ -27,7 +29,7 @@ export type Ownership =
   | 'ours'
   /** The mirror owns the key, but another program changed or removed it. */
   | 'changed'
-  /** The mirror of an earlier home wrote the key. A difference is not drift, and the key needs a stamp of this home. */
+  /** The key is one of an earlier home, or was yielded. A difference is not drift, and the key needs a new stamp. */
   | 'inherited'
   /** The key has no stamp, or that of a deleted mirror. */
   | 'unmarked'
@@ -36,10 +38,11 @@ export type Ownership =
 
 export function ownershipOf(
   found: ObservedKey | null,
-  { writer, followsHome, isInherited, ownerlessKeys, driftedKeys }: Claim,
+  { writer, followsHome, isInherited, ownerlessKeys, driftedKeys, yieldedKeys }: Claim,
 ): Ownership {
   const newest = found?.stamps.at(-1);
   if (found === null || newest === undefined) return found === null || found.valueHash === null ? 'absent' : 'unmarked';
+  if (yieldedKeys?.has(found.key)) return 'inherited';
   if (!isOwnFor(found.stamps.at(-1), writer, writer.environment))
     return found.valueHash !== null && ownerlessKeys?.has(found.key) ? 'unmarked' : 'others';
   if (found.stamps.some((stamp) => isOwn(stamp, writer) && stamp.valueHash === found.valueHash)) return 'ours';

@@ -91,6 +91,8 @@ export interface PlanRequest extends Claim {
   readonly hasDelivered?: boolean;
   /** The keys of all variables that the environment has had since that delivery, or else since the creation of the mirror. */
   readonly recentKeys?: ReadonlySet<string>;
+  /** Set if a protection forbids each change for this environment. It is the reason in the status. */
+  readonly forbidden?: string;
 }
 
 /** Compares the wanted content with the target, and decides every change of a delivery. Makes no calls. */
@@ -118,7 +120,15 @@ export function plan(request: PlanRequest): Plan {
     if (wantedKeys.has(key.key) || !isOwnFor(key.stamps.at(-1), writer, writer.environment)) continue;
     items.push(planOrphan(request, key, complete));
   }
-  return { kind: 'plan', items: items.toSorted((a, b) => (a.key < b.key ? -1 : a.key > b.key ? 1 : 0)) };
+  const { forbidden } = request;
+  const allowed = forbidden === undefined ? items : items.map((item) => withoutStep(item, wantedKeys.has(item.key), forbidden));
+  return { kind: 'plan', items: allowed.toSorted((a, b) => (a.key < b.key ? -1 : a.key > b.key ? 1 : 0)) };
+}
+
+/** A wanted key is held even if it is current, so that the status warns before the next change. A release changes no value. */
+function withoutStep(item: PlanItem, isWanted: boolean, reason: string): PlanItem {
+  if (!isWanted && (item.step?.kind === 'release' || (item.step === null && item.hold === null))) return item;
+  return { ...item, action: 'foreign', step: null, hold: blocked(reason) };
 }
 
 /** Refuses variables that have the same name at the target. If both were written, one value would be lost. */

@@ -1,15 +1,19 @@
 import {
   type Claim,
   type ObservedKey,
+  type ObservedTarget,
   originOf,
+  outrankedReason,
   plan,
   type Plan,
   type PlanItem,
   type PlanRequest,
+  protectedLeftoverReason,
   type WantedKey,
 } from '@env-cli/mirroring';
 
 import { type DeliveryContext, type Job, SourceUnavailable } from './job.ts';
+import { yieldedKeysOf } from './precedence.ts';
 import { contentHash, type ReadCalls } from './provider.ts';
 import { inStoredForm, withoutExposure } from './stored-form.ts';
 
@@ -48,6 +52,8 @@ async function planRequestOf(context: DeliveryContext, environment: string, job:
   const observed = await provider.read(environment, [...new Set([...wantedNames, ...(unlisted ?? [])])], calls, wanted);
   const claim: Claim = {
     writer,
+    // A scan must not replace an object that programs may use. A change of the protected environment or a retry does.
+    ...(job.cause === 'due' && { yieldedKeys: yieldedKeysOf(observed.keys, writer, job.protections) }),
     ...(mirror.home
       ? { followsHome: true, isInherited: job.isInherited }
       : { ownerlessKeys: await ownerlessKeysOf(context, writer, observed.keys) }),
@@ -70,14 +76,28 @@ async function planRequestOf(context: DeliveryContext, environment: string, job:
       ({ key, content }) => (content.kind === 'value' && content.hash !== adopted.get(key)?.valueHash && adopted.get(key)) || [],
     ),
   );
+  const forbidden = await prohibitionOf(context, environment, job, observed);
   return {
     ...policy,
     ...claim,
+    ...(forbidden !== null && { forbidden }),
     observed,
     recentKeys,
     driftedKeys,
     source: source.kind === 'wanted' ? { kind: 'wanted', keys } : source,
   };
+}
+
+/** Why a protection forbids changes at the target for an environment; null if none does. */
+async function prohibitionOf(
+  { precedence }: DeliveryContext,
+  environment: string,
+  { kind, protections, isProtectedLeftover }: Job,
+  { sharers = [] }: ObservedTarget,
+): Promise<string | null> {
+  if (isProtectedLeftover) return protectedLeftoverReason;
+  const superior = await precedence.superiorOf(environment, protections, sharers).catch(unavailable);
+  return superior === null ? null : outrankedReason(superior, kind);
 }
 
 /** Also renders the keys that can only be written in part. */

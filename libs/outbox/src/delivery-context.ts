@@ -3,7 +3,8 @@ import { encodeUtf8 } from '@env-cli/support';
 
 import type { DeliveryContext } from './job.ts';
 import type { DeliverySnapshot, MirrorRecord } from './ports.ts';
-import { type KeyedHash, type ProviderContext, TargetError } from './provider.ts';
+import { Precedence, yieldsTo } from './precedence.ts';
+import { type CloudProvider, type KeyedHash, type ProviderContext, TargetError } from './provider.ts';
 import { SnapshotQueue } from './snapshot-queue.ts';
 import type { OutboxWorkerOptions } from './worker-options.ts';
 
@@ -24,12 +25,25 @@ export function openDeliveryContext(options: OutboxWorkerOptions, mirror: Mirror
     const mirrors = await source.mirrors().catch(unavailable);
     return mirrors.find((each) => each.namespace === namespace && each.definition.name === other)?.definition ?? null;
   };
-  const provider = open(definition, { owner, hash, earlier, deliveredMs, definitionOf, deliveryOf });
+  // The protections of another cluster are unknown here.
+  const outranks: ProviderContext['outranks'] = async (environment, other) =>
+    [own.clusterId, cluster.clusterId].includes(other.clusterId) &&
+    yieldsTo(other, { ...owner, environment }, await source.protections().catch(unavailable));
+  const provider = open(definition, { owner, hash, earlier, deliveredMs, definitionOf, deliveryOf, outranks });
+  const openOther = (other: MirrorDefinition): CloudProvider | null => {
+    try {
+      return open(other, { owner, hash });
+    } catch (error) {
+      if (error instanceof TargetError) return null;
+      throw error;
+    }
+  };
+  const precedence = new Precedence({ mirror, provider, source, openOther });
 
   const snapshots = new SnapshotQueue(async (environments) =>
     unlessRedefined(definition, await source.snapshots(id, environments)),
   );
-  return { mirror, provider, source, snapshots, imports, hash, cluster };
+  return { mirror, provider, source, snapshots, precedence, imports, hash, cluster };
 }
 
 /** Definitions always have their fields in the same order. */

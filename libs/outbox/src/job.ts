@@ -1,7 +1,8 @@
 import { type Revision, toRevision } from '@env-cli/keyspace';
-import type { Source, WantedContent } from '@env-cli/mirroring';
+import type { ProtectedScope, Source, WantedContent } from '@env-cli/mirroring';
 import { unreachable } from '@env-cli/support';
 
+import type { Precedence } from './precedence.ts';
 import type { DeliverySnapshot, EnvironmentContent, ImportSink, MirrorRecord, OutboxSource } from './ports.ts';
 import {
   type CloudProvider,
@@ -20,6 +21,7 @@ export interface DeliveryContext {
   readonly provider: CloudProvider;
   readonly source: OutboxSource;
   readonly snapshots: SnapshotQueue;
+  readonly precedence: Precedence;
   readonly imports: ImportSink;
   readonly hash: KeyedHash;
   /** The cluster ID and the epoch in the stamps of this cluster. */
@@ -43,6 +45,10 @@ export interface Job {
   readonly hasDelivered: boolean;
   /** As in the snapshot. */
   readonly isInherited: boolean;
+  /** As in the snapshot. */
+  readonly protections: readonly ProtectedScope[];
+  /** Set for the leftovers of a protected environment. No administrator has asked for their withdrawal. */
+  readonly isProtectedLeftover?: boolean;
   readonly source: Source;
   /** The variables from which the source was rendered. */
   readonly variables?: readonly PlainVariable[];
@@ -70,44 +76,31 @@ export class SourceUnavailable extends Error {
 
 /** Reads the pending work for an environment; null if there is none. Rejects with {@link SourceUnavailable}. */
 export async function jobOf(context: DeliveryContext, environment: string): Promise<Job | null> {
-  const { revision, due, held, content, isInherited = false, hasDelivered = false } = await snapshotOf(context, environment);
+  const snapshot = await snapshotOf(context, environment);
+  const { revision, due, held, content, isInherited = false, hasDelivered = false, protections = [] } = snapshot;
   if (content === null) return null;
   const failedBefore = held?.failed ?? false;
+  const head = { failedBefore, hasDelivered, isInherited, protections };
   const isDeleted = content.kind === 'absent' && content.isDeleted === true;
   if (due !== null) {
     const job = {
       cause: 'due',
       revision: toRevision(due.revision),
       enqueuedIndex: due.enqueuedIndex,
-      failedBefore,
-      hasDelivered,
-      isInherited,
+      ...head,
     } as const;
     return due.kind === 'withdraw' ? withdrawal(job, isDeleted) : delivery(context, environment, content, job);
   }
   if (held !== null) {
-    const job = {
-      cause: 'compare',
-      revision: toRevision(held.revision),
-      enqueuedIndex: 0,
-      failedBefore,
-      hasDelivered,
-      isInherited,
-    } as const;
+    const job = { cause: 'compare', revision: toRevision(held.revision), enqueuedIndex: 0, ...head } as const;
     if (content.kind !== 'absent') return delivery(context, environment, content, job);
     // The environment left the mirror. Without a failed withdrawal, the cluster will still create the outbox row.
     return failedBefore ? withdrawal(job, isDeleted) : null;
   }
   // The cluster has not created the outbox row yet, for example because the mirror is new.
   if (content.kind !== 'absent') return null;
-  return withdrawal({
-    cause: 'leftover',
-    revision: toRevision(revision),
-    enqueuedIndex: 0,
-    failedBefore,
-    hasDelivered,
-    isInherited,
-  });
+  const job = withdrawal({ cause: 'leftover', revision: toRevision(revision), enqueuedIndex: 0, ...head });
+  return { ...job, isProtectedLeftover: content.isProtected ?? false };
 }
 
 /** Whether a withdrawal needs no call. The keys keep their stamps, so the mirror still owns them if the environment returns. */
@@ -118,7 +111,10 @@ export function leavesTargetAlone({ mirror }: DeliveryContext, job: Job): boolea
 const nonePartial: Job['partial'] = new Map();
 const noneDelivered: Job['delivered'] = new Set();
 
-type JobHead = Pick<Job, 'cause' | 'revision' | 'enqueuedIndex' | 'failedBefore' | 'hasDelivered' | 'isInherited'>;
+type JobHead = Pick<
+  Job,
+  'cause' | 'revision' | 'enqueuedIndex' | 'failedBefore' | 'hasDelivered' | 'isInherited' | 'protections'
+>;
 
 export async function snapshotOf(context: DeliveryContext, environment: string): Promise<DeliverySnapshot> {
   try {

@@ -1,5 +1,12 @@
 import type { Revision } from '@env-cli/keyspace';
-import type { CustodyChange, DeliveryStatus, MirrorDefinition, VariableRefusal } from '@env-cli/mirroring';
+import type {
+  CustodyChange,
+  DeliveryStatus,
+  MirrorDefinition,
+  NameRange,
+  ProtectedScope,
+  VariableRefusal,
+} from '@env-cli/mirroring';
 
 import type { ImportedVariable, OtherDelivery, PlainVariable } from './provider.ts';
 
@@ -38,6 +45,14 @@ export interface OutboxSource {
   deliveredMs(mirror: number, environment: string): Promise<number | null>;
   /** Whether another mirror of the same namespace has delivered the newest revision of an environment. */
   deliveryOf(mirror: number, otherName: string, environment: string): Promise<OtherDelivery>;
+  /** The protections of all namespaces. */
+  protections(): Promise<readonly ProtectedScope[]>;
+  /** The environments in a range that a mirror selects, or has not withdrawn yet. It is complete unless there are more than about `limit`. */
+  namesIn(
+    mirror: number,
+    range: NameRange,
+    limit: number,
+  ): Promise<{ readonly names: readonly string[]; readonly isComplete: boolean }>;
 }
 
 /** A mirror in the replicated state. */
@@ -94,6 +109,8 @@ export interface DeliverySnapshot {
   readonly isUnrecorded?: boolean;
   /** The definition in this snapshot. A worker with another one is about to be replaced, and must not deliver. */
   readonly definition?: MirrorDefinition;
+  /** The protections of all namespaces. Absent: there are none. */
+  readonly protections?: readonly ProtectedScope[];
 }
 
 /** The content of an environment for a mirror. An error while reading it is `failed`, never `absent`. */
@@ -114,9 +131,9 @@ export type EnvironmentContent =
     }
   /**
    * The environment does not exist, the mirror does not select it, or the mirror is being deleted. `isDeleted`: the mirror would select
-   * it, but a client has deleted it.
+   * it, but a client has deleted it. `isProtected`: it exists, and has a protection.
    */
-  | { readonly kind: 'absent'; readonly isDeleted?: boolean }
+  | { readonly kind: 'absent'; readonly isDeleted?: boolean; readonly isProtected?: boolean }
   /** The environment could not be read or decrypted. `refusals` names the variables that cause this, without values. */
   | { readonly kind: 'failed'; readonly problem: string; readonly refusals: readonly VariableRefusal[] };
 

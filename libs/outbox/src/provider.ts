@@ -115,6 +115,8 @@ export interface ProviderContext {
   readonly definitionOf?: (mirror: string) => Promise<MirrorDefinition | null>;
   /** What another mirror of the namespace has done with the newest revision of an environment. */
   readonly deliveryOf?: (mirror: string, environment: string) => Promise<OtherDelivery>;
+  /** Whether an environment can take variables from another one in a shared workload, because that one needs fewer approvals. */
+  readonly outranks?: (environment: string, other: Stamp) => Promise<boolean>;
 }
 
 /** What another mirror has done with the newest revision of an environment. `absent`: there is no such mirror, or it does not select the environment. */
@@ -191,6 +193,8 @@ export interface TargetLimits extends CallRate {
    * to false.
    */
   readonly listsLate?: boolean;
+  /** Only for workloads. Mirrors with the same value reach the same workload by the same key, although their targets do not overlap. */
+  readonly platform?: string;
 }
 
 /** A decrypted variable. */

@@ -1,4 +1,4 @@
-import { type ObservedKey, type Stamp, type Step, StoredNames } from '@env-cli/mirroring';
+import { isOwn, type ObservedKey, type Stamp, type StampOwner, type Step, StoredNames } from '@env-cli/mirroring';
 
 import { type CloudProvider, type OpenProvider, type ProviderContext, TargetError } from './provider.ts';
 
@@ -9,22 +9,29 @@ export function withStoredNames(open: OpenProvider): OpenProvider {
     if (adoption === undefined || (adoption.omittedPrefix === '' && adoption.spellings.length === 0))
       return open(definition, context);
     const names = new StoredNames(adoption);
-    return renamed(open(definition, renamedContext(context, names)), names);
+    return renamed(open(definition, renamedContext(context, names)), names, context.owner);
   };
 }
 
 function renamedContext(context: ProviderContext, names: StoredNames): ProviderContext {
-  const { earlier, deliveredMs, deliveryOf } = context;
+  const { earlier, deliveredMs, deliveryOf, outranks } = context;
   const inCluster = (stored: string): string => names.inCluster(stored) ?? stored;
   return {
     ...context,
     ...(earlier && { earlier: (stored, revision) => earlier(inCluster(stored), revision) }),
     ...(deliveredMs && { deliveredMs: (stored) => deliveredMs(inCluster(stored)) }),
     ...(deliveryOf && { deliveryOf: (mirror, stored) => deliveryOf(mirror, inCluster(stored)) }),
+    ...(outranks && {
+      outranks: (stored, other) =>
+        outranks(
+          inCluster(stored),
+          isOwn(other, context.owner) ? { ...other, environment: inCluster(other.environment) } : other,
+        ),
+    }),
   };
 }
 
-function renamed(provider: CloudProvider, names: StoredNames): CloudProvider {
+function renamed(provider: CloudProvider, names: StoredNames, owner: StampOwner): CloudProvider {
   const originals = new WeakMap<ObservedKey, ObservedKey>();
   const original = (found: ObservedKey): ObservedKey => originals.get(found) ?? found;
   const inStore = (environment: string): string => {
@@ -49,7 +56,8 @@ function renamed(provider: CloudProvider, names: StoredNames): CloudProvider {
         originals.set(copy, found);
         return copy;
       });
-      return { ...observed, keys };
+      const sharers = observed.sharers?.flatMap((stamp) => (isOwn(stamp, owner) ? stampsInCluster([stamp]) : stamp));
+      return { ...observed, keys, ...(sharers && { sharers }) };
     },
     apply: (steps, calls) => provider.apply(steps.map(stepInStore), calls),
     wasCreated: async (found, ...rest) => (await provider.wasCreated?.(original(found), ...rest)) ?? false,

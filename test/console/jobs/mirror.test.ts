@@ -158,6 +158,23 @@ describeWhere('mirrors in the console', chromiumMissing, () => {
     await visitor.sees('The test passed.');
     await delivered('team');
     expect(readFileSync(folder('team/team/prod.env'), 'utf8')).toContain('PORT=8080');
+    await visitor.press('Escape');
+
+    const refusal = 'the mirror team, which delivers the protected environment team/prod. Ask an administrator';
+    await visitor.visit('/mirrors/team');
+    await visitor.push('Pause');
+    await visitor.sees(`a pause of ${refusal}`);
+    await visitor.press('Escape');
+    await visitor.push('Delete');
+    await visitor.sees(`the deletion of ${refusal}`);
+    await visitor.inspect('mirror-protected-deletion');
+    await visitor.press('Escape');
+    await visitor.push('Change');
+    await field(visitor, 'Delete brake').fill('100');
+    await visitor.push('Review');
+    await visitor.sees(`this change of ${refusal}`);
+    await visitor.inspect('mirror-protected-change');
+    expect(await stored('team')).toMatchObject({ paused: false, deleting: false, deleteBrakePercent: 50 });
   });
 
   // A review calls no target if no environment matches. This test must never create one of these mirrors.

@@ -20,6 +20,7 @@ export function Forecast({ change }: { readonly change: Change }): ReactNode {
   );
   const problem = withLabels(error === null ? (data?.run?.problem ?? '') : problemOf(error).message);
   if (!data?.run?.comparedCount) {
+    if (error && problemOf(error).reason === 'ACCESS_DENIED') return <Callout tone="bad">{problem}</Callout>;
     if (problem !== '') return <Callout tone="warn">The numbers of objects are unknown: {problem}</Callout>;
     return data?.run?.done ? null : <Callout tone="accent">Reading the target…</Callout>;
   }

@@ -40,7 +40,7 @@ function placed(error: unknown, fields: readonly FormField[], isNew: boolean): u
   if (field.startsWith('mirror.target')) return refusalOfOption(problem, fields);
   if (isNew && (reason === 'MIRROR_EXISTS' || reason === 'MIRROR_TARGET_FIXED')) return nameTaken();
   if (reason === 'MIRROR_OVERLAPS') return new FieldError('provider', `Choose another target: ${message}.`);
-  if (reason !== 'ACCESS_DENIED') return error;
+  if (reason !== 'ACCESS_DENIED' || metadata['verb'] === 'administer') return error;
   const { target, verb } = metadata;
   const advice = 'Ask an administrator. A grant through a group does not count.';
   return target === undefined

@@ -1,11 +1,13 @@
 import { MirrorOwners } from '@env-cli/access';
 import type { StateTransaction } from '@env-cli/keyspace';
-import type { MirrorState, MirrorChangeResult } from '@env-cli/mirroring';
+import { type MirrorChange, type MirrorChangeResult, type MirrorState, protectedAffectedBy } from '@env-cli/mirroring';
 import { unreachable } from '@env-cli/support';
 
 import type { Command, CommandBody } from '../commands/command.ts';
-import { mirrorOwnerLevel } from '../commands/feature-levels.ts';
+import { mirrorOwnerLevel, protectedMirrorLevel } from '../commands/feature-levels.ts';
+import { raiseAlarm } from '../integrity/integrity.ts';
 import type { Limits } from '../limits/cluster-limits.ts';
+import { isSchemaHead, PolicySet } from '../policies/policy-set.ts';
 import type { CommandResult } from '../results/command-result.ts';
 import { isIdentified } from '../sessions/session-commands.ts';
 
@@ -32,7 +34,9 @@ export class MirrorCommands {
     body: DefinitionBody,
     { limits, featureLevel }: { readonly limits: Limits; readonly featureLevel: number },
   ): CommandResult {
+    const affectsProtected = featureLevel >= protectedMirrorLevel && this.#affectsProtected(namespace, body);
     const result = this.#define(namespace, body, limits);
+    if (affectsProtected && result.kind === 'applied') raiseAlarm(this.#transaction, 'protected-mirror-changed');
     if (result.kind === 'refused' || featureLevel < mirrorOwnerLevel) return result;
     switch (body.kind) {
       case 'create-mirror':
@@ -55,6 +59,21 @@ export class MirrorCommands {
       default:
         return unreachable(body);
     }
+  }
+
+  /** The API has demanded `administer` by the same rule. */
+  #affectsProtected(namespace: string, body: DefinitionBody): boolean {
+    const change = changeOf(body);
+    const mirror = change && this.#mirrors.get(namespace, 'definition' in body ? body.definition.name : body.mirror);
+    if (!change || !mirror) return false;
+    const { tables, environments, outbox, deliveries } = this.#transaction;
+    const scopes = new PolicySet(tables).heads.flatMap((head) =>
+      head.namespace === namespace && !isSchemaHead(head) ? head.scope : [],
+    );
+    if (scopes.length === 0) return false;
+    // Members divide the log into different transactions, so the result must not depend on cached rows.
+    for (const table of [environments, outbox, deliveries]) table.flush();
+    return protectedAffectedBy(tables, mirror, scopes, change) !== null;
   }
 
   #define(namespace: string, body: DefinitionBody, limits: Limits): CommandResult {
@@ -126,5 +145,23 @@ export class MirrorCommands {
       default:
         return unreachable(verdict);
     }
+  }
+}
+
+function changeOf(body: DefinitionBody): MirrorChange | null {
+  switch (body.kind) {
+    case 'update-mirror':
+      return { kind: 'update', definition: body.definition };
+    case 'delete-mirror':
+      return { kind: 'delete' };
+    case 'pause-mirror':
+      return body.paused ? { kind: 'pause' } : null;
+    case 'change-custody':
+      return body.change.kind === 'take-back' || body.change.kind === 'forget' ? { kind: body.change.kind } : null;
+    case 'create-mirror':
+    case 'retry-mirror':
+      return null;
+    default:
+      return unreachable(body);
   }
 }

@@ -32,6 +32,27 @@ const allCases: readonly Rule[] = [
     await harness.mustEqual(names);
     deepEqual(harness.errors, []);
   }),
+  rule('a similar name neither blocks nor changes the variables of a protected environment', async (harness) => {
+    harness.define({ deleteShareMaxPercent: 100 });
+    await harness.startLeader();
+    harness.cluster.write('payments-prod', { AA: 'similar' });
+    await harness.settled();
+    harness.cluster.protect('payments/');
+    harness.cluster.write('payments/prod', { AA: 'approved' });
+    await harness.settled();
+    await harness.mustEqual(['payments/prod']);
+    harness.cluster.write('payments-prod', { AA: 'changed', BB: 'added' });
+    await harness.settled();
+    await harness.advance(scanMs);
+    await harness.mustEqual(['payments/prod']);
+    harness.cluster.remove('payments-prod');
+    await harness.settled();
+    await harness.mustEqual(['payments/prod']);
+    harness.cluster.write('payments/prod', { AA: 'next' });
+    await harness.settled();
+    await harness.mustEqual(['payments/prod']);
+    deepEqual(harness.errors, []);
+  }),
   rule('an unchanged revision, a scan and a new leader cause no write call', async (harness) => {
     harness.define();
     const first = await harness.startLeader();

@@ -4,6 +4,9 @@ import {
   encodeStatus,
   type CustodyChange,
   type MirrorDefinition,
+  type NameRange,
+  type ProtectedScope,
+  scopesOver,
   type VariableRefusal,
 } from '@env-cli/mirroring';
 import { decodeUtf8, encodeUtf8 } from '@env-cli/support';
@@ -45,6 +48,7 @@ export class FakeCluster implements OutboxSource, ReportSink, ImportSink {
   nowMs: () => number = () => 0;
   /** What other mirrors have done with every environment. */
   readonly deliveries = new Map<string, OtherDelivery>();
+  #protections: readonly ProtectedScope[] = [];
   readonly #mirrors = new Map<number, MirrorRecord>();
   readonly #environments = new Map<string, Readonly<Record<string, string>>>();
   readonly #revisions = new Map<string, number>();
@@ -92,6 +96,17 @@ export class FakeCluster implements OutboxSource, ReportSink, ImportSink {
     this.#held.delete(id);
     this.define(id, { ...this.#mirrors.get(id)!.definition, regions: 'follow-home' });
     this.#mirrors.set(id, { ...this.#mirrors.get(id)!, home: { clusterId: 'fede', epoch } });
+  }
+
+  protect(scope: string, approvals = 1): void {
+    this.#protections = [...this.#protections, { namespace: 'default', scope, approvals }];
+  }
+
+  /** Makes an environment pending again. */
+  retry(id: number, environment: string): void {
+    this.#index++;
+    this.#enqueue(id, environment);
+    this.#changed();
   }
 
   takeBack(id: number, takenEpoch: number): void {
@@ -192,7 +207,11 @@ export class FakeCluster implements OutboxSource, ReportSink, ImportSink {
     await this.#checkReachable();
     this.count.snapshots++;
     const definition = this.#mirrors.get(mirror)?.definition;
-    return environments.map((environment) => ({ ...this.#snapshot(mirror, environment), ...(definition && { definition }) }));
+    return environments.map((environment) => ({
+      ...this.#snapshot(mirror, environment),
+      ...(definition && { definition }),
+      protections: this.#protections,
+    }));
   }
 
   #snapshot(mirror: number, environment: string): DeliverySnapshot {
@@ -203,8 +222,9 @@ export class FakeCluster implements OutboxSource, ReportSink, ImportSink {
     const variables = this.#selects(mirror, environment) ? this.#environments.get(environment) : undefined;
     const hasDelivered = this.#rows.get(`${mirror}/${environment}`)?.delivered != null;
     const isDeleted = this.#deleted.has(environment) && this.#mirrors.get(mirror)?.deleting === false;
+    const isProtected = this.#environments.has(environment) && scopesOver(this.#protections, 'default', environment).length > 0;
     if (variables === undefined)
-      return { revision: this.revision, due, held, hasDelivered, content: { kind: 'absent', isDeleted } };
+      return { revision: this.revision, due, held, hasDelivered, content: { kind: 'absent', isDeleted, isProtected } };
     const changed = [...this.#changedRevisions.get(environment)!].map(([name, changedRevision]) => ({ name, changedRevision }));
     const delivered = deliveredVariablesOf(this.#rows.get(`${mirror}/${environment}`) ?? null, changed);
     return {
@@ -249,6 +269,17 @@ export class FakeCluster implements OutboxSource, ReportSink, ImportSink {
   async deliveryOf(_mirror: number, otherName: string, _environment: string): Promise<OtherDelivery> {
     await this.#checkReachable();
     return this.deliveries.get(otherName) ?? 'absent';
+  }
+
+  async protections(): Promise<readonly ProtectedScope[]> {
+    await this.#checkReachable();
+    return this.#protections;
+  }
+
+  async namesIn(mirror: number, { names, isPrefix }: NameRange): ReturnType<OutboxSource['namesIn']> {
+    await this.#checkReachable();
+    const all = [...this.selected(mirror).keys(), ...(this.#held.get(mirror)?.keys() ?? [])];
+    return { names: all.filter((name) => (isPrefix ? name.startsWith(names) : name === names)), isComplete: true };
   }
 
   /** Forgets all earlier revisions, as a compaction does. */

@@ -31,7 +31,8 @@ export function openAwsWorkloads(
   const target = awsWorkloadTargetOf(provider, definition);
   const { rules, meters } = capabilities[provider];
   const quota = `${provider}/${target.account}/${target.region}`;
-  const limits: TargetLimits = { callMsMax, ...meters['read']!, meters, quota, deliveriesMax: 8, perMember: false };
+  const platform = `${quota}/${target.optionValues['cluster'] ?? ''}`;
+  const limits: TargetLimits = { callMsMax, ...meters['read']!, meters, quota, platform, deliveriesMax: 8, perMember: false };
   return new LazyStore(
     limits,
     (environment, variables) => renderWorkloads(target.workloads, rules, context.hash, environment, variables),

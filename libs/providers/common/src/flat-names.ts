@@ -21,6 +21,7 @@ export interface FlatNameRules {
 /**
  * The names of keys in a store without folders, such as `payments-prod--DB_URL`. A template without `{environment}` suits a store that holds
  * one environment. If two environments have the same name, the stamp of the first one protects its keys, and the second one is refused.
+ * A protection comes before this order.
  */
 export class FlatNames implements ObjectNames {
   readonly #rules: FlatNameRules;

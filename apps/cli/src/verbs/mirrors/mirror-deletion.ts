@@ -39,7 +39,9 @@ export async function remove(invocation: Invocation, name: string, flags: Deleti
         await warnOfUndelivered(io, isAwaited ? (await awaitPendingWork(io, client, name, deliveryWait))?.mirror : mirror);
         // A running deletion would go on deleting objects during the forecast of its release.
         if (leavesData(mirror, flags) || (release && mirror.deleting)) return null;
-        return (await readForecast(invocation, client, { kind: 'delete', name, release }, asks ? 'question' : 'change')).forecast;
+        const read = await readForecast(invocation, client, { kind: 'delete', name, release }, asks ? 'question' : 'change');
+        if (needsAdministrator(read.error)) throw read.error;
+        return read.forecast;
       });
   if (asks && forecast !== null) await printMessage(io, formatForecast(forecast));
   const data = forecast === null || release ? '. Its data stays at the target' : `, and ${lostData(forecast)}`;
@@ -63,7 +65,7 @@ export async function previewDeletion(invocation: Invocation, name: string, flag
     await warnOfUndelivered(invocation.io, mirror);
     if (leavesData(mirror, flags)) return null;
     const read = await readForecast(invocation, client, { kind: 'delete', name, release }, 'dry-run');
-    if (release && read.error !== null) throw read.error;
+    if ((release && read.error !== null) || needsAdministrator(read.error)) throw read.error;
     return read.forecast;
   });
   const deletesData = forecast !== null && !release;
@@ -75,6 +77,11 @@ export async function previewDeletion(invocation: Invocation, name: string, flag
     invocation.io,
     `This would delete the mirror ${name}, and ${data}.\n${details}\nNothing was changed.${unchecked}`,
   );
+}
+
+/** The deletion itself would get the same refusal. */
+function needsAdministrator(error: EnvCliError | null): error is EnvCliError {
+  return error?.reason === 'ACCESS_DENIED' && error.details.metadata['verb'] === 'administer';
 }
 
 async function warnOfUndelivered(io: Io, mirror: Mirror | undefined): Promise<void> {

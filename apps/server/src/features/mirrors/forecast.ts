@@ -16,6 +16,7 @@ import type { Member } from '../../member/member.ts';
 import { canSee, requireControl } from './mirror-rights.ts';
 import { type NamePage, selectedPage } from './plan.ts';
 import { checkedMirrorOf, requireMirrorName } from './preview.ts';
+import { demandsOfChange } from './protected-mirrors.ts';
 import { requireReleasable } from './release.ts';
 import { mirrorOf } from './status.ts';
 
@@ -30,6 +31,7 @@ export function proposedMirrorOf(snapshot: Snapshot, { change }: MirrorsForecast
   if (change.case === 'delete') {
     const current = mirrorOf(snapshot, change.value);
     requireControl(snapshot.rights, current);
+    snapshot.rights.require(() => demandsOfChange(snapshot, current, { kind: 'delete' }));
     if (!change.value.release) return { ...current, deleting: true };
     requireReleasable(change.value, current.definition);
     return { ...current, deleting: true, definition: { ...current.definition, onLeave: 'release' } };

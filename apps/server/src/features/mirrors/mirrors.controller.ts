@@ -1,5 +1,5 @@
-import { type CommandBody, deliveryFactsOf } from '@env-cli/environments';
-import { type MirrorDefinition, readMirrors } from '@env-cli/mirroring';
+import { type CommandBody, deliveryFactsOf, validateMirrorName } from '@env-cli/environments';
+import { type MirrorChange, type MirrorDefinition, readMirror, readMirrors } from '@env-cli/mirroring';
 import type { ProviderSettings } from '@env-cli/provider-registry';
 import {
   type Mirror,
@@ -54,6 +54,7 @@ import { OUTBOX, type OutboxView } from './outbox-view.ts';
 import { planItemsOf, planRefusal, planScopeOf } from './plan.ts';
 import { respondToPreview } from './preview.ts';
 import { probeRequestOf, probeResponse } from './probe.ts';
+import { demandsOfChange } from './protected-mirrors.ts';
 import { requireFollowedPlacement } from './region-policy.ts';
 import { requireReleasable } from './release.ts';
 import { mirrorOf, statusResponse, storedMirrorOf } from './status.ts';
@@ -109,10 +110,11 @@ export class MirrorsController {
     const current = await this.#currentDefinition(context, mirror);
     const frame = { namespace: namespaceOf(mirror), session: null, reason: '' };
     const definition = definitionOf(mirror, current, this.providerSettings);
-    const check = await this.#checked(() => {
+    const mayDefine = await this.#checked(() => {
       this.#requireControl(context, mirror);
       requireDefinition(this.access.rightsOf(context.identity), frame.namespace, definition);
     });
+    const check = await this.#checkedChange(context, mirror, { kind: 'update', definition }, mayDefine);
     await this.#requirePlacement(context, frame.namespace, definition, current);
     const done = await this.writes.propose(context, { kind: 'update-mirror', definition }, frame, check);
     if (current.onDrift !== definition.onDrift && definition.onDrift !== 'report') {
@@ -137,7 +139,8 @@ export class MirrorsController {
   async delete(request: MirrorsDeleteRequest, context: CallContext): Promise<Encoded> {
     const frame = { namespace: namespaceOf(request), session: null, reason: '' };
     const { name: mirror, abandon, release } = request;
-    const check = await this.#checked(() => this.#requireControl(context, request));
+    const mayControl = await this.#checked(() => this.#requireControl(context, request));
+    const check = await this.#checkedChange(context, request, { kind: 'delete' }, mayControl);
     if (release) requireReleasable(request, await this.#currentDefinition(context, request));
     const done = await this.writes.propose(
       context,
@@ -215,7 +218,7 @@ export class MirrorsController {
   async retry(request: MirrorsRetryRequest, context: CallContext): Promise<Encoded> {
     const environment = request.environment === '' ? null : environmentName(request.environment, 'environment');
     const frame = { namespace: namespaceOf(request), session: null, reason: '' };
-    const check = await this.#checked(() => this.#requireControl(context, request));
+    const mayControl = await this.#checked(() => this.#requireControl(context, request));
     const { name: mirror, takeBack, forgetAbandoned } = request;
     if (takeBack && this.member.isDrill) throw invalid('take_back', `is not possible: ${drillProblem}`);
     const change =
@@ -223,6 +226,9 @@ export class MirrorsController {
       (await this.reads.readLocal(context, { freshness: { kind: 'strong' }, appliedIndex: 0 }, (snapshot) =>
         custodyChangeOf(snapshot, request),
       ));
+    const check = change
+      ? await this.#checkedChange(context, request, { kind: takeBack ? 'take-back' : 'forget' }, mayControl)
+      : mayControl;
     const body: CommandBody = change ? { kind: 'change-custody', mirror, change } : { kind: 'retry-mirror', mirror, environment };
     const done = await this.writes.propose(context, body, frame, check);
     const header = headerOf(this.member, done.appliedIndex, done.revision);
@@ -260,7 +266,8 @@ export class MirrorsController {
     paused: boolean,
   ): Promise<Encoded> {
     const frame = { namespace: namespaceOf(request), session: null, reason: '' };
-    const check = await this.#checked(() => this.#requireControl(context, request));
+    const mayControl = await this.#checked(() => this.#requireControl(context, request));
+    const check = paused ? await this.#checkedChange(context, request, { kind: 'pause' }, mayControl) : mayControl;
     const done = await this.writes.propose(context, { kind: 'pause-mirror', mirror: request.name, paused }, frame, check);
     return this.#after(context, done, request, paused ? MirrorsPauseResponseSchema : MirrorsResumeResponseSchema);
   }
@@ -272,6 +279,26 @@ export class MirrorsController {
   async #checked(check: () => void): Promise<() => void> {
     // Tokens have only granted rights in every mode, and this member can lag behind the first rules.
     await this.access.refresh('strong');
+    check();
+    return check;
+  }
+
+  /** Extends a check by the right for a change that affects a protected environment. */
+  async #checkedChange(
+    context: CallContext,
+    request: Pick<Mirror, 'namespace' | 'name'>,
+    change: MirrorChange,
+    earlier: () => void,
+  ): Promise<() => void> {
+    const demands = await this.reads.readLocal(context, { freshness: { kind: 'strong' }, appliedIndex: 0 }, (snapshot) => {
+      const mirror =
+        validateMirrorName(request.name) === null ? readMirror(snapshot.tables, namespaceOf(request), request.name) : null;
+      return mirror === null ? [] : demandsOfChange(snapshot, mirror, change);
+    });
+    const check = (): void => {
+      earlier();
+      this.access.rightsOf(context.identity).require(() => demands);
+    };
     check();
     return check;
   }

@@ -21,12 +21,16 @@ import {
   isStandby,
   mayExistElsewhere,
   type MirrorRow,
+  type NameRange,
+  type ProtectedScope,
   readDeliveries,
   readDelivery,
   readMirrors,
   readOutbox,
   readOutboxRow,
+  scopesOver,
   selects,
+  trackedNames,
 } from '@env-cli/mirroring';
 import type {
   DeliverySnapshot,
@@ -45,6 +49,8 @@ import { Refused } from '../../calls/errors/refusal.ts';
 import { type Secrets, plaintextOf } from '../../calls/secrets/secrets.ts';
 import type { Member } from '../../member/member.ts';
 import { OwnerRights } from './owner-rights.ts';
+import { type NamePage, selectedPage } from './plan.ts';
+import { protectedScopesOf } from './protected-mirrors.ts';
 import { isDeletedByClient, recentNamesOf, revisionsBefore, unbrokenSince, wasEverPlaced } from './removals.ts';
 
 /** Time limit for reads of the outbox worker, in milliseconds. The worker repeats them. */
@@ -52,6 +58,9 @@ const readTimeoutMs = 5_000;
 
 /** Time in milliseconds after which a read of environments ends, so that requests of clients do not wait for it. */
 const snapshotsMsMax = 2;
+
+/** Names of environments in one read. */
+const namesPageRows = 500;
 
 /** A right of the owner was removed after the worker read the mirror. */
 class OwnerLacksRight extends Error {
@@ -133,6 +142,7 @@ export class MemberOutboxSource implements OutboxSource {
         throw new OwnerLacksRight();
       const federation = this.#federation.read(tables);
       const homeSinceMs = (row && followedHome(row, federation))?.tenure.start?.timeMs;
+      const protections = protectedScopesOf(tables);
       const snapshots: DeliverySnapshot[] = [];
       for (const environment of environments) {
         const due = readOutboxRow(tables, mirror, environment);
@@ -150,7 +160,9 @@ export class MemberOutboxSource implements OutboxSource {
           canAbandon(row, environment) &&
           !isResponsible(row, federation, environment);
         const mayChange = mayChangeKeys(tables, federation, row, { environment, isTracked: due !== null || delivery !== null });
-        const content = mayChange ? contentOf(tables, row, environment, isRestored ? null : delivery, this.#secrets) : null;
+        const content = mayChange
+          ? contentOf(tables, row, environment, { delivery: isRestored ? null : delivery, protections }, this.#secrets)
+          : null;
         const isInherited = homeSinceMs !== undefined && (delivery?.delivered?.timeMs ?? -1) < homeSinceMs;
         const needsHistory = isInherited && content?.kind === 'present' && row?.definition.onDrift === 'report';
         snapshots.push({
@@ -162,6 +174,7 @@ export class MemberOutboxSource implements OutboxSource {
             ? { ...content, earlierRevisions: revisionsBefore(tables, row, environment, content.modifyRevision) }
             : content,
           ...(row && { definition: row.definition }),
+          ...(protections.length > 0 && { protections }),
           ...(isUnrecorded && { isUnrecorded }),
           ...(homeSinceMs !== undefined && { isInherited }),
         });
@@ -212,6 +225,27 @@ export class MemberOutboxSource implements OutboxSource {
     });
   }
 
+  protections(): Promise<readonly ProtectedScope[]> {
+    return this.#read(protectedScopesOf);
+  }
+
+  async namesIn(mirror: number, range: NameRange, limit: number): ReturnType<OutboxSource['namesIn']> {
+    const names = new Set<string>();
+    let after: string | null = null;
+    // The rows are read last, so they contain each environment that has left the selection meanwhile.
+    for (let pages = 0; pages === 0 || after !== null; pages++) {
+      if (pages * namesPageRows >= limit) return { names: [...names], isComplete: false };
+      const page: NamePage = await this.#read((tables) => {
+        const row = this.#rows(tables).find(({ id }) => id === mirror);
+        return row === undefined ? { names: [], next: null } : selectedPage(tables, row, after, namesPageRows, range);
+      });
+      for (const name of page.names) names.add(name);
+      after = page.next;
+    }
+    const tracked = await this.#read((tables) => trackedNames(tables, mirror, range, limit));
+    return { names: [...new Set([...names, ...tracked])], isComplete: tracked.length < limit };
+  }
+
   #rows(tables: ReadTables): readonly MirrorRow[] {
     const [rows, proposed] = [readMirrors(tables, null), this.#proposed];
     return proposed === null ? rows : [...rows.filter(({ id }) => id !== proposed.id), proposed];
@@ -260,11 +294,18 @@ function contentOf(
   tables: ReadTables,
   mirror: MirrorRow | null,
   name: string,
-  delivery: StoredDelivery | null,
+  { delivery, protections }: { readonly delivery: StoredDelivery | null; readonly protections: readonly ProtectedScope[] },
   secrets: Secrets,
 ): EnvironmentContent {
-  const environment = mirror === null ? null : selectedEnvironment(tables, mirror, name);
-  if (environment === null) return { kind: 'absent', isDeleted: mirror !== null && isDeletedByClient(tables, mirror, name) };
+  if (mirror === null) return { kind: 'absent', isDeleted: false };
+  const environment = selectedEnvironment(tables, mirror, name);
+  if (environment === null) {
+    const { namespace } = mirror;
+    const isProtected =
+      scopesOver(protections, namespace, name).length > 0 &&
+      getEnvironment(tables, { namespace, name, revision: null }).kind === 'found';
+    return { kind: 'absent', isDeleted: isDeletedByClient(tables, mirror, name), ...(isProtected && { isProtected }) };
+  }
   const content = presentOf(environment, secrets);
   if (content.kind !== 'present') return content;
   const changed: ChangedVariable[] = [];

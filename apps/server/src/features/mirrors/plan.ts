@@ -1,7 +1,14 @@
 import type { MessageInitShape } from '@bufbuild/protobuf';
 import { list } from '@env-cli/environments';
 import type { ReadTables } from '@env-cli/keyspace';
-import { isResponsible, isStandby, type MirrorRow, type PlanAction as LibraryAction, readDeliveries } from '@env-cli/mirroring';
+import {
+  isResponsible,
+  isStandby,
+  type MirrorRow,
+  type NameRange,
+  type PlanAction as LibraryAction,
+  readDeliveries,
+} from '@env-cli/mirroring';
 import { DeliveryAborted, NotDelivering, type PlannedEnvironment, TargetError } from '@env-cli/outbox';
 import { FederationReader } from '@env-cli/regions';
 import { type MirrorsPlanRequest, PlanAction, type PlanItemSchema } from '@env-cli/wire';
@@ -70,11 +77,17 @@ export interface NamePage {
 }
 
 /** A page of the environments that a mirror selects in this region. */
-export function selectedPage(tables: ReadTables, mirror: MirrorRow, after: string | null, rowsMax: number): NamePage {
+export function selectedPage(
+  tables: ReadTables,
+  mirror: MirrorRow,
+  after: string | null,
+  rowsMax: number,
+  range: NameRange = { names: mirror.definition.prefix, isPrefix: true },
+): NamePage {
   if (mirror.deleting) return { names: [], next: null };
   const selected = list(tables, {
     namespace: mirror.namespace,
-    ranges: [{ names: mirror.definition.prefix, isPrefix: true }],
+    ranges: [range],
     labels: mirror.definition.labels,
     after,
     revision: null,

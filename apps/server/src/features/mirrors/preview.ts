@@ -10,6 +10,7 @@ import type { Encoded } from '../../calls/requests/service-definition.ts';
 import { responseOf } from '../../calls/responses/response.ts';
 import { definitionOf, wireMirrorOf } from './definition.ts';
 import { requireControl, requireDefinition } from './mirror-rights.ts';
+import { demandsOfChange } from './protected-mirrors.ts';
 import { requireFollowedPlacement } from './region-policy.ts';
 
 /** Creates the response to `Preview`. It needs the rights of the change itself, because defaults show settings of the members. */
@@ -39,7 +40,10 @@ export function checkedMirrorOf(
   const definition = definitionOf(mirror, current?.definition ?? null, settings);
   requireDefinition(snapshot.rights, namespace, definition);
   requireFollowedPlacement(snapshot.tables, namespace, { wanted: definition, current: current?.definition ?? null });
-  if (current !== null) refuseUpdate(current, definition);
+  if (current !== null) {
+    refuseUpdate(current, definition);
+    snapshot.rights.require(() => demandsOfChange(snapshot, current, { kind: 'update', definition }));
+  }
   return { ...unsaved, namespace, definition };
 }
 

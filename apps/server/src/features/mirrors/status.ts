@@ -12,6 +12,7 @@ import {
   type DueEnvironment,
   type MirrorRow,
   mirrorVerdict,
+  outrankedSummaryOf,
   readDeliveries,
   readMirror,
   readOutbox,
@@ -205,7 +206,7 @@ function environmentRowsOf({ tables }: Snapshot, { id }: MirrorRow, after: strin
 function deliveryOf({ environment, due, row }: EnvironmentRows, live: LiveStatus | null, showsErrors: boolean) {
   const status = live?.status ?? storedStatus(due, row);
   const full = live?.hangsForMs === undefined ? status.reason : `${status.reason} (since ${isoTimeOf(-live.hangsForMs)})`;
-  const text = showsErrors || full === '' ? full : status.state === 'SYNCED' ? '' : concealedError;
+  const text = showsErrors || full === '' ? full : status.state === 'SYNCED' ? '' : (outrankedSummaryOf(full) ?? concealedError);
   return {
     environment,
     state: wireStates[status.state],

@@ -1,4 +1,4 @@
-import { decodeStatus, type MirrorRow, type Obstacle, readDelivery } from '@env-cli/mirroring';
+import { decodeStatus, type MirrorRow, type Obstacle, outrankedSummaryOf, readDelivery } from '@env-cli/mirroring';
 import { StuckReason } from '@env-cli/wire';
 
 import { drillProblem } from '../../base/drill.ts';
@@ -39,7 +39,12 @@ export function stuckOf(
     return { ...stuck, ...(isShown && { environment }), error: obstacleMessage(verdict, definition) };
   if (!isShown) return stuck;
   const { state, reason } = decodeStatus(readDelivery(tables, mirror.id, environment)!.failed!.detail);
-  return { ...stuck, environment, state: wireStateOf(state), error: seesTarget(rights, mirror) ? reason : '' };
+  return {
+    ...stuck,
+    environment,
+    state: wireStateOf(state),
+    error: seesTarget(rights, mirror) ? reason : (outrankedSummaryOf(reason) ?? ''),
+  };
 }
 
 /** In a restore drill, each mirror that is behind stays behind. */

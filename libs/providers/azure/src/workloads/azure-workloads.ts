@@ -15,6 +15,8 @@ export interface AzureWorkloads extends WorkloadTarget {
   /** Its subscription is the one of the workloads. */
   readonly identity: AzureIdentityOptions;
   readonly resourceGroup: string;
+  /** The deployment slot of apps. Empty: production, or no apps. */
+  readonly slot: string;
 }
 
 type Provider = 'azure-functions' | 'azure-container-instances';
@@ -47,20 +49,27 @@ export function azureWorkloadsOf(
   { options }: Pick<TargetDefinition, 'options'>,
 ): AzureWorkloads & { readonly values: Readonly<Record<string, string>> } {
   const values = optionValuesOf(provider, targetOptions[provider], options);
-  return { ...workloadTargetOf(values, fold), identity: identityOf(values), resourceGroup: values['resource_group']!, values };
+  return {
+    ...workloadTargetOf(values, fold),
+    identity: identityOf(values),
+    resourceGroup: values['resource_group']!,
+    slot: values['slot'] ?? '',
+    values,
+  };
 }
 
 /**
  * Rates of Azure Resource Manager for an identity and subscription (documentation "Understand how Azure Resource Manager throttles requests"): 25
  * reads and 10 writes in a second. App Service and Container Instances have lower limits, which are not published.
  */
-export function workloadLimits({ identity }: Pick<AzureWorkloads, 'identity'>): TargetLimits {
+export function workloadLimits({ identity, resourceGroup, slot }: AzureWorkloads): TargetLimits {
   return {
     // A write of a container group needs several seconds. A new leader waits this long.
     callMsMax: 30_000,
     callsPerSecond: 5,
     callsBurst: 50,
     quota: `azure-management/${identity.subscriptionId}`,
+    platform: `${identity.subscriptionId}/${resourceGroup}/${slot}`,
     deliveriesMax: 8,
     perMember: false,
   };

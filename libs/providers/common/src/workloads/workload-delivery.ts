@@ -5,7 +5,7 @@ import { decodeUtf8 } from '@env-cli/support';
 import { rolloutInProgress, type Workload } from '../rollout.ts';
 import { changedMeanwhile, type StepOf } from '../steps.ts';
 import { keysOf, workloadContentOf } from './render-workloads.ts';
-import { markedContentOf, markerText, type WorkloadMarker } from './workload-marker.ts';
+import { markedContentOf, markerOf, markerPrefix, markerText, type WorkloadMarker } from './workload-marker.ts';
 import type { PlatformWorkload, VariableChanges, WorkloadPlatform } from './workload-platform.ts';
 import type { WorkloadTarget } from './workload-target.ts';
 import { contentOf, isContentOf, markersIn, variablesIn, WorkloadView } from './workload-view.ts';
@@ -37,6 +37,18 @@ export class WorkloadDelivery<Described extends PlatformWorkload> {
     return new WorkloadView(workload, this.#context.owner, environment, this.#context.hash);
   }
 
+  /** A view for a delivery, which can take variables from environments that need fewer approvals. */
+  async writerViewOf(workload: Described, environment: string): Promise<WorkloadView<Described>> {
+    const { owner, hash, outranks } = this.#context;
+    const { markerName } = this.viewOf(workload, environment);
+    const yielding = new Map<string, WorkloadMarker>();
+    for (const [name, value] of workload.variables) {
+      const marker = name.startsWith(markerPrefix) && name !== markerName ? markerOf(value) : null;
+      if (marker !== null && (await outranks?.(environment, marker.stamp))) yielding.set(name, marker);
+    }
+    return new WorkloadView(workload, owner, environment, hash, yielding);
+  }
+
   rolloutOf(view: WorkloadView): PlatformWorkload['rollout'] {
     return view.rolloutAt(this.#nowMs(), this.#target.rollout.timeoutMs);
   }
@@ -57,7 +69,8 @@ export class WorkloadDelivery<Described extends PlatformWorkload> {
       const { names, environment, mirror } = shared;
       return `the ${noun} already has ${names.join(', ')} from the environment ${environment} (mirror ${mirror}): remove them from one of the two environments`;
     }
-    const conflicts = this.#target.existing === 'refuse' ? view.conflictsWith(wanted) : [];
+    const conflicts =
+      this.#target.existing === 'refuse' ? view.conflictsWith(wanted).filter((name) => !view.isYielded(name)) : [];
     if (conflicts.length === 0) return null;
     return `the ${noun} already has ${conflicts.join(', ')} with other values: remove them there, or use a mirror with --existing-variables replace`;
   }
@@ -77,7 +90,7 @@ export class WorkloadDelivery<Described extends PlatformWorkload> {
   async #deliver(step: StepOf<'write'> | StepOf<'mark'>, calls: WriteCalls): Promise<string> {
     const { key, stamp, found } = step;
     const workload = await this.#described(key, found, calls);
-    const view = this.viewOf(workload, stamp.environment);
+    const view = await this.writerViewOf(workload, stamp.environment);
     const { marker } = view;
     if (marker !== null && view.valueHash === marker.stamp.valueHash && stamp.valueHash === marker.stamp.valueHash) {
       const version = await this.#advance(key, view, calls);
@@ -297,11 +310,11 @@ export class WorkloadDelivery<Described extends PlatformWorkload> {
     const { workload, marker, markerName } = view;
     const names = [...wanted.keys()].toSorted();
     const overwritten = view.conflictsWith(wanted).toSorted();
-    const equal = view.othersIn(wanted).filter((name) => !overwritten.includes(name));
+    const equal = view.othersIn(wanted).filter((name) => !overwritten.includes(name) && !view.isYielded(name));
     const kept = [...(marker?.kept ?? []), ...equal].filter((name) => wanted.has(name)).toSorted();
     const text = markerText({ ...write, names, kept, overwritten, replaced: workload.version, writtenMs: this.#nowMs() });
     const changes: VariableChanges = {
-      set: new Map([...wanted, [markerName, text]]),
+      set: new Map([...wanted, ...view.markersWithout(wanted), [markerName, text]]),
       remove: new Set((marker?.names ?? []).filter((name) => !wanted.has(name) && !environmentNames.includes(name))),
     };
     await this.#platform.change(key, workload, changes, calls);

@@ -1,4 +1,12 @@
-import { isOwn, type ObservedKey, type ObservedTarget, type Step, type StepResult, type WantedKey } from '@env-cli/mirroring';
+import {
+  isOwn,
+  type ObservedKey,
+  type ObservedTarget,
+  type Stamp,
+  type Step,
+  type StepResult,
+  type WantedKey,
+} from '@env-cli/mirroring';
 import {
   type ImportedVariable,
   type ObjectsRequest,
@@ -53,6 +61,7 @@ export class WorkloadStore<Described extends PlatformWorkload> implements StoreC
   ): Promise<ObservedTarget> {
     const observed: ObservedKey[] = [];
     const missingWorkloads: string[] = [];
+    const sharers: Stamp[] = [];
     for (const key of new Set([...keys, ...keysOf(this.#target, environment)])) {
       const workload = await this.#platform.describe(key, calls);
       if (workload === null) {
@@ -60,10 +69,12 @@ export class WorkloadStore<Described extends PlatformWorkload> implements StoreC
         continue;
       }
       const content = wanted.find((each) => each.key === key)?.content;
-      const found = this.#observe(key, this.#delivery.viewOf(workload, environment), content?.kind === 'value' ? content : null);
+      const view = await this.#delivery.writerViewOf(workload, environment);
+      sharers.push(...view.otherMarkers.map(({ stamp }) => stamp));
+      const found = this.#observe(key, view, content?.kind === 'value' ? content : null);
       if (found !== null) observed.push(found);
     }
-    return { keys: observed, ...(missingWorkloads.length > 0 && { missingWorkloads }) };
+    return { keys: observed, ...(missingWorkloads.length > 0 && { missingWorkloads }), ...(sharers.length > 0 && { sharers }) };
   }
 
   /** Executes the steps in the order of the workloads. After a failure, and during a restart, the others wait. */

@@ -4,7 +4,7 @@ import { decodeUtf8, encodeUtf8 } from '@env-cli/support';
 
 import { blobOf } from '../rendering.ts';
 import type { PlatformWorkload, WorkloadRollout } from './workload-platform.ts';
-import { markerHashLength, markerOf, markerPrefix, type WorkloadMarker } from './workload-marker.ts';
+import { markerHashLength, markerOf, markerPrefix, markerText, type WorkloadMarker } from './workload-marker.ts';
 
 /** The variable that describes the variables of a mirror and environment in a workload. */
 export function markerNameOf(owner: StampOwner, environment: string, hash: KeyedHash): string {
@@ -25,8 +25,17 @@ export class WorkloadView<Workload extends PlatformWorkload = PlatformWorkload> 
   /** Null: the workload has no variables of the mirror. */
   readonly marker: WorkloadMarker | null;
   readonly #hash: KeyedHash;
+  readonly #yielding: ReadonlyMap<string, WorkloadMarker>;
 
-  constructor(workload: Workload, owner: StampOwner, environment: string, hash: KeyedHash) {
+  /** `yielding` has the markers, by their variables, of the environments from which this one can take variables. */
+  constructor(
+    workload: Workload,
+    owner: StampOwner,
+    environment: string,
+    hash: KeyedHash,
+    yielding: ReadonlyMap<string, WorkloadMarker> = new Map(),
+  ) {
+    this.#yielding = yielding;
     this.workload = workload;
     const name = markerNameOf(owner, environment, hash);
     // The mirror of an earlier home has named the marker with another hash key.
@@ -79,11 +88,31 @@ export class WorkloadView<Workload extends PlatformWorkload = PlatformWorkload> 
   sharedWith(
     wanted: ReadonlyMap<string, string>,
   ): { readonly names: readonly string[]; readonly environment: string; readonly mirror: string } | null {
+    const yielded = new Set([...this.#yielding.values()].flatMap(({ names }) => names));
     for (const { stamp, names } of this.otherMarkers) {
-      const shared = names.filter((name) => wanted.has(name));
+      const shared = names.filter((name) => wanted.has(name) && !yielded.has(name));
       if (shared.length > 0) return { names: shared, environment: stamp.environment, mirror: stamp.mirror };
     }
     return null;
+  }
+
+  /** Whether a yielding environment has added a variable to the workload. */
+  isYielded(name: string): boolean {
+    return [...this.#yielding.values()].some(({ names, kept }) => names.includes(name) && !kept.includes(name));
+  }
+
+  /** New values for the markers of yielding environments, so that their withdrawals do not remove the wanted variables. */
+  markersWithout(wanted: ReadonlyMap<string, string>): readonly (readonly [name: string, text: string])[] {
+    const rest = (names: readonly string[]) => names.filter((name) => !wanted.has(name));
+    return [...this.#yielding].flatMap(([markerName, marker]) => {
+      const names = rest(marker.names);
+      if (names.length === marker.names.length) return [];
+      const shown = new Map(names.map((name) => [name, this.workload.variables.get(name) ?? '']));
+      const isHidden = names.some((name) => this.workload.variables.get(name) === null);
+      // With the old hash, the other variables would count as drift.
+      const stamp = isHidden ? marker.stamp : { ...marker.stamp, valueHash: this.hashOf(contentOf(shown), marker.attributes) };
+      return [[markerName, markerText({ ...marker, stamp, names, kept: rest(marker.kept) })] as const];
+    });
   }
 
   /** Whether the last change of the workload was the write that the marker describes. Null: the platform does not say. */

@@ -72,6 +72,7 @@ export function limitsOf(provider: GoogleWorkloads, { project, location }: Googl
     ...read,
     meters: { write },
     quota: `${provider}/${project}/${location}`,
+    platform: `${project}/${location}`,
     deliveriesMax: 16,
     perMember: false,
   };

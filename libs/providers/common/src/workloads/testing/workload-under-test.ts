@@ -8,7 +8,14 @@ import { WorkloadStore } from '../workload-store.ts';
 import { workloadOptions, type WorkloadTarget, workloadTargetOf } from '../workload-target.ts';
 import type { MemoryPlatform } from './memory-platform.ts';
 
-const limits: TargetLimits = { callMsMax: 1_000, callsPerSecond: 1_000, callsBurst: 1_000, deliveriesMax: 16, perMember: false };
+const limits: TargetLimits = {
+  callMsMax: 1_000,
+  callsPerSecond: 1_000,
+  callsBurst: 1_000,
+  deliveriesMax: 16,
+  perMember: false,
+  platform: 'memory',
+};
 
 const rules: WorkloadRules = {
   workloadNameProblem: () => null,
