@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
@@ -87,16 +87,19 @@ export function useApprovalCluster(memberCount: number, optionsOf: () => Cluster
   });
 }
 
-/** Replaces the cluster by one member that is restored from a backup. */
-export async function restoreCluster(backup: string): Promise<void> {
-  const masterKey = file('master.key', readFileSync(cluster.masterKeyFile, 'utf8'));
+/** Replaces the cluster by one member that is restored from a backup. Returns the output of the restore. */
+export async function restoreCluster(backup: string): Promise<string> {
+  const masterKey = join(folder, 'master.key');
+  // A restored cluster does not use its own file.
+  if (!existsSync(masterKey)) file('master.key', readFileSync(cluster.masterKeyFile, 'utf8'));
   await cluster.close();
   cluster = await LocalCluster.create({
     memberCount: 1,
     memberFlags,
     masterKeyFlags: () => [`--master-key-file=${masterKey}`],
   });
-  await restoreInto(cluster, backup, `--master-key-file=${masterKey}`, '--access=keep');
+  const printed = await restoreInto(cluster, backup, `--master-key-file=${masterKey}`, '--access=keep');
   cluster.startMember(1);
   await cluster.ready();
+  return printed;
 }

@@ -152,17 +152,24 @@ async function apply(content: Omit<Write, 'isRequest'>): Promise<WriteResponse> 
   }
 }
 
-/** Changes an environment only if it still is as the user has seen it. */
+/** Changes an environment only if it still is as the user has seen it. With `only`, other variables can have changed. */
 export function writeIfUnchanged(
   seen: Shown,
   actions: readonly ActionInit[],
   reason: string,
   { freezes = false, isRequest, isEmergency = false }: Pick<Write, 'freezes' | 'isRequest' | 'isEmergency'>,
+  only?: readonly string[] | null,
 ): Promise<WriteResponse | null> {
   const { name: environment, home } = seen;
   return write({
     operations: actions.map((action) => ({ environment, action })),
-    conditions: [{ environment, demand: { case: 'modifyRevision', value: seen.modifyRevision } }],
+    conditions: only?.map((name): ConditionInit => ({
+      environment,
+      demand: {
+        case: 'variable',
+        value: { name, demand: { case: 'modifyRevision', value: seen.variables.get(name)?.modifyRevision ?? 0n } },
+      },
+    })) ?? [{ environment, demand: { case: 'modifyRevision', value: seen.modifyRevision } }],
     reason,
     home,
     freezes,

@@ -59,12 +59,20 @@ export function PromotionDialog({ names }: { readonly names: readonly string[] }
   const usualReason = promotion ? `promotion of ${source} at revision ${promotion.from.modifyRevision}` : '';
 
   const submit = async (fields: FormFields): Promise<void> => {
+    // The review of a request finds the source of its secrets in the reason.
+    const reason = isRequest && fields('reason') ? `${usualReason}: ${fields('reason')}` : fields('reason') || usualReason;
     try {
-      await writeIfUnchanged(promotion!.to, await promotionActions(promotion!, chosen), fields('reason') || usualReason, {
-        freezes: preview.freezes,
-        isRequest,
-        isEmergency,
-      });
+      await writeIfUnchanged(
+        promotion!.to,
+        await promotionActions(promotion!, chosen),
+        reason,
+        {
+          freezes: preview.freezes,
+          isRequest,
+          isEmergency,
+        },
+        isRequest ? chosen : null,
+      );
     } catch (error) {
       if (problemOf(error).reason !== 'CONDITION_FAILED') throw error;
       await query.refetch();

@@ -4,6 +4,7 @@ import { type Invocation, withClient } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { printData, printMessage } from '../../output/io.ts';
 import { oneLine } from '../../output/text.ts';
+import { consequencesFor, pendingChangesOf, printConsequences } from '../requests/pending-changes.ts';
 import { printWarnings, protectionWarnings } from '../requests/protection-problems.ts';
 import { requireOneIdentity } from './one-identity.ts';
 
@@ -11,7 +12,8 @@ import { requireOneIdentity } from './one-identity.ts';
 export async function block(invocation: Invocation, subject: string, blocked: boolean, reason = ''): Promise<void> {
   requireOneIdentity(subject);
   invocation.attempt = { checkCommand: 'env-cli access blocked', fields: { subject: `'${subject}'` } };
-  const { changed, warnings } = await withClient(invocation, async (client) => ({
+  const { consequences, changed, warnings } = await withClient(invocation, async (client) => ({
+    consequences: blocked ? consequencesFor(await pendingChangesOf(client), { isPrincipal: (each) => each === subject }) : [],
     changed: await setBlocked(client, subject, blocked, reason),
     warnings: blocked ? await protectionWarnings(client) : [],
   }));
@@ -21,6 +23,7 @@ export async function block(invocation: Invocation, subject: string, blocked: bo
     : `${who} is no longer blocked.`;
   if (!(await printAsData(invocation, { changed })))
     await printMessage(invocation.io, changed ? done : `${who} was ${blocked ? 'already' : 'not'} blocked.`);
+  await printConsequences(invocation.io, consequences);
   await printWarnings(invocation.io, warnings);
 }
 

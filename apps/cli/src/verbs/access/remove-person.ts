@@ -8,6 +8,7 @@ import { printAsData } from '../../output/data-output.ts';
 import { printData, printMessage } from '../../output/io.ts';
 import { formatCount, oneLine } from '../../output/text.ts';
 import { otherRegionsOf } from '../regions/other-regions.ts';
+import { consequencesFor, pendingChangesOf, printConsequences } from '../requests/pending-changes.ts';
 import { printWarnings, protectionWarnings } from '../requests/protection-problems.ts';
 import { setBlocked } from './block.ts';
 import { changeInSteps } from './change-in-steps.ts';
@@ -49,6 +50,7 @@ export async function removePerson(invocation: Invocation, subject: string, flag
   requireOneIdentity(subject);
   invocation.attempt = { checkCommand: `env-cli access remove ${shellWord(subject)}`, fields: { subject: `'${subject}'` } };
   let otherRegions: readonly string[] = [];
+  let consequences: readonly string[] = [];
   let warnings: readonly string[] = [];
   const removal = await withClient(invocation, async (client) => {
     // Only an administrator can block an identity, and sees all grants and tokens. This call fails for other users.
@@ -57,6 +59,8 @@ export async function removePerson(invocation: Invocation, subject: string, flag
       throw refusedError('you cannot remove yourself. Ask another administrator. Nothing was changed.');
     const planned = await planOf(client, subject, andMade);
     otherRegions = await otherRegionsOf(client);
+    const ended = { isPrincipal: (principal: string) => principal === subject, tokens: planned.deletedTokens };
+    consequences = consequencesFor(await pendingChangesOf(client), ended);
     const findings = async () => ({
       ...(await linkGrantsMadeBy(invocation, client, planned)),
       revealed: await secretsRevealedBy(client, subject),
@@ -103,7 +107,8 @@ export async function removePerson(invocation: Invocation, subject: string, flag
     }
     if (yes) for (const line of remainingWork(removal)) await printMessage(invocation.io, line);
   }
-  if (!yes && warnings.length > 0) await printMessage(invocation.io, 'After the removal:');
+  if (!yes && consequences.length + warnings.length > 0) await printMessage(invocation.io, 'After the removal:');
+  await printConsequences(invocation.io, consequences);
   await printWarnings(invocation.io, warnings);
   for (const gap of removal.revealed.gaps)
     await printMessage(invocation.io, oneLine(`The list of revealed secrets is incomplete: ${gap}.`));

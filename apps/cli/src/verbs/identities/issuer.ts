@@ -8,6 +8,7 @@ import { printAsData } from '../../output/data-output.ts';
 import { printData, printMessage } from '../../output/io.ts';
 import { cell, type Column, formatTable } from '../../output/table.ts';
 import { formatTime } from '../../output/text.ts';
+import { consequencesFor, pendingChangesOf, printConsequences } from '../requests/pending-changes.ts';
 import { issuerNotes, noteIfCertificateRequired } from './issuer-notes.ts';
 
 export interface IssuerFlags {
@@ -60,7 +61,10 @@ export async function create(invocation: Invocation, name: string, flags: Issuer
   const issuer = definitionOf(name, flags);
   const { reason = '' } = flags;
   invocation.attempt = { fields: { ...fields, name: `'${name}'` } };
-  const changed = await withClient(invocation, (client) => client.identities.setIssuer(issuer, { reason }));
+  const { consequences, changed } = await withClient(invocation, async (client) => ({
+    consequences: await consequencesOfChange(client, name),
+    changed: await client.identities.setIssuer(issuer, { reason }),
+  }));
   if (!(await printAsData(invocation, { changed }))) {
     await printMessage(
       invocation.io,
@@ -69,8 +73,15 @@ export async function create(invocation: Invocation, name: string, flags: Issuer
         : `The issuer ${name} has these settings already.`,
     );
   }
+  if (changed) await printConsequences(invocation.io, consequences);
   for (const note of issuerNotes(issuer)) await printMessage(invocation.io, note);
   await noteIfCertificateRequired(invocation);
+}
+
+/** A request ends with the settings of the issuer that have accepted its author or its approver. */
+async function consequencesOfChange(client: Client, name: string): Promise<string[]> {
+  const pending = { ...(await pendingChangesOf(client)), temporaryValues: [] };
+  return consequencesFor(pending, { isPrincipal: (principal) => principal.startsWith(`${name}:`) });
 }
 
 /** Combines the preset and the flags. */
@@ -133,11 +144,15 @@ export async function list(invocation: Invocation): Promise<void> {
 
 /** `env-cli issuer delete NAME`. */
 export async function remove(invocation: Invocation, name: string, { reason = '' }: IssuerFlags): Promise<void> {
-  const isDeleted = await withClient(invocation, (client) => client.identities.deleteIssuer(name, { reason }));
+  const { consequences, isDeleted } = await withClient(invocation, async (client) => ({
+    consequences: await consequencesOfChange(client, name),
+    isDeleted: await client.identities.deleteIssuer(name, { reason }),
+  }));
   if (!isDeleted)
     throw new CliError(exitCodes.notFound, `the issuer ${name} does not exist. To list all issuers, run 'env-cli issuer list'`);
-  if (await printAsData(invocation, { deleted: true })) return;
-  await printMessage(invocation.io, `The cluster no longer accepts tokens of the issuer ${name}.`);
+  if (!(await printAsData(invocation, { deleted: true })))
+    await printMessage(invocation.io, `The cluster no longer accepts tokens of the issuer ${name}.`);
+  await printConsequences(invocation.io, consequences);
 }
 
 /** `env-cli issuer test`. The token comes from standard input, because other users can see the arguments of a process. */

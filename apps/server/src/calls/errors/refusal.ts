@@ -9,7 +9,7 @@ import { type UnknownField, unknownFieldOf } from './unknown-fields.ts';
 export type TokenKind = 'read token' | 'page token' | 'resume token';
 
 /** Why an earlier value would be readable after its redaction. */
-export type RedactionObstacle = 'shared' | 'delayed' | 'conflict' | 'temporary' | 'dependent';
+export type RedactionObstacle = 'shared' | 'delayed' | 'conflict' | 'temporary' | 'dependent' | 'request' | 'requested-copy';
 
 /** Refusals of the API itself. These requests never reach the state machine. */
 export type ApiOnlyRefusal =
@@ -38,6 +38,7 @@ export type ApiOnlyRefusal =
   | {
       readonly code: 'redaction-blocked';
       readonly obstacle: RedactionObstacle;
+      readonly request?: number;
       readonly environment: string;
       readonly variable: string;
     }
