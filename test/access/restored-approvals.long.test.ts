@@ -3,8 +3,10 @@ import { join } from 'node:path';
 import { until } from '@env-cli/support/testing';
 import { expect, test } from '@jest/globals';
 
+import { droppedRequestsIn } from '../../apps/cli/src/verbs/cluster/machines/rebuild/restore-machine.ts';
 import {
   attempt,
+  cluster,
   folder,
   output,
   restoreCluster,
@@ -16,6 +18,21 @@ import {
 } from './approval-cluster.ts';
 
 useApprovalCluster(3);
+
+test('a request stays outdated if the leader changes between the cause and its removal', async () => {
+  const number = await submit('set payments/dev CACHE=on --at 2h');
+  await output('dev', 'set payments/dev CACHE=off');
+  const leader = Number(/"leaderId": ?(\d+)/.exec(await output('root', 'cluster status -o json'))![1]);
+  await cluster.end(leader);
+  await output('dev', 'unset payments/dev CACHE');
+  cluster.startMember(leader);
+  await cluster.ready();
+  for (const id of [1, 2, 3]) {
+    const env = { ENV_CLI_ENDPOINT: cluster.member(id).apiAddress };
+    expect((await attempt('dev', `request wait ${number}`, { env })).exitCode).toBe(4);
+  }
+  await output('dev', `request close ${number}`);
+}, 120_000);
 
 test('a restored cluster has the protections and ends temporary values, but has no requests', async () => {
   await output('root', 'protect payments/prod --approvers lea,leo --authors dev');
@@ -32,3 +49,20 @@ test('a restored cluster has the protections and ends temporary values, but has 
     'was applied',
   );
 }, 120_000);
+
+test('a restore lists the requests that it drops, and repeats no number, also if it takes the same backup again', async () => {
+  const backup = join(folder, 'later-backup');
+  const dropped = await submit('set payments/prod NIGHT=1 --at 5h');
+  await output('lea', `request approve ${dropped} --yes`);
+  await output('root', `backup ${backup}`);
+  for (const value of ['1', '2']) {
+    const lost = await submit(`set payments/prod LOST=${value} --request`);
+    expect(droppedRequestsIn(await restoreCluster(backup))).toEqual([
+      expect.stringContaining('will not run'),
+      expect.stringMatching(`^  request ${dropped} of dev for payments/prod, scheduled for .*Z, approved by lea$`),
+    ]);
+    const next = await submit(`set payments/prod NEXT=${value} --request`);
+    await output('lea', `request approve ${next} --yes`);
+    expect([Number(next) > Number(lost), (await attempt('dev', `request wait ${lost}`)).exitCode]).toEqual([true, 3]);
+  }
+}, 180_000);

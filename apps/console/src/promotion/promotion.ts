@@ -105,6 +105,6 @@ export async function promotionActions(promotion: Promotion, chosen: readonly st
   return [
     { case: 'unset', value: { names: unset } },
     { case: 'set', value: { variables: set } },
-    { case: 'label', value: { set: chosen === null ? promotion.labels : {} } },
+    ...(chosen === null ? [{ case: 'label', value: { set: promotion.labels } } as const] : []),
   ];
 }

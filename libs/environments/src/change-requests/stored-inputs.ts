@@ -13,6 +13,8 @@ const writePrefix = requestKeys.write(0).slice(0, -sortableLength);
 /** A row of the table `requests` with values: those of an open request, or the earlier definitions of temporary values. */
 export interface StoredInputs {
   readonly key: string;
+  /** The number of the request. Null for reverts, which follow all requests. */
+  readonly request: number | null;
   readonly namespace: string;
   readonly lengthBytes: number;
   readonly inputs: readonly { readonly environment: string; readonly input: VariableInput }[];
@@ -55,8 +57,9 @@ export function* storedInputsFrom(tables: ReadTables, from: string): Generator<S
     for (const row of rowsWith(tables, prefix, from > prefix ? from : prefix)) {
       const key = binaryString(row.key);
       const subject = key.slice(prefix.length);
-      const { namespace } = prefix === writePrefix ? findRequest(tables, Number(subject))! : placeOfSubject(subject);
-      yield { key, namespace, lengthBytes: row.value.length, inputs: inputsOfRequestRow(row) };
+      const request = prefix === writePrefix ? Number(subject) : null;
+      const { namespace } = request === null ? placeOfSubject(subject) : findRequest(tables, request)!;
+      yield { key, request, namespace, lengthBytes: row.value.length, inputs: inputsOfRequestRow(row) };
     }
 }
 

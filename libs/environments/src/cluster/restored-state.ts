@@ -16,10 +16,11 @@ import {
   type StateCheckResult,
 } from '@env-cli/keyspace';
 import { mirrorRowAfterRestore } from '@env-cli/mirroring';
-import { ByteWriter } from '@env-cli/support';
+import { ByteReader, ByteWriter } from '@env-cli/support';
 
 import { isAuditAnchorKey } from '../audit/audit-anchors.ts';
-import { isChangeRequestKey } from '../change-requests/request-keys.ts';
+import { isChangeRequestKey, requestKeys } from '../change-requests/request-keys.ts';
+import { readRequest } from '../change-requests/request-row-codec.ts';
 
 /**
  * A restore adds this to the revision. The cluster cannot have created that many revisions after the backup, so no lost revision
@@ -31,6 +32,16 @@ export const restoreRevisionStep = 2 ** 32;
 const droppedMeta: ReadonlySet<string> = new Set(
   [metaKeys.members, metaKeys.membership, metaKeys.integrity].map((key) => binaryString(key)),
 );
+
+interface DroppedRequest {
+  readonly number: number;
+  readonly namespace: string;
+  readonly author: string;
+  readonly environments: readonly string[];
+  /** 0 for no schedule. */
+  readonly runMs: number;
+  readonly approvers: readonly string[];
+}
 
 /**
  * Converts the rows of a backup to the first state of a restored cluster. The result is the same on all members.
@@ -45,6 +56,8 @@ const droppedMeta: ReadonlySet<string> = new Set(
  * - The log starts at index 1. The first entry, `restore`, raises the epoch of the backup.
  */
 export class RestoredState {
+  /** The open requests in the rows so far. */
+  readonly droppedRequests: DroppedRequest[] = [];
   readonly #whole = new StateCheck();
   /** The difference to the table hashes of the backup. */
   readonly #difference = new TableHashes();
@@ -72,6 +85,7 @@ export class RestoredState {
     const isRule = table === 'access' && !isMirrorOwnerKey(binaryString(key));
     const isAnchor = table === 'access' && isAuditAnchorKey(binaryString(key));
     const isRequest = table === 'requests' && isChangeRequestKey(key);
+    if (isRequest && binaryString(key).startsWith(requestKeys.open)) this.droppedRequests.push(droppedRequestIn(value));
     const isDropped = table === 'sessions' || isRequest || isAnchor || (isRule && this.#admin !== null);
     const after = isDropped ? null : table === 'mirrors' ? mirrorRowAfterRestore(key, value) : value;
     if (after !== null) this.#stateBytes += sizeOfRow(table, key, after);
@@ -114,6 +128,12 @@ export class RestoredState {
       .map(({ key, value }) => ({ key, value: rewritten.get(binaryString(key)) ?? value }));
     return { found, meta, access, revision: progress.revision };
   }
+}
+
+function droppedRequestIn(row: Uint8Array): DroppedRequest {
+  const { number, namespace, author, targets, runMs, approvals } = readRequest(new ByteReader(row));
+  const [environments, approvers] = [targets.map(({ environment }) => environment), approvals.map(({ principal }) => principal)];
+  return { number, namespace, author: author.principal, environments, runMs, approvers };
 }
 
 function progressAfterRestore(before: StateProgress): StateProgress {

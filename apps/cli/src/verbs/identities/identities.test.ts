@@ -63,7 +63,7 @@ describe('token', () => {
 
   test('token delete fails if the token does not exist', async () => {
     expect(await cli('token delete 7 --why lost')).toEqual({ exitCode: 0, stdout: '', stderr: 'The token was deleted.\n' });
-    expect(member.calls[0]!.request).toEqual({ id: '7', reason: 'lost' });
+    expect(member.calls.at(-1)!.request).toEqual({ id: '7', reason: 'lost' });
     expect(await cli('token delete 8')).toMatchObject({ exitCode: 3, stderr: expect.stringContaining('env-cli token list') });
   });
 });
@@ -82,7 +82,7 @@ describe('issuer create', () => {
       subjects,
       tokenAgeMaxSeconds: tokenAgeMaxS,
     };
-    expect(member.calls[0]!.request).toEqual({ edits: [{ setIssuer }], reason: 'CI' });
+    expect(member.calls.at(-1)!.request).toEqual({ edits: [{ setIssuer }], reason: 'CI' });
   });
 
   test('flags replace the settings of a preset, and files contain keys and certificates', async () => {
@@ -92,7 +92,7 @@ describe('issuer create', () => {
     const flags = `--preset kubernetes --url https://k8s.test --audience a --audience b --subject {sub} --keys ${keys} --issuer-ca ${ca}`;
     await cli(`issuer create k8s ${flags}`);
     const setIssuer = { url: 'https://k8s.test', audiences: ['a', 'b'], subjects: ['{sub}'], keys: '{"keys":[]}', ca: 'PEM' };
-    expect(member.calls[0]!.request).toMatchObject({ edits: [{ setIssuer }] });
+    expect(member.calls.at(-1)!.request).toMatchObject({ edits: [{ setIssuer }] });
   });
 
   test.each([
@@ -103,7 +103,7 @@ describe('issuer create', () => {
     ['--preset kubernetes --audience a --token-age-max 15m', 900],
   ])('with "%s", the cluster accepts a token for %d seconds', async (flags, tokenAgeMaxSeconds) => {
     await cli(`issuer create corp --url https://a ${flags}`);
-    expect(member.calls[0]!.request).toMatchObject({ edits: [{ setIssuer: { tokenAgeMaxSeconds } }] });
+    expect(member.calls.at(-1)!.request).toMatchObject({ edits: [{ setIssuer: { tokenAgeMaxSeconds } }] });
   });
 
   test.each([
@@ -140,7 +140,7 @@ test('issuer list shows the form of the principals of each issuer', async () => 
 
 test('issuer delete fails if the issuer does not exist', async () => {
   expect(await cli('issuer delete corp --why merger')).toMatchObject({ exitCode: 0 });
-  expect(member.calls[0]!.request).toEqual({ edits: [{ deleteIssuer: 'corp' }], reason: 'merger' });
+  expect(member.calls.at(-1)!.request).toEqual({ edits: [{ deleteIssuer: 'corp' }], reason: 'merger' });
   member.handlers['Access.Change'] = () => ({ changed: false });
   expect(await cli('issuer delete corp')).toMatchObject({ exitCode: 3, stderr: expect.stringContaining('does not exist') });
 });

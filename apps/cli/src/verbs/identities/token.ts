@@ -1,4 +1,4 @@
-import type { ServiceToken } from '@env-cli/client';
+import type { Client, ServiceToken } from '@env-cli/client';
 import { shellWord } from '@env-cli/support';
 
 import { CliError, exitCodes } from '../../errors/cli-error.ts';
@@ -7,7 +7,9 @@ import { printAsData } from '../../output/data-output.ts';
 import { printData, printMessage } from '../../output/io.ts';
 import { cell, type Column, formatTable } from '../../output/table.ts';
 import { formatTime } from '../../output/text.ts';
+import { visibleTokens } from '../access/made-tokens.ts';
 import { otherRegionsOf } from '../regions/other-regions.ts';
+import { consequencesFor, hasChangesOfServices, pendingChangesOf, printConsequences } from '../requests/pending-changes.ts';
 import { noteIfCertificateRequired } from './issuer-notes.ts';
 
 export interface TokenFlags {
@@ -67,14 +69,25 @@ export async function list(invocation: Invocation, service = ''): Promise<void> 
 
 /** `env-cli token delete ID`. */
 export async function remove(invocation: Invocation, id: string, { reason = '' }: TokenFlags): Promise<void> {
-  const { others, isDeleted } = await withClient(invocation, async (client) => ({
+  const { others, consequences, isDeleted } = await withClient(invocation, async (client) => ({
     // The caller can delete its own token, so it asks first.
     others: (await otherRegionsOf(client)).join(', '),
+    consequences: await consequencesOfDeletion(client, id, invocation.settings.namespace),
     isDeleted: await client.identities.deleteToken(id, { reason }),
   }));
   if (others !== '')
     await printMessage(invocation.io, `Each region has tokens of its own. Check 'env-cli token list' in ${cell(others)} too.`);
   if (!isDeleted) throw new CliError(exitCodes.notFound, "there is no such token. To list all tokens, run 'env-cli token list'");
-  if (await printAsData(invocation, { deleted: true })) return;
-  await printMessage(invocation.io, 'The token was deleted.');
+  if (!(await printAsData(invocation, { deleted: true }))) await printMessage(invocation.io, 'The token was deleted.');
+  await printConsequences(invocation.io, consequences);
+}
+
+async function consequencesOfDeletion(client: Client, id: string, namespace: string): Promise<string[]> {
+  const pending = await pendingChangesOf(client);
+  try {
+    const tokens = hasChangesOfServices(pending) ? await visibleTokens(client, [namespace]) : [];
+    return consequencesFor(pending, { tokens: tokens.filter((token) => token.id === id) });
+  } catch {
+    return consequencesFor({ ...pending, isComplete: false }, {});
+  }
 }

@@ -1,4 +1,4 @@
-import type { Client, EnvCliError, Environment, Operation, Updates, Variable } from '@env-cli/client';
+import type { Client, Condition, EnvCliError, Environment, Operation, Updates, Variable } from '@env-cli/client';
 import { planPromotion, planSelection, type PromotionStep, promotionWrite } from '@env-cli/editing';
 import { shellWord } from '@env-cli/support';
 
@@ -46,6 +46,8 @@ const reasonsToStay: Partial<Record<PromotionStep<Variable>['kind'], string>> = 
 };
 
 const temporaryMsMax = 30 * 86_400_000;
+/** With more variables, a member pins the whole environment of a request. */
+const pinnedVariablesMax = 256;
 
 const byName = (environment: Environment | null): Map<string, Variable> =>
   new Map(environment?.variables.map((each) => [each.name, each]));
@@ -58,15 +60,14 @@ export async function promote(invocation: Invocation, promotion: Promotion, flag
   await withClient(invocation, async (client) => {
     const plan = await planOf(invocation, client, promotion, flags);
     const { from, to, steps } = plan;
-    const revisions = new Set([flags.ifRevision, to?.modifyRevision ?? 0].filter((revision) => revision !== undefined));
     invocation.attempt = { environment: target, ifRevision: flags.ifRevision ?? to?.modifyRevision };
     const response = await client.environments.write(
       {
         operations: await operationsOf(target, plan),
-        conditions: [...revisions].map((revision) => ({ kind: 'at-revision', environment: target, revision })),
+        conditions: conditionsOf(promotion, to, flags),
       },
       {
-        reason: flags.reason ?? `promotion of ${source} at revision ${from.modifyRevision}`,
+        reason: reasonOf(from, flags),
         ...writeModeOf(flags),
         ...(to?.home !== undefined && { home: to.home }),
       },
@@ -100,6 +101,31 @@ export async function promote(invocation: Invocation, promotion: Promotion, flag
     }
     await endWrite(invocation, response, flags);
   });
+}
+
+/** A request waits, so it must not depend on variables that it does not name. */
+function conditionsOf({ target: environment, names }: Promotion, to: Environment | null, flags: PromoteFlags): Condition[] {
+  const present = byName(to);
+  const pinned = submits(flags) && to !== null && names.length <= pinnedVariablesMax ? [...new Set(names)] : [];
+  const revisions = new Set([flags.ifRevision, pinned.length > 0 ? undefined : (to?.modifyRevision ?? 0)]);
+  return [
+    ...[...revisions].flatMap((revision): Condition[] =>
+      revision === undefined ? [] : [{ kind: 'at-revision', environment, revision }],
+    ),
+    ...pinned.map((variable): Condition => ({
+      kind: 'variable-at-revision',
+      environment,
+      variable,
+      revision: present.get(variable)?.modifyRevision ?? 0,
+    })),
+  ];
+}
+
+/** The review of a request finds the source of its secrets in the reason. */
+function reasonOf({ name, modifyRevision }: Environment, flags: PromoteFlags): string {
+  const origin = `promotion of ${name} at revision ${modifyRevision}`;
+  if (flags.reason === undefined) return origin;
+  return submits(flags) ? `${origin}: ${flags.reason}` : flags.reason;
 }
 
 async function planOf(
@@ -164,7 +190,7 @@ async function operationsOf(environment: string, { from, to, last, steps }: Plan
   return [
     to === null ? { kind: 'create', environment } : { kind: 'unset', environment, names: unset },
     { kind: 'set', environment, variables },
-    { kind: 'label', environment, set: last?.labels ?? {} },
+    ...(last === null ? [] : [{ kind: 'label', environment, set: last.labels } as const]),
   ];
 }
 

@@ -30,6 +30,11 @@ export function formatState(request: ChangeRequest): string {
   const { number, state, approvalsMissing, approvers, runTime, revision, problem, closedBy } = request;
   const time = runTime === null ? '' : ` at ${formatTime(runTime)}`;
   const from = approvers.length === 0 ? 'any writer' : approvers.join(', ');
+  // An approver whose approval is void can have approved again.
+  const lapsed = [...new Set(request.voidApprovals.map(({ principal }) => principal))].filter(
+    (principal) => !request.approvals.some((each) => each.principal === principal),
+  );
+  const voided = state === 'waiting' && lapsed.length > 0 ? ` The approval of ${lapsed.join(', ')} no longer counts.` : '';
   const sentences: Readonly<Record<ChangeRequest['state'], string>> = {
     waiting: `needs ${formatCount(approvalsMissing, request.approvals.length === 0 ? 'approval' : 'more approval')} from ${from}${time && `, and then runs${time}`}`,
     approved: `runs${time || ' now'}`,
@@ -39,7 +44,7 @@ export function formatState(request: ChangeRequest): string {
     failed: `has failed: ${problem}`,
     unknown: 'has a state that this version does not know',
   };
-  return oneLine(`Request ${number} ${sentences[state]}.`);
+  return oneLine(`Request ${number} ${sentences[state]}.${voided}`);
 }
 
 /** `2h`, `90m`, `45s`. */

@@ -7,7 +7,9 @@ import {
   linkLists,
   partsWithOrigins,
   readLinkList,
+  readNumber,
   type Redaction,
+  requestKeys,
   revertsIn,
 } from '@env-cli/environments';
 import type { EnvironmentReader, ReadTables, Revision, VariableContent } from '@env-cli/keyspace';
@@ -17,6 +19,7 @@ import { equalBytes } from '@env-cli/support';
 import { type RedactionObstacle, Refused } from '../../calls/errors/refusal.ts';
 import { pageScan, PageWork } from '../../calls/reads/page-work.ts';
 import type { Snapshot } from '../../calls/reads/snapshot.ts';
+import { RequestedValues } from './requested-values.ts';
 
 type Subject = Omit<Redaction, 'revision'>;
 type Read = <T>(step: (snapshot: Snapshot) => T) => Promise<T>;
@@ -44,16 +47,14 @@ export class RedactionCheck {
     if (temporary?.reverts.some((each) => each.variable === variable)) throw this.#blocked('temporary', environment);
   }
 
-  /** Searches the history and the dependents in short reads, between which other calls run. */
+  /** Searches the history, the dependents and the open requests. */
   async run(read: Read): Promise<void> {
-    for (let upTo: Revision | null = this.revision; upTo !== null; await setImmediate()) {
-      const from: Revision = upTo;
-      upTo = await read(({ tables }) => this.#searchHistory(tables, from));
-    }
-    for (let after: string | null = ''; after !== null; await setImmediate()) {
-      const from: string = after;
-      after = await read(({ tables }) => this.#searchDependents(tables, from));
-    }
+    await inSteps(read, this.revision, ({ tables }, upTo) => this.#searchHistory(tables, upTo));
+    await inSteps(read, '', ({ tables }, after) => this.#searchDependents(tables, after));
+    if ((await read(({ tables }) => readNumber(tables, requestKeys.openCount))) === 0) return;
+    const requested = new RequestedValues({ ...this.#subject, revision: this.revision }, this.#present);
+    await inSteps(read, this.revision, (snapshot, upTo) => requested.readHistory(snapshot, upTo));
+    await inSteps(read, '', (snapshot, from) => requested.searchRequests(snapshot, from));
   }
 
   /** Returns the revision at which the search continues, or null if it has found an earlier value. */
@@ -97,5 +98,17 @@ export class RedactionCheck {
 
   #blocked(obstacle: RedactionObstacle, environment: string): Refused {
     return new Refused({ code: 'redaction-blocked', obstacle, environment, variable: this.#subject.variable });
+  }
+}
+
+/** Repeats a short read until it returns null. Other calls run in between. */
+async function inSteps<Position>(
+  read: Read,
+  first: Position,
+  step: (snapshot: Snapshot, from: Position) => Position | null,
+): Promise<void> {
+  for (let next: Position | null = first; next !== null; await setImmediate()) {
+    const from: Position = next;
+    next = await read((snapshot) => step(snapshot, from));
   }
 }

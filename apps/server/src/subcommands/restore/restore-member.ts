@@ -55,6 +55,7 @@ export interface RestoreResult {
   readonly region: string | null;
   readonly mirrors: readonly MirrorRow[];
   readonly rotations: readonly RotationEnvironment[];
+  readonly droppedRequests: RestoredState['droppedRequests'];
 }
 
 /**
@@ -106,7 +107,14 @@ export async function restoreMember(options: RestoreMemberOptions): Promise<Rest
           for (const { key, value } of meta) tables.append('meta', key, value);
           for (const { key, value } of rules) tables.append('access', key, value);
           const region = checkRestoredRegion(from, tables, options.region ?? null);
-          restored = { backup, revision, region, mirrors: readMirrors(tables, null), rotations };
+          restored = {
+            backup,
+            revision,
+            region,
+            mirrors: readMirrors(tables, null),
+            rotations,
+            droppedRequests: state.droppedRequests,
+          };
           keyring = reader.decodeRows(() => readHeldKeyring(tables));
         });
         if (keyring !== null) await options.checkKeys?.(keyring, reader.clusterId);

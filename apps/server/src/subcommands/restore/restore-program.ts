@@ -11,6 +11,7 @@ import type { OptionValues } from '../../base/options/table.ts';
 import { regionCertificateOf } from '../../base/tls/region-certificate.ts';
 import { knownClusterOf } from '../../member/bootstrap/known-cluster.ts';
 import { MemberRefused } from '../../member/member-refused.ts';
+import { aboutRequests } from './dropped-requests.ts';
 import { restoreMember, type RestoreMemberOptions } from './restore-member.ts';
 import { checkRestoredKeys } from './restored-keys.ts';
 
@@ -59,7 +60,7 @@ async function restoreFile(
   let percent = -1;
   let aboutKeys = '';
   try {
-    const { backup, revision, region, mirrors, rotations } = await restoreMember({
+    const { backup, revision, region, mirrors, rotations, droppedRequests } = await restoreMember({
       from,
       dataDir,
       memberId,
@@ -93,7 +94,7 @@ async function restoreFile(
     output.write(aboutKeys + (isDrill ? aboutDrill : aboutTargets(mirrors)));
     const rejoin = isDrill ? "'env-cli region rejoin --alone' in this drill of" : "'env-cli region rejoin' in";
     if (region !== null) output.write(`Then run ${rejoin} the region ${region}. Until then, it is the home of no placement.\n`);
-    if (!isDrill) output.write(`${notesAfterRestore(rotations).join('\n')}\n`);
+    if (!isDrill) output.write(`${aboutRequests(droppedRequests)}${notesAfterRestore(rotations).join('\n')}\n`);
   } catch (error) {
     if (percent >= 0) output.write('\r\u001B[2K');
     if (error instanceof StoreFailed)

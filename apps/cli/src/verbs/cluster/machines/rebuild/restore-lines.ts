@@ -43,6 +43,7 @@ export function authorityLines(folder: ClusterFolder, distrusting: readonly stri
 export function consequenceLines(accessAdmin: string | undefined): string[] {
   return [
     'Mirrors overwrite their targets with the restored values.',
+    'Open requests and schedules are dropped, also approved ones.',
     accessAdmin === undefined
       ? 'The access rules are those of the restored data, including rights that were revoked since. --access-admin NAME discards them.'
       : `All access rules are replaced by the administrator ${accessAdmin}.`,

@@ -4,6 +4,7 @@ import { Readable } from 'node:stream';
 import { isShellName } from '@env-cli/formats';
 
 import { refusedError } from '../../../../errors/cli-error.ts';
+import { printMessage } from '../../../../output/io.ts';
 import type { FolderMember } from '../cluster-folder.ts';
 import type { Job } from '../job.ts';
 import { environmentOf, installedDirectories } from '../member-environment.ts';
@@ -27,10 +28,11 @@ export async function restoreMachine(
   const { dataDir } = job.folder.configurationOf(member);
   const data = quoted(dataDir === '/var/lib/env-cli' ? '/var/lib/private/env-cli' : dataDir);
   if ((await machine.run(`[ -e ${data}/identity ] && [ ! -e ${data}/restoring ]`)).code === 0) return;
-  const run = async (script: string): Promise<void> => {
-    const { code, stderr } = await machine.run(script);
+  const run = async (script: string): Promise<string> => {
+    const { code, stdout, stderr } = await machine.run(script);
     if (code !== 0)
       throw refusedError(`the restore failed on ${member.host}: ${stderr.trim()}\nCorrect the cause, and run the command again`);
+    return stdout;
   };
   await job.step(`Sending the backup to ${member.host}`);
   await run(`install -d -m 700 ${work} /var/lib/private`);
@@ -41,7 +43,17 @@ export async function restoreMachine(
     .filter(([name]) => isShellName(name))
     .map(([name, value]) => `export ${name}=${quoted(value)}`);
   await machine.upload(`${work}/variables`, Readable.from([Buffer.from(`${lines.join('\n')}\n`)]));
-  await run(restoreScript(data, accessAdmin === undefined ? '--access keep' : `--access-admin ${quoted(accessAdmin)}`));
+  const output = await run(
+    restoreScript(data, accessAdmin === undefined ? '--access keep' : `--access-admin ${quoted(accessAdmin)}`),
+  );
+  // Only the server decodes the requests of a backup. All members print the same list.
+  if (member.id === job.folder.members[0]!.id)
+    for (const line of droppedRequestsIn(output)) await printMessage(job.invocation.io, line);
+}
+
+/** The lines about requests in the output of `env-cli-server restore`. */
+export function droppedRequestsIn(output: string): string[] {
+  return /^The restore drops .*(?:\n {2}.*)+/m.exec(output)?.[0].split('\n') ?? [];
 }
 
 function restoreScript(data: string, accessFlag: string): string {

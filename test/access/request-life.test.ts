@@ -1,0 +1,87 @@
+import { beforeAll, expect, test } from '@jest/globals';
+
+import { attempt, output, submit, useApprovalCluster, valueOf } from './approval-cluster.ts';
+
+useApprovalCluster(1);
+beforeAll(() => output('root', 'protect payments/prod --approvers lea,leo --authors dev --exempt robot'));
+
+/** Creates a token of the service `payments/ci`. */
+async function createToken(creator: string) {
+  const { stdout, stderr } = await attempt(creator, 'token create payments/ci --for 1d');
+  return {
+    id: /the id (\w+)/.exec(stderr)![1]!,
+    options: { env: { ENV_CLI_TOKEN: stdout.trim(), ENV_CLI_CERT: '', ENV_CLI_KEY: '' } },
+  };
+}
+
+test('token delete fails the schedule of the token, and lists what stays', async () => {
+  await output('root', 'access grant service:default/payments/ci editor payments/dev');
+  const [leaked, other] = [await createToken('dev'), await createToken('dev')];
+  const lost = await submit('set payments/dev HOOK=other --at 2h', leaked.options);
+  const kept = await submit('set payments/dev KEPT=1 --at 2h', other.options);
+  await output('dev', 'set payments/dev LOG_LEVEL=debug --for 2h', leaked.options);
+  expect((await attempt('dev', 'set payments/dev LATE=1 --at 48h', other.options)).stderr).toContain(
+    'after the end of your token',
+  );
+  expect((await output('dev', `token delete ${leaked.id}`)).split('\n')).toEqual([
+    'The token was deleted.',
+    expect.stringMatching(`^Request ${lost} of service:default/payments/ci \\(payments/dev: set HOOK, at .*\\) fails`),
+    expect.stringMatching(`^Request ${kept} .* stays, because it has the token ${other.id}`),
+    expect.stringMatching(/^The temporary value of LOG_LEVEL in payments\/dev, set by service:.* stays until/),
+    '',
+  ]);
+  expect(await attempt('lea', `request wait ${lost}`)).toMatchObject({
+    exitCode: 1,
+    stderr: expect.stringContaining('the token or the certificate of its author is no longer accepted'),
+  });
+  expect(await output('lea', `request show ${kept}`)).toContain(`Request ${kept} runs at`);
+  await output('dev', `token delete ${other.id}`);
+});
+
+test('a requested promotion of named variables depends only on those', async () => {
+  await output('dev', 'set payments/dev POOL_SIZE=20 FRESH=1');
+  const [pool, fresh] = [
+    await submit("promote payments/dev payments/prod POOL_SIZE --request --reason 'more load'"),
+    await submit('promote payments/dev payments/prod FRESH --request'),
+  ];
+  await output('robot', 'set payments/prod FRESH=0 OTHER=1');
+  expect((await attempt('dev', `request wait ${fresh}`)).exitCode).toBe(4);
+  expect(await output('lea', `request approve ${pool} --yes`)).toMatch(
+    /promotion of payments\/dev at revision \d+: more load[^]*was applied/,
+  );
+  expect(await valueOf('payments/prod', 'POOL_SIZE')).toBe('20');
+});
+
+test('redact names each request with the earlier value, and works after the command that it proposes', async () => {
+  await output('robot', 'set payments/prod --secret KEY=sk_old_value');
+  const { revision } = (JSON.parse(await output('robot', 'set payments/prod MARK=1 -o json')) as { header: { revision: number } })
+    .header;
+  const copy = await submit('promote payments/prod payments/dev KEY --at 2h');
+  await output('robot', 'set payments/prod KEY=sk_new_value');
+  const rollback = await submit(`rollback payments/prod ${revision} KEY --request`);
+  for (const [number, problem] of [
+    [copy, 'would copy an earlier value of KEY to payments/dev'],
+    [rollback, 'sets KEY in payments/prod'],
+  ]) {
+    const { exitCode, stderr } = await attempt('root', 'redact payments/prod KEY --yes');
+    expect([exitCode, stderr]).toEqual([1, expect.stringContaining(`request ${number} ${problem}`)]);
+    await output('root', /env-cli request close \d+/.exec(stderr)![0]);
+  }
+  await output('root', 'redact payments/prod KEY --yes');
+  expect((await attempt('dev', `rollback payments/prod ${revision} KEY --request`)).stderr).toContain('is redacted');
+});
+
+test('access remove names the approvals and the requests that end, and another approval lets the schedule run', async () => {
+  await output('root', 'access grant leo maintainer payments/');
+  const own = await submit('set payments/dev BY_TOKEN=1 --at 2h', (await createToken('leo')).options);
+  const night = await submit('set payments/prod NIGHT=1 --at 5h');
+  await output('leo', `request approve ${night} --yes`);
+  const lines = new RegExp(`Request ${own} .* fails[^]*Request ${night} .* loses the approval of leo`);
+  expect(await output('root', 'access remove leo --dry-run')).toMatch(lines);
+  expect(await output('root', 'access remove leo --yes')).toMatch(lines);
+  expect(await output('dev', 'request list')).toContain(`${night} waiting`);
+  expect(await output('dev', `request show ${night}`)).toContain('The approval of leo no longer counts.');
+  expect((await attempt('dev', `request wait ${own}`)).exitCode).toBe(1);
+  await output('lea', `request approve ${night} --yes`);
+  expect(await output('dev', `request show ${night}`)).toMatch(/runs at[^]*Approved: lea/);
+});
