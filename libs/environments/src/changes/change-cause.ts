@@ -5,7 +5,7 @@
  * |---|---|
  * | `write` | a client names the environment |
  * | `import` | a mirror imports drift from its target |
- * | `emergency` | an administrator passes the protections |
+ * | `emergency` | an administrator or a listed person passes the protections |
  * | `request` | a change request has its approvals, and is due |
  * | `revert` | a temporary value ends |
  * | `dependent` | a write changes its source, and the caller can react to a refusal |

@@ -8,6 +8,8 @@ import { validatePrefix } from '../validation/name-rules.ts';
 import { aboveRequestLimit, firstViolation, refusalAt, type Violation, violation } from '../validation/violation.ts';
 import type { Protection } from './protection.ts';
 
+const noGroups = 'cannot name a group, because its issuer could add any member. Name each principal';
+
 const unless = (holds: boolean, problem: string): Violation | null => (holds ? null : violation(problem));
 
 /** Checks the command without the state. */
@@ -32,7 +34,7 @@ export function refusalOfProtection(protection: Protection, field: string, limit
     at('scope', validatePrefix(scope, limits)) ??
     at('approvals', unless(approvals >= 1 && approvals <= approvalsMax, `must be from 1 to ${approvalsMax}`));
   const ofWriters =
-    at('exempt', firstViolation(exempt, validateSubject) ?? firstViolation(exempt, validatePrincipal)) ??
+    at('exempt', firstViolation(exempt, validateSubject) ?? unless(!exempt.some(isGroup), noGroups)) ??
     at('emergency', firstViolation(emergency, validateSubject));
   if (common !== null) return common;
   if (isSelfApproved)
@@ -86,16 +88,12 @@ function validateAuthor(subject: string): Violation | null {
     : validateSubject(subject);
 }
 
-function validatePrincipal(subject: string): Violation | null {
-  return unless(!isGroup(subject), 'cannot name a group, because its issuer could add any member. Name each principal');
-}
-
 function validatePipeline(subject: string, approvers: readonly string[]): Violation | null {
   const problem = subjectProblem(subject);
   if (problem !== null) return violation(`each name ${problem}`);
   return (
     unless(!isPattern(subject), `cannot name the pattern ${subject}. Name each principal`) ??
-    validatePrincipal(subject) ??
+    unless(!isGroup(subject), noGroups) ??
     unless(!approvers.includes(subject), `cannot name ${subject}, which is an approver`)
   );
 }

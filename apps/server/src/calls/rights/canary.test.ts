@@ -273,7 +273,9 @@ async function addRequests(): Promise<{ readonly visible: bigint[]; readonly hid
     { scope: name, approvers: ['eve', 'ed', 'chief'] },
     ...[`a/${marker}`, 'b'].map((scope) => ({ scope, approvers: [root, `lead-${marker}`, `second-${marker}`] })),
   ];
-  await patient.call(Protections.method.put, { protections }, root);
+  // A reader sees who has changed a visible protection, as in a history.
+  for (const each of protections)
+    await patient.call(Protections.method.put, { protections: [each] }, each.scope === name ? 'chief' : root);
   const visible = [
     await submitAs('chief', setOperation(name, { KEY: '2' })),
     await submitAs('chief', setOperation(name, { PASS: `next ${marker}` })),
@@ -300,7 +302,8 @@ test('no call for requests shows a secret, a hidden request or a hidden dependen
         expect(await inspected(show, { number, view }, caller)).toBe(visible.includes(number) ? 'ok' : 'request-not-found');
     for (const filter of [{}, { closed: true }, { temporaryValues: true }])
       expect(await inspected(list, filter, caller)).toBe('ok');
-    expect(await inspected(Protections.method.list, {}, caller)).toBe('ok');
+    for (const method of [Protections.method.list, Protections.method.changes, Protections.method.check])
+      expect(await inspected(method, {}, caller)).toBe('ok');
   };
   for (const caller of Object.keys(callers)) {
     await readAll(caller);

@@ -1,3 +1,5 @@
+import { generateKeyPairSync } from 'node:crypto';
+
 import { readProgress } from '@env-cli/keyspace';
 import { Access, AlarmKind, Cluster, Environments, Protections } from '@env-cli/wire';
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
@@ -207,6 +209,25 @@ describe('the check of protections', () => {
   ])('names the misspelt one of the approvers %j for %i approvals', async (approvers, approvals, problem) => {
     await app.protect('app/', { approvers, approvals, authors: [] });
     expect(await problems()).toEqual([problem]);
+  });
+
+  test('trusts that a person of an issuer is in a group with the rights, if there is one', async () => {
+    const keys = JSON.stringify({
+      keys: [generateKeyPairSync('ec', { namedCurve: 'P-256' }).publicKey.export({ format: 'jwk' })],
+    });
+    const value = {
+      name: 'corp',
+      url: 'https://corp.invalid',
+      audiences: ['env-cli'],
+      algorithms: ['ES256'],
+      subjects: ['{sub}'],
+      keys,
+    };
+    await app.api.calls.call(Access.method.change, { edits: [{ edit: { case: 'setIssuer', value } }] }, 'root');
+    await app.protect('app/prod', { approvers: ['corp:lea'], authors: [], emergency: ['group:corp/on-call'] });
+    expect(await problems()).toEqual([expect.stringContaining('corp:lea has no grant')]);
+    await give(grantOf('group:corp/leads', 'developer', 'app/'));
+    expect(await problems()).toEqual([]);
   });
 
   test('counts a principal as blocked on demand, and shows rights only to callers who can grant them', async () => {

@@ -19,6 +19,8 @@ export class ProtectionsCheck {
   readonly #tables: ReadTables;
   readonly #rules: AccessRules;
   readonly #without: string;
+  readonly #grantedGroups: readonly string[];
+  readonly #emergencyGroups: readonly string[];
   readonly policies: PolicySet;
 
   /** `without` is a principal that counts as blocked. */
@@ -27,6 +29,8 @@ export class ProtectionsCheck {
     this.#rules = rules;
     this.#without = without;
     this.policies = new PolicySet(tables);
+    this.#grantedGroups = groupsIn(rules.grants.map(({ subject }) => subject));
+    this.#emergencyGroups = groupsIn(this.policies.allProtections(tables).flatMap(({ emergency = [] }) => emergency));
   }
 
   problemsOf(namespace: string, protection: Protection): ProtectionProblem[] {
@@ -82,10 +86,7 @@ export class ProtectionsCheck {
   #omission(subject: string, namespace: string, scope: string): string | null {
     if (isGroup(subject)) return null;
     const { policies } = this;
-    const groups = groupsAmong(
-      subject,
-      policies.allProtections(this.#tables).flatMap(({ emergency = [] }) => emergency),
-    );
+    const groups = groupsAmong(subject, this.#emergencyGroups);
     const found = obstacleOfEmergency({ tables: this.#tables, policies, namespace }, [scope], { principal: subject, groups });
     if (found?.kind !== 'unlisted') return null;
     return `is not listed in the protection of ${found.isDependent ? 'a dependent' : found.protection.scope || 'the whole namespace'}`;
@@ -93,8 +94,7 @@ export class ProtectionsCheck {
 
   /** Only the issuer knows the groups of a person, so it counts as a member of all of them. */
   #possibleRightsOf(principal: string): Rights {
-    const subjects = this.#rules.grants.map(({ subject }) => subject);
-    return this.#rules.rightsOf({ principal, groups: groupsAmong(principal, subjects) }, Date.now());
+    return this.#rules.rightsOf({ principal, groups: groupsAmong(principal, this.#grantedGroups) }, Date.now());
   }
 }
 
@@ -112,11 +112,14 @@ function issuerOf(subject: string): string | null {
   return isCertificateName(subject) || kind === 'service' || kind === 'spiffe' ? null : kind;
 }
 
-/** The groups among some subjects that the issuer of a principal could assert. */
-function groupsAmong(principal: string, subjects: readonly string[]): string[] {
+function groupsIn(subjects: readonly string[]): string[] {
+  return [...new Set(subjects.filter(isGroup))].map((subject) => subject.slice('group:'.length));
+}
+
+/** The groups that the issuer of a principal could assert. */
+function groupsAmong(principal: string, groups: readonly string[]): string[] {
   const issuer = issuerOf(principal);
-  const groups = issuer === null ? [] : subjects.filter((subject) => isGroup(subject) && issuerOf(subject) === issuer);
-  return [...new Set(groups)].map((subject) => subject.slice('group:'.length));
+  return issuer === null ? [] : groups.filter((group) => group.startsWith(`${issuer}/`));
 }
 
 function consequenceOf({ approvals }: Protection, usable: readonly string[]): string {
