@@ -1,5 +1,9 @@
+import { dirname } from 'node:path';
+
 import { expect, test } from '@jest/globals';
 
+import { replaced } from '../support/examples.ts';
+import { examples } from './machine.ts';
 import { cli, environment, key, machine, resource, valuesOf, variables } from './provider-suite.ts';
 import { secret } from './workspace.ts';
 
@@ -108,6 +112,32 @@ export function rareCases(): void {
     expect(await workspace.refused(environment('guarded/a'))).toMatch(/PROTECTED.*guarded\/a is protected/);
     await cli('unprotect guarded/');
     expect(await workspace.apply(environment('guarded/a'))).toContain('1 added');
+  });
+
+  test('the refusal of a protected environment leads to the certificate of the manual, with which an apply works', async () => {
+    const [identity, configuration, commands, exemption, certificate] = ['First configuration', 'Protected environments']
+      .flatMap((heading) => examples(heading))
+      // Another test uses the folder of the manual.
+      .map((block) => block.replaceAll('payments/', 'locked/'));
+    const workspace = machine.emptyWorkspace();
+    const main = replaced(
+      configuration!,
+      Object.fromEntries(machine.origins.map((url, i) => [`https://env-${i + 1}:7391`, url])),
+    );
+    workspace.write(machine.ca, 'ca.pem');
+    workspace.write(secret, 'signing-key.pem');
+    workspace.write(main);
+    await cli('protect locked/prod locked/base --approvers lea,leo');
+    expect(await workspace.run(`${identity}${commands}`, 1)).toMatch(/PROTECTED.*--exempt.*env-cli certs user NAME/);
+    const exemptService = 'env-cli protect locked/prod --approvers lea,leo --exempt service:default/terraform';
+    expect(await workspace.run(exemptService, 1)).toContain('env-cli certs user NAME');
+
+    await workspace.run(`mkdir certs; cp '${dirname(machine.adminEnv['ENV_CLI_CA']!)}'/ca*.pem certs\n${exemption}`);
+    workspace.write(replaced(main, { '  token_file = "token"\n': certificate! }));
+    expect(await workspace.run(`${commands}tofu plan -detailed-exitcode`)).toContain('4 added');
+    expect(await valuesOf('locked/prod')).toMatchObject({ DB_URL: 'postgres://db.prod/pay', SIGNING_KEY: 'SECRET' });
+    expect(await workspace.run('env-cli set locked/prod A=1', 1)).toContain('is protected');
+    expect(await workspace.run('tofu destroy -auto-approve')).toContain('4 destroyed');
   });
 
   test('existing objects need an import, which changes nothing', async () => {

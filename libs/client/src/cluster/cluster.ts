@@ -116,7 +116,7 @@ export interface ClusterStatus {
  * - `emergency-access`: an operator with access to the disk of this member became an administrator.
  * - `audit-deleted-early`: this member deleted audit records before `audit.keep_time`, because they exceeded `audit.keep_size`.
  * - `frozen`: a dependent cannot be resolved, and keeps its earlier values.
- * - `emergency-write`: an administrator wrote to a protected environment without an approval.
+ * - `emergency-write`: an emergency changed a protected environment without an approval.
  * - `protection-changed`: an administrator changed or removed a protection.
  * - `protected-mirror-changed`: an administrator deleted, paused or changed a mirror of a protected environment.
  * - `mirror-abandoned`, `mirror-fenced`: a mirror no longer updates its target. These end with their causes, and cannot be cleared.

@@ -341,6 +341,24 @@ export const sampleBodies: Readonly<Record<string, CommandBody>> = {
     ],
     remove: ['b'],
   },
+  'set-protections, with the lists of level 6': {
+    kind: 'set-protections',
+    put: [
+      {
+        kind: 'protection',
+        name: '',
+        scope: 'a/',
+        approvals: 1,
+        approvers: ['l'],
+        authors: [],
+        exempt: [],
+        isSelfApproved: false,
+        emergency: ['group:c/o'],
+        pipelines: ['service:default/p'],
+      },
+    ],
+    remove: [],
+  },
   'submit-request': {
     kind: 'submit-request',
     submission: fill(16, 1),

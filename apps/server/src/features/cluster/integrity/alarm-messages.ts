@@ -27,7 +27,7 @@ const explanations: Readonly<Record<AlarmKind, (alarm: Alarm) => readonly [fault
     'list the frozen environments of each namespace with env-cli check',
   ],
   'emergency-write': () => [
-    'an administrator wrote to a protected environment without an approval',
+    'an emergency changed a protected environment without an approval',
     'review the changes whose reason begins with "emergency" in env-cli audit search --verb write',
   ],
   'protection-changed': () => [
