@@ -214,9 +214,15 @@ export class Visitor {
       await page.screenshot({ path: join(pictureFolder, `${name}.png`), caret: 'initial' });
     if (await page.evaluate('window.axe === undefined')) await page.evaluate(axe.source);
     const options = { preload: false, resultTypes: ['violations'], rules: { 'target-size': { enabled: true } } };
-    const violations = await page.evaluate<axe.Result[]>(
-      `axe.run(${JSON.stringify(options)}).then((result) => result.violations)`,
-    );
+    // The foot of a dialog covers a part of its rows until they are scrolled to the end, and axe would report those as too small.
+    const violations = await page.evaluate<axe.Result[]>(`(async () => {
+      const dialog = document.querySelector('dialog');
+      const top = dialog?.scrollTop;
+      dialog?.scrollTo(0, dialog.scrollHeight);
+      const { violations } = await axe.run(${JSON.stringify(options)});
+      dialog?.scrollTo(0, top);
+      return violations;
+    })()`);
     this.#faults.push(
       ...violations.map(({ id, nodes }) => `${name}: ${id} at ${nodes[0]!.target.join()}: ${nodes[0]!.failureSummary}`),
     );
