@@ -53,6 +53,13 @@ test.each([
   'API_URL=https://api.example.com/v2',
   'REDIS_HOST=10.0.0.12',
   'AUTH_ENABLED=true',
+  'APP_NAME=Bücher Shop',
+  'APP_NAME=Bu\u0308cher',
+  'CITY=Нижний Новгород',
+  'TITLE=東京のショップ',
+  'MAIL_FROM=Shop <shop@example.com>',
+  'MAIL_FROM="Der Bücher Shop" <no-reply+shop@mail1.example.com>',
+  'ADMINS=ann1@example.com, bo@example.com, cy@example.com; di@example.com',
   'URL=postgres://${DB_HOST}/shop',
 ])('an import proposes no secret mark for %s', (line) => {
   expect(proposesSecret(line.split('=')[0]!, line.slice(line.indexOf('=') + 1))).toBe(false);
@@ -75,6 +82,10 @@ test.each([
   'DBPASS=swordfish',
   'MYSQL_URL=root:changeme@db:3306/shop',
   'RECOVERY_PHRASE=lamp',
+  'SMTP_PASSWORD=shop@example.com',
+  'SMTP=shop:changeme@mail.example.com',
+  'INBOX=3ax6xnjp29jd6fds@in.example.com',
+  'OTHER=Grüße2024!',
   'RECOVERY=lamp river stone paper',
 ])('an import proposes a secret mark for %s', (line) => {
   expect(proposesSecret(line.split('=')[0]!, line.slice(line.indexOf('=') + 1))).toBe(true);

@@ -47,11 +47,14 @@ const certainWord = /(?:PASSWORDS?|PASSWD|(?<!BY|PROXY_)PASS|PHRASE|SECRETS?|TOK
 /** A login without a scheme, such as `root:changeme@db`, and a phrase of several words. */
 const doubtfulValue = /:[^\s/:@]+@|(?: +\S+){3}/;
 
+/** An item of a list of mail addresses, also after a name: `Shop <shop@example.com>`. A random key before the `@` is none. */
+const mailAddress = /(?:^|[,;] ?| )<?\p{L}[\p{Ll}._+-]{0,30}\d{0,4}@[\p{Ll}\d.-]+\.[a-z]{2,}>?(?=$|[,;])/gu;
+
 /** Values that are too simple for a generated secret. */
 const ordinaryValues = [
   /^(?:|-?\d{1,5}(?:\.\d{1,4}){0,3}(?:ms|[smhd%]|[kmg]i?b?)?)$/i,
   // A few short words: `info`, `Europe/Berlin`, `eu-west-1`, `db.internal:5432`, `/var/log`.
-  /^[./]{0,2}(?:(?:[A-Z]?[a-z]{1,15}|[A-Z]{1,8}|v?\d{1,5})(?:[-_./:,@ ]+|$)){1,12}$/,
+  /^[./]{0,2}(?:(?:\p{Lu}?[\p{Ll}\p{Lo}\p{Lm}\p{M}]{1,15}|\p{Lu}{1,8}|v?\d{1,5})(?:[-_./:,@ ]+|$)){1,12}$/u,
 ];
 
 /**
@@ -68,8 +71,9 @@ export function proposesSecret(name: string, value: string): boolean {
   )
     return true;
   // A reference is resolved later, and passes its own mark on.
-  const text = value.replaceAll(reference, 'name');
-  return doubtfulValue.test(value.replaceAll(reference, '/')) || !ordinaryValues.some((form) => form.test(text));
+  const rest = value.replace(/^"([^"]*)"(?= <)/, '$1').replaceAll(mailAddress, '');
+  const text = rest.replaceAll(reference, 'name');
+  return doubtfulValue.test(rest.replaceAll(reference, '/')) || !ordinaryValues.some((form) => form.test(text));
 }
 
 function isNameOfSecret(words: string): boolean {

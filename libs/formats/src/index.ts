@@ -11,7 +11,7 @@ export { parseJson } from './json-file.ts';
 export { checkJsonLimits, duplicateName } from './json-text.ts';
 export { LineError } from './line-error.ts';
 export { losesValue, type Placeholder, placeholderOf, placeholderProblem } from './placeholders.ts';
-export { type ResolvedVariable, withContainers } from './references.ts';
+export { type ResolvedVariable, withContainers, withUsers } from './references.ts';
 export { isShellName } from './shell-assignment.ts';
 export type { StructureOptions } from './structured/found-variables.ts';
 export { parseSystemd } from './systemd.ts';

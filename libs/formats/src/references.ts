@@ -70,6 +70,14 @@ export function withContainers(names: Iterable<string>, resolved: readonly Resol
   return all;
 }
 
+/** Like {@link withContainers}, but an empty value counts as a part too. */
+export function withUsers(names: Iterable<string>, resolved: readonly ResolvedVariable[]): ReadonlySet<string> {
+  return withContainers(
+    names,
+    resolved.map((each) => ({ ...each, sources: [...each.sources, ...each.emptySources] })),
+  );
+}
+
 /**
  * Replaces references by the values of earlier lines. `$NAME` without braces remains unchanged if no earlier line sets the variable. Throws a
  * {@link LineError} for a `${NAME}` that has neither a value nor a default, and if the result exceeds the limit of a request. The variables of

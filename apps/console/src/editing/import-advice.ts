@@ -4,6 +4,7 @@ const translations: readonly (readonly [RegExp, string])[] = [
     /To replace them with their values, add --resolve-references\. To keep them as links, add --templates\./,
     'Choose under “References” what they mean.',
   ],
+  [/ with 'env-cli set ENVIRONMENT NAME=-'/, ' in its cell'],
   [/\badd --format /g, 'choose the format '],
   [/\badd --nested (\w+)/g, 'choose $1 under “Lists and objects”'],
   [/\bAdd --select with /, 'Under “Part of the file”, enter '],

@@ -1,7 +1,7 @@
 import { isDerived, isOneValue, type PendingChange } from '@env-cli/editing';
-import type { ImportFormat } from '@env-cli/formats';
+import type { FileWarning, ImportFormat } from '@env-cli/formats';
 import { useMutation } from '@tanstack/react-query';
-import { FileText, Upload } from 'lucide-react';
+import { Upload } from 'lucide-react';
 import { type ReactNode, useEffect, useState } from 'react';
 import { useLocation } from 'wouter';
 
@@ -12,7 +12,7 @@ import { folderOf, isFolder, nameIn, routeOf } from '../base/place.ts';
 import { counted } from '../base/wording.ts';
 import { Button } from '../controls/button.tsx';
 import { closeDialog, Dialog, openDialog } from '../controls/dialog.tsx';
-import { type FormFields, Input, Select } from '../controls/fields.tsx';
+import { Checkbox, type FormFields, Input, Select } from '../controls/fields.tsx';
 import { FileButton } from '../controls/file-button.tsx';
 import { NameInput } from '../controls/name-input.tsx';
 import { announce } from '../controls/notice.tsx';
@@ -21,13 +21,23 @@ import { DerivedDialog } from './derived-dialog.tsx';
 import { inDialogWords } from './import-advice.ts';
 import { ImportMarks, proposedMarks } from './import-marks.tsx';
 import { importedNames } from './import-run.tsx';
-import { changesOfImport, parseFile, proposedName, type ReadingOptions } from './imported-file.ts';
+import { changesOfImport, lossesAmong, parseFile, proposedName, type ReadingOptions } from './imported-file.ts';
 import { pending, stage } from './pending.ts';
 
 const filesMax = 8;
 const warningsShownMax = 10;
-const namesShownMax = 3;
-const formats = [['', 'By the name of the file'], 'dotenv', 'json', 'yaml', 'env-file', 'properties', 'systemd'] as const;
+const namesShownMax = 8;
+const formats = [
+  ['', 'By the name of the file'],
+  'dotenv',
+  'json',
+  'yaml',
+  'env-file',
+  'properties',
+  'systemd',
+  'compose-env',
+  'vercel',
+] as const;
 const nestedModes = [
   ['', 'Refuse them'],
   ['flatten', 'flatten: names such as A__B'],
@@ -40,11 +50,24 @@ const referenceModes = [
   ['values', 'Replace them by their present values'],
 ] as const;
 
+const lossModes = [
+  ['', 'Keep the present values'],
+  ['replace', 'Replace the present values'],
+] as const;
+
 /** One sentence at the field “References” replaces these warnings. */
 const isAboutReference = ({ problem }: { readonly problem: string }): boolean => problem.includes('--templates');
 
 const listed = (names: readonly string[]): string =>
   names.slice(0, namesShownMax).join(', ') + (names.length > namesShownMax ? ` and ${names.length - namesShownMax} more` : '');
+
+/** One sentence for each problem, with its variables. */
+function sentencesOf(warnings: readonly FileWarning[]): string[] {
+  return [...new Set(warnings.map(({ problem }) => problem))].map((problem) => {
+    const places = warnings.filter((each) => each.problem === problem).map(({ name, line }) => `${name} (line ${line})`);
+    return `${listed(places)}: ${inDialogWords(problem)}`;
+  });
+}
 
 export function ImportButton({
   place,
@@ -113,6 +136,10 @@ interface ImportDialogProps {
 function ImportDialog({ place, files, cell }: ImportDialogProps): ReactNode {
   const [chosenMarks, setMarks] = useState<ReadonlyMap<string, boolean>>(new Map());
   const [options, setOptions] = useState<ReadingOptions>({ format: null });
+  const [omitted, setOmitted] = useState<readonly string[]>([]);
+  const [keepsComments, setKeepsComments] = useState(false);
+  // The values that the last attempt would have lost. The choice at their field applies to no others.
+  const [doubted, setDoubted] = useState<readonly string[]>([]);
   const [missing, [, navigate]] = [useMissingRight(), useLocation()];
   const {
     data: parsed = [],
@@ -126,11 +153,15 @@ function ImportDialog({ place, files, cell }: ImportDialogProps): ReactNode {
     },
   });
   useEffect(() => parse(options), [parse, options]);
-  // These fields appear when a refusal names their option.
-  const offers = (option: 'nested' | 'select'): boolean => option in options || error?.message.includes(`--${option}`) === true;
+  // These fields appear when a refusal or a warning names their option.
+  const problems = [error?.message, ...parsed.flatMap((file) => file.warnings.map(({ problem }) => problem))];
+  const offers = (option: 'nested' | 'select'): boolean =>
+    option in options || problems.some((problem) => problem?.includes(`--${option}`));
 
   const referring = [...new Set(parsed.flatMap((file) => file.warnings.filter(isAboutReference).map(({ name }) => name)))];
-  const warnings = parsed.map((file) => file.warnings.filter((warning) => !isAboutReference(warning)));
+  const warnings = parsed.map((file) =>
+    sentencesOf(file.warnings.filter((each) => !isAboutReference(each) && !omitted.includes(each.name))),
+  );
   const fixed = new Set(parsed.flatMap(({ secretNames = [] }) => [...secretNames]));
   const marks = new Map(
     [...proposedMarks(parsed)].map(([name, mark]) => [name, fixed.has(name) || (chosenMarks.get(name) ?? mark)]),
@@ -143,28 +174,38 @@ function ImportDialog({ place, files, cell }: ImportDialogProps): ReactNode {
         (options.references === 'templates' ? missing('reveal', name) : null) ??
         (names.indexOf(name) < at ? 'Choose a different environment for each file.' : null);
       if (lack !== null) throw new FieldError(`environment-${at}`, lack);
-      return await changesOfImport(name, parsed[at]!, marks).catch((refusal: unknown) => {
+      return await changesOfImport(name, parsed[at]!, marks, keepsComments).catch((refusal: unknown) => {
         const { field, atField } = problemOf(refusal);
         throw field !== undefined && /^names?\b/.test(field) ? new FieldError(`environment-${at}`, atField!) : refusal;
       });
     };
-    const changes = (await Promise.all(names.map(changesAt))).flat();
-    const edited = [...pending.get().values()].find(({ environment, name }) =>
-      Object.hasOwn(parsed[names.indexOf(environment)]?.values ?? {}, name),
+    const ofFiles = (await Promise.all(names.map(changesAt))).map((all) => all.filter(({ name }) => !omitted.includes(name)));
+    const losses = ofFiles.flatMap((all, at) => lossesAmong(all, parsed[at]!));
+    const lost = losses.map(({ environment, name }) => `${name} in ${environment}`);
+    if (lost.some((each) => !doubted.includes(each))) {
+      setDoubted(lost);
+      throw new Error(
+        `An empty value or a placeholder would replace ${listed(lost)}. Choose under “Missing values”, and continue.`,
+      );
+    }
+    const changes = ofFiles.flat().filter((change) => fields('losses') !== '' || !losses.includes(change));
+    const edited = [...pending.get().values()].find(
+      ({ environment, name }) => !omitted.includes(name) && Object.hasOwn(parsed[names.indexOf(environment)]?.values ?? {}, name),
     );
     if (edited) throw new Error(`${edited.name} in ${edited.environment} has a pending change. Save or discard it first.`);
     const derived = changes.filter(({ base }) => isDerived(base));
     stage(changes.filter(({ base }) => !isDerived(base)));
     importedNames.set(names);
     if (derived.length > 0) openDialog(<DerivedDialog changes={derived} />);
-    if (changes.length === 0) announce('All values are already equal.');
+    if (changes.length === 0)
+      announce(losses.length + omitted.length > 0 ? 'The import changes nothing.' : 'All values are already equal.');
     const isSideBySide = names.length > 1 || (place !== '' && isFolder(place));
     navigate(routeOf(isSideBySide ? folderOf(names[0]!) : names[0]!));
   };
   return (
     <Dialog
       title="Import variables"
-      isWide={files.length > 1}
+      isWide={files.length > 0}
       action="Review changes"
       blocked={parsed.length === 0 ? 'Choose a file with variables.' : null}
       onSubmit={submit}
@@ -194,7 +235,6 @@ function ImportDialog({ place, files, cell }: ImportDialogProps): ReactNode {
           {files.slice(0, filesMax).map((file, at) => (
             <div key={at} className="card stack tight">
               <p className="line">
-                <FileText />
                 <strong className="grow">{file.name}</strong>
                 {parsed[at] && <small>{counted(Object.keys(parsed[at].values).length, 'variable')}</small>}
               </p>
@@ -208,9 +248,9 @@ function ImportDialog({ place, files, cell }: ImportDialogProps): ReactNode {
                   proposedName(files.length > 1 ? folderOf(place) : place, file.name)
                 }
               />
-              {warnings[at]?.slice(0, warningsShownMax).map(({ line, name, problem }, index) => (
-                <Callout key={index} tone="warn">
-                  Line {line}, {name}: {inDialogWords(problem)}
+              {warnings[at]?.slice(0, warningsShownMax).map((sentence) => (
+                <Callout key={sentence} tone="warn">
+                  {sentence}
                 </Callout>
               ))}
               {warnings[at] && warnings[at].length > warningsShownMax && (
@@ -224,6 +264,9 @@ function ImportDialog({ place, files, cell }: ImportDialogProps): ReactNode {
       {files.length > 0 && (
         <>
           <div className="import-fields">
+            {doubted.length > 0 && (
+              <Select key={doubted.join()} label="Missing values" name="losses" choices={lossModes} autoFocus />
+            )}
             {(options.references !== undefined || referring.length > 0) && (
               <Select
                 label="References"
@@ -258,8 +301,20 @@ function ImportDialog({ place, files, cell }: ImportDialogProps): ReactNode {
               />
             )}
           </div>
+          {parsed.some(({ comments }) => comments) && (
+            <Checkbox
+              label="Keep the comments above the lines"
+              hint="All readers see them."
+              checked={keepsComments}
+              onChange={({ target }) => setKeepsComments(target.checked)}
+            />
+          )}
           {marks.size > 0 && (
             <ImportMarks
+              files={parsed}
+              omitted={omitted}
+              onOmit={setOmitted}
+              showsComments={keepsComments}
               marks={marks}
               fixed={fixed}
               onChange={(names, isSecret) =>

@@ -1,12 +1,14 @@
 import { proposesSecret } from '@env-cli/editing';
-import type { FileVariables } from '@env-cli/formats';
-import { type ReactNode, useState } from 'react';
+import { type FileVariables, placeholderOf } from '@env-cli/formats';
+import { Undo2, X } from 'lucide-react';
+import { Fragment, type ReactNode, useState } from 'react';
 
 import { counted } from '../base/wording.ts';
 import { Button } from '../controls/button.tsx';
 import { Checkbox } from '../controls/fields.tsx';
 
 const namesPerPage = 100;
+const valueCharactersMax = 500;
 
 /** For each name, whether its value looks like a secret in any of the files. */
 export function proposedMarks(files: readonly FileVariables[]): Map<string, boolean> {
@@ -18,23 +20,40 @@ export function proposedMarks(files: readonly FileVariables[]): Map<string, bool
 }
 
 interface ImportMarksProps {
+  readonly files: readonly FileVariables[];
   readonly marks: ReadonlyMap<string, boolean>;
   /** The names that an export has marked. */
   readonly fixed: ReadonlySet<string>;
+  readonly omitted: readonly string[];
+  readonly showsComments: boolean;
   readonly onChange: (names: readonly string[], isSecret: boolean) => void;
+  readonly onOmit: (omitted: readonly string[]) => void;
 }
 
-/** One switch for each name. It applies to all files. */
-export function ImportMarks({ marks, fixed, onChange }: ImportMarksProps): ReactNode {
+/** One row for each name, with its mark and its values. A choice applies to all files. */
+export function ImportMarks({ files, marks, fixed, omitted, showsComments, onChange, onOmit }: ImportMarksProps): ReactNode {
   const [count, setCount] = useState(namesPerPage);
+  const [isRevealed, setRevealed] = useState(false);
   const names = [...marks.keys()].toSorted();
-  const secretCount = names.filter((name) => marks.get(name)).length;
+  const imported = names.filter((name) => !omitted.includes(name));
+  const textsOf = (name: string): Set<string> =>
+    new Set(
+      files.flatMap(({ values, comments }) => {
+        if (!Object.hasOwn(values, name)) return [];
+        const [value, comment] = [values[name]!, showsComments && comments?.get(name)];
+        const isHidden = marks.get(name) && !isRevealed && placeholderOf(value) === null;
+        return [(isHidden ? '••••••••' : value.slice(0, valueCharactersMax) || '(empty)') + (comment ? `  # ${comment}` : '')];
+      }),
+    );
   return (
     <div className="stack tight" role="group" aria-label="Secrets">
       <div className="line">
         <strong className="grow">
-          Secrets: {secretCount} of {counted(names.length, 'name')}
+          Secrets: {imported.filter((name) => marks.get(name)).length} of {counted(imported.length, 'name')}
         </strong>
+        <Button look="small" onClick={() => setRevealed(!isRevealed)}>
+          {isRevealed ? 'Hide' : 'Show'} marked values
+        </Button>
         <Button look="small" onClick={() => onChange(names, true)}>
           Mark all
         </Button>
@@ -44,15 +63,29 @@ export function ImportMarks({ marks, fixed, onChange }: ImportMarksProps): React
         marks.
       </small>
       <div className="marks mono" translate="no">
-        {names.slice(0, count).map((name) => (
-          <Checkbox
-            key={name}
-            label={name}
-            checked={marks.get(name)}
-            disabled={fixed.has(name)}
-            onChange={({ target }) => onChange([name], target.checked)}
-          />
-        ))}
+        {names.slice(0, count).map((name) => {
+          const isOmitted = omitted.includes(name);
+          const text = isOmitted ? 'Left out' : [...textsOf(name)].join(' · ');
+          return (
+            <Fragment key={name}>
+              <Checkbox
+                label={name}
+                checked={marks.get(name)}
+                disabled={isOmitted || fixed.has(name)}
+                onChange={({ target }) => onChange([name], target.checked)}
+              />
+              <span className="muted clipped" title={text}>
+                {text}
+              </span>
+              <Button
+                look="quiet"
+                icon={isOmitted ? Undo2 : X}
+                label={`${isOmitted ? 'Include' : 'Leave out'} ${name}`}
+                onClick={() => onOmit(isOmitted ? omitted.filter((each) => each !== name) : [...omitted, name])}
+              />
+            </Fragment>
+          );
+        })}
       </div>
       {names.length > count && <Button onClick={() => setCount(count * 4)}>Show more names</Button>}
     </div>

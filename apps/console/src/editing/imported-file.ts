@@ -1,11 +1,13 @@
-import { type Edit, type PendingChange, startOf } from '@env-cli/editing';
+import { type Edit, isDerived, type PendingChange, startOf } from '@env-cli/editing';
 import {
   type FileVariables,
   type ImportFormat,
+  losesValue,
   parseVariables,
   requestBytesMax,
   type StructureOptions,
   withContainers,
+  withUsers,
 } from '@env-cli/formats';
 import { SecretMatch, VariableType } from '@env-cli/wire/messages';
 
@@ -45,8 +47,9 @@ export function proposedName(place: string, fileName: string): string {
 /** An import deletes nothing, and unmarks no secret. Secrets that are known to be equal are no changes. */
 export async function changesOfImport(
   name: string,
-  { values, templates = {}, secretNames, jsonNames, resolved = [] }: FileVariables,
+  { values, templates = {}, secretNames, jsonNames, comments, resolved = [] }: FileVariables,
   marks: ReadonlyMap<string, boolean>,
+  keepsComments: boolean,
 ): Promise<PendingChange[]> {
   const [present] = await readEnvironments([name]);
   const all = Object.entries(values).map(([variable, value]) => ({ start: startOf(present!, variable), value }));
@@ -62,19 +65,31 @@ export async function changesOfImport(
   const secrets = Object.keys(values).filter(isSecret);
   // A resolved reference is a copy, which the mark of its source does not reach.
   const containers = withContainers(secrets, resolved);
-  return all.flatMap(({ start, value }) => {
+  return all.flatMap(({ start, value }): PendingChange[] => {
     const { base } = start;
     const getsMark = (secretNames?.has(start.name) === true || containers.has(start.name)) && base?.secret !== true;
     const getsType = jsonNames?.has(start.name) === true && base?.type !== VariableType.JSON;
     const template = Object.hasOwn(templates, start.name) ? templates[start.name] : undefined;
     const isEqual = template === undefined ? equal.has(start.name) || base?.value === value : base?.template?.text === template;
-    if (!getsMark && !getsType && isEqual) return [];
+    const comment = keepsComments ? comments?.get(start.name) : undefined;
+    const described = comment !== undefined && comment !== base?.comment && { comment };
+    if (!getsMark && !getsType && isEqual) return described && !isDerived(base) ? [{ ...start, edit: described }] : [];
     const isMarked = getsMark || marks.get(start.name) !== false;
     const edit: Edit = {
       ...(template === undefined ? { value } : { template }),
       ...((base === undefined || (isMarked && !base.secret && (getsMark || !isEqual))) && { secret: isMarked }),
       ...(getsType && { type: VariableType.JSON }),
+      ...described,
     };
     return [{ ...start, edit }];
   });
+}
+
+/** The changes that would replace a value by an empty one or a placeholder, or by a value that was built from such a one. */
+export function lossesAmong(changes: readonly PendingChange[], { resolved = [] }: FileVariables): PendingChange[] {
+  const lost = changes
+    .filter(({ edit, base }) => edit?.value !== undefined && losesValue(edit.value, base))
+    .map(({ name }) => name);
+  const names = withUsers(lost, resolved);
+  return changes.filter(({ name }) => names.has(name));
 }

@@ -1,5 +1,5 @@
 import type { Client, Condition, EnvCliError, Environment, Updates } from '@env-cli/client';
-import { type ResolvedVariable, withContainers } from '@env-cli/formats';
+import { type ResolvedVariable, withUsers } from '@env-cli/formats';
 
 import { type CliError, refusedError } from '../../errors/cli-error.ts';
 import { listNames } from './name-list.ts';
@@ -58,14 +58,6 @@ export async function keptValuesOf(
   const isRefused = losses.some(({ isCertain }) => isCertain) || withUsers(names, resolved).size > names.length;
   if (isRefused) return { ...nothingKept, problem: formatLosses(environment, losses) };
   return { names: new Set(names), conditions, note: formatKeptSecrets(environment, names), problem: null };
-}
-
-/** Adds the variables into which a reference has copied one of these values. */
-function withUsers(names: readonly string[], resolved: readonly ResolvedVariable[]): ReadonlySet<string> {
-  return withContainers(
-    names,
-    resolved.map((each) => ({ ...each, sources: [...each.sources, ...each.emptySources] })),
-  );
 }
 
 /** `outcome`: a sentence about what was written. */
