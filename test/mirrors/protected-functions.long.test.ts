@@ -104,6 +104,13 @@ function releasedCommand(user: string, line: string): Promise<unknown> {
         expect.stringContaining('the protected environment payments/prod. Ask an administrator'),
       ]);
     }
+    const target = { provider: 'aws-lambda', accountId: aws.account, region: 'eu-west-1', restartIntervalMs: 0 };
+    const spec = { prefix: 'payments/dev', target };
+    const stdin = JSON.stringify({ apiVersion: 'env-cli.io/v1', kind: 'Mirror', metadata: { name: 'functions' }, spec });
+    await output('root', `access grant leo maintainer payments/ --target aws-lambda/`);
+    expect((await attempt('leo', 'apply -f -', { stdin })).stderr).toContain(
+      'this change of the mirror functions, which delivers',
+    );
     await expect(releasedCommand('leo', 'mirror delete functions --yes')).rejects.toThrow('Ask an administrator');
     expect(await variables()).toHaveProperty('TOKEN');
     await output('root', 'cluster level --raise');
