@@ -7,7 +7,7 @@ import { type Client, connect } from '@env-cli/client';
 import { until } from '@env-cli/support/testing';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
 
-import { levelOf, packedBuilds, unpackBuild } from '../compat/packed-build.ts';
+import { folderOf, levelOf, packedBuilds, serverOf, unpackBuild } from '../compat/packed-build.ts';
 import { LocalFederation } from '../regions/federation.ts';
 import { type ClusterOptions, LocalCluster } from '../support/cluster.ts';
 import { restoreInto } from '../support/restore.ts';
@@ -59,6 +59,47 @@ test('a notifier works with the release of feature level 4, and sends requests a
   expect(notifier.events('gap')).toEqual([]);
 });
 
+test('the state file of a 0.5.0 notifier continues without repeats, with a member of 0.5.0 and after its upgrade', async () => {
+  const release = packedBuilds().find((build) => levelOf(build) === 5)!;
+  const programs = [serverOf(release), 'dist/lib/main.js'];
+  const cluster = await open(LocalCluster.start({ memberCount: 1, program: () => programs.shift()! }));
+  const client = await open(connect(cluster.addresses, { timeoutMs: 60_000 }));
+  const notifier = await open(Notifier.create({ ENV_CLI_ENDPOINT: cluster.addresses }));
+  const { environments, protections, requests } = client;
+  const at = new Date(Date.now() + 3_600_000);
+  await environments.create('payments/prod');
+  await environments.create('payments/free');
+  await protections.put([{ scope: 'payments/prod', selfApproval: true }]);
+  const { program } = notifier;
+  notifier.program = join(folderOf(release), 'dist/cli.js');
+  await notifier.start();
+  await notifier.stop();
+  const { number } = (await environments.set('payments/prod', { A: '1' }, { at })).request!;
+  await requests.approve(number, (await requests.show(number)).nonce);
+  await environments.set('payments/free', { A: '1' }, { at });
+  await notifier.start();
+  await notifier.event('request.submitted', { number: number + 1 });
+  await notifier.stop();
+
+  notifier.program = program;
+  await environments.set('payments/free', { A: '2' });
+  await notifier.start();
+  await notifier.event('request.outdated', { number: number + 1 });
+  await requests.close(number);
+  await protections.delete(['payments/prod']);
+  await notifier.event('protection.deleted', { scope: 'payments/prod', principal: '' });
+  await cluster.end(1, 'SIGTERM');
+  cluster.startMember(1);
+  await cluster.ready();
+  await client.cluster.raiseLevel();
+  await protections.put([{ scope: 'payments/', selfApproval: true }]);
+  await requests.close(number + 1);
+  await notifier.event('protection.created');
+  await notifier.event('request.closed', { number: number + 1 });
+  const actions = notifier.receiver.accepted.map(({ type }) => type.split('.')[1]!).filter((action) => action !== 'raised');
+  expect(actions.toSorted().join(' ')).toBe('approved changed closed closed created deleted outdated submitted submitted');
+});
+
 test('a restore causes a gap, and later changes and requests follow', async () => {
   const { cluster, client, notifier } = await start({});
   const at = new Date(Date.now() + 3_600_000);
@@ -73,9 +114,9 @@ test('a restore causes a gap, and later changes and requests follow', async () =
   await notifier.event('gap', { cause: 'restored' });
   const restored = await open(connect(cluster.addresses, { timeoutMs: 60_000 }));
   await restored.environments.set('payments/prod', { B: '1' }, { reason: 'later' });
-  await restored.environments.set('payments/prod', { A: '2' }, { at, reason: 'later' });
+  const { request } = await restored.environments.set('payments/prod', { A: '2' }, { at, reason: 'later' });
   await notifier.event('environment.changed', { reason: 'later' });
-  expect((await notifier.event('request.submitted', { reason: 'later' })).data['number']).toBe(1);
+  expect((await notifier.event('request.submitted', { reason: 'later' })).data['number']).toBe(request!.number);
 });
 
 test('at a copy, a notifier reports once that requests need the home, and sends the changes', async () => {

@@ -117,6 +117,14 @@ describe('env-cli notify --test', () => {
     expect(receiver.attempts).toHaveLength(1);
   });
 
+  test('the test for Teams says that it proves only the trigger', async () => {
+    const teams = await Receiver.start(fakeTeams);
+    writeFileSync(urlFile, teams.url);
+    const result = await run(['notify', '--test', '--format=teams', `--url-file=${urlFile}`]);
+    await teams.close();
+    expect(result).toMatchObject({ exitCode: 0, stderr: expect.stringContaining('proves only the trigger') });
+  });
+
   test('a 2xx response with a large body counts as a delivery', async () => {
     receiver.reply = () => ({ status: 202, body: 'x'.repeat(100_000) });
     expect((await notify()).exitCode).toBe(0);

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import type { Client, GrantKey } from '@env-cli/client';
 import { afterAll, afterEach, beforeAll } from '@jest/globals';
 
+import { run } from '../../apps/cli/src/testing/run-program.ts';
 import { GuardedCluster } from '../agent/guarded-cluster.ts';
 import { Notifier } from './notifier.ts';
 
@@ -33,12 +34,27 @@ export function viewerGrant(service: string): GrantKey {
 }
 
 /** A notifier whose service has only the role viewer for its scope. */
-export async function viewer(service: string): Promise<Notifier> {
+export async function viewer(service: string, { isChat = false } = {}): Promise<Notifier> {
   await admin.access.change([{ give: viewerGrant(service) }]);
   const { token } = await admin.identities.createToken(service);
   const env = { ENV_CLI_ENDPOINT: world.cluster.addresses, ENV_CLI_CA: join(world.folder, 'ca.pem'), ENV_CLI_TOKEN: token };
-  notifiers.push(await Notifier.create(env));
+  notifiers.push(await Notifier.create(env, { isChat }));
   return notifiers.at(-1)!;
+}
+
+/** Runs the command line with the certificate of a user, and returns its output. */
+export async function cli(user: string, ...args: readonly string[]): Promise<string> {
+  const pem = (name: string): string => join(world.folder, `${name}.pem`);
+  const env = {
+    ENV_CLI_ENDPOINT: world.cluster.addresses,
+    ENV_CLI_TIMEOUT: '60s',
+    ENV_CLI_CA: pem('ca'),
+    ENV_CLI_CERT: pem(`user-${user}`),
+    ENV_CLI_KEY: pem(`user-${user}-key`),
+  };
+  const { exitCode, stdout, stderr } = await run(args, { env, now: () => new Date() });
+  assert.equal(exitCode, 0, stderr);
+  return stdout + stderr;
 }
 
 export async function write(environment: string): Promise<number> {

@@ -6,7 +6,9 @@ import { join } from 'node:path';
 import { until } from '@env-cli/support/testing';
 
 import { cliProgram, waitMs } from '../agent/guarded-cluster.ts';
-import { Receiver, signingSecret, standardWebhook, type WebhookEvent } from './receivers.ts';
+import { fakeSlack, Receiver, signingSecret, standardWebhook, type WebhookEvent } from './receivers.ts';
+
+const chat: typeof standardWebhook = (body, headers) => ({ id: '', type: 'chat', data: fakeSlack(body, headers) });
 
 /** `env-cli notify payments/` as a process, with its files and its receiver. */
 export class Notifier {
@@ -16,24 +18,29 @@ export class Notifier {
   /** The output of the last process. */
   log = '';
   exited: Promise<number | null> = Promise.resolve(null);
+  /** The program of the next process. */
+  program: string = cliProgram;
+  readonly #isChat: boolean;
   readonly #env: Readonly<Record<string, string>>;
   #process: ChildProcess | null = null;
 
-  /** `env` selects the cluster and the identity. */
-  static async create(env: Readonly<Record<string, string>>): Promise<Notifier> {
-    return new Notifier(await Receiver.start(standardWebhook), env);
+  /** `env` selects the cluster and the identity. With `isChat`, the receiver is a fake of Slack, and `lines` has its text. */
+  static async create(env: Readonly<Record<string, string>>, { isChat = false } = {}): Promise<Notifier> {
+    return new Notifier(await Receiver.start(isChat ? chat : standardWebhook), env, isChat);
   }
 
-  private constructor(receiver: Receiver<WebhookEvent>, env: Readonly<Record<string, string>>) {
+  private constructor(receiver: Receiver<WebhookEvent>, env: Readonly<Record<string, string>>, isChat: boolean) {
     this.receiver = receiver;
+    this.#isChat = isChat;
     this.#env = env;
     writeFileSync(join(this.folder, 'hook.txt'), receiver.url);
     writeFileSync(join(this.folder, 'secret.txt'), signingSecret);
   }
 
   spawn(...flags: readonly string[]): void {
-    const files = ['--url-file=hook.txt', '--secret-file=secret.txt', '--state=notify.json'];
-    const args = [cliProgram, 'notify', 'payments/', '--format=webhook', ...files, '--probe-listen=127.0.0.1:0', ...flags];
+    const format = this.#isChat ? ['--format=slack'] : ['--format=webhook', '--secret-file=secret.txt'];
+    const files = ['--url-file=hook.txt', '--state=notify.json'];
+    const args = [this.program, 'notify', 'payments/', ...format, ...files, '--probe-listen=127.0.0.1:0', ...flags];
     const env = { NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'], ...this.#env };
     const child = spawn(process.execPath, args, { cwd: this.folder, env, stdio: ['ignore', 'pipe', 'pipe'] });
     this.log = '';
@@ -61,6 +68,14 @@ export class Notifier {
   /** The body of `/readyz`. */
   async readiness(): Promise<string> {
     return await (await fetch(`${/probes on (\S+)/.exec(this.log)![1]}/readyz`)).text();
+  }
+
+  /** Waits for a line of the chat, and returns all lines. */
+  lines(awaited: string): Promise<string[]> {
+    return this.until(() => {
+      const lines = this.receiver.accepted.flatMap(({ data }) => String(data['shown']).split('\n'));
+      return lines.some((line) => line.includes(awaited)) && lines;
+    });
   }
 
   /** The accepted events of a type. */

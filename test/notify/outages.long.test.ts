@@ -44,8 +44,8 @@ test('a notifier that loses its right turns unhealthy with few denials, and its 
   const notifier = await viewer('revoked');
   await notifier.start('--unhealthy-after=10s');
   await admin.access.change([{ revoke: viewerGrant('revoked') }]);
-  await notifier.until(async () => (await notifier.readiness()).split(',').length === 4);
-  expect([await denialsOf('revoked'), await notifier.stop()]).toEqual([4, 0]);
+  await notifier.until(async () => (await notifier.readiness()).split(',').length === 5);
+  expect([await denialsOf('revoked'), await notifier.stop()]).toEqual([5, 0]);
   notifier.spawn();
   expect([await notifier.exited, notifier.log]).toEqual([1, expect.stringContaining('The role viewer contains this right')]);
 });

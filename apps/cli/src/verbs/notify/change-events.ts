@@ -3,13 +3,15 @@ import type { Change } from '@env-cli/client';
 import { clip, type Event, idOf, labelled, listText, namesMax, textOf } from './event.ts';
 
 /** One event for each environment that a write has named, and one for all dependents of a revision. */
-export function changeEvents(changes: readonly Change[], now: Date): Event[] {
+export function changeEvents(changes: readonly Change[], now: Date, isRedundant = (_change: Change): boolean => false): Event[] {
   const groups = new Map<Change | string, Change[]>();
   for (const change of changes) {
     const key = change.causes === undefined ? change : `${change.region} ${change.revision}`;
     if (groups.get(key)?.push(change) === undefined) groups.set(key, [change]);
   }
-  return [...groups].map(([key, group]) => (typeof key === 'string' ? dependentsEvent(group, now) : environmentEvent(key, now)));
+  return [...groups].map(([key, group]) =>
+    typeof key === 'string' ? dependentsEvent(group, now) : { ...environmentEvent(key, now), isRedundant: isRedundant(key) },
+  );
 }
 
 function environmentEvent(change: Change, now: Date): Event {

@@ -2,6 +2,7 @@ import { EnvCliError, type Reason, type Watch, type WatchRequest } from '@env-cl
 
 import { changeEvents } from './change-events.ts';
 import { type Event, type GapCause, gapEvent } from './event.ts';
+import type { RequestSource } from './request-source.ts';
 import { isDenial, isFolder, recover, reportFailure, type SourceContext } from './source.ts';
 
 /** The errors after which a resume token never works again. */
@@ -14,7 +15,7 @@ const gapCauses: Partial<Record<Reason, GapCause>> = {
 };
 
 /** Follows the changes of the scope. Until the cluster has accepted a watch and `onStarted` was called, a refusal ends the program. */
-export async function followChanges(context: SourceContext, onStarted: () => void): Promise<void> {
+export async function followChanges(context: SourceContext, requests: RequestSource, onStarted: () => void): Promise<void> {
   const { client, scope, queue, health, signal, now } = context;
   const watch = (options: WatchRequest): Watch =>
     client.environments.watch({ ...(isFolder(scope) ? { prefix: scope } : { name: scope }), signal, ...options });
@@ -39,7 +40,10 @@ export async function followChanges(context: SourceContext, onStarted: () => voi
       health.worked('changes');
       onStarted();
       for await (const update of updates) {
-        await queue.add('changes', update.kind === 'changes' ? changeEvents(update.changes, now()) : [], update.resumeToken);
+        const changes = update.kind === 'changes' ? update.changes : [];
+        await requests.precede(changes);
+        const events = changeEvents(changes, now(), (change) => requests.hasReported(change));
+        await queue.add('changes', events, update.resumeToken);
         ({ resumeToken } = update);
       }
     } catch (error) {

@@ -7,7 +7,7 @@ import { afterAll, describe, expect, test } from '@jest/globals';
 
 import type { Event } from './event.ts';
 import { EventQueue, queuedEventsMax } from './event-queue.ts';
-import { type Format, slackFormat, webhookFormat } from './formats.ts';
+import { type Format, slackFormat, teamsFormat, webhookFormat } from './formats.ts';
 import { Health } from './health.ts';
 import type { Position } from './position.ts';
 import type { Outcome } from './receiver.ts';
@@ -101,6 +101,41 @@ describe('the sender', () => {
   });
 });
 
+test('Teams gets a burst and then one message in 12 s, and each of a flood of events appears within two minutes', async () => {
+  const [stop, total] = [new AbortController(), 30_000];
+  const queue = new EventQueue(({ changes }) => void (changes === String(total) && stop.abort()), stop.signal, teamsFormat);
+  const posts: { readonly ms: number; readonly body: string }[] = [];
+  let [nowMs, revision] = [0, 0];
+  /** 50 changes a second, and a request with each 500th. */
+  const write = async (): Promise<void> => {
+    while (revision < Math.min(total, nowMs / 20 + 500)) {
+      const data = { namespace: 'default', environment: `shop/${++revision % 20}`, principal: 'ci', revision };
+      if (revision % 500 === 0) await queue.add('expiries', [eventOf(`request ${revision}.`)], revision);
+      await queue.add('changes', [{ ...eventOf('one change'), type: 'environment.changed', data }], String(revision));
+    }
+  };
+  await write();
+  await sendEvents(
+    queue,
+    { format: teamsFormat, post: ({ body }) => Promise.resolve((posts.push({ ms: nowMs, body }), delivered)) },
+    {
+      signal: stop.signal,
+      health: new Health(0, ignore),
+      now: () => new Date(nowMs),
+      pause: (ms) => ((nowMs += ms), write()),
+      log: ignore,
+    },
+  );
+  const [times, text] = [posts.map(({ ms }) => ms / 1_000), posts.map(({ body }) => body).join()];
+  expect(times.slice(0, 6)).toEqual([0, 0, 0, 12, 24, 36]);
+  expect(Math.max(...times.map((start) => times.filter((time) => time >= start && time < start + 300).length))).toBe(25);
+  expect(times.at(-1)).toBeLessThan((total - 500) / 50 + 120);
+  const counted = [...text.matchAll(/([\d,]+) changes from revision/g)].map(([, count]) => Number(count!.replaceAll(',', '')));
+  expect(counted.reduce((a, b) => a + b) + text.match(/one change/g)!.length).toBe(total);
+  expect(text.match(/request \d+\./g)).toHaveLength(total / 500);
+  expect(text).toMatch(/and others, by ci\. See 'env-cli history shop\/\d+'/);
+});
+
 test('the notifier is unhealthy until each source has worked, and while a part has failed for too long', () => {
   let nowMs = 0;
   const log: string[] = [];
@@ -109,7 +144,8 @@ test('the notifier is unhealthy until each source has worked, and while a part h
     (line) => void log.push(line),
     () => nowMs,
   );
-  for (const part of ['changes', 'requests', 'returns', 'expiries', 'mirrors', 'rotations'] as const) health.worked(part);
+  for (const part of ['changes', 'requests', 'protections', 'returns', 'expiries', 'mirrors', 'rotations'] as const)
+    health.worked(part);
   expect(health.unhealthyParts).toEqual(['alarms']);
   health.worked('alarms');
   const seen = [0, 99, 100].map((ms) => {

@@ -1,6 +1,8 @@
 import { EventEmitter, once } from 'node:events';
 
+import { summarized } from './change-summary.ts';
 import type { Event } from './event.ts';
+import type { Format } from './formats.ts';
 import type { Position } from './position.ts';
 
 /** Sources wait while the queue is full. The history of the cluster then keeps the changes. */
@@ -8,7 +10,7 @@ export const queuedEventsMax = 1_000;
 
 interface Entry {
   readonly source: keyof Position;
-  readonly event: Event;
+  event: Event;
   /** Saved when the receiver has confirmed the event. */
   advance: Partial<Position>;
 }
@@ -19,9 +21,15 @@ export class EventQueue {
   readonly #changes = new EventEmitter();
   readonly #save: (advance: Partial<Position>) => void;
   readonly #signal: AbortSignal;
+  readonly #format: Pick<Format, 'isChat' | 'backlogMax'>;
 
   /** Calls that wait reject when `signal` aborts. */
-  constructor(save: (advance: Partial<Position>) => void, signal: AbortSignal) {
+  constructor(
+    save: (advance: Partial<Position>) => void,
+    signal: AbortSignal,
+    format: Pick<Format, 'isChat' | 'backlogMax'> = {},
+  ) {
+    this.#format = format;
     this.#save = save;
     this.#signal = signal;
   }
@@ -29,6 +37,7 @@ export class EventQueue {
   /** Appends the events of a source, and its position after them. A source makes one call at a time. */
   async add<S extends keyof Position>(source: S, events: readonly Event[], position: Position[S]): Promise<void> {
     for (const event of events) {
+      if ((this.#format.isChat && event.isRedundant) || this.#summarize(event)) continue;
       while (this.#entries.length >= queuedEventsMax) await once(this.#changes, 'removed', { signal: this.#signal });
       this.#entries.push({ source, event, advance: {} });
       this.#changes.emit('added');
@@ -48,5 +57,13 @@ export class EventQueue {
   confirm(count: number): void {
     this.#save(Object.assign({}, ...this.#entries.splice(0, count).map(({ advance }) => advance)) as Partial<Position>);
     this.#changes.emit('removed');
+  }
+
+  /** In a long backlog, adds a change to the newest entry. The sender reads only the oldest ones, so it has not sent that entry. */
+  #summarize(event: Event): boolean {
+    const last = this.#entries.at(-1)!;
+    const summary = this.#entries.length > (this.#format.backlogMax ?? Infinity) ? summarized(last.event, event) : null;
+    if (summary !== null) last.event = summary;
+    return summary !== null;
   }
 }

@@ -3,12 +3,14 @@ import { createHash } from 'node:crypto';
 export type EventType =
   | 'environment.changed'
   | 'dependents.changed'
-  | `request.${'submitted' | 'approved' | 'applied' | 'closed' | 'failed'}`
+  | `request.${'submitted' | 'approved' | 'unapproved' | 'outdated' | 'applied' | 'closed' | 'failed'}`
+  | `protection.${'created' | 'updated' | 'deleted'}`
   | 'return.refused'
   | 'secrets.expiring'
   | 'mirror.failed'
   | `rotation.${'overdue' | 'stuck' | 'silent' | 'waiting'}`
   | 'alarm.raised'
+  | 'summary'
   | 'gap'
   | 'test';
 
@@ -23,6 +25,8 @@ export interface Event {
   /** For people. It contains text of users, which the formats escape. */
   readonly text: string;
   readonly link?: string;
+  /** A chat does not get it, because the text of another event says the same. */
+  readonly isRedundant?: boolean;
 }
 
 /** These two limits keep a webhook below 20 KB. */
@@ -34,6 +38,7 @@ const gapTexts = {
   compacted: 'the cluster has compacted changes that were not sent yet',
   restored: 'the cluster was restored or replaced',
   'requests-forgotten': 'the cluster no longer has all requests that were not sent yet',
+  'protections-forgotten': 'the cluster no longer has all changes of protections that were not sent yet',
   'state-damaged': 'the state file was damaged',
   rejected: 'this receiver has rejected a message',
 } as const;
@@ -46,7 +51,9 @@ export function idOf(...key: readonly unknown[]): string {
 }
 
 export function gapEvent(cause: GapCause, lostPosition: unknown, time: Date): Event {
-  const text = `Notifications may be missing, because ${gapTexts[cause]}. See 'env-cli history' and 'env-cli request list'.`;
+  const commands =
+    cause === 'protections-forgotten' ? "'env-cli protect'" : "'env-cli history ENVIRONMENT' and 'env-cli request list'";
+  const text = `Notifications may be missing, because ${gapTexts[cause]}. See ${commands}.`;
   return { type: 'gap', id: idOf('gap', cause, lostPosition), time, data: { cause }, text };
 }
 

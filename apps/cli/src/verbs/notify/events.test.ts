@@ -2,10 +2,11 @@ import type { Change, ChangeRequest, Variable } from '@env-cli/client';
 import { describe, expect, test } from '@jest/globals';
 
 import { changeEvents } from './change-events.ts';
-import type { Event } from './event.ts';
+import { type Event, idOf } from './event.ts';
 import { webhookFormat } from './formats.ts';
-import type { ProblemPosition, RequestPosition } from './position.ts';
+import type { ProblemPosition, ProtectionPosition, RequestPosition } from './position.ts';
 import { alarmEvent, newProblems } from './problem-events.ts';
+import { protectionEvents, type ProtectionList } from './protection-events.ts';
 import { requestEvents } from './request-events.ts';
 
 const at = (seconds: number): Date => new Date(Date.UTC(2027, 0, 1, 0, 0, seconds));
@@ -108,7 +109,7 @@ describe('requests', () => {
     const events = [first, second, third].flatMap((each) => each.events);
     expect(typesOf(events)).toEqual(['request.submitted', 'request.approved', 'request.approved', 'request.applied']);
     expect(poll(start, applied).events.map(({ id }) => id)).toEqual([...new Set(events.map(({ id }) => id))]);
-    expect(third.position).toEqual({ version: 14, open: [] });
+    expect(third.position).toEqual({ version: 14, open: [], applied: [40] });
     expect(events[0]).toMatchObject({
       text: '[shop] alice submitted request 7 for payments/prod: POOL_SIZE. It needs 2 approvals. Reason: More traffic',
       link: 'https://c.example/ui/n/shop/requests/7',
@@ -128,13 +129,80 @@ describe('requests', () => {
     expect(poll(start, { ...submitted, targets }).events[0]!.text).toContain('It deletes payments/prod.');
   });
 
+  /** The events of one poll for each state. */
+  const follow = (before: RequestPosition, ...states: readonly ChangeRequest[]): Event[] => {
+    let position = before;
+    return states.flatMap((state, index) => {
+      const next = poll(position, { ...state, version: 20 + index });
+      ({ position } = next);
+      return next.events;
+    });
+  };
+  const [bob, again] = [approvals[0]!, { principal: 'bob', time: at(7) }];
+  const waiting = { ...submitted, voidApprovals: [{ ...bob, voidTime: at(6) }] };
+  const closed = { state: 'closed', closedBy: 'carol', closeTime: at(9) } as const;
+
+  test.each<[string, readonly ChangeRequest[]]>([
+    ['each state', [approved, { ...submitted, voidApprovals: [{ ...bob, voidTime: null }] }, waiting, waiting]],
+    ['no state', []],
+  ])('a void approval, a second one by the same person and the end are sent if the notifier sees %s before', (_what, states) => {
+    const events = follow(start, ...states, { ...waiting, approvals: [again], ...closed });
+    expect(typesOf(events).join(' ').replaceAll('request.', '')).toBe('submitted approved unapproved approved closed');
+    expect(new Set(events.map(({ id }) => id)).size).toBe(5);
+    expect(events[1]!.id).toBe(idOf('request', 7, at(1), 'approved', 'bob'));
+  });
+
+  test.each<[string, readonly ChangeRequest[], string]>([
+    ['a new wait', [submitted, submitted], 'unapproved'],
+    ['an end', [{ ...submitted, ...closed }], 'unapproved closed'],
+    ['another approval', [{ ...submitted, approvals: approvals.slice(1) }], 'unapproved approved'],
+    ['the same approver again', [submitted, { ...submitted, approvals: [again] }, submitted], 'unapproved approved unapproved'],
+  ])('if a member of 0.5.0 removes an approval, the notifier sends that and %s', (_what, states, wanted) => {
+    const events = follow(start, approved, ...states);
+    expect(typesOf(events.slice(2)).join(' ').replaceAll('request.', '')).toBe(wanted);
+    expect(new Set(events.map(({ id }) => id)).size).toBe(events.length);
+  });
+
+  test('an outdated request is sent once, also if it returns at a member of 0.5.0', () => {
+    const outdated = { ...submitted, state: 'outdated', problem: 'POOL_SIZE has changed' } as const;
+    expect(follow(start, submitted, outdated, outdated, submitted, outdated).slice(1)).toMatchObject([
+      { type: 'request.outdated', data: { problem: 'POOL_SIZE has changed' } },
+    ]);
+  });
+
+  test('a position of 0.5.0 continues after the steps that it has counted', () => {
+    const events = follow({ version: 12, open: [[`7 ${at(1).getTime()}`, 2]] }, applied);
+    expect(events.map(({ type, data }) => `${type} ${String(data['principal'])}`)).toEqual([
+      'request.approved carol',
+      'request.applied ',
+    ]);
+  });
+
+  test.each<[string, ChangeRequest, boolean]>([
+    ['that is not the last one', approved, false],
+    ['of a schedule', { ...approved, state: 'approved', runTime: at(50) }, false],
+    ['after which the request runs', { ...approved, state: 'approved' }, true],
+  ])('an approval %s gets a line in a chat only if no later line names it at once', (_what, request, isRedundant) => {
+    expect(poll(start, request).events[1]).toMatchObject({ type: 'request.approved', isRedundant });
+  });
+
+  test('a deletion and an unrelated creation are not called a move', () => {
+    const targets = ['delete', 'create'].map((action) => ({
+      environment: `${action}d`,
+      actions: [action],
+      variables: [],
+      variableCount: 0,
+    }));
+    expect(poll(start, { ...submitted, targets }).events[0]!.text).toContain('It deletes deleted. It creates created.');
+  });
+
   test('the first start sends only the later steps of an open request', () => {
     const { events, position } = poll(null, submitted, { forgottenVersion: 5 });
     expect([events, typesOf(poll(position, approved).events)]).toEqual([[], ['request.approved']]);
   });
 
   test('a request that has changed after the first page waits for the next list', () => {
-    expect(poll(start, applied, { version: 12 })).toEqual({ events: [], position: { version: 12, open: [] } });
+    expect(poll(start, applied, { version: 12 })).toEqual({ events: [], position: { version: 12, open: [], applied: [] } });
   });
 
   test('a number that recurs after a restore is a new request', () => {
@@ -155,6 +223,46 @@ describe('requests', () => {
     const texts = { author: longText, reason: longText, problem: longText, closedBy: longText };
     const { events } = poll(start, { ...applied, ...texts, targets, state: 'closed' });
     expect(Math.max(...events.map(bytesOf))).toBeLessThan(20_000);
+  });
+});
+
+describe('protections', () => {
+  const lists = { approvers: ['lea'], authors: [], exempt: [], emergency: [], pipelines: [] };
+  const protection = { scope: 'shop/prod', approvals: 1, selfApproval: false, ...lists };
+  const change = { version: 1, time: at(1), principal: 'admin', scope: 'shop/prod', protection, created: true };
+  const follow = (...polls: readonly Partial<ProtectionList>[]): Event[] => {
+    let position: ProtectionPosition | null = null;
+    return polls.flatMap((poll) => {
+      const list = { protections: [], changes: [], version: 0, forgottenVersion: 0, ...poll };
+      const next = protectionEvents(position, list, { namespace: 'default', now: at(9) });
+      ({ position } = next);
+      return next.events;
+    });
+  };
+
+  test('a recorded change that is newer than the list is sent once', () => {
+    const events = follow({}, { changes: [change], version: 1 }, { protections: [protection], version: 1 });
+    expect(events.map(({ text }) => text)).toEqual([
+      'admin created the protection of shop/prod. A request needs 1 approval; approvers: lea.',
+    ]);
+  });
+
+  test('without records, each difference between two lists is sent with its own id', () => {
+    const [present, replaced] = [{ protections: [protection] }, { protections: [{ ...protection, exempt: ['ci'] }] }];
+    const events = follow(present, present, {}, present, replaced, {});
+    expect(typesOf(events)).toEqual(['protection.deleted', 'protection.created', 'protection.updated', 'protection.deleted']);
+    expect(new Set(events.map(({ id }) => id)).size).toBe(4);
+  });
+
+  test('forgotten changes cause one gap', () => {
+    const late = { version: 2_000, forgottenVersion: 1_000 };
+    expect(follow({}, late, late)).toMatchObject([{ type: 'gap', data: { cause: 'protections-forgotten' } }]);
+  });
+
+  test('the webhook of the largest protection is below 20 KB', () => {
+    const names = longNames.map(() => '界'.repeat(256));
+    const large = { ...protection, ...Object.fromEntries(Object.keys(lists).map((name) => [name, names])) };
+    expect(bytesOf(follow({}, { changes: [{ ...change, principal: longText, protection: large }] })[0]!)).toBeLessThan(20_000);
   });
 });
 

@@ -3,6 +3,7 @@ import { createHmac } from 'node:crypto';
 import { escapeHidden, oneLine } from '@env-cli/support';
 
 import { clip, type Event } from './event.ts';
+import type { RateLimit } from './rate-limiter.ts';
 
 export interface Message {
   /** The number of events that it contains. */
@@ -12,8 +13,11 @@ export interface Message {
 }
 
 export interface Format {
-  /** The rate limit of the receiver, as the time between two messages. */
-  readonly intervalMs: number;
+  readonly rateLimit: RateLimit;
+  /** People read the messages, so they omit redundant events. */
+  readonly isChat?: boolean;
+  /** While more events than this wait, further changes become one summary. Must exceed the events of one message. */
+  readonly backlogMax?: number;
   /** Creates one attempt, with the first event and as many further ones as fit. */
   readonly messageOf: (events: readonly Event[], now: Date) => Message;
 }
@@ -36,12 +40,13 @@ export function webhookFormat(key: Uint8Array): Format {
       headers: { 'webhook-id': id, 'webhook-timestamp': seconds, 'webhook-signature': `v1,${signature}` },
     };
   };
-  return { intervalMs: 0, messageOf };
+  return { rateLimit: { intervalMs: 0, burst: 1, windowMessages: 1 }, messageOf };
 }
 
 /** An incoming webhook of Slack. The escapes prevent mentions and named links; the options prevent formatting, other links and previews. */
 export const slackFormat: Format = {
-  intervalMs: 1_000,
+  rateLimit: { intervalMs: 1_000, burst: 1, windowMessages: 1 },
+  isChat: true,
   messageOf: (events) => {
     const lines = events.map((event) => {
       const line = lineOf(event).replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;');
@@ -54,9 +59,12 @@ export const slackFormat: Format = {
   },
 };
 
-/** An Adaptive Card for a workflow of Teams. */
+/** An Adaptive Card for a workflow of Teams. A workflow posts 25 messages in 300 s, and accepts further ones without posting them. */
 export const teamsFormat: Format = {
-  intervalMs: 250,
+  rateLimit: { intervalMs: 12_000, burst: 3, windowMessages: 25 },
+  isChat: true,
+  // About a minute of messages.
+  backlogMax: 200,
   messageOf: (events) => {
     const count = fittingCount(events, (some) => sizeBytesOf(cardOf(some)) <= teamsBytesMax);
     return { count, body: cardOf(events.slice(0, count)), headers: {} };

@@ -1,4 +1,4 @@
-const sources = ['changes', 'requests', 'returns', 'expiries', 'mirrors', 'rotations', 'alarms'] as const;
+const sources = ['changes', 'requests', 'protections', 'returns', 'expiries', 'mirrors', 'rotations', 'alarms'] as const;
 
 export type Part = (typeof sources)[number] | 'deliveries';
 

@@ -21,6 +21,7 @@ import { consoleUrlOf, type NotifyFlags, readFormat, readUrl } from './notify-op
 import { pollSources } from './polled-sources.ts';
 import { listenForProbes } from './probe-listener.ts';
 import { post } from './receiver.ts';
+import { RequestSource } from './request-source.ts';
 import { type Destination, sendEvents } from './sender.ts';
 import { isFolder, type SourceContext } from './source.ts';
 import { StateFile } from './state-file.ts';
@@ -42,7 +43,7 @@ export async function notify(invocation: Invocation, scope: string, flags: Notif
     log('the URL starts with http://, so messages are not encrypted');
   const http = new HttpClient({ env: io.env });
   const destination: Destination = { format, post: (message) => post(http, url, message) };
-  if (test) return await sendTest(invocation, destination);
+  if (test) return await sendTest(invocation, destination, flags);
 
   requireContextFiles(settings);
   await noteIgnoredToken(io, settings);
@@ -65,7 +66,7 @@ export async function notify(invocation: Invocation, scope: string, flags: Notif
   });
 }
 
-async function sendTest({ io }: Invocation, destination: Destination): Promise<void> {
+async function sendTest({ io }: Invocation, destination: Destination, { format }: NotifyFlags): Promise<void> {
   const time = io.now();
   const event: Event = {
     type: 'test',
@@ -77,6 +78,11 @@ async function sendTest({ io }: Invocation, destination: Destination): Promise<v
   const outcome = await destination.post(destination.format.messageOf([event], time));
   if (outcome.kind !== 'delivered') throw refusedError(`the test message was not delivered: ${outcome.problem}.`);
   await printMessage(io, 'The receiver has accepted the test message.');
+  if (format === 'teams')
+    await printMessage(
+      io,
+      'This proves only the trigger of the workflow. If the channel does not show the message, see the run history of the workflow.',
+    );
 }
 
 /** Returns when all loops have ended. The first error stops the other loops. */
@@ -90,7 +96,7 @@ async function runLoops(
   const signal = AbortSignal.any([interrupted, failed.signal]);
   // Each call and each pause adds a listener, and Node.js would report more than ten as a leak.
   setMaxListeners(0, signal);
-  const queue = new EventQueue((advance) => state.save(advance), signal);
+  const queue = new EventQueue((advance) => state.save(advance), signal, destination.format);
   const { position: start } = state;
   const context: SourceContext = { ...shared, signal, start, queue, pause: (ms) => sleep(ms, undefined, { signal }) };
   if (start.damage !== null) await queue.add('damage', [gapEvent('state-damaged', start.damage, shared.now())], null);
@@ -100,7 +106,8 @@ async function runLoops(
     });
   // The polls wait for the watch, so that a caller without rights is denied only once.
   let polls: readonly Promise<void>[] | undefined;
-  const changes = followChanges(context, () => void (polls ??= pollSources(context).map(guarded)));
+  const requests = new RequestSource(context);
+  const changes = followChanges(context, requests, () => void (polls ??= pollSources(context, requests).map(guarded)));
   await Promise.all([changes, sendEvents(queue, destination, context)].map(guarded));
   await Promise.all(polls ?? []);
   failed.signal.throwIfAborted();

@@ -1,32 +1,24 @@
-import { type ChangeRequest, EnvCliError, type Finding, type Reason, type TemporaryValue } from '@env-cli/client';
+import { EnvCliError, type Finding, type TemporaryValue } from '@env-cli/client';
 import { stateLabel } from '@env-cli/editing';
 
 import { type Event, namesMax } from './event.ts';
 import type { Part } from './health.ts';
 import { expiryIntervalMs } from './position.ts';
 import { alarmEvent, expiryEvent, mirrorEvent, newProblems, rotationEvent } from './problem-events.ts';
-import { requestEvents } from './request-events.ts';
+import { protectionPoll } from './protection-source.ts';
+import type { RequestSource } from './request-source.ts';
 import { returnEvents } from './return-events.ts';
-import { isDenial, isFolder, recover, type SourceContext } from './source.ts';
+import { absenceOf, isDenial, isFolder, type Poll, recover, type SourceContext } from './source.ts';
 
 const pollIntervalMs = 5_000;
 /** The search for a label reads all environments of the scope. */
 const rotationIntervalMs = 60_000;
 
-/** Reads a source once, and queues its events. Returns null, or the reason for which this source has no events here. */
-type Poll = () => Promise<string | null>;
-
-/** These refusals are no failures. They end with an upgrade, or with a move of the home. */
-const absences: Partial<Record<Reason, string>> = {
-  NOT_HOME: 'another region is the home of the scope. Run a notifier there for them',
-  EARLIER_VERSION: 'the cluster runs an earlier version',
-  FEATURE_LEVEL_TOO_LOW: 'the feature level of the cluster is too low',
-};
-
 /** Starts a loop for each source that has no watch. */
-export function pollSources(context: SourceContext): readonly Promise<void>[] {
+export function pollSources(context: SourceContext, requests: RequestSource): readonly Promise<void>[] {
   return [
-    repeat(context, 'requests', requestPoll(context)),
+    repeat(context, 'requests', () => requests.poll()),
+    repeat(context, 'protections', protectionPoll(context)),
     repeat(context, 'returns', returnPoll(context)),
     repeat(context, 'expiries', expiryPoll(context)),
     repeat(context, 'mirrors', mirrorPoll(context)),
@@ -48,37 +40,6 @@ async function repeat(context: SourceContext, part: Part, poll: Poll, intervalMs
       await recover(context, part, error, failures);
     }
   }
-}
-
-/** Throws all other errors again. */
-function absenceOf(error: unknown): string {
-  const absence = error instanceof EnvCliError ? absences[error.reason] : undefined;
-  if (absence === undefined) throw error;
-  return absence;
-}
-
-function requestPoll({ client, scope, consoleUrl, start, queue, signal, now }: SourceContext): Poll {
-  let position = start.requests;
-  return async () => {
-    const requests: ChangeRequest[] = [];
-    let versions: { readonly version: number; readonly forgottenVersion: number } | undefined;
-    let absence: string | null = null;
-    try {
-      const selection = { scope, closed: position !== null, afterVersion: position?.version ?? 0, signal };
-      for await (const { items, version, forgottenVersion } of client.requests.list(selection).pages()) {
-        versions ??= { version, forgottenVersion };
-        requests.push(...items);
-      }
-    } catch (error) {
-      absence = absenceOf(error);
-      if (position !== null) return absence;
-    }
-    // If there are no requests here yet, all later ones are new.
-    const list = { requests, ...(versions ?? { version: 0, forgottenVersion: 0 }) };
-    const next = requestEvents(position, list, { consoleUrl, now: now() });
-    await queue.add('requests', next.events, (position = next.position));
-    return absence;
-  };
 }
 
 function returnPoll(context: SourceContext): Poll {

@@ -3,8 +3,19 @@ import { idOf } from './event.ts';
 export interface RequestPosition {
   /** The `version` of the list of requests. */
   readonly version: number;
-  /** The number of reported steps of each open request. */
-  readonly open: readonly (readonly [key: string, steps: number])[];
+  /** The reported steps of each open request. A notifier of 0.5.0 writes and reads only the count. */
+  readonly open: readonly (readonly [key: string, count: number, marks?: readonly string[]])[];
+  /** The revisions of the last requests whose event `request.applied` names all that they have changed. */
+  readonly applied?: readonly number[];
+}
+
+export interface ProtectionPosition {
+  /** The `version` of the changes of protections. */
+  readonly version: number;
+  /** A hash of each protection of the scope. */
+  readonly known: readonly (readonly [scope: string, hash: string])[];
+  /** Rises with each change that only a comparison has found, so that a repeated one has another id. */
+  readonly round: number;
 }
 
 export interface ProblemPosition {
@@ -20,6 +31,8 @@ export interface Position {
   readonly changes: string;
   /** Null before the first list. */
   readonly requests: RequestPosition | null;
+  /** Null before the first list. */
+  readonly protections: ProtectionPosition | null;
   /** The time of the last check, in milliseconds since 1970. */
   readonly expiries: number;
   readonly returns: ProblemPosition;
@@ -41,6 +54,7 @@ export function firstPosition(nowMs: number): Position {
   return {
     changes: '',
     requests: null,
+    protections: null,
     expiries: nowMs - expiryIntervalMs,
     returns: none,
     mirrors: none,

@@ -1,4 +1,4 @@
-import { type Client, EnvCliError } from '@env-cli/client';
+import { type Client, EnvCliError, type Reason } from '@env-cli/client';
 
 import { failureOf } from '../../errors/failure.ts';
 import type { EventQueue } from './event-queue.ts';
@@ -18,11 +18,33 @@ export interface SourceContext extends Runtime {
   readonly queue: EventQueue;
 }
 
+/** Reads a source once, and queues its events. Returns null, or the reason for which this source has no events here. */
+export type Poll = () => Promise<string | null>;
+
+/** These refusals are no failures. They end with an upgrade, or with a move of the home. */
+const absences: Partial<Record<Reason, string>> = {
+  NOT_HOME: 'another region is the home of the scope. Run a notifier there for them',
+  EARLIER_VERSION: 'the cluster runs an earlier version',
+  FEATURE_LEVEL_TOO_LOW: 'the feature level of the cluster is too low',
+};
+
 /** The audit log records each denial, so a denied call is repeated rarely. */
 const deniedPauseMs = 5 * 60_000;
 
 export function isFolder(scope: string): boolean {
   return scope === '' || scope.endsWith('/');
+}
+
+/** Whether two scopes have an environment in common. */
+export function overlaps(one: string, other: string): boolean {
+  return one === other || (isFolder(one) && other.startsWith(one)) || (isFolder(other) && one.startsWith(other));
+}
+
+/** The reason for which a source has no events here. Throws all other errors again. */
+export function absenceOf(error: unknown): string {
+  const absence = error instanceof EnvCliError ? absences[error.reason] : undefined;
+  if (absence === undefined) throw error;
+  return absence;
 }
 
 export function isDenial({ code }: EnvCliError): boolean {

@@ -1,0 +1,91 @@
+import { type Change, type ChangeRequest, EnvCliError } from '@env-cli/client';
+
+import type { RequestPosition } from './position.ts';
+import { grantSentences, targetsWith } from './request-effects.ts';
+import { requestEvents } from './request-events.ts';
+import { absenceOf, recover, type SourceContext } from './source.ts';
+
+/** Below feature level 6, a request becomes outdated without a new version. Each such number of polls therefore reads all open requests. */
+const pollsPerFullList = 12;
+
+/** Queues the steps of requests. */
+export class RequestSource {
+  readonly #context: SourceContext;
+  #position: RequestPosition | null;
+  #polls = 0;
+  #running: Promise<unknown> = Promise.resolve();
+
+  constructor(context: SourceContext) {
+    this.#context = context;
+    this.#position = context.start.requests;
+  }
+
+  /** A `Poll`. Calls run one after the other. */
+  poll(): Promise<string | null> {
+    const result = this.#running.then(() => this.#poll());
+    this.#running = result.catch(() => undefined);
+    return result;
+  }
+
+  /** Returns when the steps of the requests that have made these changes are in the queue. */
+  async precede(changes: readonly Change[]): Promise<void> {
+    // The reason only spares a call. It does not prove that a request has made the change.
+    if (!changes.some((change) => /^request \d/.test(change.reason) && !this.hasReported(change))) return;
+    for (let failures = 1; ; failures++) {
+      try {
+        await this.poll();
+        return this.#context.health.worked('requests');
+      } catch (error) {
+        await recover(this.#context, 'requests', error, failures);
+      }
+    }
+  }
+
+  /** Whether an event `request.applied` names all of a change. */
+  hasReported({ revision, reason, causes }: Change): boolean {
+    return causes === undefined && reason.startsWith('request ') && this.#position?.applied?.includes(revision) === true;
+  }
+
+  async #poll(): Promise<string | null> {
+    const { client, scope, consoleUrl, queue, signal, now } = this.#context;
+    const before = this.#position;
+    const requests = new Map<number, ChangeRequest>();
+    let versions: { readonly version: number; readonly forgottenVersion: number } | undefined;
+    let absence: string | null = null;
+    try {
+      const selection = { scope, closed: before !== null, afterVersion: before?.version ?? 0, signal };
+      for await (const { items, version, forgottenVersion } of client.requests.list(selection).pages()) {
+        versions ??= { version, forgottenVersion };
+        for (const request of items) requests.set(request.number, request);
+      }
+      if (before !== null && before.open.length > 0 && this.#polls % pollsPerFullList === 0)
+        for await (const request of client.requests.list({ scope, signal }))
+          if (!requests.has(request.number)) requests.set(request.number, request);
+    } catch (error) {
+      absence = absenceOf(error);
+      if (before !== null) return absence;
+    }
+    const grants = new Map<number, readonly string[]>();
+    for (const request of before === null ? [] : requests.values())
+      if (request.version > before!.version && targetsWith(request, 'link-grants').length > 0)
+        grants.set(request.number, await this.#grantsOf(request));
+    // If there are no requests here yet, all later ones are new.
+    const list = { requests: [...requests.values()], grants, ...(versions ?? { version: 0, forgottenVersion: 0 }) };
+    const next = requestEvents(before, list, { consoleUrl, now: now() });
+    await queue.add('requests', next.events, next.position);
+    this.#position = next.position;
+    this.#polls++;
+    return absence;
+  }
+
+  /** The list does not have the scopes of link grants. A failure here must not hold back the request itself. */
+  async #grantsOf({ number }: ChangeRequest): Promise<readonly string[]> {
+    const { client, signal } = this.#context;
+    try {
+      return grantSentences(await client.requests.show(number, { signal }));
+    } catch (error) {
+      if (!(error instanceof EnvCliError) || signal.aborted) throw error;
+      return [];
+    }
+  }
+}
