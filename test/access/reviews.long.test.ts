@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 
-import { attempt, output, secret, submit, useApprovalCluster, valueOf } from './approval-cluster.ts';
+import { attempt, file, output, secret, submit, useApprovalCluster, valueOf } from './approval-cluster.ts';
 
 useApprovalCluster(1);
 
@@ -59,6 +59,14 @@ test('a request for the present temporary value makes it permanent, and its revi
     'debug',
     expect.not.stringContaining('LEVEL'),
   ]);
+});
+
+test('a request that keeps a value temporary proposes a command that works under the protection', async () => {
+  await output('root', 'set payments/api LEVEL=trace --for 2h');
+  const submitted = await output('dev', `import ${file('same.env', 'LEVEL=trace\n')} payments/api --request`);
+  expect(submitted).toContain('No request was submitted');
+  const number = await submit(/Still temporary: .* run '(env-cli mark .*)'/.exec(submitted)![1]!);
+  expect(await output('lea', `request approve ${number} --yes`)).toContain('would no longer return');
 });
 
 test('a copy that is submitted with a reason still names its origin', async () => {

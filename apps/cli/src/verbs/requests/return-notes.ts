@@ -2,16 +2,13 @@ import type { ReturnNote, WriteAnswer } from '@env-cli/client';
 import { unreachable } from '@env-cli/support';
 
 import { proposedCommand } from '../../errors/link-advice.ts';
-import type { Invocation } from '../../invocation.ts';
+import { type Invocation, withClient } from '../../invocation.ts';
 import { printMessage } from '../../output/io.ts';
 import { formatTime, oneLine } from '../../output/text.ts';
 
 /** Prints what a write means for temporary values, also beside data output. Variables that return together share a line. */
-export async function printReturnNotes(
-  { io, settings }: Invocation,
-  notes: WriteAnswer['returns'],
-  isDone: boolean,
-): Promise<void> {
+export async function printReturnNotes(invocation: Invocation, notes: WriteAnswer['returns'], isDone: boolean): Promise<void> {
+  const { io, settings } = invocation;
   const groups = new Map<string, ReturnNote[]>();
   for (const note of notes ?? []) {
     if (note.effect === 'unknown') {
@@ -24,14 +21,30 @@ export async function printReturnNotes(
     const key = JSON.stringify({ ...note, variable: '' });
     groups.set(key, [...(groups.get(key) ?? []), note]);
   }
-  for (const group of groups.values()) await printMessage(io, oneLine(formatNotes(group, settings.namespace, isDone)));
+  for (const group of groups.values()) {
+    const { effect, environment } = group[0]!;
+    const needsRequest = effect === 'kept' && !isDone && (await isProtected(invocation, environment));
+    await printMessage(io, oneLine(formatNotes(group, settings.namespace, { isDone, needsRequest })));
+  }
 }
 
-function formatNotes(group: readonly ReturnNote[], namespace: string, isDone: boolean): string {
+/** False after a failed read, which must not fail the command. */
+function isProtected(invocation: Invocation, environment: string): Promise<boolean> {
+  return withClient(invocation, async ({ protections }) => {
+    for await (const page of protections.list({ environment }).pages()) return page.items.length > 0;
+    return false;
+  }).catch(() => false);
+}
+
+function formatNotes(
+  group: readonly ReturnNote[],
+  namespace: string,
+  { isDone, needsRequest }: Record<'isDone' | 'needsRequest', boolean>,
+): string {
   const { environment, effect, endTime, isCertain, problem } = group[0]!;
   const names = group.map(({ variable }) => variable);
   const [subject, time] = [`${names.join(', ')} in ${environment}`, formatTime(endTime)];
-  const keep = `To make the present value permanent, run ${keepCommand(namespace, environment, names)}.`;
+  const keep = `To make the present value permanent, run ${keepCommand(namespace, environment, names, needsRequest)}.`;
   switch (effect) {
     case 'kept':
       return isCertain
@@ -55,6 +68,14 @@ function formatNotes(group: readonly ReturnNote[], namespace: string, isDone: bo
   }
 }
 
-export function keepCommand(namespace: string, environment: string, variables: readonly string[]): string {
-  return proposedCommand(namespace, 'mark', environment, ...variables, '--expires', 'never');
+export function keepCommand(namespace: string, environment: string, variables: readonly string[], needsRequest = false): string {
+  return proposedCommand(
+    namespace,
+    'mark',
+    environment,
+    ...variables,
+    '--expires',
+    'never',
+    ...(needsRequest ? ['--request'] : []),
+  );
 }
