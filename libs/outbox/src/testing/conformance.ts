@@ -41,7 +41,9 @@ const allCases: readonly Rule[] = [
     harness.cluster.write('payments/prod', { AA: 'approved' });
     await harness.settled();
     await harness.mustEqual(['payments/prod']);
-    harness.cluster.write('payments-prod', { AA: 'changed', BB: 'added' });
+    harness.cluster.write('payments-prod', { AA: 'changed' });
+    await harness.settled();
+    harness.cluster.write('payments-prod', { BB: 'added' });
     await harness.settled();
     await harness.advance(scanMs);
     await harness.mustEqual(['payments/prod']);
