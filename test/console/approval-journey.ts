@@ -39,6 +39,9 @@ export function approvalJourney(stage: Stage): void {
       await approver.sees('Its write is revision');
     });
     await author.sees('Its write is revision');
+    await author.page.locator('.differences').getByText('64', { exact: true }).waitFor();
+    await author.page.locator('p', { hasText: 'hosts' }).getByText('Delivered').waitFor();
+    await author.inspect('request-applied');
     expect(await stage.stored(name)).toEqual({ DB_POOL_SIZE: '64', STRIPE_KEY: 'secret:new-not-real' });
 
     await author.visit(`/environments/${name}`);

@@ -18,6 +18,9 @@ export function protectionJourneys(stage: Stage): void {
 
   test('an administrator creates, changes and removes a protection, and sees each warning before', async () => {
     await stage.admin.environments.create('vault/prod', { variables: { POOL: '8' } });
+    await stage.admin.access.change([
+      { give: { subject: lea, role: 'developer', namespace: 'default', environments: 'vault/' } },
+    ]);
     await takeAlarms();
     const visitor = await stage.person('/environments/vault/prod');
     await visitor.push('More actions');
@@ -36,9 +39,24 @@ export function protectionJourneys(stage: Stage): void {
     await visitor.fill('Approvers', `${lea}, ${leo}`);
     await visitor.fill('Authors', person);
     await visitor.fill('Exempt', 'rotator');
+    await visitor.fill('Pipelines', 'service:default/vault/ci');
+    await visitor.fill('Emergency', lea);
     await visitor.push('Save protection');
+    await visitor.sees('and approve it alone');
+    await visitor.push('Confirm and save');
+    await visitor.page.getByRole('dialog', { name: 'The protection is saved, with warnings' }).getByText(leo).first().waitFor();
+    await visitor.inspect('protection-problems');
+    await visitor.press('Escape');
     await visitor.sees('Changes need an approval.');
-    const created = { scope: 'vault/', approvals: 2, approvers: [lea, leo], authors: [person], exempt: ['rotator'] };
+    const created = {
+      scope: 'vault/',
+      approvals: 2,
+      approvers: [lea, leo],
+      authors: [person],
+      exempt: ['rotator'],
+      pipelines: ['service:default/vault/ci'],
+      emergency: [lea],
+    };
     expect([await protectionsOf('vault/prod'), await takeAlarms()]).toMatchObject([[created], []]);
 
     await visitor.visit('/environments/vault/?tab=access');
@@ -46,12 +64,14 @@ export function protectionJourneys(stage: Stage): void {
     await visitor.inspect('protections');
     await visitor.push('Change the protection of vault/');
     await field(visitor, 'Approvals').selectOption('1');
+    await visitor.fill('Approvers', lea);
+    for (const label of ['Pipelines', 'Emergency']) await field(visitor, label).clear();
     await visitor.push('Save protection');
     await visitor.sees('the cluster raises an alarm');
     await visitor.push('Confirm and save');
     await visitor.sees(`1 from ${lea}`);
     expect([await protectionsOf('vault/prod'), await takeAlarms()]).toMatchObject([
-      [{ ...created, approvals: 1 }],
+      [{ ...created, approvals: 1, approvers: [lea], pipelines: [], emergency: [] }],
       ['protection-changed'],
     ]);
 
@@ -69,21 +89,24 @@ export function protectionJourneys(stage: Stage): void {
   test('an emergency write needs a reason, raises the alarm, and is offered only to those who may make it', async () => {
     const { environments, protections } = stage.admin;
     const { revision } = await environments.create('night/prod', { variables: { POOL: '8', TIMEOUT: '5s' } });
-    await protections.put([{ scope: 'night/', approvers: [lea] }]);
+    await protections.put([{ scope: 'night/', approvers: [lea], emergency: [leo] }]);
+    await stage.admin.access.change([
+      { give: { subject: leo, role: 'developer', namespace: 'default', environments: 'night/' } },
+    ]);
     await takeAlarms();
     const maintainer = await stage.holder('maintainer', 'night/prod');
     await maintainer.edit('POOL', '9');
     await maintainer.button('Request approval').waitFor();
-    expect(await maintainer.page.getByRole('checkbox', { name: 'Emergency write' }).count()).toBe(0);
-    await maintainer.visit('/environments/night/prod?tab=access');
-    expect(await maintainer.button('Remove the protection of night/').getAttribute('aria-disabled')).toBe('true');
 
-    const visitor = await stage.person('/environments/night/prod');
+    const visitor = await stage.person('/environments/night/prod', leo);
     await visitor.edit('POOL', '64');
     await visitor.tick('Emergency write');
     await visitor.button('Enter a reason to save').waitFor();
     await visitor.fill('Reason', 'The pool is exhausted');
     await visitor.inspect('emergency');
+    expect(await maintainer.page.getByRole('checkbox', { name: 'Emergency write' }).count()).toBe(0);
+    await maintainer.visit('/environments/night/prod?tab=access');
+    expect(await maintainer.button('Remove the protection of night/').getAttribute('aria-disabled')).toBe('true');
     await visitor.push('Write without approval');
     await visitor.sees('has raised an alarm');
     expect([await stage.stored('night/prod'), await takeAlarms()]).toMatchObject([{ POOL: '64' }, ['emergency-write']]);
@@ -92,12 +115,12 @@ export function protectionJourneys(stage: Stage): void {
     await visitor.button('Request approval').waitFor();
     await visitor.push('Discard the change of POOL');
 
-    await visitor.visit('/environments/night/prod?tab=history');
-    await visitor.sees('emergency: The pool is exhausted');
-    await visitor.push(`Restore all to here: revision ${revision}`);
-    await visitor.tick('Emergency write');
-    await visitor.push('Write without approval');
-    await visitor.sees('Rolled back night/prod.');
+    const admin = await stage.person('/environments/night/prod?tab=history');
+    await admin.sees('emergency: The pool is exhausted');
+    await admin.push(`Restore all to here: revision ${revision}`);
+    await admin.tick('Emergency write');
+    await admin.push('Write without approval');
+    await admin.sees('Rolled back night/prod.');
     expect([await stage.stored('night/prod'), await takeAlarms()]).toMatchObject([{ POOL: '8' }, ['emergency-write']]);
   });
 }

@@ -31,6 +31,7 @@ export function requestJourneys(stage: Stage): void {
     await protect('shop/');
     const visitor = await stage.person('/environments/shop/');
     await visitor.push('Promote');
+    await visitor.fill('Reason', 'Release');
     await submit(visitor);
     await visitor.inspect('request-submitted');
     await visitor.push('New environment');
@@ -64,6 +65,7 @@ export function requestJourneys(stage: Stage): void {
       'delete',
       'link-grants',
     ]);
+    expect(requests[0]!.reason).toMatch(/^promotion of shop\/staging at revision \d+: Release$/);
     await visitor.visit(`/requests/${requests[4]!.number}`);
     await visitor.sees('Deletes the environment');
     await visitor.inspect('request-deletion');

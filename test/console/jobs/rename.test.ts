@@ -80,7 +80,7 @@ describeWhere('the rename of a variable in the console', chromiumMissing, () => 
     await protections.put([{ scope: 'jobs', selfApproval: true }]);
     const visitor = await stage.person('/environments/app/base');
     await review(visitor, 'HOST', 'DB_HOST');
-    await visitor.sees('The mirror files replaces HOST by DB_HOST');
+    await visitor.sees('These replace HOST by DB_HOST at their targets: the mirror files');
     await visitor.sees('The schema app has a rule for HOST');
     await visitor.push('Request approval');
     await visitor.sees(/^Submitted request/);

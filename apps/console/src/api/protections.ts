@@ -1,7 +1,8 @@
+import { Code, ConnectError } from '@connectrpc/connect';
 import type { Protection } from '@env-cli/wire/messages';
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
 
-import { namespace } from '../base/place.ts';
+import { namespace, overlaps } from '../base/place.ts';
 import { api } from './clients.ts';
 import { lastIdentity, useMissingRight } from './identity.ts';
 import { allPages, queries, slowPollMs } from './queries.ts';
@@ -26,6 +27,37 @@ export function useProtections(names: readonly string[]): readonly Protection[] 
     retry: false,
   });
   return data;
+}
+
+/** Those of these environments in which the user may make an emergency write. Only the cluster knows the groups of the user. */
+export function useEmergencyAllowed(names: readonly string[]): readonly string[] {
+  const isAdministrator = useMissingRight()('administer') === null;
+  const { data = [] } = useQuery({
+    queryKey: ['emergency', names],
+    queryFn: async () => {
+      const pages = await Promise.all(names.map((environment) => api.protections.list({ namespace, environment })));
+      return names.filter((_, at) => pages[at]!.emergencyAllowed);
+    },
+    enabled: !isAdministrator,
+    placeholderData: keepPreviousData,
+    refetchInterval: slowPollMs,
+  });
+  return isAdministrator ? names : data;
+}
+
+/** Sentences on the names in the protections of these scopes that cannot do their part. */
+export async function readProtectionProblems(scopes: readonly string[]): Promise<string[]> {
+  const problems = await api.protections.check({}).then(
+    (response) => response.problems,
+    (error: unknown) => {
+      // An earlier member does not check.
+      if (ConnectError.from(error).code === Code.Unimplemented) return [];
+      throw error;
+    },
+  );
+  return problems
+    .filter((each) => each.namespace === namespace && scopes.some((scope) => overlaps(each.scope, scope)))
+    .map(({ scope, problem }) => `Protection of ${scope || '/'}: ${problem}.`);
 }
 
 /** Reads the protections on screen again. Returns whether the buttons then offer a request for this environment. */

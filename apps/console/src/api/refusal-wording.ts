@@ -25,7 +25,8 @@ function withoutOptions(message: string): string {
 
 /** The message of a member in the words of the console, with the path of the wrong field if it names one. */
 export function wordingOf(reason: Reason, sent: string): { message: string; field?: string; atField?: string } {
-  const message = withoutOptions(sent);
+  // The console has a dialog in place of the command that protects.
+  const message = withoutOptions(sent.replace(/: `env-cli protect .*`\.?$/, '.').replace('both in one command', 'both together'));
   if (!fieldReasons.has(reason)) return { message };
   const [, field, rest = message] = fieldStart.exec(message) ?? [];
   const text = rest.replaceAll(indexedPath, labelOf);

@@ -29,6 +29,14 @@ export function Callout({
   );
 }
 
+export function Warnings({ of }: { readonly of: readonly string[] | undefined }): ReactNode {
+  return of?.map((warning) => (
+    <Callout key={warning} tone="warn">
+      {warning}
+    </Callout>
+  ));
+}
+
 /** Shows nothing without an error. */
 export function Failure({ error, retry }: { readonly error: unknown; readonly retry?: () => unknown }): ReactNode {
   if (error === null) return null;

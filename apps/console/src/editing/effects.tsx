@@ -4,9 +4,8 @@ import { type ReactNode, useState } from 'react';
 import type { Preview } from '../api/preview.ts';
 import { counted } from '../base/wording.ts';
 import { Checkbox } from '../controls/fields.tsx';
-import { Callout, Failure } from '../controls/states.tsx';
+import { Callout, Failure, Warnings } from '../controls/states.tsx';
 import { DifferenceList } from '../values/difference-list.tsx';
-import { CancelledReturns } from './cancelled-returns.tsx';
 
 interface EffectsProps {
   readonly preview: Preview;
@@ -14,6 +13,8 @@ interface EffectsProps {
   readonly named: readonly string[];
   /** Whether the screen already shows the change of a variable in one of them. Defaults to true. */
   readonly isShown?: (environment: string, variable: string) => boolean;
+  /** Whether the screen has its own sentence in place of a note of the cluster. */
+  readonly hasNote?: (note: string) => boolean;
 }
 
 /** The refusal of a write, or its changes through links. */
@@ -42,6 +43,7 @@ export function IndirectChanges({
   result,
   named,
   isShown = () => true,
+  hasNote,
 }: Omit<EffectsProps, 'preview'> & { readonly result: Partial<PreviewResponse> | undefined }): ReactNode {
   const { changes = [], frozen = [], dependents, truncated, consequences } = result ?? {};
   const others = changes.filter(({ environment }) => !named.includes(environment));
@@ -52,12 +54,7 @@ export function IndirectChanges({
   const hidden = (dependents?.changed ?? 0) - others.length;
   return (
     <>
-      <CancelledReturns changes={changes} />
-      {consequences?.notes.map((note) => (
-        <Callout key={note} tone="warn">
-          {note}
-        </Callout>
-      ))}
+      <Warnings of={consequences?.notes.filter((note) => !hasNote?.(note))} />
       {dependents !== undefined && dependents.frozen > 0 && (
         <Callout tone="warn">
           Freezes {counted(dependents.frozen, 'dependent')}

@@ -21,7 +21,7 @@ import type { FormFields } from '../controls/fields.tsx';
 import { Age } from '../controls/labels.tsx';
 import { announce } from '../controls/notice.tsx';
 import { Section, Table } from '../controls/page.tsx';
-import { Callout, Empty, Loaded, More } from '../controls/states.tsx';
+import { Empty, Loaded, More, Warnings } from '../controls/states.tsx';
 import { useApproval } from '../requests/approval.tsx';
 import { operationsOf, readDefinition } from './definitions.ts';
 import { expiryNotes } from './move-plan.ts';
@@ -167,11 +167,7 @@ function RestoreDialog({ name }: { readonly name: string }): ReactNode {
           ) : (
             <>
               <p>It returns as it was before its deletion, when it had {counted(variables.length, 'variable')}.</p>
-              {notesOf(deletion).map((note) => (
-                <Callout key={note} tone="warn">
-                  {note}
-                </Callout>
-              ))}
+              <Warnings of={notesOf(deletion)} />
             </>
           )
         }

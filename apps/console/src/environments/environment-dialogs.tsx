@@ -132,7 +132,8 @@ export function DeleteDialog({ seen }: { readonly seen: Shown }): ReactNode {
         Programs lose its {counted(seen.variables.size, 'variable')}. Its folder lists it under Recently deleted until the history
         is compacted.
       </p>
-      {mirrors.length > 0 && (
+      {/* A preview has its own note on them. */}
+      {preview.result?.consequences === undefined && mirrors.length > 0 && (
         <Callout tone="warn">
           These mirrors can delete its data at their targets: {mirrors.map(({ name }) => name).join(', ')}.
         </Callout>

@@ -1,5 +1,4 @@
 /** What the rename of a variable and the move of an environment both read. */
-import { notesOfRotations, stateLabel } from '@env-cli/editing';
 import { type Use, UseState } from '@env-cli/wire/messages';
 
 import { api } from '../api/clients.ts';
@@ -32,18 +31,4 @@ export async function readAllUses(name: string, variable: string, home: string):
       throw new Error(`The last change of ${name} has not reached all dependents. Try again in a moment.`);
   }
   return uses;
-}
-
-export async function readRotationNotes(name: string, advice: string): Promise<string[]> {
-  const pages = await allPages((pageToken) =>
-    read((options, call) => api.environments.list({ namespace, selector: stateLabel, pageToken, options }, call)),
-  ).catch(() => null);
-  if (pages === null) return ['The rotations could not be read, so one can still write the old name.'];
-  const states = pages
-    .flatMap(({ environments }) => environments)
-    .map((state) => ({
-      name: state.name,
-      variables: state.variables.map((each) => ({ name: each.name, value: each.value ?? null })),
-    }));
-  return notesOfRotations(states, name, advice);
 }

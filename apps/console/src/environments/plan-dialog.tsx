@@ -8,7 +8,7 @@ import { queries } from '../api/queries.ts';
 import { type ConditionInit, write, type Write } from '../api/write.ts';
 import { Dialog, staysOpen } from '../controls/dialog.tsx';
 import { Checkbox, type FormFields } from '../controls/fields.tsx';
-import { Callout, Failure } from '../controls/states.tsx';
+import { Callout, Failure, Warnings } from '../controls/states.tsx';
 import { Effects } from '../editing/effects.tsx';
 import { givingOf, missingLinkGrants } from '../links/missing-link-grants.ts';
 import { useApproval } from '../requests/approval.tsx';
@@ -140,11 +140,7 @@ export function PlanDialog({
           <small>Users with the right reveal there can get the granted secrets.</small>
         </Callout>
       )}
-      {data?.notes?.map((note) => (
-        <Callout key={note} tone="warn">
-          {note}
-        </Callout>
-      ))}
+      <Warnings of={data?.notes} />
       {shown !== undefined && preview.result && (
         <div className="change">
           {own ? <DifferenceList differences={own} /> : <p className="change-head muted">Nothing changes.</p>}

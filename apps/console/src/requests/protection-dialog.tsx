@@ -5,17 +5,17 @@ import { api } from '../api/clients.ts';
 import { readEnvironments } from '../api/environments.ts';
 import { useIdentity } from '../api/identity.ts';
 import { FieldError, problemOf } from '../api/problem.ts';
-import { readProtections } from '../api/protections.ts';
+import { readProtectionProblems, readProtections } from '../api/protections.ts';
 import { queries } from '../api/queries.ts';
 import { rereadRequests } from '../api/requests.ts';
 import { isFolder, namespace } from '../base/place.ts';
 import { counted } from '../base/wording.ts';
-import { Dialog, staysOpen } from '../controls/dialog.tsx';
+import { Dialog, openDialog, staysOpen } from '../controls/dialog.tsx';
 import { Checkbox, type FormFields, Input, namesIn, Select } from '../controls/fields.tsx';
 import { scrollToOverlay } from '../controls/grid.tsx';
 import { NameInput } from '../controls/name-input.tsx';
 import { announce } from '../controls/notice.tsx';
-import { Callout } from '../controls/states.tsx';
+import { Callout, Warnings } from '../controls/states.tsx';
 
 const approvalChoices = ['1', '2', '3', '4', '5'];
 
@@ -65,7 +65,9 @@ export function ProtectionDialog({
       approvals: Number(fields('approvals') || 1),
       approvers: subjectsIn(fields('approvers')),
       authors: subjectsIn(fields('authors')),
+      pipelines: subjectsIn(fields('pipelines')),
       exempt: subjectsIn(fields('exempt')),
+      emergency: subjectsIn(fields('emergency')),
     };
     const [all, named] = await Promise.all([readProtections(''), readEnvironments(scopes.filter((each) => !isFolder(each)))]);
     const replaced = all.filter((each) => scopes.includes(each.scope));
@@ -76,6 +78,8 @@ export function ProtectionDialog({
       !selfApproval &&
         rule.authors.length === 0 &&
         'Without authors, a request of anyone but an approver needs one more approval.',
+      rule.pipelines.length > 0 &&
+        'An approver who can run or change such a pipeline can submit a change through it, and approve it alone.',
       ...named.map(
         ({ name, modifyRevision }) =>
           modifyRevision === 0n && `${name} does not exist. To protect all environments below it, write ${name}/.`,
@@ -87,10 +91,21 @@ export function ProtectionDialog({
       return staysOpen;
     }
     const protections = scopes.map((each) => ({ ...rule, scope: each }));
-    const { changed, regionsBehind } = await rereadAfter(api.protections.put({ namespace, protections })).catch(placed);
+    // The cluster refuses to drop these lists by accident. The user has confirmed the replacement.
+    const clearLists = replaced.some(({ emergency, pipelines }) => emergency.length + pipelines.length > 0);
+    const { changed, regionsBehind } = await rereadAfter(api.protections.put({ namespace, protections, clearLists })).catch(
+      placed,
+    );
+    const problems = await readProtectionProblems(scopes).catch((error: unknown) => [
+      `The listed names were not checked: ${problemOf(error).message}`,
+    ]);
     if (regionsBehind.length > 0)
-      throw new Error(
-        `The protection is stored, but these regions have not confirmed it: ${regionsBehind.join(', ')}. Check Regions.`,
+      problems.push(`These regions have not confirmed it: ${regionsBehind.join(', ')}. Check Regions, and save it again.`);
+    if (problems.length > 0)
+      return openDialog(
+        <Dialog title="The protection is saved, with warnings">
+          <Warnings of={problems} />
+        </Dialog>,
       );
     return announce(
       changed
@@ -98,7 +113,7 @@ export function ProtectionDialog({
         : 'Nothing was changed.',
     );
   };
-  const list = (name: 'approvers' | 'authors' | 'exempt', label: string, hint: string): ReactNode => (
+  const list = (name: 'approvers' | 'authors' | 'pipelines' | 'exempt' | 'emergency', label: string, hint: string): ReactNode => (
     <Input className="mono" name={name} label={label} hint={hint} defaultValue={before?.[name].join(', ')} />
   );
   return (
@@ -129,30 +144,32 @@ export function ProtectionDialog({
             {list('approvers', 'Approvers', 'With commas, such as corp:lea@example.com, group:corp/leads')}
             <Select label="Approvals" name="approvals" choices={approvalChoices} defaultValue={before?.approvals} />
           </div>
-          {list('authors', 'Authors', 'A request of any other author needs one more approval.')}
+          <div className="pair">
+            {list('authors', 'Authors', 'A request of any other author needs one more approval.')}
+            {list('pipelines', 'Pipelines', 'Programs that count as authors, such as a job of CI')}
+          </div>
         </fieldset>
-        {list('exempt', 'Exempt', 'They write without a request, such as a rotation job.')}
+        <div className="pair">
+          {list('exempt', 'Exempt', 'They write without a request, such as a rotation job.')}
+          {list('emergency', 'Emergency', 'They can skip the approval with an alarm, as administrators can.')}
+        </div>
       </div>
       {reviewed && (
-        <div role="alert" ref={scrollToOverlay}>
-          <Callout tone="warn">
-            {reviewed.warnings.map((warning) => (
-              <p key={warning}>{warning}</p>
-            ))}
-            {reviewed.replaced.length > 0 && (
-              <>
-                <p>This replaces the protection of {reviewed.replaced.map((each) => each.scope || '/').join(', ')}.</p>
-                <AlarmNote />
-              </>
-            )}
-          </Callout>
+        <div className="stack tight" role="alert" ref={scrollToOverlay}>
+          <Warnings of={reviewed.warnings} />
+          {reviewed.replaced.length > 0 && (
+            <Callout tone="warn">
+              <p>This replaces the protection of {reviewed.replaced.map((each) => each.scope || '/').join(', ')}.</p>
+              <AlarmNote />
+            </Callout>
+          )}
         </div>
       )}
     </Dialog>
   );
 }
 
-/** The advice of the cluster for this refusal is for the command line. */
+/** The remedy is a further scope. */
 function placed(error: unknown): never {
   const { reason, message } = problemOf(error);
   throw reason === 'PROTECTION_INCOMPLETE' ? new FieldError('scope', message) : error;

@@ -5,14 +5,14 @@ import type { ReactNode } from 'react';
 
 import { api } from '../api/clients.ts';
 import { useMissingRight } from '../api/identity.ts';
-import { readProtections } from '../api/protections.ts';
+import { readProtectionProblems, readProtections } from '../api/protections.ts';
 import { slowPollMs } from '../api/queries.ts';
 import { namespace, overlaps } from '../base/place.ts';
 import { Button } from '../controls/button.tsx';
 import { Dialog, openDialog } from '../controls/dialog.tsx';
 import { announce } from '../controls/notice.tsx';
 import { Section, Table } from '../controls/page.tsx';
-import { Callout, Loaded } from '../controls/states.tsx';
+import { Callout, Loaded, Warnings } from '../controls/states.tsx';
 import { AlarmNote, ProtectionDialog, rereadAfter } from './protection-dialog.tsx';
 
 /** The protections that apply to an environment, or to any part of a folder. */
@@ -21,6 +21,11 @@ export function Protections({ scope }: { readonly scope: string }): ReactNode {
   const [blocked, enabled] = [missing('administer'), missing('read') === null];
   const query = useQuery({ queryKey: ['protections'], queryFn: () => readProtections(''), enabled, refetchInterval: slowPollMs });
   const rows = query.data?.filter((each) => overlaps(each.scope, scope)) ?? [];
+  const { data: problems } = useQuery({
+    queryKey: ['protection problems', rows],
+    queryFn: () => readProtectionProblems([scope]),
+    enabled: rows.length > 0 && missing('grant', scope) === null,
+  });
   const button = (title: string, protection: Protection, dialog: ReactNode): ReactNode => (
     <Button
       look="small"
@@ -52,8 +57,9 @@ export function Protections({ scope }: { readonly scope: string }): ReactNode {
                   Scope: (each) => <code className="name">{each.scope || '/'}</code>,
                   Approvals: ({ approvals, selfApproval, approvers }) =>
                     `${approvals} from ${selfApproval ? 'any writer' : approvers.join(', ')}`,
-                  Authors: ({ authors }) => authors.join(', '),
+                  Authors: ({ authors, pipelines }) => [...authors, ...pipelines].join(', '),
                   Exempt: ({ exempt }) => exempt.join(', '),
+                  Emergency: ({ emergency }) => emergency.join(', '),
                   Actions: (each) => (
                     <>
                       {button('Change', each, <ProtectionDialog scope={each.scope} before={each} />)}
@@ -65,6 +71,7 @@ export function Protections({ scope }: { readonly scope: string }): ReactNode {
             )
           }
         </Loaded>
+        <Warnings of={problems} />
       </Section>
     )
   );

@@ -25,13 +25,13 @@ export function RequestActions({ review }: { readonly review: ChangeRequestsShow
   const [missing, [, navigate]] = [useMissingRight(), useLocation()];
   const { principal } = useIdentity().data!;
   const edit = useMutation({
-    mutationFn: () => resume(request, missing),
+    mutationFn: () => resume(request),
     onSuccess: (lacking) => {
       navigate(routeOf(targets.find(({ actions }) => actions.length > 0)!.environment));
       if (lacking.length === 0) return;
       openDialog(
-        <Dialog title="Enter these secrets again">
-          <p>Without the right reveal, you cannot get their values from the request: {lacking.join(', ')}.</p>
+        <Dialog title="Make these changes again">
+          <p>The request has no value that you can read for: {lacking.join(', ')}.</p>
         </Dialog>,
       );
     },

@@ -1,8 +1,10 @@
+import { contentOf } from '@env-cli/editing';
 import {
   type Change,
   ChangeKind,
   type ChangeRequestsShowResponse,
   type RequestTarget,
+  type Variable,
   type VariableChange,
   View,
 } from '@env-cli/wire/messages';
@@ -26,7 +28,10 @@ import { Difference, ShowsSecrets, Side } from '../values/difference.tsx';
 import { useRevealed } from '../variables/reveal.ts';
 import { MoveCard } from './move-card.tsx';
 
-const hasSecret = ({ variables }: Change): boolean => variables.some(({ before, after }) => before?.secret || after?.secret);
+/** The cluster also withholds a stored value that can have been a secret. */
+const isWithheld = (variable: Variable): boolean => Object.keys(contentOf(variable)).length === 0;
+const hasSecret = ({ variables }: Change): boolean =>
+  variables.some(({ before, after }) => before?.secret || (after && (after.secret || isWithheld(after))));
 
 /** A preview counts the end of a temporary value from now, but the write counts it from its own time. */
 function withoutEnd(change: Change): Change {
@@ -43,17 +48,24 @@ export function changesOf({ preview, applied, stored }: ChangeRequestsShowRespon
 }
 
 /** The secrets must belong to the request that Approve names. */
-const contentOf = ({ nonce, preview }: ChangeRequestsShowResponse): string => `${nonce.join()} ${preview === undefined}`;
+const identityOf = ({ nonce, preview }: ChangeRequestsShowResponse): string => `${nonce.join()} ${preview === undefined}`;
 
 export function RequestChanges({ review }: { readonly review: ChangeRequestsShowResponse }): ReactNode {
   const { number, targets, revision, temporarySeconds } = review.request!;
   const [revealed, setRevealed] = useRevealed<ChangeRequestsShowResponse>();
-  const isRevealed = revealed !== null && contentOf(revealed) === contentOf(review);
+  const isRevealed = revealed !== null && identityOf(revealed) === identityOf(review);
   const shown = isRevealed ? revealed : review;
   const { preview, stored } = shown;
   const changes = temporarySeconds > 0n && revision === 0n ? changesOf(shown).map(withoutEnd) : changesOf(shown);
   const missing = useMissingRight();
-  const lacks = changes.filter(hasSecret).map(({ environment }) => missing('reveal', environment));
+  const moves = preview?.consequences?.moves ?? [];
+  // A move does not show its equal variables.
+  const listed = changesOf(review).map((change) => {
+    const move = moves.find(({ from, to }) => [from, to].includes(change.environment));
+    const names = move && new Set([...move.differing, ...move.uncompared]);
+    return { ...change, variables: change.variables.filter(({ name }) => names?.has(name) ?? true) };
+  });
+  const lacks = listed.filter(hasSecret).map(({ environment }) => missing('reveal', environment));
   // This response enters no cache.
   const reveal = (): void =>
     void api.requests
@@ -73,7 +85,6 @@ export function RequestChanges({ review }: { readonly review: ChangeRequestsShow
     </>
   );
   const named = targets.filter(({ actions }) => actions.length > 0);
-  const moves = preview?.consequences?.moves ?? [];
   const changeOf = (name: string): Change | undefined => changes.find(({ environment }) => environment === name);
   return (
     <Section title={stored.length > 0 ? 'Requested values' : 'Changes'} action={action}>
@@ -127,7 +138,13 @@ export function RequestChanges({ review }: { readonly review: ChangeRequestsShow
 
 /** A stored write has no earlier values, and only the name of a variable that it removes. */
 function storedValue({ after }: VariableChange): ReactNode {
-  return after ? <Difference after={after} /> : <Side side="before">removed</Side>;
+  return after ? (
+    <Difference after={after} />
+  ) : (
+    <Side side="before">
+      <span>removed</span>
+    </Side>
+  );
 }
 
 /** Each one needs a poll for each of its mirrors. */

@@ -30,8 +30,8 @@ function editOf(after: Variable, isNew: boolean, isStored: boolean): Edit {
   };
 }
 
-/** Adds the changes of a request to the pending ones. Returns the secrets that the user cannot read, and must enter again. */
-export async function resume({ number, targets, reason, author }: ChangeRequest, missing: RightCheck): Promise<string[]> {
+/** Adds the changes of a request to the pending ones. Returns the variables for which it shows no value to the user. */
+export async function resume({ number, targets, reason, author }: ChangeRequest): Promise<string[]> {
   if (pending.get().size > 0) throw new Error('Save or discard your pending changes first.');
   const names = targets.flatMap(({ environment, actions }) => (actions.length > 0 ? environment : []));
   const [review, environments] = await Promise.all([api.requests.show({ number, view: View.FULL }), readEnvironments(names)]);
@@ -42,8 +42,7 @@ export async function resume({ number, targets, reason, author }: ChangeRequest,
       const start = startOf(present, name);
       if (!after || !isOwn(after)) {
         if (before && isOwn(before)) changes.push({ ...start, edit: null });
-      } else if (after.secret && Object.keys(contentOf(after)).length === 0 && missing('reveal', present.name) !== null)
-        lacking.push(`${name} in ${present.name}`);
+      } else if (Object.keys(contentOf(after)).length === 0) lacking.push(`${name} in ${present.name}`);
       else changes.push({ ...start, edit: editOf(after, !start.base, review.preview === undefined) });
     }
   stage(changes);

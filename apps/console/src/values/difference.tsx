@@ -36,6 +36,7 @@ export function MaskedValue({ variable }: { readonly variable: SeenVariable | un
     );
   }
   if (!isMasked && variable.value !== undefined) return <Value value={variable.value} isBlock />;
+  if (!variable.secret && variable.valueBytes === 0n) return <span className="muted">not shown</span>;
   if (isEmptyValue(variable)) return <Value value="" />;
   // Without the right to reveal a secret, its length is 0.
   return (

@@ -118,7 +118,13 @@ export function RenameDialog({
                 <DifferenceList differences={change} />
               </div>
             ))}
-          {refusing === undefined && <Effects preview={{ ...preview, canFreeze: false }} named={plan.written} />}
+          {refusing === undefined && (
+            <Effects
+              preview={{ ...preview, canFreeze: false }}
+              named={plan.written}
+              hasNote={(note) => note.includes(` has a rule for ${from},`)}
+            />
+          )}
           {isResolved && (
             <p>
               {from} becomes {to} in {plan.written.join(', ')}.
@@ -149,12 +155,7 @@ export function RenameDialog({
               </Callout>
             );
           })}
-          <Callout tone="warn">
-            <p>Programs that read {from} no longer get it.</p>
-            {plan.notes.map((note) => (
-              <p key={note}>{note}</p>
-            ))}
-          </Callout>
+          <Callout tone="warn">Programs that read {from} no longer get it.</Callout>
           {reasonField()}
         </>
       )}

@@ -1,12 +1,4 @@
-import {
-  familyOf,
-  notesOfWriters,
-  planRename,
-  readRename,
-  type Rename,
-  type RenameObstacle,
-  type RenameReader,
-} from '@env-cli/editing';
+import { familyOf, planRename, readRename, type Rename, type RenameObstacle, type RenameReader } from '@env-cli/editing';
 import { unreachable } from '@env-cli/support';
 import type { Use } from '@env-cli/wire/messages';
 
@@ -20,7 +12,7 @@ import { readTemporaryValues } from '../api/temporary-values.ts';
 import type { Write } from '../api/write.ts';
 import { namespace } from '../base/place.ts';
 import { type Definition, isOwn, operationsOf, readDefinition, withRevealed } from '../environments/definitions.ts';
-import { frozenError, readAllUses, readRotationNotes } from '../environments/name-changes.ts';
+import { frozenError, readAllUses } from '../environments/name-changes.ts';
 import { unchanged } from '../environments/plan-dialog.tsx';
 import { type RuledSchema, ruledSchemas } from './renamed-rules.ts';
 
@@ -30,7 +22,6 @@ export interface PreparedRename {
   /** The environments that the write names. */
   readonly written: readonly string[];
   readonly schemas: readonly RuledSchema[];
-  readonly notes: readonly string[];
 }
 
 function refuse(obstacle: string | null | false): void {
@@ -94,17 +85,9 @@ function errorOf(obstacle: RenameObstacle, { from, to }: Rename): Error {
   }
 }
 
-/** The numbers of the open requests that change a variable. Only the home region lists them. */
-async function requestsFor(scope: string, variable: string): Promise<string[]> {
-  const { requests } = await api.requests.list({ namespace, scope }).catch(() => ({ requests: [] }));
-  return requests
-    .filter(({ targets }) => targets.some(({ environment, variables }) => environment === scope && variables.includes(variable)))
-    .map(({ number }) => String(number));
-}
-
 /** Plans the write that `env-cli rename` would send, in the home of `first`. It reveals the secrets that the write repeats. */
 export async function prepareRename(rename: Rename, first: Shown, missing: RightCheck): Promise<PreparedRename> {
-  const [{ roots, from, to }, { home }] = [rename, first];
+  const [{ roots, from }, { home }] = [rename, first];
   const reader = new Reader(home, missing);
   for (const name of roots)
     refuse(!(await reader.read(name)).variables.some((each) => each.name === from) && `${name} no longer has ${from}.`);
@@ -127,18 +110,6 @@ export async function prepareRename(rename: Rename, first: Shown, missing: Right
   }
   const family = familyOf(roots, defined).map(({ name }) => name);
   const policies = (await Promise.all(family.map((name) => readPolicies({ ...first, name })))).flat();
-  const writers = await Promise.all(
-    family.map(async (name) => notesOfWriters(reader.defined.get(name)!, await requestsFor(name, from))),
-  );
-  const notes = [
-    ...writers.flat(),
-    ...(
-      await Promise.all(roots.map((name) => readRotationNotes(name, `If it writes ${from}, name ${to} in its field variables`)))
-    ).flat(),
-    ...found.uses
-      .flatMap(({ environment, mirrors }) => (family.includes(environment) ? mirrors : []))
-      .map(({ mirror }) => `The mirror ${mirror} replaces ${from} by ${to} at its target.`),
-  ];
   return {
     write: {
       operations: operationsOf(planned),
@@ -149,6 +120,5 @@ export async function prepareRename(rename: Rename, first: Shown, missing: Right
     },
     written: [...new Set(planned.map(({ environment }) => environment))],
     schemas: await ruledSchemas(policies, from, family),
-    notes: [...new Set(notes)],
   };
 }
