@@ -191,7 +191,7 @@ describeWhere('the jobs for whole environments in the console', chromiumMissing,
     await visitor.fill('New name', 'common/base');
     await visitor.push('Review');
     await visitor.sees('These get the new name in their links: old/prod.');
-    await visitor.sees('but not common/base: the grant of viewer to carol for old/, the schema hosts, the mirror files.');
+    await visitor.sees('but not common/base: the mirror files, the schema hosts, the grant of viewer to carol for old/.');
     await visitor.inspect('move');
     await environments.set('old/base', { LATE: '1' });
     await visitor.push('Move');
@@ -230,17 +230,18 @@ describeWhere('the jobs for whole environments in the console', chromiumMissing,
     });
     await environments.create('safe/short', { variables: { LEVEL: 'info' } });
     await environments.set('safe/short', { LEVEL: 'debug' }, { temporaryMs: 3_600_000 });
-    await protections.put(['safe/base', 'safe/prod'].map((scope) => ({ scope, selfApproval: true })));
+    await protections.put(['safe/base', 'safe/prod', 'safe/live'].map((scope) => ({ scope, selfApproval: true })));
     const visitor = await stage.holder('maintainer', 'safe/');
-    for (const [name, result] of [
-      ['base', '1 dependent that you cannot read'],
-      ['short', 'LEVEL in safe/short is temporary'],
-      ['prod', 'the protection of safe/prod'],
+    for (const [name, to, result] of [
+      ['base', 'live', '1 dependent that you cannot read'],
+      ['short', 'live', 'LEVEL in safe/short is temporary'],
+      ['prod', 'open', 'which is not protected as strictly'],
+      ['prod', 'live', 'the protection of safe/prod'],
     ] as const) {
       await visitor.press('Escape');
       await visitor.visit(`/environments/safe/${name}`);
       await choose(visitor, 'Rename or move');
-      await visitor.fill('New name', 'safe/live');
+      await visitor.fill('New name', `safe/${to}`);
       await visitor.push('Review');
       await visitor.sees(result);
     }
