@@ -130,6 +130,18 @@ const testMsMax = 120_000;
   );
 
   test(
+    'an adoption replaces a value by a placeholder only with --allow-empty',
+    async () => {
+      await seed({ 'shop/PORT': '[REDACTED]' });
+      await cli('create shop PORT=81');
+      expect(await refused()).toMatch(/a placeholder would replace PORT.*--allow-empty/);
+      await cli('cloud adopt m PLACE --yes --overwrite --allow-empty');
+      expect(await cli('get shop PORT --reveal')).toContain('[REDACTED]');
+    },
+    testMsMax,
+  );
+
+  test(
     'an interrupted adoption can be repeated, and a repetition adopts only new objects',
     async () => {
       await seed({ 'a/PORT': '1', 'b/PORT': '2', 'b/OLD': '3', 'b/KEPT': '4' });

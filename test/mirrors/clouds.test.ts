@@ -94,6 +94,28 @@ const moto = emulatorOrSkip('moto');
     ]);
   });
 
+  test('cloud import and pull replace a secret by a placeholder only with --allow-empty', async () => {
+    await client.clouds.create(place, 'masked', { KEY: '[SENSITIVE]' });
+    for (const words of [
+      ['import', 'masked'],
+      ['sync', 'pull', 'masked'],
+    ]) {
+      await client.environments.set('masked', { KEY: { value: 'real', secret: true } }, { createIfAbsent: true });
+      const command = [...words, '--aws-ssm', '--yes', '--overwrite'];
+      const { exitCode, stdout, stderr } = await cli(...command);
+      expect((stdout + stderr).replaceAll(/\s+/g, ' ')).toContain('would replace KEY in masked, which also needs --allow-empty');
+      expect([exitCode, await valueOfKey()]).toEqual([1, 'real']);
+      expect([(await cli(...command, '--allow-empty')).exitCode, await valueOfKey()]).toEqual([0, '[SENSITIVE]']);
+      expect(await cli(...command)).toMatchObject({ exitCode: 0 });
+    }
+    expect(await cli('delete', 'masked', '--aws-ssm')).toMatchObject({ exitCode: 0 });
+    await client.environments.delete('masked');
+
+    async function valueOfKey(): Promise<string | null> {
+      return (await client.environments.get('masked', { view: 'full' })).environment.variables[0]!.value;
+    }
+  });
+
   test('cloud create, update and delete change only environments without a mirror, and only in the expected version', async () => {
     expect(await byHand('create', 'A=1', 'B=2')).toMatchObject({ exitCode: 0 });
     expect(await byHand('create', 'C=3')).toMatchObject({ exitCode: 4 });

@@ -23,6 +23,8 @@ export interface CloudAdoptOptions extends CallOptions {
   readonly exclude?: readonly string[];
   /** Whether the values of the store replace other values of the cluster. Defaults to false: they are a problem. */
   readonly overwrite?: boolean;
+  /** With `overwrite`: whether an empty value or a placeholder may replace a secret. Defaults to false. Members of 0.5.0 always allow it, and refuse this option. */
+  readonly allowEmpty?: boolean;
   /** Whether variables that only the cluster has are written to the store. Defaults to false: they are a problem. */
   readonly merge?: boolean;
   /** Whether objects that another system manages are adopted too. Defaults to false. */
@@ -176,6 +178,7 @@ async function visit(
 ): Promise<Pick<CloudAdoption, 'environments' | 'skipped' | 'problems'>> {
   const {
     overwrite = false,
+    allowEmpty = false,
     merge = false,
     reason = `adopted by mirror ${survey.mirror.name}`,
     timeoutMs = storeMsDefault,
@@ -184,6 +187,7 @@ async function visit(
     mirror: wireMirror(calls.namespace(options), survey.mirror),
     apply: stage === 'import',
     overwrite,
+    allowEmpty,
     merge,
     reason,
   };

@@ -124,6 +124,8 @@ export interface CloudImportOptions extends CallOptions {
   readonly apply?: boolean;
   /** Whether to replace other values of the cluster. Defaults to false: such a value lets the import fail with IMPORT_OVERWRITES. */
   readonly overwrite?: boolean;
+  /** With `overwrite`: whether an empty value or a placeholder may replace a secret. Defaults to false. Members of 0.5.0 always allow it, and refuse this option. */
+  readonly allowEmpty?: boolean;
   /** Whether to skip objects that the cluster cannot store. Defaults to false: they let the import fail with STORED_ENVIRONMENT_UNFIT. */
   readonly skipUnfit?: boolean;
   /** The reason for the change, shown in the history. */
@@ -209,8 +211,8 @@ export class Clouds {
 
   /** Copies an environment of a store into the cluster with `apply`. Without it, returns the changes and writes nothing. */
   async import(place: CloudPlace, name: string, options: CloudImportOptions = {}): Promise<CloudImportAnswer> {
-    const { environment = '', apply = false, overwrite = false, reason = '', skipUnfit = false } = options;
-    const fields = { name, environment, apply, overwrite, reason, skipUnfit };
+    const { environment = '', apply = false, overwrite = false, reason = '', skipUnfit = false, allowEmpty = false } = options;
+    const fields = { name, environment, apply, overwrite, reason, skipUnfit, allowEmpty };
     const request = create(CloudsImportRequestSchema, { ...this.#placeOf(place, options), ...fields });
     const how = apply ? once : read;
     const response = await this.#calls.unary(Service.method.import, request, this.#calls.bounds(options), how);

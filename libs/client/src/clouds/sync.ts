@@ -28,6 +28,8 @@ export interface CloudSyncOptions extends CallOptions {
    * mirror is. Defaults to false: an environment that keeps a difference fails.
    */
   readonly overwrite?: boolean;
+  /** With `overwrite`: whether an empty value or a placeholder may replace a secret. Defaults to false. Members of 0.5.0 always allow it, and refuse this option. */
+  readonly allowEmpty?: boolean;
   /** With `pull`: whether to skip objects that the cluster cannot store. Defaults to false: their environment fails. */
   readonly skipUnfit?: boolean;
   /** Called with the first 100 objects of a store that belong to no environment, and the number of all of them. */
@@ -98,7 +100,7 @@ interface StoreCalls {
   }>;
 }
 
-type ImportOptions = CallOptions & Pick<CloudSyncOptions, 'apply' | 'overwrite' | 'reason' | 'skipUnfit'>;
+type ImportOptions = CallOptions & Pick<CloudSyncOptions, 'apply' | 'overwrite' | 'allowEmpty' | 'reason' | 'skipUnfit'>;
 
 /** The calls that a synchronisation consists of. */
 export interface SyncCalls {

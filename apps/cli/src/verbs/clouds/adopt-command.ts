@@ -23,6 +23,7 @@ export function addAdoptVerb(cloud: Command, state: ProgramState): void {
       (text: string, earlier: readonly string[] | undefined) => [...(earlier ?? []), ...namesArgument(text)],
     )
     .option('--overwrite', 'replace values of the cluster that are different')
+    .option('--allow-empty', 'with --overwrite: let empty values and placeholders replace secrets')
     .option('--merge', 'write variables that only the cluster has to the store')
     .option('--adopt-managed', 'also adopt objects that another system manages')
     .option('--follow-home', 'share the target with the same mirror in other regions; the home of --prefix delivers')

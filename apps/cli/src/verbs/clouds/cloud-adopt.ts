@@ -21,7 +21,10 @@ export interface AdoptFlags
   extends
     TargetFlags,
     ConfirmFlags,
-    Pick<CloudAdoptOptions, 'into' | 'prefix' | 'exclude' | 'overwrite' | 'merge' | 'followHome' | 'probe' | 'reason'> {
+    Pick<
+      CloudAdoptOptions,
+      'into' | 'prefix' | 'exclude' | 'overwrite' | 'allowEmpty' | 'merge' | 'followHome' | 'probe' | 'reason'
+    > {
   readonly adoptManaged?: boolean;
 }
 
@@ -66,6 +69,7 @@ async function adoptWithProgress(
     prefix = '',
     exclude = [],
     overwrite = false,
+    allowEmpty = false,
     merge = false,
     followHome = false,
     adoptManaged: managed = false,
@@ -78,6 +82,7 @@ async function adoptWithProgress(
       prefix,
       exclude,
       overwrite,
+      allowEmpty,
       merge,
       followHome,
       managed,

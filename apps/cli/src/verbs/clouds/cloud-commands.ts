@@ -176,6 +176,7 @@ Latency, failed calls and free quota come from the calls of existing mirrors.`,
       '--overwrite',
       'with pull: replace different values of the cluster; with push: overwrite drift, whatever the policy is',
     )
+    .option('--allow-empty', 'with pull and --overwrite: let empty values and placeholders replace secrets')
     .option('--skip-unfit', 'with pull: leave out objects that the cluster cannot store')
     .option('--reason <text>', 'with pull: reason for the changes, shown in the history');
   addExamples(
@@ -202,6 +203,7 @@ synchronised, 1 if check finds a difference or an environment fails, and 5 if a 
     .option('--yes', 'make the changes; without it, the command only lists them')
     .addOption(applyAlias())
     .option('--overwrite', 'replace values of the cluster that are different')
+    .option('--allow-empty', 'with --overwrite: let empty values and placeholders replace secrets')
     .option('--skip-unfit', 'leave out objects that the cluster cannot store')
     .option('--reason <text>', 'reason for the change, shown in the history');
   addExamples(

@@ -15,6 +15,7 @@ import { targetWithDefault } from '../mirrors/default-provider.ts';
 export interface SyncFlags extends TargetFlags, ConfirmFlags {
   readonly mirrors?: readonly string[];
   readonly overwrite?: boolean;
+  readonly allowEmpty?: boolean;
   readonly skipUnfit?: boolean;
   readonly reason?: string;
 }
@@ -34,11 +35,12 @@ export async function sync(
   flags: SyncFlags,
 ): Promise<void> {
   const apply = isConfirmed(flags);
-  const { yes = false, overwrite = false, skipUnfit = false, reason } = flags;
+  const { yes = false, overwrite = false, allowEmpty = false, skipUnfit = false, reason } = flags;
   if (strategy !== 'pull' && (yes || reason !== undefined)) {
     throw usageError(`--yes and --reason cannot be used with ${strategy}`);
   }
   if (strategy !== 'pull' && skipUnfit) throw usageError(`--skip-unfit cannot be used with ${strategy}`);
+  if (strategy !== 'pull' && allowEmpty) throw usageError(`--allow-empty cannot be used with ${strategy}`);
   if (strategy === 'check' && overwrite) throw usageError('--overwrite cannot be used with check');
   if (strategy === 'push' && flags.dryRun === true)
     throw usageError("push has no dry run. To see the differences, run 'env-cli cloud sync check'");
@@ -54,7 +56,7 @@ export async function sync(
     client.clouds.sync(strategy, {
       ...(places.length === 0 ? {} : { places }),
       ...(environments.length === 0 ? {} : { environments }),
-      ...(strategy === 'pull' ? { apply, overwrite, skipUnfit, ...(reason === undefined ? {} : { reason }) } : {}),
+      ...(strategy === 'pull' ? { apply, overwrite, allowEmpty, skipUnfit, ...(reason === undefined ? {} : { reason }) } : {}),
       ...(strategy === 'push' && { overwrite, onProgress }),
       onOtherObjects: (objects, count) => {
         const keys = objects.map(({ key }) => `\n  ${cell(key)}`).join('');

@@ -18,6 +18,7 @@ export interface ReadFlags extends PlaceFlags {
 
 export interface ImportFlags extends PlaceFlags, ConfirmFlags {
   readonly overwrite?: boolean;
+  readonly allowEmpty?: boolean;
   readonly skipUnfit?: boolean;
   readonly reason?: string;
 }
@@ -119,11 +120,11 @@ export async function importEnvironment(
   flags: ImportFlags,
 ): Promise<void> {
   const apply = isConfirmed(flags);
-  const { overwrite = false, skipUnfit = false, reason } = flags;
+  const { overwrite = false, allowEmpty = false, skipUnfit = false, reason } = flags;
   const place = await placeOf(invocation, flags);
   const to = environment ?? name;
   invocation.attempt = { environment: to, checkCommand: `env-cli history ${shellWord(to)}` };
-  const options = { apply, overwrite, skipUnfit, environment: to, ...(reason === undefined ? {} : { reason }) };
+  const options = { apply, overwrite, allowEmpty, skipUnfit, environment: to, ...(reason === undefined ? {} : { reason }) };
   const response = await withClient(invocation, (client) => client.clouds.import(place, name, options));
   // A store without folders spells `a/b` as `a-b`.
   if (to !== name && to.replaceAll('/', '-') !== name) {

@@ -95,7 +95,12 @@ export type ApiOnlyRefusal =
     }
   /** `done` of `all` changes were made. */
   | { readonly code: 'store-unwritten'; readonly problem: string; readonly done: number; readonly all: number }
-  | { readonly code: 'import-overwrites'; readonly environment: string; readonly variables: readonly string[] }
+  | {
+      readonly code: 'import-overwrites';
+      readonly environment: string;
+      readonly variables: readonly string[];
+      readonly areMissing?: true;
+    }
   | { readonly code: 'import-derived'; readonly environment: string; readonly variable: string }
   /** Each backup needs a second copy of the state on the disk of the member. */
   | { readonly code: 'too-many-backups'; readonly max: number }

@@ -654,8 +654,12 @@ export const refusalRows: Rows = {
   },
   'import-overwrites': {
     reason: 'IMPORT_OVERWRITES',
-    problem: ({ environment, variables }) =>
-      `${environment} has other values for ${variables.slice(0, 5).join(', ')}${variables.length > 5 ? ` and ${variables.length - 5} more` : ''}`,
+    problem: ({ environment, variables, areMissing }) => {
+      const names = `${variables.slice(0, 5).join(', ')}${variables.length > 5 ? ` and ${variables.length - 5} more` : ''}`;
+      return areMissing
+        ? `an empty value or a placeholder would replace ${names} in ${environment}, which also needs --allow-empty`
+        : `${environment} has other values for ${names}`;
+    },
     metadata: ({ environment, variables }) => ({ environment, count: variables.length }),
   },
   'import-derived': {

@@ -8,7 +8,7 @@ import { Refused } from '../../calls/errors/refusal.ts';
 import type { Snapshot } from '../../calls/reads/snapshot.ts';
 import type { SortedObjects } from './adoptable-objects.ts';
 import { comparable } from './comparable-content.ts';
-import { clusterEnvironmentOf, type Difference, differencesOf, requireOwnValues } from './differences.ts';
+import { clusterEnvironmentOf, type Difference, differencesOf, lostNamesOf, requireOwnValues } from './differences.ts';
 import { importWriteOf } from './import-write.ts';
 import type { ProposedMirror } from '../mirrors/proposed-mirror.ts';
 import { contentOf } from './stored-content.ts';
@@ -31,7 +31,7 @@ export interface AdoptionPlan {
 export function planAdoption(
   snapshot: Snapshot,
   { namespace, definition, current }: ProposedMirror,
-  { environment, overwrite, merge, reason }: CloudsAdoptRequest,
+  { environment, overwrite, allowEmpty, merge, reason }: CloudsAdoptRequest,
   store: SortedObjects & { readonly provider: CloudProvider },
 ): AdoptionPlan {
   const found = clusterEnvironmentOf(snapshot, namespace, environment);
@@ -62,7 +62,13 @@ export function planAdoption(
   const label = { key: adoptionLabelOf(definition.name), value: 'true' };
   const labels = matchesLabels(definition.labels, before) ? [] : [label];
   const after = [...before, ...labels].toSorted((a, b) => (a.key < b.key ? -1 : 1));
+  const lost = allowEmpty ? [] : lostNamesOf(variables, found, snapshot);
   const conflicts = [
+    ...conflict(
+      changed.filter(({ name }) => lost.includes(name)),
+      'an empty value or a placeholder would replace',
+      'Correct the store, or add --allow-empty',
+    ),
     ...conflict(overwrite ? [] : changed, 'the cluster has other values for', 'To take those of the store, add --overwrite'),
     ...conflict(
       merge ? [] : created,

@@ -61,7 +61,7 @@ import { mirrorOf } from '../mirrors/status.ts';
 import { targetAdapters } from '../mirrors/target-adapters.ts';
 import { adoptedContentOf, type AdoptedState, adoptedStateOf, hasAdoptedStore } from './adopted-content.ts';
 import { comparable, comparableContentOf } from './comparable-content.ts';
-import { clusterEnvironmentOf, differencesOf, requireOwnValues } from './differences.ts';
+import { clusterEnvironmentOf, differencesOf, lostNamesOf, requireOwnValues } from './differences.ts';
 import { importWriteOf } from './import-write.ts';
 import { definitionOfPlace, requireOwners, federationIdOfPlace, stampNamesOf, storedName } from './place.ts';
 import { readKeyOf, RecentReads } from './recent-reads.ts';
@@ -211,7 +211,7 @@ export class CloudsController {
     const { content: fit, unfitObjects } = request.skipUnfit ? withoutUnfit(all) : { content: all, unfitObjects: [] };
     const { content, skippedKeys } = withoutReferences(fit);
     assertImportable(content, stored);
-    const { differences, modifyRevision, header } = await this.#strongly(context, (snapshot) => {
+    const { differences, lost, modifyRevision, header } = await this.#strongly(context, (snapshot) => {
       // A copy can be outdated, so only the home can show what an import would replace.
       const federation = new FederationReader().read(snapshot.tables);
       const elsewhere = federation && refusalOfHome(federation, namespace, environment);
@@ -219,7 +219,12 @@ export class CloudsController {
       const found = clusterEnvironmentOf(snapshot, namespace, environment);
       const compared = differencesOf(comparable(content.variables), found, snapshot);
       if (found !== null) requireOwnValues(compared, found);
-      return { differences: compared, modifyRevision: (adopted ?? found)?.modifyRevision ?? 0, header: snapshot.header };
+      return {
+        differences: compared,
+        lost: request.allowEmpty ? [] : lostNamesOf(content.variables, found, snapshot),
+        modifyRevision: (adopted ?? found)?.modifyRevision ?? 0,
+        header: snapshot.header,
+      };
     });
     const result = {
       variables: [...differences],
@@ -232,6 +237,7 @@ export class CloudsController {
     if (changed.length > 0 && !request.overwrite) {
       throw new Refused({ code: 'import-overwrites', environment, variables: changed });
     }
+    if (lost.length > 0) throw new Refused({ code: 'import-overwrites', environment, variables: lost, areMissing: true });
     const isEqual = !differences.some(({ difference }) => difference === CloudDifference.ONLY_IN_STORE) && changed.length === 0;
     if (isEqual && (modifyRevision > 0 || fit.objects.length === 0))
       return responseOf(CloudsImportResponseSchema, header, { ...result, written: false });

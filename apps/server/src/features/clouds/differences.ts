@@ -1,11 +1,14 @@
 import { getEnvironment } from '@env-cli/environments';
+import { losesValue } from '@env-cli/formats';
 import type { EnvironmentReader } from '@env-cli/keyspace';
+import { decodeUtf8 } from '@env-cli/support';
 import { CloudDifference } from '@env-cli/wire';
 
 import { Refused } from '../../calls/errors/refusal.ts';
 import type { Snapshot } from '../../calls/reads/snapshot.ts';
 import { plaintextOf } from '../../calls/secrets/secrets.ts';
 import { type ComparableVariable, digestOf } from './comparable-content.ts';
+import type { StoredVariable } from './stored-content.ts';
 
 /** A variable of a store or of the cluster. Contains no value. */
 export interface Difference {
@@ -46,6 +49,24 @@ export function differencesOf(
     differences.push({ name, secret, difference: CloudDifference.ONLY_IN_STORE });
   }
   return differences.toSorted((a, b) => (a.name < b.name ? -1 : 1));
+}
+
+/** The names whose values an import would replace by an empty value or a placeholder. */
+export function lostNamesOf(
+  stored: readonly StoredVariable[],
+  environment: EnvironmentReader | null,
+  { secrets }: Snapshot,
+): readonly string[] {
+  const values = new Map(stored.map(({ name, value }) => [name, decodeUtf8(value)]));
+  const names: string[] = [];
+  for (const cursor = environment?.variables(); cursor?.next();) {
+    const { name, secret } = cursor;
+    const value = values.get(name);
+    if (value === undefined || !losesValue(value, { secret })) continue;
+    const present = plaintextOf(secrets, { namespace: environment!.namespace, environment: environment!.name }, cursor);
+    if (losesValue(value, { secret, value: decodeUtf8(present) })) names.push(name);
+  }
+  return names;
 }
 
 /** Throws `Refused` if an import would end a link. */
