@@ -72,7 +72,7 @@ test('protect, doctor and each command that takes rights name an approver who ca
   expect(await protect('lae')).toContain(misspelt);
   expect(await doctor()).toContain(misspelt);
   expect(await protect('lea,leo')).not.toContain('has a problem');
-  expect(await doctor()).toContain('ok protections');
+  expect(await doctor()).toContain('ok environments');
 
   const [blocked, withoutGrant] = ['is blocked', 'has no grant to read there'].map(
     (cause) => `payments/prod has a problem: the approver leo ${cause}, so a request of lea`,

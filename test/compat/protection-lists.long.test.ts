@@ -51,7 +51,7 @@ test('the command line of 0.5.0 lists a protection with persons for emergencies,
 test('with a member of 0.5.0, protect and doctor work as before, and names for emergencies are refused', async () => {
   const done = await cli('protect old/ --self-approval');
   expect([done.exitCode, done.stderr.includes('not checked')]).toEqual([0, false]);
-  expect((await cli('doctor')).stdout.replaceAll(/\s+/g, ' ')).toMatch(/protections This needs members of version 0.6.0/);
+  expect((await cli('doctor')).stdout.replaceAll(/\s+/g, ' ')).toContain('ok environments');
   const refused = await cli('protect old/ --self-approval --emergency oncall');
   expect([refused.exitCode > 0, refused.stderr]).toEqual([true, expect.stringMatching(/upgrade/i)]);
 });

@@ -3,11 +3,13 @@ import { isIP } from 'node:net';
 import {
   certificateNoticeDays,
   type Check,
+  clusterChecks,
   dayMs,
   formatDay,
   type Gap,
   notChecked,
   problem,
+  resultOf,
   tokenNoticeDays,
   unseen,
   warning,
@@ -105,10 +107,18 @@ export function* identity(facts: Facts): Check {
   return end === null ? principal : `${principal}, until ${formatDay(end)}`;
 }
 
-export function* protections({ protections: { value, gap }, identity: { value: caller }, hasToken }: Facts): Check {
-  if (gap) return yield unseen(gap);
-  if (value === null) return yield notChecked('member-too-old', 'This needs members of version 0.6.0.', 'env-cli protect');
-  for (const each of value)
+/** The check of the console, and the protections. They share a line, so that a healthy report fits on one screen. */
+export function* environments(facts: Facts): Check {
+  const { findings, summary } = resultOf(clusterChecks['environments']!(facts));
+  const hasGap = findings.some(({ state }) => state === 'not-checked');
+  yield* findings;
+  yield* resultOf(protections(facts)).findings.filter(({ state }) => !hasGap || state !== 'not-checked');
+  return summary;
+}
+
+function* protections({ protections: { value, gap }, identity: { value: caller }, hasToken }: Facts): Check {
+  if (gap) yield unseen(gap);
+  for (const each of value ?? [])
     yield warning(
       'protection-unusable-name',
       `${problemText(each)}.`,
@@ -117,7 +127,10 @@ export function* protections({ protections: { value, gap }, identity: { value: c
   const seesAll =
     caller !== undefined &&
     ((caller.mode !== 'on' && !hasToken) || caller.grants.some(({ role }) => role === 'admin' || role === 'auditor'));
-  if (!seesAll)
-    yield unseen({ cause: 'denied', reason: 'ACCESS_DENIED', message: 'This needs the right "audit" for the whole cluster.' });
-  return 'No protection lists a name that cannot do its part.';
+  if (!gap && !seesAll)
+    yield unseen({
+      cause: 'denied',
+      reason: 'ACCESS_DENIED',
+      message: 'Protections need the right "audit" for the whole cluster.',
+    });
 }

@@ -3,8 +3,8 @@ import type { DoctorFacts, Gap, Seen } from '@env-cli/editing';
 
 export interface ClusterFacts extends Omit<DoctorFacts, 'now' | 'namespace'> {
   readonly identity: Seen<Identity>;
-  /** Null if the member is too old to check them. */
-  readonly protections: Seen<readonly ProtectionProblem[] | null>;
+  /** Empty if the member is too old to check them. */
+  readonly protections: Seen<readonly ProtectionProblem[]>;
 }
 
 /** All that the checks know. They have no clock and no I/O. */

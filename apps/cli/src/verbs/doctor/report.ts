@@ -1,11 +1,11 @@
 import { type Check, clusterChecks, type DoctorFinding as Finding, resultOf } from '@env-cli/editing';
 
 import { exitCodes } from '../../errors/cli-error.ts';
-import { context, dns, identity, isConnected, protections, tls } from './client-checks.ts';
+import { context, dns, environments, identity, isConnected, tls } from './client-checks.ts';
 import type { Facts } from './facts.ts';
 
 /** By their ids, in the order of the output. */
-const checks: Readonly<Record<string, (facts: Facts) => Check>> = { context, dns, tls, identity, ...clusterChecks, protections };
+const checks: Readonly<Record<string, (facts: Facts) => Check>> = { context, dns, tls, identity, ...clusterChecks, environments };
 
 const worstFirst = ['problem', 'warning', 'not-checked', 'ignored'] as const;
 
