@@ -33,7 +33,9 @@ export function readKubernetes(documents: readonly Tree[], found: FoundVariables
     try {
       const doubts = [mixture, program && problem].filter((doubt) => doubt !== null);
       for (const variable of addObject(object, found))
-        found.warnings.push(...doubts.map((doubt) => warning(variable, `${doubt}.`)));
+        found.warnings.push(
+          ...doubts.map((doubt) => warning(variable, `${doubt}. Remove surplus variables that are already stored.`)),
+        );
     } catch (error) {
       const cause = mixture ?? (program && problem);
       throw error instanceof LineError && cause !== null ? new LineError(error.line, `${error.message}; ${cause}`) : error;
