@@ -344,7 +344,10 @@ const allCases: readonly Rule[] = [
       );
       const checked = steps.filter(({ action, result }) => result === 'ok' && action !== 'restore').map(({ action }) => action);
       deepEqual(checked, hasWorkloads ? ['list', 'read'] : ['list', 'create', 'read', 'change', 'remove']);
-      if (hasWorkloads) return equal(harness.writes, before);
+      if (hasWorkloads) {
+        equal(harness.writes, before);
+        return;
+      }
 
       const firstWrite = harness.writes + 1;
       harness.onWrite = (number) => {
