@@ -113,4 +113,7 @@ export const requestMutants: readonly RegionMutant[] = [
 ];
 
 /** Few seeds find these bugs, so the search tries a known one first. Search again after a change of the workload. */
-export const lateSeeds: Readonly<Record<string, number>> = { 'a late schedule runs': 18 };
+export const lateSeeds: Readonly<Record<string, number>> = {
+  'a late schedule runs': 18,
+  'a home that returns runs its old schedule': 9,
+};

@@ -1,3 +1,6 @@
+import { revertsIn } from '@env-cli/environments';
+
+import { namespace } from '../commands.ts';
 import { demand } from '../invariants.ts';
 import { type Observed, acceptsWrites, type TemporaryValue, viewOf } from './region-model.ts';
 
@@ -13,9 +16,17 @@ export function checkTemporaryValues(observed: Observed): void {
   model.temporaryValues = earlier.filter(({ environment, variable, definition }) =>
     changes.every(({ name, after }) => name !== environment || after?.own[variable] === definition),
   );
+  if (body.kind === 'take-changes') model.temporaryValues = model.temporaryValues.filter((each) => outlastsBatch(observed, each));
   const temporaryMs = write?.options?.temporaryMs;
   if (temporaryMs !== undefined) start(observed, earlier, observed.cluster.wallMs + temporaryMs);
   else if (body.kind !== 'revert' && model.temporaryValues.length < earlier.length) count('temporary value replaced');
+}
+
+/** A batch from the new home can replace a value and bring it back, which cancels the revert. The model sees only its last state. */
+function outlastsBatch({ cluster, changes }: Observed, { environment, variable }: TemporaryValue): boolean {
+  if (!changes.some(({ name }) => name === environment)) return true;
+  const [stored] = revertsIn(cluster.first.tables, { namespace, scope: environment });
+  return stored?.reverts.some((each) => each.variable === variable) === true;
 }
 
 function start({ cluster, model, write, count }: Observed, earlier: readonly TemporaryValue[], endMs: number): void {
