@@ -57,7 +57,13 @@ const reviews = fc.record({
 const steps = fc.oneof(
   { weight: 5, arbitrary: submissions },
   { weight: 2, arbitrary: reviews },
-  { weight: 4, arbitrary: fc.record({ kind: kind('emergency'), change: fc.oneof(change, fc.constantFrom('add', 'remove', 'key', 'password')) }) },
+  {
+    weight: 4,
+    arbitrary: fc.record({
+      kind: kind('emergency'),
+      change: fc.oneof(change, fc.constantFrom('add', 'remove', 'key', 'password')),
+    }),
+  },
   { weight: 3, arbitrary: fc.record({ kind: kind('work'), afterMs: fc.constantFrom(0, 0, 600_000) }) },
   { weight: 1, arbitrary: fc.record({ kind: kind('switch rights'), name: fc.constantFrom('leo', 'leo', 'eve') }) },
   { weight: 1, arbitrary: fc.record({ kind: kind('switch protection') }) },
