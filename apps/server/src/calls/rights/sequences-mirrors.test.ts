@@ -41,7 +41,7 @@ const selectsProduction = ({ prefix, selector }: Settings): boolean =>
   'app/prod'.startsWith(prefix) && ['', 'tier', 'tier=prod'].includes(selector);
 
 test('in each sequence of calls, only an administrator takes a protected environment from a mirror, and that raises an alarm', async () => {
-  let withdrawals = 0;
+  let count = 0;
   await fc.assert(
     fc.asyncProperty(fc.array(steps, { minLength: 10, maxLength: 25, size: 'max' }), async (sequence) => {
       const app = await ProtectedApi.start();
@@ -51,6 +51,7 @@ test('in each sequence of calls, only an administrator takes a protected environ
         await app.api.calls.call(Mirrors.method.create, { mirror: { name, prefix: 'app/', target } }, 'mia');
         await app.protect('app/prod');
         const alarms = (): string => JSON.stringify(readIntegrity(app.api.member.tables).alarms);
+        const withdrawals: string[] = [];
         let mirror = { isSelected: true, isPaused: false };
         for (const step of sequence) {
           const before = alarms();
@@ -60,18 +61,18 @@ test('in each sequence of calls, only an administrator takes a protected environ
             isSelected: step.kind === 'update' ? selectsProduction(step.settings) : mirror.isSelected && step.kind !== 'delete',
             isPaused: step.kind === 'pause' || (mirror.isPaused && step.kind !== 'resume'),
           };
-          if (mirror.isSelected && (!next.isSelected || (next.isPaused && !mirror.isPaused))) {
-            withdrawals++;
-            expect({ caller: step.caller, hasNewAlarm: alarms() !== before }).toEqual({ caller: 'root', hasNewAlarm: true });
-          }
+          if (mirror.isSelected && (!next.isSelected || (next.isPaused && !mirror.isPaused)))
+            withdrawals.push(`${step.caller} ${alarms() === before ? 'without' : 'with'} an alarm`);
           if (step.kind === 'delete') break;
           mirror = next;
         }
+        expect(withdrawals.filter((each) => each !== 'root with an alarm')).toEqual([]);
+        count += withdrawals.length;
       } finally {
         await app.close();
       }
     }),
     runs,
   );
-  expect(withdrawals).toBeGreaterThan(runs.numRuns / 5);
+  expect(count).toBeGreaterThan(runs.numRuns / 5);
 }, 3_600_000);

@@ -178,7 +178,7 @@ class Team {
     known.approvers.add(approver);
     // An approval covers the definition of a template, and not the value that it gets later.
     known.reviewed = (preview?.changes ?? [])
-      .filter(({ environment, kind: change }) => environment !== 'app/dev' && change !== ChangeKind.DELETED)
+      .filter((each) => each.environment !== 'app/dev' && each.kind !== ChangeKind.DELETED)
       .filter(({ environment }) => request?.targets.some((target) => target.environment === environment))
       .flatMap(({ environment, variables }) => variables.map(({ name, after }) => [environment, name, after?.value] as const));
   }
