@@ -51,7 +51,7 @@ test('import marks the names of each --secret-names, and refuses a second --sele
 test.each([
   ['named', 'X=1', '--secret-names A,E'],
   ['declared', 'X=1', '--secret-names A,E --no-secret'],
-  ['stored', 'A=old E=old --secret', '--create'],
+  ['stored', 'A=old E=old --secret', '--allow-empty'],
 ])('a resolved reference to a %s secret is a secret', async (name, before, flags) => {
   await cli(`create ${name} ${before}`);
   const file = 'A=hush\nE=\nP=p\nB=/${A}\nC=$B/\nD=${NONE:-$A}\nF=${P:-$A}$E';
