@@ -254,7 +254,7 @@ describe('arguments and requests', () => {
       { namespace: 'default', prefix: 'pay', selector: 'team=a', pageSize: 1000, namesOnly: true, options: strong },
     ],
     [
-      'set payments/prod A=1 B=x=y C=',
+      'set payments/prod A=1 B=x=y C= --allow-empty',
       'Environments.Write',
       set({}, { name: 'A', value: '1' }, { name: 'B', value: 'x=y' }, { name: 'C' }),
     ],
