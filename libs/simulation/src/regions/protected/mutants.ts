@@ -74,7 +74,7 @@ export const requestMutants: readonly RegionMutant[] = [
     ],
   },
   bug('a write stores no outdated request', 'environments Outdating.afterChanges', 'requests.isEmpty', 'true'),
-  bug('a protection stores no outdated request', 'environments CommandApplier.apply', 'caches.policies !== policies', 'false'),
+  bug('a protection stores no outdated request', 'environments Outdating.afterRules', 'this.requests.all()', '[]'),
   bug('the end of a request leaves its mark', 'environments RequestRows.#unmark', '!marks.delete(number)', 'true'),
   bug('a schedule runs early', 'environments RequestCommands.#run', 'timeMs < request.dueMs', 'false'),
   bug(
