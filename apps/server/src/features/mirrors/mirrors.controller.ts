@@ -71,6 +71,11 @@ type MirrorResponseSchema =
   | typeof MirrorsPauseResponseSchema
   | typeof MirrorsResumeResponseSchema;
 
+/** Rules, mirrors or protections have changed since the check of a change. */
+class OutdatedCheck extends Error {
+  override readonly name = 'OutdatedCheck';
+}
+
 @Controller()
 export class MirrorsController {
   constructor(
@@ -110,13 +115,18 @@ export class MirrorsController {
     const current = await this.#currentDefinition(context, mirror);
     const frame = { namespace: namespaceOf(mirror), session: null, reason: '' };
     const definition = definitionOf(mirror, current, this.providerSettings);
-    const mayDefine = await this.#checked(() => {
+    const check = await this.#checked(() => {
       this.#requireControl(context, mirror);
       requireDefinition(this.access.rightsOf(context.identity), frame.namespace, definition);
     });
-    const check = await this.#checkedChange(context, mirror, { kind: 'update', definition }, mayDefine);
     await this.#requirePlacement(context, frame.namespace, definition, current);
-    const done = await this.writes.propose(context, { kind: 'update-mirror', definition }, frame, check);
+    const done = await this.#proposeChange(
+      context,
+      mirror,
+      { kind: 'update', definition },
+      { kind: 'update-mirror', definition },
+      check,
+    );
     if (current.onDrift !== definition.onDrift && definition.onDrift !== 'report') {
       // Reported drift is a dead letter. If this proposal fails, the update still holds, and the next scan applies the new policy.
       const retry = { kind: 'retry-mirror', mirror: mirror.name, environment: null } as const;
@@ -137,17 +147,11 @@ export class MirrorsController {
 
   @GrpcMethod(service, 'Delete')
   async delete(request: MirrorsDeleteRequest, context: CallContext): Promise<Encoded> {
-    const frame = { namespace: namespaceOf(request), session: null, reason: '' };
     const { name: mirror, abandon, release } = request;
-    const mayControl = await this.#checked(() => this.#requireControl(context, request));
-    const check = await this.#checkedChange(context, request, { kind: 'delete' }, mayControl);
+    const check = await this.#checked(() => this.#requireControl(context, request));
     if (release) requireReleasable(request, await this.#currentDefinition(context, request));
-    const done = await this.writes.propose(
-      context,
-      { kind: 'delete-mirror', mirror, abandon, ...(release && { release }) },
-      frame,
-      check,
-    );
+    const body = { kind: 'delete-mirror', mirror, abandon, ...(release && { release }) } as const;
+    const done = await this.#proposeChange(context, request, { kind: 'delete' }, body, check);
     return responseOf(MirrorsDeleteResponseSchema, headerOf(this.member, done.appliedIndex, done.revision), {});
   }
 
@@ -218,7 +222,7 @@ export class MirrorsController {
   async retry(request: MirrorsRetryRequest, context: CallContext): Promise<Encoded> {
     const environment = request.environment === '' ? null : environmentName(request.environment, 'environment');
     const frame = { namespace: namespaceOf(request), session: null, reason: '' };
-    const mayControl = await this.#checked(() => this.#requireControl(context, request));
+    const check = await this.#checked(() => this.#requireControl(context, request));
     const { name: mirror, takeBack, forgetAbandoned } = request;
     if (takeBack && this.member.isDrill) throw invalid('take_back', `is not possible: ${drillProblem}`);
     const change =
@@ -226,11 +230,10 @@ export class MirrorsController {
       (await this.reads.readLocal(context, { freshness: { kind: 'strong' }, appliedIndex: 0 }, (snapshot) =>
         custodyChangeOf(snapshot, request),
       ));
-    const check = change
-      ? await this.#checkedChange(context, request, { kind: takeBack ? 'take-back' : 'forget' }, mayControl)
-      : mayControl;
-    const body: CommandBody = change ? { kind: 'change-custody', mirror, change } : { kind: 'retry-mirror', mirror, environment };
-    const done = await this.writes.propose(context, body, frame, check);
+    const kind = takeBack ? 'take-back' : 'forget';
+    const done = change
+      ? await this.#proposeChange(context, request, { kind }, { kind: 'change-custody', mirror, change }, check)
+      : await this.writes.propose(context, { kind: 'retry-mirror', mirror, environment }, frame, check);
     const header = headerOf(this.member, done.appliedIndex, done.revision);
     return responseOf(MirrorsRetryResponseSchema, header, { changed: done.changed });
   }
@@ -266,9 +269,11 @@ export class MirrorsController {
     paused: boolean,
   ): Promise<Encoded> {
     const frame = { namespace: namespaceOf(request), session: null, reason: '' };
-    const mayControl = await this.#checked(() => this.#requireControl(context, request));
-    const check = paused ? await this.#checkedChange(context, request, { kind: 'pause' }, mayControl) : mayControl;
-    const done = await this.writes.propose(context, { kind: 'pause-mirror', mirror: request.name, paused }, frame, check);
+    const check = await this.#checked(() => this.#requireControl(context, request));
+    const body = { kind: 'pause-mirror', mirror: request.name, paused } as const;
+    const done = paused
+      ? await this.#proposeChange(context, request, { kind: 'pause' }, body, check)
+      : await this.writes.propose(context, body, frame, check);
     return this.#after(context, done, request, paused ? MirrorsPauseResponseSchema : MirrorsResumeResponseSchema);
   }
 
@@ -283,24 +288,32 @@ export class MirrorsController {
     return check;
   }
 
-  /** Extends a check by the right for a change that affects a protected environment. */
-  async #checkedChange(
+  /** Proposes a change that needs a further right if it affects a protected environment. */
+  async #proposeChange(
     context: CallContext,
     request: Pick<Mirror, 'namespace' | 'name'>,
     change: MirrorChange,
-    earlier: () => void,
-  ): Promise<() => void> {
-    const demands = await this.reads.readLocal(context, { freshness: { kind: 'strong' }, appliedIndex: 0 }, (snapshot) => {
-      const mirror =
-        validateMirrorName(request.name) === null ? readMirror(snapshot.tables, namespaceOf(request), request.name) : null;
-      return mirror === null ? [] : demandsOfChange(snapshot, mirror, change);
-    });
-    const check = (): void => {
-      earlier();
-      this.access.rightsOf(context.identity).require(() => demands);
-    };
-    check();
-    return check;
+    body: CommandBody,
+    check: () => void,
+  ): Promise<ProposalResult> {
+    const frame = { namespace: namespaceOf(request), session: null, reason: '' };
+    // The deadline of the call limits the attempts.
+    for (;;) {
+      const version = await this.reads.readLocal(context, { freshness: { kind: 'strong' }, appliedIndex: 0 }, (snapshot) => {
+        const mirror =
+          validateMirrorName(request.name) === null ? readMirror(snapshot.tables, frame.namespace, request.name) : null;
+        check();
+        if (mirror !== null) snapshot.rights.require(() => demandsOfChange(snapshot, mirror, change));
+        return snapshot.progress.accessVersion;
+      });
+      try {
+        return await this.writes.propose(context, body, frame, () => {
+          if (this.access.rules.version > version) throw new OutdatedCheck();
+        });
+      } catch (error) {
+        if (!(error instanceof OutdatedCheck)) throw error;
+      }
+    }
   }
 
   #requireControl({ identity }: CallContext, request: { readonly namespace: string; readonly name: string }): void {

@@ -1,7 +1,7 @@
 import type { MessageInitShape } from '@bufbuild/protobuf';
 import { readMirrors } from '@env-cli/mirroring';
 import { AlarmKind, Cluster, DriftPolicy, FileFormat, type MirrorSchema, Mirrors, WithdrawalPolicy } from '@env-cli/wire';
-import { afterEach, beforeEach, expect, test } from '@jest/globals';
+import { afterEach, beforeEach, expect, jest, test } from '@jest/globals';
 
 import { changeAccess, grantOf } from '../../testing/access-rules.ts';
 import { outcomeOf } from '../../testing/guarded-api.ts';
@@ -100,6 +100,30 @@ test.each<readonly [string, Action]>([
   await app.protect('app/prod');
   await action('mia');
   expect(app.alarms).toEqual([]);
+});
+
+/** Runs other calls after the check of the next command, and before it is applied. */
+function meanwhile(calls: () => Promise<unknown>): void {
+  const { member } = app.api;
+  const propose = member.propose.bind(member);
+  jest.spyOn(member, 'propose').mockImplementationOnce((...given) => calls().then(() => propose(...given)));
+}
+
+test.each(guarded.slice(0, 7))('%s is refused if a protection arrives after its check', async (_, action) => {
+  const before = stored();
+  meanwhile(() => app.protect('app/prod'));
+  expect([await outcomeOf(action('mia')), stored(), app.alarms]).toEqual(['access-denied', before, []]);
+});
+
+test('an update is checked against a definition that arrives after its check', async () => {
+  await app.protect('app/prod');
+  meanwhile(() => update({ deleteBrakePercent: 10 })('root'));
+  expect([await outcomeOf(update({ deleteBrakePercent: 20 })('mia')), app.alarms]).toEqual(['access-denied', []]);
+});
+
+test('a pause succeeds if a protection of other environments arrives after its check', async () => {
+  meanwhile(() => app.protect('other/'));
+  expect([await outcomeOf(pause('mia')), stored()]).toEqual(['ok', expect.stringContaining('"paused":true')]);
 });
 
 test('a maintainer resumes the mirror of a protected folder, and an administrator clears the alarm of the pause', async () => {
