@@ -1,7 +1,6 @@
-import type { ReadTables } from '@env-cli/keyspace';
+import { bytesOfBinaryString, type ReadTables } from '@env-cli/keyspace';
 
-import { readDeliveries, readDelivery } from './delivery-rows.ts';
-import { readOutbox, readOutboxRow } from './outbox-rows.ts';
+import { environmentOfKey, mirrorEnvironmentKey } from './mirror-keys.ts';
 
 /** The scope of a protection: an environment, a folder with a final `/`, or all names if it is empty. */
 export interface ProtectedScope {
@@ -39,11 +38,9 @@ export function scopesOver(all: readonly ProtectedScope[], namespace: string, en
 
 /** The environments that a mirror has delivered or owes. Reads at most `limit` rows of each kind. */
 export function trackedNames(tables: ReadTables, mirror: number, { names, isPrefix }: NameRange, limit: number): string[] {
-  const isTracked = names !== '' && (readDelivery(tables, mirror, names) ?? readOutboxRow(tables, mirror, names)) !== null;
-  const after = isPrefix ? [readDeliveries, readOutbox].flatMap((read) => namesOf(read(tables, mirror, names, limit))) : [];
-  return [...new Set([...(isTracked ? [names] : []), ...after.filter((name) => name.startsWith(names))])];
-}
-
-function namesOf(rows: readonly { readonly environment: string }[]): string[] {
-  return rows.map(({ environment }) => environment);
+  const from = mirrorEnvironmentKey(mirror, names);
+  // No name contains one of these bytes.
+  const range = { from: bytesOfBinaryString(from), to: bytesOfBinaryString(`${from}${isPrefix ? '\u00ff' : '\0'}`), limit };
+  const rows = (['deliveries', 'outbox'] as const).flatMap((table) => tables.range(table, range));
+  return [...new Set(rows.map(({ key }) => environmentOfKey(key)))];
 }

@@ -1,5 +1,5 @@
-import type { MirrorDefinition } from '@env-cli/mirroring';
-import { expect, test } from '@jest/globals';
+import { type MirrorDefinition, trackedNames } from '@env-cli/mirroring';
+import { expect, jest, test } from '@jest/globals';
 
 import type { CommandBody } from '../commands/command.ts';
 import { readIntegrity } from '../integrity/integrity.ts';
@@ -62,3 +62,12 @@ test.each([
     expect([member.apply(update({ prefix: 'p/' })).kind, hasAlarm(member)]).toEqual(['applied', isRaised]);
   },
 );
+
+test('the names of a scope cost no read of the other rows of a large mirror', () => {
+  const { tables } = memberWith(['o/a', 'p', 'p/a', 'p/ab', 'p0', 'q/a']);
+  const reads = jest.spyOn(tables, 'range');
+  expect(trackedNames(tables, 1, { names: 'p/', isPrefix: true }, 100)).toEqual(['p/a', 'p/ab']);
+  expect(reads.mock.results.flatMap(({ value }) => value)).toHaveLength(2);
+  expect(trackedNames(tables, 1, { names: 'p/a', isPrefix: false }, 100)).toEqual(['p/a']);
+  expect(trackedNames(tables, 1, { names: '', isPrefix: true }, 2)).toEqual(['o/a', 'p']);
+});
