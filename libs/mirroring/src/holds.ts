@@ -73,5 +73,10 @@ export function outrankedSummaryOf(reason: string): string | null {
   return `a protected environment ${outranked}. ${reason.includes(toWithdraw) ? toWithdraw : toDeliver}`;
 }
 
+/** Why a scan does not deliver a protected environment to a shared workload. */
+export function takeoverReason(mirror: string, environment: string): string {
+  return `an environment with fewer approvals has written some of its variables. To replace them, run \`env-cli mirror retry ${mirror} ${environment}\``;
+}
+
 export const protectedLeftoverReason =
   'it belongs to a protected environment that the mirror does not select: select it, or remove the object at the target';

@@ -49,7 +49,7 @@ export {
   problemOf,
   type StepResult,
 } from './outcome.ts';
-export { type Hold, outrankedReason, outrankedSummaryOf, protectedLeftoverReason } from './holds.ts';
+export { type Hold, outrankedReason, outrankedSummaryOf, protectedLeftoverReason, takeoverReason } from './holds.ts';
 export { type MirrorChange, protectedAffectedBy } from './protected-deliveries.ts';
 export {
   isFolderScope,

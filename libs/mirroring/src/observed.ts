@@ -60,6 +60,8 @@ export interface ObservedTarget {
   readonly keys: readonly ObservedKey[];
   /** The workloads of the environment that do not exist. Absent if there are none. */
   readonly missingWorkloads?: readonly string[];
-  /** The stamps of other environments and mirrors in the workloads of the environment. */
+  /** The stamps of other environments and mirrors in the workloads of the environment, with the target's names. */
   readonly sharers?: readonly Stamp[];
+  /** Set if a write takes variables of a workload from an environment with fewer approvals. */
+  readonly takesVariables?: true;
 }

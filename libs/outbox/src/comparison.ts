@@ -9,6 +9,7 @@ import {
   type PlanItem,
   type PlanRequest,
   protectedLeftoverReason,
+  takeoverReason,
   type WantedKey,
 } from '@env-cli/mirroring';
 
@@ -90,14 +91,16 @@ async function planRequestOf(context: DeliveryContext, environment: string, job:
 
 /** Why a protection forbids changes at the target for an environment; null if none does. */
 async function prohibitionOf(
-  { precedence }: DeliveryContext,
+  { precedence, mirror }: DeliveryContext,
   environment: string,
-  { kind, protections, isProtectedLeftover }: Job,
-  { sharers = [] }: ObservedTarget,
+  { cause, kind, protections, isProtectedLeftover }: Job,
+  { sharers = [], takesVariables }: ObservedTarget,
 ): Promise<string | null> {
   if (isProtectedLeftover) return protectedLeftoverReason;
   const superior = await precedence.superiorOf(environment, protections, sharers).catch(unavailable);
-  return superior === null ? null : outrankedReason(superior, kind);
+  if (superior !== null) return outrankedReason(superior, kind);
+  // Otherwise an upgrade or a new protection would give a running program other values.
+  return takesVariables && cause !== 'due' ? takeoverReason(mirror.definition.name, environment) : null;
 }
 
 /** Also renders the keys that can only be written in part. */

@@ -1,9 +1,9 @@
-import type { MirrorDefinition } from '@env-cli/mirroring';
+import type { MirrorDefinition, ProtectedScope } from '@env-cli/mirroring';
 import { encodeUtf8 } from '@env-cli/support';
 
 import type { DeliveryContext } from './job.ts';
 import type { DeliverySnapshot, MirrorRecord } from './ports.ts';
-import { Precedence, yieldsTo } from './precedence.ts';
+import { Precedence } from './precedence.ts';
 import { type CloudProvider, type KeyedHash, type ProviderContext, TargetError } from './provider.ts';
 import { SnapshotQueue } from './snapshot-queue.ts';
 import type { OutboxWorkerOptions } from './worker-options.ts';
@@ -25,10 +25,10 @@ export function openDeliveryContext(options: OutboxWorkerOptions, mirror: Mirror
     const mirrors = await source.mirrors().catch(unavailable);
     return mirrors.find((each) => each.namespace === namespace && each.definition.name === other)?.definition ?? null;
   };
-  // The protections of another cluster are unknown here.
-  const outranks: ProviderContext['outranks'] = async (environment, other) =>
-    [own.clusterId, cluster.clusterId].includes(other.clusterId) &&
-    yieldsTo(other, { ...owner, environment }, await source.protections().catch(unavailable));
+  // Each delivery begins with a snapshot, so the protections need no read of their own.
+  let protections: readonly ProtectedScope[] = [];
+  const outranks: ProviderContext['outranks'] = (environment, other) =>
+    precedence.outranks(environment, other, protections).catch(unavailable);
   const provider = open(definition, { owner, hash, earlier, deliveredMs, definitionOf, deliveryOf, outranks });
   const openOther = (other: MirrorDefinition): CloudProvider | null => {
     try {
@@ -38,11 +38,13 @@ export function openDeliveryContext(options: OutboxWorkerOptions, mirror: Mirror
       throw error;
     }
   };
-  const precedence = new Precedence({ mirror, provider, source, openOther });
+  const precedence = new Precedence({ mirror, provider, source, openOther, clusterIds: [own.clusterId, cluster.clusterId] });
 
-  const snapshots = new SnapshotQueue(async (environments) =>
-    unlessRedefined(definition, await source.snapshots(id, environments)),
-  );
+  const snapshots = new SnapshotQueue(async (environments) => {
+    const read = await source.snapshots(id, environments);
+    protections = read[0]?.protections ?? [];
+    return unlessRedefined(definition, read);
+  });
   return { mirror, provider, source, snapshots, precedence, imports, hash, cluster };
 }
 

@@ -45,8 +45,6 @@ export interface OutboxSource {
   deliveredMs(mirror: number, environment: string): Promise<number | null>;
   /** Whether another mirror of the same namespace has delivered the newest revision of an environment. */
   deliveryOf(mirror: number, otherName: string, environment: string): Promise<OtherDelivery>;
-  /** The protections of all namespaces. */
-  protections(): Promise<readonly ProtectedScope[]>;
   /** The environments in a range that a mirror selects, or has not withdrawn yet. It is complete unless there are more than about `limit`. */
   namesIn(
     mirror: number,

@@ -8,6 +8,7 @@ import {
   selectablePart,
   type Stamp,
   type StampOwner,
+  StoredNames,
 } from '@env-cli/mirroring';
 
 import type { MirrorRecord, OutboxSource } from './ports.ts';
@@ -55,6 +56,8 @@ export interface PrecedenceOptions {
   readonly mirror: MirrorRecord;
   readonly provider: CloudProvider;
   readonly source: OutboxSource;
+  /** The IDs in the stamps that this cluster writes. */
+  readonly clusterIds: readonly string[];
   /** Opens the target of another mirror, without a call. Null if its options are not valid. */
   readonly openOther: (definition: MirrorDefinition) => CloudProvider | null;
 }
@@ -88,13 +91,32 @@ export class Precedence {
     // An administrator has deleted the mirror if it has a protected environment, and all of its environments leave together.
     const leavesToo = (stamp: Stamp): boolean =>
       mirror.deleting && stamp.mirror === `${mirror.namespace}/${mirror.definition.name}`;
-    const sharer = sharers.find((stamp) => !leavesToo(stamp) && approvalsOfStamp(stricter, stamp) > own);
-    if (sharer !== undefined) return sharer.environment;
+    for (const stamp of sharers.filter((each) => !leavesToo(each))) {
+      const sharer = await this.#inCluster(stamp);
+      if (approvalsOfStamp(stricter, sharer) > own) return sharer.environment;
+    }
     // The environment has left the prefix, and may have no name in the store.
     if (!environment.startsWith(mirror.definition.adoption?.omittedPrefix ?? '')) return null;
     const wanted = this.#places.of(environment);
     const ofOwn = mirror.deleting ? null : await this.#firstAt(wanted, mirror, this.#places, stricter);
     return ofOwn ?? (await this.#firstOfOthersAt(wanted, stricter));
+  }
+
+  /** Whether an environment can take the variables of a stamp in a workload. The protections of another cluster are unknown here. */
+  async outranks(environment: string, other: Stamp, protections: readonly ProtectedScope[]): Promise<boolean> {
+    const { mirror, clusterIds } = this.#options;
+    const own = approvalsOf(protections, mirror.namespace, environment);
+    if (own === 0 || !clusterIds.includes(other.clusterId)) return false;
+    return approvalsOfStamp(protections, await this.#inCluster(other)) < own;
+  }
+
+  /** The stamps of a mirror that has adopted its target contain the target's names of environments. */
+  async #inCluster(stamp: Stamp): Promise<Stamp> {
+    const { mirror, source, clusterIds } = this.#options;
+    if (!clusterIds.includes(stamp.clusterId)) return stamp;
+    const isWriter = ({ namespace, definition }: MirrorRecord): boolean => stamp.mirror === `${namespace}/${definition.name}`;
+    const adoption = (isWriter(mirror) ? mirror : (await source.mirrors()).find(isWriter))?.definition.adoption;
+    return { ...stamp, environment: (adoption && new StoredNames(adoption).inCluster(stamp.environment)) ?? stamp.environment };
   }
 
   async #firstOfOthersAt(wanted: readonly string[], stricter: readonly ProtectedScope[]): Promise<string | null> {
@@ -137,22 +159,15 @@ export class Precedence {
   }
 }
 
-/** Whether a stamp is that of an environment which needs fewer approvals than the writer's, so that the writer can take its keys or variables. */
-export function yieldsTo(
-  stamp: Stamp,
-  writer: Pick<Stamp, 'mirror' | 'environment'>,
-  protections: readonly ProtectedScope[],
-): boolean {
-  return approvalsOfStamp(protections, stamp) < approvalsOfStamp(protections, writer);
-}
-
 /** The keys that the same mirror wrote for an environment with fewer approvals. */
 export function yieldedKeysOf(
   keys: readonly ObservedKey[],
   writer: StampOwner & Pick<Stamp, 'environment'>,
   protections: readonly ProtectedScope[],
 ): ReadonlySet<string> {
-  const yields = (stamp?: Stamp): boolean => stamp !== undefined && isOwn(stamp, writer) && yieldsTo(stamp, writer, protections);
+  const own = approvalsOfStamp(protections, writer);
+  const yields = (stamp?: Stamp): boolean =>
+    own > 0 && stamp !== undefined && isOwn(stamp, writer) && approvalsOfStamp(protections, stamp) < own;
   return new Set(keys.flatMap(({ key, stamps }) => (yields(stamps.at(-1)) ? key : [])));
 }
 

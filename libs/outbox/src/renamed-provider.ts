@@ -1,4 +1,4 @@
-import { isOwn, type ObservedKey, type Stamp, type StampOwner, type Step, StoredNames } from '@env-cli/mirroring';
+import { type ObservedKey, type Stamp, type Step, StoredNames } from '@env-cli/mirroring';
 
 import { type CloudProvider, type OpenProvider, type ProviderContext, TargetError } from './provider.ts';
 
@@ -9,7 +9,7 @@ export function withStoredNames(open: OpenProvider): OpenProvider {
     if (adoption === undefined || (adoption.omittedPrefix === '' && adoption.spellings.length === 0))
       return open(definition, context);
     const names = new StoredNames(adoption);
-    return renamed(open(definition, renamedContext(context, names)), names, context.owner);
+    return renamed(open(definition, renamedContext(context, names)), names);
   };
 }
 
@@ -21,17 +21,11 @@ function renamedContext(context: ProviderContext, names: StoredNames): ProviderC
     ...(earlier && { earlier: (stored, revision) => earlier(inCluster(stored), revision) }),
     ...(deliveredMs && { deliveredMs: (stored) => deliveredMs(inCluster(stored)) }),
     ...(deliveryOf && { deliveryOf: (mirror, stored) => deliveryOf(mirror, inCluster(stored)) }),
-    ...(outranks && {
-      outranks: (stored, other) =>
-        outranks(
-          inCluster(stored),
-          isOwn(other, context.owner) ? { ...other, environment: inCluster(other.environment) } : other,
-        ),
-    }),
+    ...(outranks && { outranks: (stored, other) => outranks(inCluster(stored), other) }),
   };
 }
 
-function renamed(provider: CloudProvider, names: StoredNames, owner: StampOwner): CloudProvider {
+function renamed(provider: CloudProvider, names: StoredNames): CloudProvider {
   const originals = new WeakMap<ObservedKey, ObservedKey>();
   const original = (found: ObservedKey): ObservedKey => originals.get(found) ?? found;
   const inStore = (environment: string): string => {
@@ -56,8 +50,7 @@ function renamed(provider: CloudProvider, names: StoredNames, owner: StampOwner)
         originals.set(copy, found);
         return copy;
       });
-      const sharers = observed.sharers?.flatMap((stamp) => (isOwn(stamp, owner) ? stampsInCluster([stamp]) : stamp));
-      return { ...observed, keys, ...(sharers && { sharers }) };
+      return { ...observed, keys };
     },
     apply: (steps, calls) => provider.apply(steps.map(stepInStore), calls),
     wasCreated: async (found, ...rest) => (await provider.wasCreated?.(original(found), ...rest)) ?? false,

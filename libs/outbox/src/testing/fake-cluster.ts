@@ -271,11 +271,6 @@ export class FakeCluster implements OutboxSource, ReportSink, ImportSink {
     return this.deliveries.get(otherName) ?? 'absent';
   }
 
-  async protections(): Promise<readonly ProtectedScope[]> {
-    await this.#checkReachable();
-    return this.#protections;
-  }
-
   async namesIn(mirror: number, { names, isPrefix }: NameRange): ReturnType<OutboxSource['namesIn']> {
     await this.#checkReachable();
     const all = [...this.selected(mirror).keys(), ...(this.#held.get(mirror)?.keys() ?? [])];

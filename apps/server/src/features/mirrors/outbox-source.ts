@@ -225,10 +225,6 @@ export class MemberOutboxSource implements OutboxSource {
     });
   }
 
-  protections(): Promise<readonly ProtectedScope[]> {
-    return this.#read(protectedScopesOf);
-  }
-
   async namesIn(mirror: number, range: NameRange, limit: number): ReturnType<OutboxSource['namesIn']> {
     const names = new Set<string>();
     let after: string | null = null;

@@ -36,8 +36,9 @@ test('the mirror of a copy knows the protections of the home, and its deletion r
   const [eu, us] = await start();
   await us.client.call(Mirrors, 'create', { mirror: { name: 'm', target, regions: RegionPolicy.COPIES } });
   const source = new MemberOutboxSource(us.member, plainSecrets);
-  await until(async () => (await mirrorOf(us)).pendingCount === 1n && (await source.protections()).length > 0);
-  expect(await source.protections()).toEqual([{ namespace: 'default', scope: 'p/a', approvals: 0 }]);
+  const protections = async () => (await source.snapshots(1, ['p/a']))[0]!.protections;
+  await until(async () => (await mirrorOf(us)).pendingCount === 1n && (await protections()) !== undefined);
+  expect(await protections()).toEqual([{ namespace: 'default', scope: 'p/a', approvals: 0 }]);
   await us.client.call(Mirrors, 'delete', { name: 'm' });
   expect([await alarmsOf(eu), await alarmsOf(us)]).toEqual([[], [AlarmKind.PROTECTED_MIRROR_CHANGED]]);
 });

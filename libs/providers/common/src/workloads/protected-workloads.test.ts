@@ -117,6 +117,41 @@ test('a protected environment takes its variables from a similar name, which can
   expect(content()).toEqual({});
 });
 
+test('a scan replaces no variable of a running program for a newly protected environment, and a retry does', async () => {
+  const { cluster, write, content, status, settled } = await start();
+  await write('shop/api-prod', { DB: 'in use' });
+  await write('shop/api/prod', { DB: 'approved', MORE: '1' });
+  cluster.protect('shop/api/prod');
+  await harness.advance(scanMs);
+  expect(content()).toEqual({ DB: 'in use' });
+  expect(status('shop/api/prod')).toContain('env-cli mirror retry m1 shop/api/prod');
+  cluster.retry(1, 'shop/api/prod');
+  await settled();
+  expect(content()).toEqual({ DB: 'approved', MORE: '1' });
+});
+
+test('a rollback of the protected environment leaves the variables that the program had before', async () => {
+  const { cluster, write, content, platform } = await start();
+  await write('shop/api-prod', { SAME: '1' });
+  cluster.protect('shop/api/prod');
+  platform.rolloutOf = (_, variables) => ({ state: variables.has('BAD') ? 'failed' : 'healthy', progress: '' });
+  await write('shop/api/prod', { SAME: '1', BAD: '1' });
+  expect(content()).toEqual({ SAME: '1' });
+});
+
+test('an environment takes no variable from an equally protected one that another mirror has adopted', async () => {
+  const { cluster, define, write, content, status } = await start();
+  define(2, '{environment}', {
+    prefix: 'team/',
+    adoption: { managed: false, encrypt: false, omittedPrefix: 'team/', spellings: [] },
+  });
+  cluster.protect('team/');
+  cluster.protect('shop/');
+  await write('team/shop-api-prod', { DB: 'team' });
+  await write('shop/api/prod', { DB: 'shop' });
+  expect([content(), status('shop/api/prod')]).toEqual([{ DB: 'team' }, expect.stringContaining('already has DB')]);
+});
+
 test.each([
   ['another template', 'shop-{environment}-prod', 'api'],
   ['a template without the environment', 'shop-api-prod', 'any'],

@@ -309,8 +309,11 @@ export class WorkloadDelivery<Described extends PlatformWorkload> {
   ): Promise<void> {
     const { workload, marker, markerName } = view;
     const names = [...wanted.keys()].toSorted();
-    const overwritten = view.conflictsWith(wanted).toSorted();
-    const equal = view.othersIn(wanted).filter((name) => !overwritten.includes(name) && !view.isYielded(name));
+    // A rollback must not remove a variable that the program had from a yielding environment.
+    const overwritten = [
+      ...new Set([...view.conflictsWith(wanted), ...view.othersIn(wanted).filter((name) => view.isYielded(name))]),
+    ].toSorted();
+    const equal = view.othersIn(wanted).filter((name) => !overwritten.includes(name));
     const kept = [...(marker?.kept ?? []), ...equal].filter((name) => wanted.has(name)).toSorted();
     const text = markerText({ ...write, names, kept, overwritten, replaced: workload.version, writtenMs: this.#nowMs() });
     const changes: VariableChanges = {

@@ -62,6 +62,7 @@ export class WorkloadStore<Described extends PlatformWorkload> implements StoreC
     const observed: ObservedKey[] = [];
     const missingWorkloads: string[] = [];
     const sharers: Stamp[] = [];
+    let takesVariables = false;
     for (const key of new Set([...keys, ...keysOf(this.#target, environment)])) {
       const workload = await this.#platform.describe(key, calls);
       if (workload === null) {
@@ -71,10 +72,16 @@ export class WorkloadStore<Described extends PlatformWorkload> implements StoreC
       const content = wanted.find((each) => each.key === key)?.content;
       const view = await this.#delivery.writerViewOf(workload, environment);
       sharers.push(...view.otherMarkers.map(({ stamp }) => stamp));
+      takesVariables ||= content?.kind === 'value' && view.takesVariablesFor(content.bytes);
       const found = this.#observe(key, view, content?.kind === 'value' ? content : null);
       if (found !== null) observed.push(found);
     }
-    return { keys: observed, ...(missingWorkloads.length > 0 && { missingWorkloads }), ...(sharers.length > 0 && { sharers }) };
+    return {
+      keys: observed,
+      ...(missingWorkloads.length > 0 && { missingWorkloads }),
+      ...(sharers.length > 0 && { sharers }),
+      ...(takesVariables && { takesVariables }),
+    };
   }
 
   /** Executes the steps in the order of the workloads. After a failure, and during a restart, the others wait. */

@@ -101,6 +101,11 @@ export class WorkloadView<Workload extends PlatformWorkload = PlatformWorkload> 
     return [...this.#yielding.values()].some(({ names, kept }) => names.includes(name) && !kept.includes(name));
   }
 
+  /** Whether the bytes of a key contain a variable of a yielding environment. */
+  takesVariablesFor(bytes: Uint8Array): boolean {
+    return this.#yielding.size > 0 && this.markersWithout(variablesIn(bytes)).length > 0;
+  }
+
   /** New values for the markers of yielding environments, so that their withdrawals do not remove the wanted variables. */
   markersWithout(wanted: ReadonlyMap<string, string>): readonly (readonly [name: string, text: string])[] {
     const rest = (names: readonly string[]) => names.filter((name) => !wanted.has(name));

@@ -222,7 +222,6 @@ function reachedUntil(cluster: FakeCluster, cut: AbortSignal): OutboxSource & Re
     earlier: (...query) => reach(() => cluster.earlier(...query)),
     deliveredMs: (...query) => reach(() => cluster.deliveredMs(...query)),
     deliveryOf: (...query) => reach(() => cluster.deliveryOf(...query)),
-    protections: () => reach(() => cluster.protections()),
     namesIn: (mirror, range) => reach(() => cluster.namesIn(mirror, range)),
     record: (mirror, change) => cluster.record(mirror, change),
     propose: (...reports) => reach(() => cluster.propose(...reports)),
