@@ -29,9 +29,9 @@ function gapOf({ placement, holding }: Placed): { readonly kind: Accepted; reado
   if (holding.kind !== 'copy') return { kind: 'missing', text: 'any environment can be missing' };
   if (isExact(holding))
     return placement.heldPolicies === undefined && lacksPolicies(placement)
-      ? { kind: 'missing', text: 'its schemas are missing' }
+      ? { kind: 'missing', text: 'its schemas and protections are missing' }
       : null;
-  if (isHead(placement)) return { kind: 'missing', text: 'its schemas can be missing' };
+  if (isHead(placement)) return { kind: 'missing', text: 'its schemas and protections can be missing' };
   if (holding.fill === null) return { kind: 'mixed', text: `only a part of revision ${holding.changed} of the home has arrived` };
   const { after, upTo } = holding.fill.range;
   // The message can go to a region outside of the jurisdiction, which must receive no name.
