@@ -31,7 +31,7 @@ const approve = async (): Promise<void> => {
   await output('lea', 'request approve 1 --yes');
 };
 const protect = (approvers: string) => output('root', `protect payments/prod --approvers ${approvers} --authors dev`);
-const doctor = async (): Promise<string> => (await attempt('root', 'doctor')).stdout.replaceAll(/\s+/g, ' ');
+const doctor = async (user = 'root'): Promise<string> => (await attempt(user, 'doctor')).stdout.replaceAll(/\s+/g, ' ');
 
 test('the refusal of an emergency has the command that lists the person, and proposes no role', async () => {
   await output('root', 'protect payments/prod --approvers lea,leo --authors dev --exempt robot');
@@ -73,6 +73,10 @@ test('protect, doctor and each command that takes rights name an approver who ca
   expect(await doctor()).toContain(misspelt);
   expect(await protect('lea,leo')).not.toContain('has a problem');
   expect(await doctor()).toContain('ok environments');
+  await output('root', 'access grant robot viewer --namespace *');
+  expect(await doctor('robot')).toContain('Protections need the right');
+  await output('root', 'access grant robot maintainer --namespace *');
+  expect(await doctor('robot')).toContain('ok environments');
 
   const [blocked, withoutGrant] = ['is blocked', 'has no grant to read there'].map(
     (cause) => `payments/prod has a problem: the approver leo ${cause}, so a request of lea`,

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 
-import { ChangeRequests } from '@env-cli/wire';
+import { ChangeRequests, Protections } from '@env-cli/wire';
 import { until } from '@env-cli/support/testing';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 
@@ -23,6 +23,8 @@ const refusal = async (region: string, command: string): Promise<string> => {
 };
 const submit = async (region: string, command: string): Promise<bigint> =>
   BigInt(/^request (\d+)/.exec(await cli.run(region, command))![1]!);
+const subjectsAt = async (region: string): Promise<string[]> =>
+  (await regions.get(region).client.call(Protections, 'check', {})).problems.map(({ subject }) => subject);
 const hasRows = (region: string, prefix: string): boolean =>
   regions
     .get(region)
@@ -144,6 +146,14 @@ test('a new placement and its removal keep protections, requests and temporary v
     await work('eu');
     expect(await cli.run('eu', 'request list shop/ --all')).toMatch(new RegExp(`${number} applied[^]*A shop/dev`));
   }
+});
+
+test('only the home checks the names in a protection, because a copy has other grants and issuers', async () => {
+  await cli.run('eu', 'placement set staff/ --copies us');
+  await cli.run('eu', 'protect staff/ --self-approval --emergency corp:lea');
+  expect(await cli.run('us', 'protect')).toContain('corp:lea');
+  expect([await subjectsAt('eu'), await subjectsAt('us')]).toEqual([['corp:lea'], []]);
+  await cli.run('eu', 'unprotect staff/ --yes');
 });
 
 test('a shared placement refuses protections, schedules and temporary values, in either order', async () => {

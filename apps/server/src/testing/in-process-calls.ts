@@ -60,7 +60,7 @@ export class InProcessApi {
     return new InProcessApi(modules, deadlineMs, true);
   }
 
-  /** Calls a unary method. `principal` is the name in the certificate of the caller, or the access token of a service. */
+  /** Calls a unary method. `principal` is the name in the certificate of the caller, the access token of a service, or the token of an issuer. */
   async call<Method extends DescMethod>(
     method: Method,
     request: MessageInitShape<Method['input']>,
@@ -85,7 +85,7 @@ export class InProcessApi {
 
   /** Starts a call without a handler, for streams. */
   start(method: DescMethod, principal?: string): InProcessCall {
-    const isToken = principal !== undefined && isServiceToken(principal);
+    const isToken = principal !== undefined && (isServiceToken(principal) || principal.startsWith('eyJ'));
     const certificate = this.#hasTls ? certificateOf(isToken ? undefined : principal) : null;
     const call = new InProcessCall(pathOf(method), this.#deadlineMs, certificate);
     if (isToken) call.metadata.set('authorization', `Bearer ${principal}`);

@@ -1,5 +1,6 @@
 import { isIP } from 'node:net';
 
+import type { Grant } from '@env-cli/client';
 import {
   certificateNoticeDays,
   type Check,
@@ -124,13 +125,15 @@ function* protections({ protections: { value, gap }, identity: { value: caller }
       `${problemText(each)}.`,
       `env-cli protect --namespace ${shellWord(each.namespace)}`,
     );
-  const seesAll =
-    caller !== undefined &&
-    ((caller.mode !== 'on' && !hasToken) || caller.grants.some(({ role }) => role === 'admin' || role === 'auditor'));
+  const seesAll = caller !== undefined && ((caller.mode !== 'on' && !hasToken) || caller.grants.some(showsAllProtections));
   if (!gap && !seesAll)
     yield unseen({
       cause: 'denied',
       reason: 'ACCESS_DENIED',
-      message: 'Protections need the right "audit" for the whole cluster.',
+      message: 'Protections need the right "audit" for the whole cluster, or "grant" for all namespaces.',
     });
+}
+
+function showsAllProtections({ role, namespace, environments: scope }: Grant): boolean {
+  return role === 'admin' || role === 'auditor' || (role === 'maintainer' && namespace === '*' && scope === '');
 }

@@ -1,4 +1,4 @@
-import { generateKeyPairSync } from 'node:crypto';
+import { generateKeyPairSync, sign } from 'node:crypto';
 
 import { readProgress } from '@env-cli/keyspace';
 import { Access, AlarmKind, Cluster, Environments, Protections } from '@env-cli/wire';
@@ -29,6 +29,20 @@ const give = (...grants: ReturnType<typeof grantOf>[]) =>
     grants.map((each) => ({ kind: 'give', grant: each })),
   );
 
+/** Returns a function that logs a person of the issuer `corp` in. */
+async function addIssuer(groupsClaim = 'groups'): Promise<(sub: string, ...groups: string[]) => string> {
+  const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
+  const [url, keys] = ['https://corp.invalid', JSON.stringify({ keys: [publicKey.export({ format: 'jwk' })] })];
+  const value = { name: 'corp', url, audiences: ['env-cli'], algorithms: ['ES256'], subjects: ['{sub}'], groupsClaim, keys };
+  await app.api.calls.call(Access.method.change, { edits: [{ edit: { case: 'setIssuer', value } }] }, 'root');
+  return (sub, ...groups) => {
+    const iat = Math.floor(Date.now() / 1_000);
+    const parts = [{ alg: 'ES256' }, { iss: url, aud: 'env-cli', sub, groups, iat, exp: iat + 600 }];
+    const text = parts.map((part) => Buffer.from(JSON.stringify(part)).toString('base64url')).join('.');
+    return `${text}.${sign('sha256', Buffer.from(text), { key: privateKey, dsaEncoding: 'ieee-p1363' }).toString('base64url')}`;
+  };
+}
+
 beforeEach(async () => {
   app = await ProtectedApi.start();
   await app.write([set('app/prod', { POOL: '10' }), set('app/dev', { POOL: '1' })]);
@@ -49,6 +63,17 @@ describe('a person that a protection lists for emergencies', () => {
     expect(await app.refused(() => clear('eve'))).toMatch(/^access-denied: .*Ask another person/);
     await clear('ed');
     expect(app.alarms).toEqual([]);
+  });
+
+  test('can be the member of a group that has no grant, and loses the right with the group', async () => {
+    const login = await addIssuer();
+    await give(grantOf('group:corp/dev', 'editor', 'app/'), { ...grantOf('group:corp/dev', 'operator'), namespace: '*' });
+    await app.protect('app/prod', { emergency: ['group:corp/on-call'] });
+    const [onCall, later] = [login('ann', 'dev', 'on-call'), login('ann', 'dev')];
+    expect(await app.refused(() => app.writeAs(later, pool(), urgent))).toContain('--emergency group:corp/on-call,corp:ann`');
+    await app.writeAs(onCall, pool(), urgent);
+    const clear = () => app.api.calls.call(Cluster.method.alarms, { clear: [{ kind: AlarmKind.EMERGENCY_WRITE }] }, onCall);
+    expect([await app.refused(clear), app.alarms]).toEqual([expect.stringContaining('Ask another person'), ['emergency-write']]);
   });
 
   test('still needs the rights for the write, and gets none in other environments', async () => {
@@ -143,6 +168,26 @@ describe('a pipeline that a protection lists', () => {
     expect(await app.refused(() => createToken('max'))).toMatch(/^access-denied: .*lists as a pipeline/);
   });
 
+  test('has no token of a maintainer with a login, also if a group of its issuer has the role admin', async () => {
+    const login = await addIssuer();
+    await give({ ...grantOf('group:corp/admins', 'admin'), namespace: '*' }, grantOf('corp:max', 'maintainer', 'app/'));
+    const [ada, bob] = [login('ada', 'admins'), login('bob', 'admins')];
+    const protect = (caller: string) => app.protect('app/prod', { pipelines: [service] }, caller);
+    const { id } = await createToken(login('max'));
+    expect(await app.refused(() => protect(ada))).toContain(`env-cli token delete ${id}`);
+    await createToken(ada);
+    await app.api.calls.call(Access.method.deleteToken, { id }, ada);
+    await protect(ada);
+    // Another administrator can change the protection, and needs no new token.
+    await protect(bob);
+    expect(await problems()).toEqual([]);
+  });
+
+  test('is reported if its name is misspelt', async () => {
+    await app.protect('app/prod', { pipelines: ['service:app/ci', service] });
+    expect(await problems()).toEqual(['the pipeline service:app/ci has no grant to write there']);
+  });
+
   test('is reported once the creator of its token is no administrator', async () => {
     const admin = { ...grantOf('max', 'admin'), namespace: '*' };
     await give(admin);
@@ -211,24 +256,22 @@ describe('the check of protections', () => {
     expect(await problems()).toEqual([problem]);
   });
 
-  test('trusts that a person of an issuer is in a group with the rights, if there is one', async () => {
-    const keys = JSON.stringify({
-      keys: [generateKeyPairSync('ec', { namedCurve: 'P-256' }).publicKey.export({ format: 'jwk' })],
-    });
-    const value = {
-      name: 'corp',
-      url: 'https://corp.invalid',
-      audiences: ['env-cli'],
-      algorithms: ['ES256'],
-      subjects: ['{sub}'],
-      keys,
-    };
-    await app.api.calls.call(Access.method.change, { edits: [{ edit: { case: 'setIssuer', value } }] }, 'root');
-    await app.protect('app/prod', { approvers: ['corp:lea'], authors: [], emergency: ['group:corp/on-call'] });
-    expect(await problems()).toEqual([expect.stringContaining('corp:lea has no grant')]);
-    await give(grantOf('group:corp/leads', 'developer', 'app/'));
-    expect(await problems()).toEqual([]);
+  test('names a group whose issuer has no claim for groups', async () => {
+    await addIssuer('');
+    await app.protect('app/prod', { approvers: ['group:corp/leads'], authors: [] });
+    expect(await problems()).toEqual([expect.stringContaining('without a claim for groups, so no request can')]);
   });
+
+  test.each(['group:corp/leads', 'group:corp/*', 'group:*'])(
+    'trusts that a person of an issuer is in %s, which has the rights',
+    async (group) => {
+      await addIssuer();
+      await app.protect('app/prod', { approvers: ['corp:lea'], authors: [], emergency: ['group:corp/on-call'] });
+      expect(await problems()).toEqual([expect.stringContaining('corp:lea has no grant')]);
+      await give(grantOf(group, 'developer', 'app/'));
+      expect(await problems()).toEqual([]);
+    },
+  );
 
   test('counts a principal as blocked on demand, and shows rights only to callers who can grant them', async () => {
     await app.protect('app/prod', { emergency: ['leo'] });

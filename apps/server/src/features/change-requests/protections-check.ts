@@ -1,12 +1,19 @@
-import { type AccessRules, isCertificateName, listTokens, type Rights, type ServiceToken } from '@env-cli/access';
+import {
+  type AccessRules,
+  isCertificateName,
+  listTokens,
+  type Rights,
+  type ServiceToken,
+  tokensOfServiceMax,
+} from '@env-cli/access';
 import { isGroup, obstacleOfEmergency, PolicySet, type Protection } from '@env-cli/environments';
 import type { ReadTables } from '@env-cli/keyspace';
 
 import { invalid } from '../../calls/errors/refusal.ts';
+import type { CallerRights } from '../../calls/rights/caller-rights.ts';
 import { isFolder } from '../../calls/rights/demand.ts';
+import { settingsOf } from '../../calls/rights/issuer-messages.ts';
 
-/** Tokens of one service that a check reads. */
-const tokensMax = 1_000;
 const servicePrefix = 'service:';
 
 export interface ProtectionProblem {
@@ -47,34 +54,52 @@ export class ProtectionsCheck {
         return flaw && `${subject} cannot make an emergency write, because it ${flaw}`;
       }),
       ...flawed(pipelines, (subject) => {
-        const [token] = this.#untrustedTokensOf(subject);
-        return token === undefined ? null : textOf(subject, token);
+        const token = this.#tokensOf(subject).find(({ madeBy }) => !this.#canBeAdministrator(madeBy));
+        if (token !== undefined) return textOf(subject, token, 'is no administrator');
+        const flaw = this.#flawOf(subject, 'write', namespace, scope);
+        return flaw && `the pipeline ${subject} ${flaw}`;
       }),
     ];
   }
 
-  /** Throws `Refused` if a service that becomes a pipeline has a token that a person other than an administrator knows. */
-  requireTrustedTokens(put: readonly Protection[]): void {
+  /** Throws `Refused` if a pipeline has a token that a person other than an administrator can know. */
+  requireTrustedTokens(put: readonly Protection[], caller: CallerRights): void {
+    const listed = new Set(this.policies.allProtections(this.#tables).flatMap(({ pipelines = [] }) => pipelines));
+    // Only the groups of the caller are known. In a listed service, the API has checked the creator of each token.
+    const isAdministrator = (principal: string): boolean =>
+      (principal === caller.identity.principal ? caller : caller.of(principal)).granted.allowsCluster('administer');
     for (const [at, { pipelines = [] }] of put.entries())
       for (const subject of pipelines) {
-        const [token] = this.#untrustedTokensOf(subject);
-        if (token !== undefined) throw invalid(`protections[${at}].pipelines`, `is refused: ${textOf(subject, token)}`);
+        const token = this.#tokensOf(subject).find(({ madeBy }) =>
+          listed.has(subject) ? !this.#canBeAdministrator(madeBy) : !isAdministrator(madeBy),
+        );
+        if (token === undefined) continue;
+        const cause = this.#canBeAdministrator(token.madeBy)
+          ? 'has no grant of its own as an administrator'
+          : 'is no administrator';
+        throw invalid(`protections[${at}].pipelines`, `is refused: ${textOf(subject, token, cause)}`);
       }
   }
 
-  #untrustedTokensOf(subject: string): ServiceToken[] {
+  #canBeAdministrator(principal: string): boolean {
+    return this.#possibleRightsOf(principal).allowsCluster('administer');
+  }
+
+  /** The valid tokens. None while access control is off, because each client is then an administrator. */
+  #tokensOf(subject: string): ServiceToken[] {
     if (!subject.startsWith(servicePrefix) || this.#rules.mode === 'off') return [];
     const service = { names: subject.slice(servicePrefix.length), isPrefix: false };
-    return listTokens(this.#tables, [service], { after: null, limit: tokensMax }).filter(
-      ({ untilMs, madeBy }) => untilMs > Date.now() && !this.#possibleRightsOf(madeBy).allowsCluster('administer'),
+    return listTokens(this.#tables, [service], { after: null, limit: tokensOfServiceMax }).filter(
+      ({ untilMs }) => untilMs > Date.now(),
     );
   }
 
   #flawOf(subject: string, verb: 'read' | 'write', namespace: string, scope: string): string | null {
     if (subject === this.#without || this.#rules.limitOf(subject)?.blocked === true) return 'is blocked';
-    const issuer = issuerOf(subject);
-    if (issuer !== null && !this.#rules.issuers.some(({ name }) => name === issuer))
-      return 'belongs to no issuer of this cluster';
+    const issuer = this.#rules.issuers.find(({ name }) => name === issuerOf(subject));
+    if (issuer === undefined && issuerOf(subject) !== null) return 'belongs to no issuer of this cluster';
+    if (issuer !== undefined && isGroup(subject) && settingsOf(issuer).groupsClaim === '')
+      return 'belongs to an issuer without a claim for groups';
     // The members of a group can have grants of their own.
     if (this.#rules.mode === 'off' || isGroup(subject)) return null;
     const [rights, place] = [this.#possibleRightsOf(subject), { namespace, name: scope }];
@@ -119,7 +144,7 @@ function groupsIn(subjects: readonly string[]): string[] {
 /** The groups that the issuer of a principal could assert. */
 function groupsAmong(principal: string, groups: readonly string[]): string[] {
   const issuer = issuerOf(principal);
-  return issuer === null ? [] : groups.filter((group) => group.startsWith(`${issuer}/`));
+  return issuer === null ? [] : groups.filter((group) => group === '*' || group.startsWith(`${issuer}/`));
 }
 
 function consequenceOf({ approvals }: Protection, usable: readonly string[]): string {
@@ -129,6 +154,6 @@ function consequenceOf({ approvals }: Protection, usable: readonly string[]): st
     : `, so a request of ${usable.join(' or ')}, or of an author that is not listed, cannot get its approvals`;
 }
 
-function textOf(subject: string, { id, madeBy }: ServiceToken): string {
-  return `${madeBy} is no administrator, and can act as the pipeline ${subject} with a token that it created. Create a new token as an administrator, and run 'env-cli token delete ${id}'`;
+function textOf(subject: string, { id, madeBy }: ServiceToken, cause: string): string {
+  return `${madeBy} ${cause}, and can act as the pipeline ${subject} with a token that it created. Create a new token as the administrator who runs 'env-cli protect', and run 'env-cli token delete ${id}'`;
 }

@@ -10,6 +10,7 @@ import {
   unauthenticatedPrincipal,
 } from '@env-cli/environments';
 import { awaitProtectedCopies, requireProtectableCopies } from '@env-cli/federation';
+import { isHead, ownerOfScope } from '@env-cli/regions';
 import {
   type Protection as ProtectionMessage,
   Protections,
@@ -68,9 +69,9 @@ export class ProtectionsController {
     await this.writes.check(context, body, metadata);
     if (context.principal === unauthenticatedPrincipal && !put.every(({ isSelfApproved }) => isSelfApproved))
       throw new Refused({ code: 'protection-without-tls' });
-    const replaces = await this.reads.readLocal(context, strong, ({ tables }) => {
+    const replaces = await this.reads.readLocal(context, strong, ({ tables, rights }) => {
       const check = new ProtectionsCheck(tables, this.access.rules);
-      check.requireTrustedTokens(put);
+      check.requireTrustedTokens(put, rights);
       const { policies } = check;
       const presentOf = ({ scope }: Protection) =>
         policies.protectionsOf(tables, namespace, scope).find((each) => each.scope === scope);
@@ -157,9 +158,15 @@ export class ProtectionsController {
       // A problem shows the rights of other identities.
       const sees = (namespace: string, scope: string): boolean =>
         rights.granted.allowsCluster('audit') || rights.allowsAll(() => [forScope('grant', namespace, scope)]);
+      const federation = this.reads.regions?.known.in(tables) ?? null;
+      // Requests and emergencies need the home, which has grants of its own. Each region can be the home of slots.
+      const isCopy = (namespace: string, scope: string): boolean => {
+        const owner = federation && ownerOfScope(federation, namespace, scope);
+        return owner?.holding.kind === 'copy' && !isHead(owner.placement);
+      };
       const problems = check.policies.heads.flatMap((head) => {
         const { namespace, scope } = head;
-        if (isSchemaHead(head) || !sees(namespace, scope)) return [];
+        if (isSchemaHead(head) || !sees(namespace, scope) || isCopy(namespace, scope)) return [];
         const found = check.problemsOf(namespace, check.policies.policy(tables, head) as Protection);
         return found.map((each) => ({ namespace, scope, ...each }));
       });
