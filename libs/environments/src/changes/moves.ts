@@ -53,19 +53,17 @@ export function refusalOfMoves(tables: ReadTables, changes: readonly NetChange[]
     changes.filter(({ kind }) => kind === 'created').map((change) => sideOf(environmentAfter(change)!)),
   );
   for (const [{ name: environment }, { name: to }] of moves) {
-    const before = protectionsOf(environment);
-    if (before.length === 0 || isAsStrict(protectionsOf(to), before)) continue;
-    const approvals = strengthOf(before);
-    const strongest = before.find((each) => strengthOf([each]) === approvals)!;
+    const [before, after] = [protectionsOf(environment), protectionsOf(to)];
+    if (before.length === 0 || isAsStrict(after, before)) continue;
+    // The proposed protection replaces that of the new name itself.
+    const ofFolders = after.filter(({ scope }) => scope !== to);
+    const lost = before.filter((old) => !ofFolders.some((each) => replaces(each, old)));
     return {
       code: 'move-unprotected',
       namespace,
       environment,
       to,
-      approvals,
-      approvers: strongest.approvers.join(),
-      authors: strongest.authors.join(),
-      pipelines: (strongest.pipelines ?? []).join(),
+      ...replacementOf(lost.length === 0 ? before : lost),
       exempt: inAll(before, 'exempt').join(),
       emergency: inAll(before, 'emergency').join(),
     };
@@ -79,16 +77,41 @@ function sideOf(environment: EnvironmentReader): MoveSide {
   return { name: environment.name, variables };
 }
 
-/** Whether one protection needs as many approvals from no other persons, and no further principal writes without a request. */
+/** Whether each protection has a replacement, and no further principal writes without a request. */
 function isAsStrict(after: readonly Protection[], before: readonly Protection[]): boolean {
-  const strength = strengthOf(before);
-  const approvers = before.flatMap((each) => each.approvers);
-  const authors = before.flatMap((each) => [...each.approvers, ...authorsOf(each)]);
-  const hasSamePeople = (each: Protection): boolean => isSubset(each.approvers, approvers) && isSubset(authorsOf(each), authors);
   return (
-    after.some((each) => strength === 0 || (strengthOf([each]) >= strength && hasSamePeople(each))) &&
+    before.every((old) => after.some((each) => replaces(each, old))) &&
     (['exempt', 'emergency'] as const).every((list) => isSubset(inAll(after, list), inAll(before, list)))
   );
+}
+
+/** Whether a protection needs as many approvals as the old one, from no other persons. */
+function replaces(each: Protection, old: Protection): boolean {
+  return (
+    old.isSelfApproved ||
+    (strengthOf([each]) >= old.approvals &&
+      isSubset(each.approvers, old.approvers) &&
+      isSubset(authorsOf(each), [...old.approvers, ...authorsOf(old)]))
+  );
+}
+
+/** One protection that replaces all of these. It has no approvers if they have too few in common. */
+function replacementOf(lost: readonly Protection[]) {
+  const approvals = strengthOf(lost);
+  const strongest = lost.find((each) => strengthOf([each]) === approvals)!;
+  const common = (list: 'approvers' | 'authors' | 'pipelines'): string[] =>
+    (strongest[list] ?? []).filter((name) => {
+      const alone = { ...strongest, approvers: [], authors: [], pipelines: [], [list]: [name] };
+      return lost.every((old) => replaces(alone, old));
+    });
+  const approvers = common('approvers');
+  const areEnough = approvers.length >= approvals || approvers.some((name) => name.startsWith('group:'));
+  return {
+    approvals,
+    approvers: areEnough ? approvers.join() : '',
+    authors: common('authors').join(),
+    pipelines: common('pipelines').join(),
+  };
 }
 
 function authorsOf({ authors, pipelines = [] }: Protection): string[] {

@@ -17,9 +17,13 @@ export const moveRows = {
         namespace: namespace === 'default' ? '' : namespace,
       }).flatMap(([option, value]) => (value === '' ? [] : [`--${option}`, value]));
       const words = ['protect', to, ...(approvals === 0 ? ['--self-approval'] : []), ...options].map(shellWord);
+      const step =
+        approvals > 0 && approvers === ''
+          ? `give the new name and its folders the protections of ${environment}, which has several protections with different approvers`
+          : `protect the new name: \`env-cli ${words.join(' ')}\``;
       return (
         `the write moves ${environment} to ${to}, which is not protected as strictly. If it is no move, delete ${environment} separately. ` +
-        `Otherwise, an administrator must first protect the new name: \`env-cli ${words.join(' ')}\``
+        `Otherwise, an administrator must first ${step}`
       );
     },
     namesNextStep: true,

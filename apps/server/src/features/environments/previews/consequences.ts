@@ -33,6 +33,7 @@ export function consequencesOf(
   const users = new NameUsers(snapshot, write.namespace, surroundings);
   const moves = movesIn(own);
   for (const move of moves.slice(0, subjectsMax)) notes.push(...notesOfMove(snapshot, users, write.tables, move));
+  notes.push(...notesOfReplacements(users, own, moves));
   for (const deleted of own.filter(({ kind }) => kind === 'deleted')) {
     const mirrors = users.mirrorsOf(deleted.name, deleted.labelsBefore()).map(({ definition }) => definition);
     notes.push(
@@ -45,7 +46,7 @@ export function consequencesOf(
   const renames = Map.groupBy(changes, renameOf);
   for (const [rename, family] of [...renames].slice(0, subjectsMax))
     if (rename !== '' && family.some(({ name }) => named.has(name))) notes.push(...notesOfRename(users, rename, family, named));
-  return { moves: moves.map((move) => compareMove(snapshot, sight, move)), notes: limited(notes) };
+  return { moves: moves.flatMap((move) => compareMove(snapshot, sight, move)), notes: limited(notes) };
 }
 
 function limited(all: readonly string[]): string[] {
@@ -76,6 +77,18 @@ function notesOfMove({ rights }: Snapshot, users: NameUsers, after: ReadTables, 
     ...users.notesOfRotations(from.name, `Set its field environment to ${to.name}`),
     ...grantors.map((name) => noteOfKeptGrant(name, from.name)),
   ];
+}
+
+/** A write can replace an environment by one with other variables. That is no move, and no rule refuses it. */
+function notesOfReplacements(users: NameUsers, own: readonly ChangeReader[], moves: readonly Move[]): string[] {
+  const moved = new Set(moves.flatMap(({ from, to }) => [from, to]));
+  const namesOf = (kind: ChangeReader['kind']): string[] =>
+    own.filter((change) => change.kind === kind && !moved.has(change)).map(({ name }) => name);
+  const strength = Math.max(-1, ...namesOf('deleted').map((name) => users.strengthOf(name)));
+  return listNote(
+    'The write deletes a protected environment, and these new ones have less protection or none',
+    namesOf('created').filter((name) => users.strengthOf(name) < strength),
+  );
 }
 
 /** `OLD NEW` if a change removes one variable and adds one. Otherwise empty. */

@@ -23,7 +23,7 @@ export function movesIn(changes: readonly ChangeReader[]): Move[] {
     : movesAmong(deleted, sidesOf('created')).map(([from, to]) => ({ from: from.change, to: to.change }));
 }
 
-/** The fields of an `envcli.v1.Move`. */
+/** The fields of an `envcli.v1.Move`. None if it adds a variable that the caller may not know, because it would look unchanged. */
 export function compareMove({ secrets, rights }: Snapshot, sight: PreviewSight | null, { from, to }: Move) {
   const [before, after, hidings] = [contentOf(from), contentOf(to), sight?.hidingsOf(to.name)];
   const reveals = rights.allows('reveal', from) && rights.allows('reveal', to);
@@ -32,13 +32,13 @@ export function compareMove({ secrets, rights }: Snapshot, sight: PreviewSight |
   const [differing, uncompared]: [string[], string[]] = [[], []];
   for (const name of [...new Set([...before.keys(), ...after.keys()])].toSorted()) {
     const [one, other] = [before.get(name), after.get(name)];
-    if (one === undefined && hidings?.get(name) === 'variable') continue;
+    if (one === undefined && hidings?.get(name) === 'variable') return [];
     if (one === undefined || other === undefined || propertiesOf(one, from.name) !== propertiesOf(other, to.name))
       differing.push(name);
     else if (hidings?.has(name) || (one.secret && !reveals)) uncompared.push(name);
     else if (!equalBytes(textOf(from, one), textOf(to, other))) differing.push(name);
   }
-  return { from: from.name, to: to.name, differing, uncompared };
+  return [{ from: from.name, to: to.name, differing, uncompared }];
 }
 
 /** The variables of a created or deleted environment. */

@@ -1,4 +1,4 @@
-import { everyNamespace, type Grant, readAccessRules } from '@env-cli/access';
+import { everyNamespace } from '@env-cli/access';
 import { notesOfRotations, notesOfWriters, stateLabel, stateVariable } from '@env-cli/editing';
 import {
   type ChangeRequest,
@@ -8,6 +8,7 @@ import {
   PolicySet,
   refusalOfHome,
   requestsAfter,
+  strengthOf,
 } from '@env-cli/environments';
 import type { ChangeReader, Label } from '@env-cli/keyspace';
 import { type MirrorRow, readMirrors, selects } from '@env-cli/mirroring';
@@ -34,7 +35,6 @@ export class NameUsers {
   readonly #surroundings: Surroundings;
   readonly #policies: PolicySet;
   readonly #mirrors: readonly MirrorRow[];
-  #grants: readonly Grant[] | undefined;
   #requests: readonly ChangeRequest[] | undefined;
   #rotations: ReturnType<typeof list> | undefined;
 
@@ -49,19 +49,12 @@ export class NameUsers {
   /** Everything that selects an environment that the caller can read. */
   matches(name: string, labels: readonly Label[]): string[] {
     const { federation } = this.#surroundings;
-    const { tables, rights } = this.#snapshot;
-    const { granted } = rights;
-    this.#grants ??= readAccessRules(tables, rights.version).grants;
+    const { granted, rules } = this.#snapshot.rights;
     const covering = this.#policies.covering(this.#namespace, name);
     const placed = federation && this.#allowsCluster('inspect') ? placedAt(federation, this.#namespace, name) : null;
-    const grants = this.#grants
+    const grants = rules.grants
       .filter(({ namespace, names }) => [this.#namespace, everyNamespace].includes(namespace) && isInScope(names, name))
-      .filter(
-        (grant) =>
-          this.#allowsCluster('audit') ||
-          granted.allowsScope('grant', grant) ||
-          granted.grants.some(({ subject }) => subject === grant.subject),
-      );
+      .filter((grant) => this.#allowsCluster('audit') || granted.allowsScope('grant', grant) || granted.grants.includes(grant));
     // A long list is cut at its end.
     return [
       ...covering.filter((head) => !isSchemaHead(head)).map(({ scope }) => `the protection of ${scope || '/'}`),
@@ -78,6 +71,12 @@ export class NameUsers {
       this.#allowsCluster('audit') || this.#snapshot.rights.allows('grant', { namespace: this.#namespace, name });
     const seesPlacements = this.#surroundings.federation === null || this.#allowsCluster('inspect');
     return [...(seesGrants ? [] : ['the grants of others']), ...(seesPlacements ? [] : ['placements'])];
+  }
+
+  /** The approvals that a change needs: 0 under self-approval, and -1 without a protection. */
+  strengthOf(name: string): number {
+    const protections = this.#policies.protectionsOf(this.#snapshot.tables, this.#namespace, name);
+    return protections.length === 0 ? -1 : strengthOf(protections);
   }
 
   mirrorsOf(name: string, labels: readonly Label[]): MirrorRow[] {
