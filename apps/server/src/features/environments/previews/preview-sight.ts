@@ -7,7 +7,7 @@ import {
   readSources,
   type WriteBody,
 } from '@env-cli/environments';
-import { type ChangeReader, type EnvironmentReader, type VariableContent, VariableFinder } from '@env-cli/keyspace';
+import { type ChangeReader, type EnvironmentReader, partsOf, type VariableContent, VariableFinder } from '@env-cli/keyspace';
 import { hexOf } from '@env-cli/support';
 
 import type { Snapshot } from '../../../calls/reads/snapshot.ts';
@@ -66,13 +66,13 @@ export class PreviewSight {
     const withheld = sources.filter((source) => !this.#allows('reveal', source));
     for (const { name, before, after } of change.variableChanges()) {
       if (after === null) continue;
-      const variable = after.variable();
-      const hidden = partsWithOrigins(variable, environment).filter(([origin, part]) => !this.#sees(environment, origin, part));
-      if (hidden.length === 0) continue;
-      const origin = variable.details?.origin || environment;
+      const origin = after.origin || environment;
       const isOmitted = thaws ? !this.#written.has(`${environment} ${name}`) : before === null && !this.#allows('read', origin);
       // The view already conceals such a secret.
-      if (!isOmitted && variable.secret && !this.#allows('reveal', environment)) continue;
+      if (!isOmitted && after.secret && !this.#allows('reveal', environment)) continue;
+      const variable = after.variable();
+      const hidden = partsWithOrigins(variable, environment).filter(([owner, part]) => !this.#sees(environment, owner, part));
+      if (hidden.length === 0) continue;
       hidings.set(name, isOmitted ? 'variable' : hidden[0]![1] === variable ? 'value' : 'result');
       for (const [source, part] of hidden) withheld.push(...(this.#isHiddenCopy(source, part) ? this.#hiddenOrigins : [source]));
     }
@@ -92,14 +92,19 @@ export class PreviewSight {
     return this.#hiddenOrigins.length > 0 && secret && this.#written.has(`${origin} ${name}`);
   }
 
-  /** The parts of the present values that the caller can read in the changed environments. */
+  /** The parts of the present values that the caller can read in the changed environments, if a new value has a part with their name. */
   #readableParts(): Set<string> {
-    const keys = new Set<string>();
+    const [names, keys] = [new Set<string>(), new Set<string>()];
+    for (const change of this.#write.changes)
+      for (const { name, after } of change.variableChanges())
+        for (const part of after?.isTemplate ? partsOf(after.variable()) : [{ name }]) names.add(part.name);
     for (const { name } of this.#write.changes) {
       const reveals = this.#allows('reveal', name);
+      // The keys of all inherited values would take several times as long as the preview.
       for (const cursor = this.#allows('read', name) ? this.#present(name)?.variables() : null; cursor?.next();)
-        if (cursor.origin !== '' && (reveals || !cursor.secret))
-          for (const [origin, part] of partsWithOrigins(cursor.variable(), name)) keys.add(keyOf(origin, part));
+        if ((cursor.isTemplate || names.has(cursor.name)) && cursor.origin !== '' && (reveals || !cursor.secret))
+          for (const [origin, part] of partsWithOrigins(cursor.variable(), name))
+            if (names.has(part.name)) keys.add(keyOf(origin, part));
     }
     return keys;
   }
