@@ -32,7 +32,8 @@ export function lateDependentsOf(
     const preview = previewOf(tables, proposal, { isAtCopy: false, skipsCheck: () => true });
     const { result } = preview;
     if (result.kind !== 'refused') changes = preview.changes.filter(({ name }) => tried.includes(name));
-    else if (!('isDependent' in result.refusal)) tried = tried.slice(0, tried.length >> 1);
+    else if (!('isDependent' in result.refusal) || !tried.includes(result.refusal.environment))
+      tried = tried.slice(0, tried.length >> 1);
     else {
       frozen.push(result.refusal.environment);
       tried = tried.filter((name) => !frozen.includes(name));

@@ -3,7 +3,6 @@ import { type ChangeRequest, getEnvironment, type Preview, type RequestState, ty
 import { type ChangeReader, VariableFinder } from '@env-cli/keyspace';
 import { isResponsible, readMirrors, selects } from '@env-cli/mirroring';
 import { type ChangeRequestsShowResponseSchema, PreviewResponseSchema } from '@env-cli/wire';
-import { decodeUtf8 } from '@env-cli/support';
 
 import { problemOfReturn } from '../../calls/errors/request-problems.ts';
 import { rpcStatusOf } from '../../calls/errors/status.ts';
@@ -19,20 +18,13 @@ import { consequencesOf } from '../environments/previews/consequences.ts';
 import { PreviewSight, shownCountOf, type TriedWrite } from '../environments/previews/preview-sight.ts';
 import { respondToPreview } from '../environments/responses.ts';
 import { lateDependentsOf } from './late-dependents.ts';
+import { hiddenOriginsOf } from './request-origins.ts';
 import { forecastReturns, revertsAt } from './return-forecast.ts';
 
 export type Review = Omit<MessageInitShape<typeof ChangeRequestsShowResponseSchema>, '$typeName'>;
 
 /** Environments of a request whose returns are tried. */
 const forecastsMax = 4;
-
-/** The environments from which the secrets of a request can be copied, and that the caller may not reveal. */
-export function hiddenOriginsOf(rights: CallerRights, { namespace, reason, targets }: ChangeRequest): string[] {
-  // The values of a copy pass through the client, which names their origin only in the reason.
-  const copied = /^(?:copy|promotion) of (\S+) at revision /.exec(decodeUtf8(reason))?.slice(1) ?? [];
-  const deleted = targets.filter(({ actions }) => actions.includes('delete')).map(({ environment }) => environment);
-  return [...copied, ...deleted].filter((name) => !rights.allows('reveal', { namespace, name }));
-}
 
 /** The named environments, the protected dependents, and then the others. A response that is too large loses its end. */
 export function inReviewOrder(
@@ -84,7 +76,7 @@ export function effectOf(
     body: write,
     changes: inReviewOrder(state, request, [...preview.changes, ...late.changes]),
   };
-  const sight = new PreviewSight(snapshot, tried, hiddenOriginsOf(rights, request));
+  const sight = new PreviewSight(snapshot, tried, hiddenOriginsOf(snapshot, request));
   const surroundings = { federation: state.federation, request: request.number };
   const common = consequencesOf(snapshot, surroundings, tried, sight);
   const notes = [...(common?.notes ?? []), ...notesOfBlockedReturns(snapshot, tried), ...late.notes];

@@ -13,8 +13,9 @@ import type { ReadRequirements } from '../../calls/reads/read-requirements.ts';
 import type { Snapshot } from '../../calls/reads/snapshot.ts';
 import { CallerRights } from '../../calls/rights/caller-rights.ts';
 import { appliedChangesOf } from './applied-changes.ts';
-import { effectOf, hiddenOriginsOf, inReviewOrder, type Review } from './request-effect.ts';
+import { effectOf, inReviewOrder, type Review } from './request-effect.ts';
 import { requestMessageOf } from './request-messages.ts';
+import { demandsOfOrigins, hiddenOriginsOf } from './request-origins.ts';
 import { demandsOfApprover, demandsOfClosing } from './request-rights.ts';
 import { storedChangesOf } from './stored-changes.ts';
 
@@ -42,7 +43,9 @@ export function reviewOf(
   // The preview of an outdated request would show a change that cannot happen.
   const effect = obstacleOf(state, request) === null ? effectOf(snapshot, requirements, state, request, write) : {};
   const reveals = (name: string): boolean =>
-    requirements.view === 'full' && rights.allows('reveal', { namespace, name }) && hiddenOriginsOf(rights, request).length === 0;
+    requirements.view === 'full' &&
+    rights.allows('reveal', { namespace, name }) &&
+    hiddenOriginsOf(snapshot, request).length === 0;
   const protections = protectionsOfRequest(state, request);
   return {
     ...review,
@@ -55,7 +58,11 @@ export function reviewOf(
 
 /** Unlike `require`, it records no denial. */
 function denialOf(state: RequestState, rights: CallerRights, request: ChangeRequest): ApiRefusal | null {
-  const demands = demandsOfApprover(request, protectionsOfRequest(state, request), rights.identity);
+  const protections = protectionsOfRequest(state, request);
+  const demands = [
+    ...demandsOfApprover(request, protections, rights.identity),
+    ...demandsOfOrigins(state.tables, request, protections, rights.identity),
+  ];
   const missing = demands.filter((demand) => !rights.allowsAll(() => [demand]));
   return missing.length === 0 ? null : CallerRights.denial(rights.identity, missing).refusal;
 }
