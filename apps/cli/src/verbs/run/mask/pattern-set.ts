@@ -15,6 +15,8 @@ export class PatternSet {
   readonly root: Branch;
   /** Has a bit for each way in which output can start a pattern, so that most positions need no search. */
   readonly #filter = new Uint8Array(2 ** filterBits / 8);
+  /** The same for the first two bytes. It fits into the cache of a processor, and also has the byte after a special one, such as a quote of JSON. */
+  readonly #pairs = new Uint8Array(2 ** 16);
 
   /** Each pattern has one character for each byte, and at least `maskedBytesMin` of them. */
   constructor(patterns: Iterable<string>) {
@@ -25,15 +27,21 @@ export class PatternSet {
         pieces.push(pattern.slice(at, at + patternBytesMax));
       pieces.push(pattern.slice(at));
     }
-    for (const piece of pieces) this.#allowStartsOf(piece);
+    const pairs = new Set<number>();
+    for (const piece of pieces) {
+      this.#allowStartsOf(piece);
+      pairs.add((piece.charCodeAt(0) << 8) | piece.charCodeAt(1));
+    }
+    for (const pair of pairs) this.#allowPairsOf(pair >>> 8, pair & 0xff);
     this.root = new Branch(pieces, 0);
   }
 
   /** The first position from `start` on at which a pattern may begin. */
   nextCandidate(bytes: Buffer, start: number): number {
-    const [filter, last] = [this.#filter, bytes.length - maskedBytesMin];
+    const [filter, pairs, last] = [this.#filter, this.#pairs, bytes.length - maskedBytesMin];
     let at = start;
     for (; at <= last; at++) {
+      if (pairs[(bytes[at]! << 8) | bytes[at + 1]!] === 0) continue;
       const bit = bitOf(headOf(bytes[at]!, bytes[at + 1]!, bytes[at + 2]!, bytes[at + 3]!));
       if ((filter[bit >>> 3]! & (1 << (bit & 7))) !== 0) break;
     }
@@ -49,6 +57,15 @@ export class PatternSet {
       for (const start of startsOf(byte, at === 0)) this.#allow(head ^ ((byte ^ start.charCodeAt(0)) << (8 * at)));
       return;
     }
+  }
+
+  #allowPairsOf(first: number, second: number): void {
+    this.#pairs[(first << 8) | second] = 1;
+    if (specialBytes[first] === 0 && specialBytes[second] === 0) return;
+    // A space has all starts of escapes, and the first byte can be doubled.
+    for (const byte of [first, ...Buffer.from(startsOf(0x20, false))]) this.#pairs[(first << 8) | byte] = 1;
+    if (specialBytes[first] === 1)
+      for (const start of Buffer.from(startsOf(first, true))) this.#pairs.fill(1, start << 8, (start + 1) << 8);
   }
 
   #allow(head: number): void {

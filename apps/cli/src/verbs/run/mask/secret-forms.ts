@@ -9,6 +9,8 @@ export const maskedBytesMin = 4;
 const base64LineLengths = [76, 64];
 /** After other text, a line can end anywhere in a secret. Then all pieces of this length are masked, except the divided one. */
 const base64PieceLength = 12;
+/** The readings of many settings overlap. Only the shortest parts get base64 forms, up to this multiple of the length of their secret. */
+const encodedPartsRatioMax = 8;
 
 /** `trim` would also remove the byte 0xA0, which can be a part of a character. */
 const trimmed = (text: string): string => text.replace(/^[ \t\r\n]+/, '').replace(/(?<![ \t\r\n])[ \t\r\n]+$/, '');
@@ -19,18 +21,21 @@ export function formsOf(secrets: Iterable<string | Uint8Array>): string[] {
   const add = (form: string): void => void (form.length >= maskedBytesMin && forms.push(form));
   for (const secret of secrets) {
     const bytes = Buffer.from(secret);
-    addForms(bytes, add);
-    if (isUtf8(bytes)) for (const part of new Set(partsOf(bytes.toString()))) addForms(Buffer.from(part), add);
+    addForms(bytes, true, add);
+    const parts = [...new Set(isUtf8(bytes) ? partsOf(bytes.toString()) : [])].toSorted((a, b) => a.length - b.length);
+    let budget = bytes.length * encodedPartsRatioMax;
+    for (const part of parts) addForms(Buffer.from(part), (budget -= part.length) >= 0, add);
   }
   return forms;
 }
 
-function addForms(bytes: Buffer, add: (form: string) => void): void {
+function addForms(bytes: Buffer, withBase64: boolean, add: (form: string) => void): void {
   const whole = trimmed(bytes.toString('latin1'));
   if (whole.length < maskedBytesMin) return;
   const lines = whole.split(/\r?\n/);
   if (lines.length === 1) add(whole);
   else for (const form of new Set([whole, lines.join('\n'), lines.join('\r\n'), ...lines.map(trimmed)])) add(form);
+  if (!withBase64) return;
   const base64 = bytes.toString('base64');
   for (const length of base64LineLengths) for (let at = 0; at < base64.length; at += length) add(base64.slice(at, at + length));
   // Within a longer text, such as `user:password`, a secret has one of three alignments. The characters at its ends depend on that text.

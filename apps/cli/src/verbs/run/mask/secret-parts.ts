@@ -16,6 +16,10 @@ const settingValues = [
   /\{((?:[^}]|\}\}){1,1024})\}/y,
   ...[';', '&', ',', String.raw`\s`].map((separator) => new RegExp(String.raw`([^${separator}\r\n]{1,1024})`, 'y')),
 ];
+/** These settings say how to log in. Their values are common words, as in `authSource=admin` of MongoDB. */
+const loginSetting = /^auth[_.-]?(?:source|mechanism|method|scheme|plugin|db|database)$/i;
+/** These fields describe the secret that contains them, as do those that `proposesSecret` knows. */
+const describingField = /^(?:user_?name|scopes?|port|method|alg|kty)$/i;
 
 /** The values of the secrets of an environment, and the parts that their templates have from other environments. */
 export function secretsOf(variables: readonly Variable[]): string[] {
@@ -48,12 +52,19 @@ function jsonOf(text: string): unknown {
 /** Ordinary fields, such as `"user": "shop"`, stay readable, because their masks would fill a log. */
 function fieldsOf(value: unknown, name: string, isInSecret: boolean, depth: number): string[] {
   if (depth === depthMax) return [];
-  const isSecret = isInSecret || isSecretName(name);
+  if (Array.isArray(value)) return value.flatMap((item) => fieldsOf(item, name, isInSecret, depth + 1));
+  const hasSecretName = isSecretName(name);
   if (typeof value === 'object' && value !== null)
-    return Object.entries(value).flatMap(([key, field]) => fieldsOf(field, key, isSecret, depth + 1));
+    return Object.entries(value).flatMap(([key, field]) => fieldsOf(field, key, isInSecret || hasSecretName, depth + 1));
+  // A value without a name, as in a list of keys, is the secret itself.
+  const isSecret =
+    name === '' || hasSecretName || (isInSecret && !describingField.test(name) && isSecretName(`password_${name}`));
   if (typeof value === 'number') return isSecret ? [String(value)] : [];
   if (typeof value !== 'string' || isSwitch(value)) return [];
-  return [...(isSecret || proposesSecret(name, value) ? [value] : []), ...partsOf(value, depth + 1)];
+  return [
+    ...(isSecret || proposesSecret(loginSetting.test(name) ? '' : name, value) ? [value] : []),
+    ...partsOf(value, depth + 1),
+  ];
 }
 
 function settingsIn(text: string): string[] {
@@ -70,7 +81,8 @@ function settingsIn(text: string): string[] {
     .filter((value) => !isSwitch(value.split(/[;&,\s]/)[0]!));
 }
 
-const isSecretName = (name: string): boolean => proposesSecret(name, 'word') || looksLikeSecret('', `${name}=word`);
+const isSecretName = (name: string): boolean =>
+  !loginSetting.test(name) && (proposesSecret(name, 'word') || looksLikeSecret('', `${name}=word`));
 
 const isSwitch = (value: string): boolean => /^(?:true|false|null|none)$/i.test(value);
 

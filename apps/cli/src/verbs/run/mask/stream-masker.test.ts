@@ -159,9 +159,32 @@ test.each([
   ['the key of Azure Storage', 'AccountName=shop;AccountKey=otter==;EndpointSuffix=core', 'shop otter==', 'shop ***'],
   ['the password of a DSN of Go', 'shop:ot@ter@tcp(main:3306)/shop', 'ot@ter', '***'],
   ['the password of Oracle', 'jdbc:oracle:thin:shop/otter@main:1521/shop', 'otter', '***'],
+  ['an item of a list in JSON', '["otter","beaver"]', 'beaver', '***'],
+  ['a string of JSON', '"otter"', 'otter', '***'],
+  ['no field of an item with an ordinary name', '[{"user":"shop","password":"otter"}]', 'shop otter', 'shop ***'],
+  ['no setting that says how to log in', 'mongodb://shop:otter@main/?authSource=admin', 'admin otter', 'admin ***'],
+  ['no field that says how to log in', '{"authSource":"admin","auth":"otter"}', 'admin otter', 'admin ***'],
+  [
+    'no field that describes its secret',
+    JSON.stringify({ token: { value: 'otter', type: 'Bearer', scope: 'read', expires_in: 3600, username: 'root' } }),
+    'otter Bearer already 3600 chroot',
+    '*** Bearer already 3600 chroot',
+  ],
   ['no switch', 'UseToken=true;Password=otter', 'true', 'true'],
 ])('--mask replaces %s that a program prints alone', (_what, secret, output, wanted) => {
   expect(maskedText(secret, output)).toBe(wanted);
+});
+
+test('a secret with thousands of settings has few forms, and each value is masked', () => {
+  const secret = Array.from({ length: 3_000 }, (_, index) => `key${index}=otter-${index}x`).join(';');
+  expect(formsOf([secret]).length).toBeLessThan(4 * secret.length);
+  expect(maskedText(secret, `otter-7x ${Buffer.from('otter-2999x').toString('base64')}`)).toBe('*** ***');
+});
+
+test('the quotes of a log in JSON start no search, although the lines of a secret begin with one', () => {
+  const patterns = new PatternSet(formsOf([JSON.stringify({ password: 'otter' }, null, 2)]));
+  const line = Buffer.from('{"level":"info","status":200}    ');
+  expect(patterns.nextCandidate(line, 1)).toBe(line.length - 3);
 });
 
 const password = 'p@ss "wörd"/+~?>';
