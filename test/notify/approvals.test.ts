@@ -45,6 +45,22 @@ test('an approved change is two lines in a chat and four events of a webhook, an
   expect(types).toEqual(['request.submitted', 'request.approved', 'request.applied', 'environment.changed']);
 });
 
+test('a schedule with two approvals has one line for both, with its time', async () => {
+  await write('payments/night');
+  await admin.protections.put([{ scope: 'payments/night', ...protection, approvals: 2 }]);
+  const chat = await viewer('schedule', { isChat: true });
+  await chat.start();
+  await chat.stop();
+  const number = await submit('set', 'payments/night', 'POOL=hush', '--at', '5h');
+  for (const approver of ['lea', 'leo']) await cli(approver, 'request', 'approve', number, '--yes');
+  await chat.start();
+  expect(await chat.lines(' approved request')).toEqual([
+    expect.stringContaining(`dev submitted request ${number}`),
+    expect.stringMatching(/^lea, leo approved request \d+ for payments\/night\. It is scheduled for /),
+  ]);
+  await cli('dev', 'request', 'close', number);
+});
+
 test('a chat reads what a link grant, a move, a deletion and a rollback do, after a stop of the notifier', async () => {
   const chat = await viewer('effects', { isChat: true });
   await chat.start();

@@ -12,6 +12,9 @@ interface Summary {
   readonly principals: readonly string[];
 }
 
+/** The cluster writes these beginnings of a reason. Such changes are rare and important, and a `viewer` gets no alarm for an emergency. */
+const notableReason = /^(?:emergency: |request \d)/;
+
 /** One event in place of a change or a summary, and of the change that follows it. Null for other events, which keep their own lines. */
 export function summarized(earlier: Event, later: Event): Event | null {
   const [one, other] = [summaryOf(earlier), summaryOf(later)];
@@ -33,6 +36,7 @@ export function summarized(earlier: Event, later: Event): Event | null {
 function summaryOf({ type, data }: Event): Summary | null {
   if (type === 'summary') return data as unknown as Summary;
   if (type !== 'environment.changed' && type !== 'dependents.changed') return null;
+  if (type === 'environment.changed' && notableReason.test(String(data['reason']))) return null;
   const revision = Number(data['revision']);
   const environments = type === 'environment.changed' ? [String(data['environment'])] : (data['environments'] as string[]);
   const count = Number(data['environmentCount'] ?? 1);

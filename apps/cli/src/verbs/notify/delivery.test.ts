@@ -136,6 +136,21 @@ test('Teams gets a burst and then one message in 12 s, and each of a flood of ev
   expect(text).toMatch(/and others, by ci\. See 'env-cli history shop\/\d+'/);
 });
 
+test('an emergency and the change of a request keep their lines in a backlog of Teams', async () => {
+  const queue = new EventQueue(ignore, new AbortController().signal, teamsFormat);
+  const flood = Array.from({ length: 300 }, () => 'deploy');
+  const events = [...flood, 'emergency: outage', ...flood, 'request 3, approved by lea', ...flood].map(
+    (reason, revision): Event => ({
+      ...eventOf(reason),
+      type: 'environment.changed',
+      data: { namespace: 'default', environment: 'shop/prod', principal: 'ci', revision, reason },
+    }),
+  );
+  await queue.add('changes', events, 'end');
+  const last = (await queue.peek(Infinity)).slice(-5).map(({ type, text }) => (type === 'summary' ? type : text));
+  expect(last).toEqual(['summary', 'emergency: outage', 'summary', 'request 3, approved by lea', 'summary']);
+});
+
 test('the notifier is unhealthy until each source has worked, and while a part has failed for too long', () => {
   let nowMs = 0;
   const log: string[] = [];

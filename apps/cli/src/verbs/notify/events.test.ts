@@ -109,7 +109,7 @@ describe('requests', () => {
     const events = [first, second, third].flatMap((each) => each.events);
     expect(typesOf(events)).toEqual(['request.submitted', 'request.approved', 'request.approved', 'request.applied']);
     expect(poll(start, applied).events.map(({ id }) => id)).toEqual([...new Set(events.map(({ id }) => id))]);
-    expect(third.position).toEqual({ version: 14, open: [], applied: [40] });
+    expect(third.position).toEqual({ version: 14, open: [], applied: [[7, 40]] });
     expect(events[0]).toMatchObject({
       text: '[shop] alice submitted request 7 for payments/prod: POOL_SIZE. It needs 2 approvals. Reason: More traffic',
       link: 'https://c.example/ui/n/shop/requests/7',
@@ -178,12 +178,22 @@ describe('requests', () => {
     ]);
   });
 
-  test.each<[string, ChangeRequest, boolean]>([
-    ['that is not the last one', approved, false],
-    ['of a schedule', { ...approved, state: 'approved', runTime: at(50) }, false],
-    ['after which the request runs', { ...approved, state: 'approved' }, true],
-  ])('an approval %s gets a line in a chat only if no later line names it at once', (_what, request, isRedundant) => {
-    expect(poll(start, request).events[1]).toMatchObject({ type: 'request.approved', isRedundant });
+  test.each([
+    ['at once', null, []],
+    ['later', at(50), [expect.stringMatching(/bob, carol approved request 7 for payments\/prod\. It is scheduled for 2027/)]],
+  ])('the approvals of a request that runs %s have at most one line in a chat', (_what, runTime, lines) => {
+    const complete = { ...submitted, approvals, approvalsMissing: 0, state: 'approved' } as const;
+    for (const states of [
+      [submitted, approved, complete, applied],
+      [complete, applied],
+    ]) {
+      const events = follow(start, ...states.map((state) => ({ ...state, runTime })));
+      expect(events.filter(({ isRedundant }) => !isRedundant).map(({ text }) => text)).toEqual([
+        expect.stringContaining('alice submitted'),
+        ...lines,
+        expect.stringContaining('Approved by bob, carol.'),
+      ]);
+    }
   });
 
   test('a deletion and an unrelated creation are not called a move', () => {

@@ -5,8 +5,8 @@ export interface RequestPosition {
   readonly version: number;
   /** The reported steps of each open request. A notifier of 0.5.0 writes and reads only the count. */
   readonly open: readonly (readonly [key: string, count: number, marks?: readonly string[]])[];
-  /** The revisions of the last requests whose event `request.applied` names all that they have changed. */
-  readonly applied?: readonly number[];
+  /** The last requests whose event `request.applied` names all that they have changed. */
+  readonly applied?: readonly (readonly [number: number, revision: number])[];
 }
 
 export interface ProtectionPosition {

@@ -36,7 +36,7 @@ export function requestEvents(
     for (const step of steps) events.push(eventOf(request, step, { consoleUrl, effects, isNewest: step === steps.at(-1) }));
     if (request.closeTime === null) open.set(key, [key, 1 + request.approvals.length, marks]);
     else open.delete(key);
-    if (request.revision > 0 && namesItsChanges(request)) applied.push(request.revision);
+    if (request.revision > 0 && namesItsChanges(request)) applied.push([request.number, request.revision]);
   }
   const position = { version, open: [...open.values()].slice(-requestsMax), applied: applied.slice(-requestsMax) };
   if (before === null) return { events: [], position };
@@ -63,15 +63,17 @@ function eventOf(request: ChangeRequest, step: Step, { consoleUrl, effects, isNe
   const revision = action === 'applied' ? request.revision : 0;
   const subject = `request ${number} for ${listText(environments)}`;
   const named = variableCount === 0 ? '' : `: ${listText(variables, variableCount)}`;
-  const approvers =
-    request.approvals.length === 0 ? '' : `Approved by ${listText(request.approvals.map((each) => each.principal))}.`;
-  const missing = formatCount(approvalsMissing, action === 'approved' ? 'more approval' : 'approval');
+  const approverNames = listText(request.approvals.map((each) => each.principal));
+  const approvers = approverNames === '' ? '' : `Approved by ${approverNames}.`;
+  const missing = formatCount(approvalsMissing, 'approval');
   const needs =
     isNewest && approvalsMissing > 0 ? `It ${action === 'unapproved' ? 'waits, and needs' : 'needs'} ${missing}.` : '';
   const schedule = runTime === null ? '' : `It is scheduled for ${formatTime(runTime)}.`;
   const parts = {
     submitted: [`${author} submitted ${subject}${named}.`, ...effects, needs, schedule, labelled('Reason', reason)],
-    approved: [`${principal} approved ${subject}.`, needs],
+    approved: isScheduledBy(request, step)
+      ? [`${approverNames} approved ${subject}.`, schedule]
+      : [`${principal} approved ${subject}.`],
     unapproved: [`${principal === '' ? 'An approval' : `The approval by ${principal}`} of ${subject} is void.`, needs],
     outdated: [`The ${subject} is outdated: ${problem}.`, `${author} can close it, and submit the change again.`],
     applied: [
@@ -92,15 +94,15 @@ function eventOf(request: ChangeRequest, step: Step, { consoleUrl, effects, isNe
     time,
     data: { namespace, number, ...names, author, principal, reason, runTime, approvalsMissing, problem, revision },
     text: textOf(namespace, ...parts),
-    isRedundant: action === 'approved' && isNamedAtEnd(request, step),
+    isRedundant: action === 'approved' && !isScheduledBy(request, step),
     ...(consoleUrl !== null && {
       link: `${consoleUrl}/ui/${namespace === 'default' ? '' : `n/${namespace}/`}requests/${number}`,
     }),
   };
 }
 
-/** Whether the text of `request.applied` names an approval, in the same poll or in the next one. */
-function isNamedAtEnd({ state, runTime, approvals }: ChangeRequest, { principal, time }: Step): boolean {
-  const isValid = approvals.some((each) => each.principal === principal && each.time.getTime() === time.getTime());
-  return isValid && (state === 'applied' || (state === 'approved' && runTime === null));
+/** Whether a request waits only for its time after this approval. A chat gets no other approval, because `request.applied` names them. */
+function isScheduledBy({ state, runTime, approvals }: ChangeRequest, { principal, time }: Step): boolean {
+  const last = approvals.at(-1);
+  return state === 'approved' && runTime !== null && last?.principal === principal && last.time.getTime() === time.getTime();
 }

@@ -3,7 +3,7 @@ import { type Change, type ChangeRequest, EnvCliError } from '@env-cli/client';
 import type { RequestPosition } from './position.ts';
 import { grantSentences, targetsWith } from './request-effects.ts';
 import { requestEvents } from './request-events.ts';
-import { absenceOf, recover, type SourceContext } from './source.ts';
+import { absenceOf, reportFailure, type SourceContext } from './source.ts';
 
 /** Below feature level 6, a request becomes outdated without a new version. Each such number of polls therefore reads all open requests. */
 const pollsPerFullList = 12;
@@ -27,23 +27,24 @@ export class RequestSource {
     return result;
   }
 
-  /** Returns when the steps of the requests that have made these changes are in the queue. */
+  /** Queues the steps of the requests that have made these changes. If the list fails, the changes do not wait for it. */
   async precede(changes: readonly Change[]): Promise<void> {
     // The reason only spares a call. It does not prove that a request has made the change.
     if (!changes.some((change) => /^request \d/.test(change.reason) && !this.hasReported(change))) return;
-    for (let failures = 1; ; failures++) {
-      try {
-        await this.poll();
-        return this.#context.health.worked('requests');
-      } catch (error) {
-        await recover(this.#context, 'requests', error, failures);
-      }
+    try {
+      await this.poll();
+      this.#context.health.worked('requests');
+    } catch (error) {
+      if (!(error instanceof EnvCliError) || this.#context.signal.aborted) throw error;
+      reportFailure(this.#context, 'requests', error);
     }
   }
 
-  /** Whether an event `request.applied` names all of a change. */
-  hasReported({ revision, reason, causes }: Change): boolean {
-    return causes === undefined && reason.startsWith('request ') && this.#position?.applied?.includes(revision) === true;
+  /** Whether an event `request.applied` names all of a change. Numbers and revisions recur in other regions and clusters. */
+  hasReported({ revision, reason, causes, region }: Change): boolean {
+    const number = Number(/^request (\d+)/.exec(reason)?.[1]);
+    if (Number.isNaN(number) || causes !== undefined || region !== undefined) return false;
+    return this.#position?.applied?.some((each) => each[0] === number && each[1] === revision) === true;
   }
 
   async #poll(): Promise<string | null> {
