@@ -37,6 +37,8 @@ export async function runProgram(args: readonly string[], io: Io): Promise<numbe
     const isHelpUseful = failure.exitCode === exitCodes.usage && state.verb !== '' && !failure.message.includes("'env-cli ");
     if (isHelpUseful) await printMessage(io, helpHint(state.verb)).catch(() => undefined);
     return failure.exitCode;
+  } finally {
+    for (const meaning of state.timeMeanings ?? []) await printMessage(io, meaning).catch(() => undefined);
   }
 }
 

@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import { givenTimeOptions } from './arguments/time-option.ts';
 import { protectedEnvironmentOf } from './errors/failure.ts';
 import type { Invocation } from './invocation.ts';
-import { type Io, printMessage } from './output/io.ts';
+import type { Io } from './output/io.ts';
 import type { Pager } from './output/pager.ts';
 import { styleFor } from './output/style.ts';
 import { dotReplacerOf } from './project/dot-arguments.ts';
@@ -21,6 +21,8 @@ export interface ProgramState {
   /** The verb with the name of the program: `env-cli member add`. Empty until it is known. */
   verb: string;
   exitCode: number;
+  /** How the times of the options were understood. They are printed last, because scripts can read the first message. */
+  timeMeanings?: readonly string[];
   /** `auto` until the settings are read. */
   color: Color;
 }
@@ -50,6 +52,7 @@ export function setAction<F extends object>(
       givenTimeOptions(command).length === 0
         ? {}
         : (await import('./arguments/given-times.ts')).readGivenTimes(command, state.io.now());
+    state.timeMeanings = meanings;
     const parsed = { operands: actionArguments.slice(0, -2), flags: { ...command.optsWithGlobals<Flags & F>(), ...times } };
     const replaceDots = verb === 'setup' ? null : dotReplacerOf(command, parsed);
     const folder = replaceDots && (await (await import('./project/folder-selection.ts')).selectFolder(parsed.flags, state.io));
@@ -74,8 +77,6 @@ export function setAction<F extends object>(
         .filter((operand) => operand !== undefined)
         .map(String);
       state.exitCode = (await (routing?.runInRegion(invocation, { verb, operands: words, flags }, run) ?? run(invocation))) ?? 0;
-      // At the end, because scripts can read the first line of the messages.
-      for (const meaning of meanings) await printMessage(io, meaning);
     } catch (error) {
       const environment = protectedEnvironmentOf(error);
       if (environment === null || !command.options.some(({ long }) => long === '--request')) throw error;

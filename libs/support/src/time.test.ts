@@ -44,6 +44,29 @@ test.each<[string, TimeContext, string]>([
   expect(resultOf(text, context)).toBe(time);
 });
 
+// Version 0.5.0 has read them with `Date`.
+test.each([
+  '2031-03-01 9:30 PM UTC',
+  '2031-03-01 12:05 AM GMT+1',
+  '2031-03-01 12:05 PM UT',
+  '2031-03-01  09:30 UTC+5:30',
+  '2031-03-01 09:30:00 +0000 UTC',
+  '2031.03.01 09:30 -330',
+  '2031-Mar-01 09:30Z',
+  '01-Mar-2031 UTC',
+  '01Mar2031 UTC',
+  '1. March 2031 UTC',
+  'Mar. 1, 2031 UTC',
+  '12/31/2031, 9:30:00\u202fPM UTC',
+  '01/01/2031 UTC',
+  'Sat Mar  1 09:30:00 PM UTC 2031',
+  'Sat Mar 1 09:30:00 2031 +0100',
+  'Sat Mar 01 2031 09:30:00 GMT+0100 (Central European Standard Time)',
+  ...['EST', 'EDT', 'CDT', 'MST', 'MDT', 'PST', 'PDT'].map((name) => `2031-03-01 09:30 ${name}`),
+])('the unambiguous time %s has the same meaning as in JavaScript', (text) => {
+  expect(parseTime(text, berlin)).toMatchObject({ ms: new Date(text).getTime() });
+});
+
 test.each<[string, TimeContext, string]>([
   ['12.01.2031', later, 'ambiguous'],
   ['1/12/31', later, 'ambiguous'],
@@ -55,13 +78,14 @@ test.each<[string, TimeContext, string]>([
   ['2027-03-28 02:30', later, 'skips this local time. Append its zone: +01:00 or +02:00.'],
   ['02:30', later, 'skips'],
   ['2027-10-31 02:30', later, 'repeats this local time. Append its zone: +02:00 or +01:00.'],
+  ['2027-03-01 09:30 CST', later, 'The zone CST is unknown or ambiguous'],
   ['99999999d', later, 'too far'],
   ['99999999d', earlier, 'too far'],
   ['2027-03-01', { ...later, date: 'refused' }, 'Write a time'],
   ['2027-03-01 09:30', {}, 'Write a date'],
   ['7d', berlin, 'Write a date'],
   ['09:30', berlin, 'Write a date'],
-  ...['', 'Z', '2031', '30', '6M', '2027-03-011', '2027-03-01T24:01', '2027-03-01 09:30 CST', 'tomorrow'].map(
+  ...['', 'Z', '2031', '30', '6M', '2027-03-011', '2027-03-01T24:01', '13:00 PM', '09:30+24', 'tomorrow'].map(
     (text): [string, TimeContext, string] => [text, later, 'Write a date'],
   ),
 ])('the string %j is refused as a time (%#)', (text, context, problem) => {

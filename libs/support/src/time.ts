@@ -19,12 +19,20 @@ const months = 'january february march april may june july august september octo
 
 /** The forms in which day and month cannot be confused. */
 const dateForms = [
-  /^(?<year>\d{4})[-/](?<month>\d\d?)[-/](?<day>\d\d?)(?!\d)/,
-  /^(?:[a-z]{3,9},? )?(?<day>\d\d?) (?<month>[a-z]{3,9}),? (?<year>\d{4})\b/,
-  /^(?:[a-z]{3,9},? )?(?<month>[a-z]{3,9}) (?<day>\d\d?),? (?<year>\d{4})\b/,
+  /^(?<year>\d{4})[-/. ](?<month>\d\d?|[a-z]{3,9})[-/. ](?<day>\d\d?)(?!\d)/,
+  /^(?:[a-z]{3,9},? )?(?<day>\d\d?)\.?[-/ ]?(?<month>[a-z]{3,9})[.,]?[-/ ]?(?<year>\d{4})\b/,
+  /^(?:[a-z]{3,9},? )?(?<month>[a-z]{3,9})\.?[-/ ](?<day>\d\d?),?[-/ ](?<year>\d{4})\b/,
+  /^(?<month>\d\d?)[-/.](?<day>1[3-9]|[23]\d|\k<month>)[-/.](?<year>\d{4})\b/,
 ];
-const clockForm = /^(?:(\d\d?):([0-5]\d)(?::([0-5]\d)(?:\.(\d+))?)?)? ?(z|utc|gmt)?(?:([+-])([01]\d|2[0-3]):?([0-5]\d)?)?$/;
+/** The program `date` prints the year after the time of day. */
+const lateYearForm = /^([a-z ]+ \d\d?) (\d\d?:.*?) (\d{4})\b/;
+const clockForm = /^(?:(\d\d?):([0-5]\d)(?::([0-5]\d)(?:\.(\d+))?)?(?: ?([ap])m)?)? ?(.*)$/;
+/** Go and JavaScript print the name of the zone after its offset. */
+const offsetForm = /^(?:z|utc?|gmt)?(?:([+-])([01]?\d|2[0-3])(?::?([0-5]\d))?(?: [a-z]{3,5}| \(.*\))?)?$/;
+/** The names of RFC 5322, except for `CST`, which is also the time of China. */
+const offsetByZone = new Map(Object.entries({ edt: '-4', est: '-5', cdt: '-5', mdt: '-6', mst: '-7', pdt: '-7', pst: '-8' }));
 
+const textLengthMax = 128;
 /** The first time with five digits for its year. */
 const timeMsLimit = 253_402_300_800_000;
 
@@ -33,7 +41,7 @@ const timeMsLimit = 253_402_300_800_000;
  * `now` also `09:30` and `7d`. `Date` would guess the order of day and month, and move a time that does not exist.
  */
 export function parseTime(text: string, context: TimeContext = {}): ParsedTime {
-  const parsed = parse(text.trim(), context);
+  const parsed = text.length > textLengthMax ? null : parse(text.trim(), context);
   if (parsed === null) return { problem: `Write ${formsOf(context)}.` };
   return 'ms' in parsed && !(parsed.ms < timeMsLimit && parsed.ms > -timeMsLimit / 10)
     ? { problem: 'This time is too far away. Check its year or unit.' }
@@ -50,20 +58,27 @@ function parse(given: string, { localOffsetMs, now, date = 'utc-midnight' }: Tim
   const durationMs = parseDurationMs(given);
   if (durationMs !== null) return now === undefined ? null : { ms: now.ms + sign * durationMs };
   // Not for a duration, in which `6M` must not become minutes.
-  const text = given.toLowerCase();
-  if (/^\d\d?[./-]\d\d?[./-]\d/.test(text)) return { problem: 'The order of day and month is ambiguous. Write YEAR-MONTH-DAY.' };
-
+  const text = given.toLowerCase().replace(/\s+/g, ' ').replace(lateYearForm, '$1 $3 $2');
   const found = dateForms.map((form) => form.exec(text)).find((each) => each !== null);
-  const parts = clockForm.exec(text.slice(found?.[0].length).replace(/^(?:t|,? )(?=\d)/, ''));
-  if (parts === null) return null;
-  const [, hours, minutes = 0, seconds = 0, fraction = '', utc, zoneSign, zoneHours = 0, zoneMinutes = 0] = parts;
-  const clockMs =
-    Number(hours ?? 0) * hourMs + Number(minutes) * minuteMs + Number(`${seconds}${fraction.padEnd(3, '0').slice(0, 3)}`);
-  if (clockMs > dayMs || (hours === undefined && (found === undefined || date === 'refused'))) return null;
+  if (found === undefined && /^\d\d?[./-]\d\d?[./-]\d/.test(text))
+    return { problem: 'The order of day and month is ambiguous. Write YEAR-MONTH-DAY.' };
+
+  const clock = text.slice(found?.[0].length).replace(/^(?:t|,? )(?=\d)/, '');
+  const [, hours, minutes = 0, seconds = 0, fraction = '', half, zone = ''] = clockForm.exec(clock)!;
+  if (hours === undefined && (found === undefined || date === 'refused')) return null;
+  const hourOfDay = half === undefined ? Number(hours ?? 0) : (Number(hours) % 12) + (half === 'p' ? 12 : 0);
+  const clockMs = hourOfDay * hourMs + Number(minutes) * minuteMs + Number(`${seconds}${fraction.padEnd(3, '0').slice(0, 3)}`);
+  if (clockMs > dayMs || (half !== undefined && Number(hours) > 12)) return null;
+  const offset = offsetForm.exec(offsetByZone.get(zone) ?? zone);
+  if (offset === null)
+    return /^[a-z]{3,5}$/.test(zone)
+      ? { problem: `The zone ${zone.toUpperCase()} is unknown or ambiguous. Write its offset from UTC, in the form +01:00.` }
+      : null;
+  const [, zoneSign, zoneHours = 0, zoneMinutes = 0] = offset;
 
   // A date in another form than that of ISO 8601 is local, as in JavaScript.
   const isUtcDate = date === 'utc-midnight' && /^\d{4}-\d\d-\d\d$/.test(text);
-  const isLocal = (utc ?? zoneSign) === undefined && !isUtcDate;
+  const isLocal = zone === '' && !isUtcDate;
   const zoneMs = (zoneSign === '-' ? -1 : 1) * (Number(zoneHours) * hourMs + Number(zoneMinutes) * minuteMs);
   const offsetMs = isLocal ? localOffsetMs : () => zoneMs;
   if (offsetMs === undefined) return null;

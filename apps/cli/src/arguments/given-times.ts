@@ -1,4 +1,4 @@
-import { formatAge, parseTime, type TimeContext, zoneText } from '@env-cli/support';
+import { formatAge, parseDurationMs, parseTime, type TimeContext, zoneText } from '@env-cli/support';
 import type { Command } from 'commander';
 
 import { usageError } from '../errors/cli-error.ts';
@@ -47,7 +47,9 @@ export function readGivenTimes(command: Command, now: Date): GivenTimes {
     const advice = 'This time is in the past. Check its date and time zone.';
     if (isPast && kind !== 'expiry')
       throw usageError(`${meaning}. ${advice}${isEnd ? ' To let the environment expire now, write 0s.' : ''}`);
-    meanings.push(isPast ? `Warning: ${meaning}. ${advice}` : `${meaning}.`);
+    const omitsDay = option.long === '--until' && !text.includes(':') && parseDurationMs(text) === null;
+    const note = omitsDay ? ' To include that day, name the next one.' : '';
+    meanings.push(isPast ? `Warning: ${meaning}. ${advice}` : `${meaning}.${note}`);
     times[option.attributeName()] = time;
   }
   return { times, meanings };

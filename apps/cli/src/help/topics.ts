@@ -111,6 +111,7 @@ The units are s, m (minutes), h and d. After a command, a message shows how each
 These times are refused:
   - 12.01.2031 and 1/12/31, because the order of day and month is ambiguous
   - a day that does not exist
+  - most names of zones, such as CST and IST; write the offset
   - a local time that a change of the clock skips or repeats; add its offset
   - a past time for --at or --delete-after; --expires gives a warning
 `;

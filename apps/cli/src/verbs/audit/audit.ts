@@ -33,7 +33,10 @@ export async function search(invocation: Invocation, flags: AuditFlags): Promise
   const { who, verb, environment, since, until } = flags;
   if (since !== undefined && since >= (until ?? invocation.io.now())) {
     const end = until === undefined ? 'the present time' : `--until, which is ${formatTime(until)}`;
-    const advice = 'A date means the start of its day, so one day needs the next date as --until.';
+    const advice =
+      until === undefined
+        ? 'Check its date and time zone.'
+        : 'A date means the start of its day, so one day needs the next date as --until.';
     await printMessage(invocation.io, `Warning: --since is ${formatTime(since)}, and not before ${end}. ${advice}`);
   }
   const filter = {

@@ -58,14 +58,14 @@ function setFacts(id: number, { metadata, spec: { template }, status }: Stateful
   };
 }
 
-function claimFacts(id: number, { metadata, status }: Claim): ClaimFacts {
+export function claimFacts(id: number, { metadata, status }: Claim): ClaimFacts {
   const keepUntil = metadata.annotations?.[annotations.keepUntil];
   const end = keepUntil === undefined ? null : parseTime(keepUntil, { localOffsetMs: () => 0 });
   return {
     id,
     kind: metadata.labels?.[labels.kind] === 'reader' ? 'reader' : 'voter',
     lost: status?.phase === 'Lost',
-    // Any other word keeps the volume.
-    keepUntilMs: end && ('ms' in end ? end.ms : Infinity),
+    // Any other form keeps the volume, as in earlier versions, so that an upgrade deletes none.
+    keepUntilMs: end && ('ms' in end && /^\d{4}-\d\d-\d\d/.test(keepUntil!) ? end.ms : Infinity),
   };
 }
