@@ -45,8 +45,9 @@ export async function update(
   const set = await updatesOf(invocation, assignments, flags);
   invocation.attempt = attemptOf(name);
   const response = await withClient(invocation, async (client) => {
-    if (flags.allowEmpty !== true) await refuseLosses(client, place, name, set);
-    return await client.clouds.update(place, name, { set, unset }, { version: await versionOf(client, place, name, flags) });
+    const examined = flags.allowEmpty === true ? undefined : await versionWithoutLosses(client, place, name, set);
+    const version = flags.ifVersion ?? examined ?? (await versionOf(client, place, name, flags));
+    return await client.clouds.update(place, name, { set, unset }, { version });
   });
   if (!(await printAsData(invocation, response))) await printMessage(invocation.io, `${name} was changed in the store.`);
 }
@@ -66,13 +67,20 @@ async function updatesOf({ io }: Invocation, assignments: readonly string[], { p
   return Object.fromEntries(Object.entries(values).map(([name, value]) => [name, { value, plain }]));
 }
 
-async function refuseLosses(client: Client, place: CloudPlace, environment: string, set: NewValues): Promise<void> {
-  if (Object.values(set).every(({ value }) => placeholderOf(value) === null)) return;
-  const { variables } = await client.clouds.get(place, environment);
+/** Refuses empty values and placeholders that would replace secrets. Returns the version that it has examined, if any. */
+async function versionWithoutLosses(
+  client: Client,
+  place: CloudPlace,
+  environment: string,
+  set: NewValues,
+): Promise<string | undefined> {
+  if (Object.values(set).every(({ value }) => placeholderOf(value) === null)) return undefined;
+  const { variables, version } = await client.clouds.get(place, environment);
   const losses = variables
     .filter((each) => Object.hasOwn(set, each.name) && losesValue(set[each.name]!.value, each))
     .map(({ name }) => ({ name, isEmpty: placeholderOf(set[name]!.value) === 'empty', isCertain: true }));
   if (losses.length > 0) throw lossError(environment, losses);
+  return version;
 }
 
 async function versionOf(client: Client, place: CloudPlace, name: string, { ifVersion }: ChangeFlags): Promise<string> {

@@ -1,4 +1,4 @@
-import type { Client, Updates } from '@env-cli/client';
+import type { Client, Condition, Updates, WriteAnswer } from '@env-cli/client';
 import { placeholderOf } from '@env-cli/formats';
 
 import { refusedError } from '../../errors/cli-error.ts';
@@ -6,18 +6,40 @@ import type { Invocation } from '../../invocation.ts';
 import { printMessage } from '../../output/io.ts';
 import { oneLine } from '../../output/text.ts';
 import { readIfAllowed } from '../import/kept-values.ts';
-import { formatLosses, guardOf, type Loss, placeholdersOf } from '../import/value-guard.ts';
+import { formatLosses, guardOf, type Loss, placeholdersOf, untilUnchanged } from '../import/value-guard.ts';
 
 export interface EmptyFlags {
   readonly allowEmpty?: boolean;
 }
 
-/** Refuses empty values and placeholders that would replace secrets. Reads the environment only if there is such a value. */
-export async function refuseLosses(client: Client, environment: string, variables: Updates, flags: EmptyFlags): Promise<void> {
-  if (flags.allowEmpty === true || placeholdersOf(variables).size === 0) return;
-  const present = await readIfAllowed(client, environment, 'masked');
-  const { losses } = await guardOf(client, environment, present, variables);
-  if (losses.length > 0) throw lossError(environment, losses);
+/** A write with these conditions replaces only the examined values. `home`: the region of their revisions. */
+interface Guard {
+  readonly conditions: readonly Condition[];
+  readonly home?: string;
+}
+
+/** Calls `write`, unless an empty value or a placeholder would replace a secret. Reads the environment only if there is such a value. */
+export async function writeWithoutLosses(
+  client: Client,
+  { environment, variables }: { readonly environment: string; readonly variables: Updates },
+  { allowEmpty, ifRevision }: EmptyFlags & { readonly ifRevision?: number },
+  write: (guard: Guard) => Promise<WriteAnswer>,
+): Promise<WriteAnswer> {
+  if (allowEmpty === true || placeholdersOf(variables).size === 0) return await write({ conditions: [] });
+  let wasUnread = false;
+  const readAndWrite = async (): Promise<WriteAnswer> => {
+    // After a refused read, the conditions let only new variables pass. If they fail, the user needs the reason of that refusal.
+    const present = wasUnread
+      ? (await client.environments.get(environment, { view: 'masked' })).environment
+      : await readIfAllowed(client, environment, 'masked');
+    wasUnread = present === null;
+    const { losses, conditions } = await guardOf(client, environment, present, variables);
+    if (losses.length > 0) throw lossError(environment, losses);
+    if (present?.home === undefined) return await write({ conditions });
+    // `--if-revision` names a revision of the called region, and already covers all variables.
+    return await write(ifRevision === undefined ? { conditions, home: present.home } : { conditions: [] });
+  };
+  return await (ifRevision === undefined ? untilUnchanged(readAndWrite) : readAndWrite());
 }
 
 export function lossError(environment: string, losses: readonly Loss[]): Error {

@@ -20,7 +20,7 @@ import { expiryChangeOf } from '../lifecycle/expiry.ts';
 import { warnOfLostOverrides } from '../links/lost-overrides.ts';
 import { printSubmission, submits } from '../requests/submission.ts';
 import { printDryRun } from './dry-run.ts';
-import { type EmptyFlags, refuseLosses, warnOfEmptyValues } from './empty-values.ts';
+import { type EmptyFlags, warnOfEmptyValues, writeWithoutLosses } from './empty-values.ts';
 import { generatedValues } from './generated-values.ts';
 import { endWrite, type WaitFlags, writeModeOf } from './mirror-wait.ts';
 import { SecretMarksHint } from './secret-marks-hint.ts';
@@ -77,18 +77,19 @@ export async function set(
   const hint = new SecretMarksHint(invocation);
   hint.add(environment, variables);
   await withClient(invocation, async (client) => {
-    await refuseLosses(client, environment, variables, flags);
     const expiry = await expiryChangeOf(client, environment, flags);
     const { ifRevision: _revision, createIfAbsent = false, ...options } = setOptions({ ...flags, returns: 'cancel' });
-    const response = await client.environments.write(
-      {
-        operations: [
-          { kind: 'set', environment, variables, createIfAbsent },
-          ...(expiry === null ? [] : [{ kind: 'label', environment, set: expiry.set, remove: expiry.remove } as const]),
-        ],
-        conditions: revisionConditions(environment, flags),
-      },
-      { ...options, ...(flags.for !== undefined && { temporaryMs: Math.ceil(flags.for / 1_000) * 1_000 }) },
+    const response = await writeWithoutLosses(client, { environment, variables }, flags, ({ conditions, ...place }) =>
+      client.environments.write(
+        {
+          operations: [
+            { kind: 'set', environment, variables, createIfAbsent },
+            ...(expiry === null ? [] : [{ kind: 'label', environment, set: expiry.set, remove: expiry.remove } as const]),
+          ],
+          conditions: [...revisionConditions(environment, flags), ...conditions],
+        },
+        { ...options, ...place, ...(flags.for !== undefined && { temporaryMs: Math.ceil(flags.for / 1_000) * 1_000 }) },
+      ),
     );
     const end =
       flags.for === undefined
