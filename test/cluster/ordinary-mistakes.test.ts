@@ -2,6 +2,7 @@ import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 
+import { connect } from '@env-cli/client';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 
 import { run, type RunResult } from '../../apps/cli/src/testing/run-program.ts';
@@ -64,6 +65,15 @@ describe('times', () => {
     expect(await given('set times/a A=2 --at 2099-01-01T03:00+02:00 --dry-run')).toMatchObject(ends(0, '2099-01-01 01:00:00Z'));
     expect(await given('mark times/a A --expires 2020-01-01')).toMatchObject(ends(0, /^Warning: .*in the past/m));
     expect(await given('set times/a --delete-after never')).toMatchObject({ exitCode: 0 });
+  });
+
+  test('a command that fails prints the understood time after its error', async () => {
+    expect(await attempt('set missing A=1 --expires 6m')).toMatchObject(ends(3, /^env-cli: .*\n--expires 6m is .*in 6 minutes/s));
+  });
+
+  test('a search says that the day of --until is not included', async () => {
+    expect(await search('--until 2026-03-01')).toMatchObject(ends(0, 'To include that day, name the next one.'));
+    for (const time of ['1h', '2026-03-01T10:00Z']) expect((await search(`--until ${time}`)).stderr).not.toContain('that day');
   });
 
   test.each([
@@ -131,6 +141,17 @@ describe('empty values and placeholders', () => {
       expect(await eve(command)).toMatchObject(ends(0, 'Warning: the input for NEW is empty'));
   });
 
+  test.each(['', '--if-revision REVISION', '--for 1h', '--at 1h', '--dry-run'])(
+    'an empty value replaces an own and an inherited plain value with the options "%s"',
+    async (options) => {
+      const name = `shop/plain${options.split(' ')[0]}`;
+      await given(`create ${name}-parent INHERITED=1`, `link grant ${name}-parent shop/`);
+      const { stdout } = await given(`create ${name} OWN=1 --parents ${name}-parent -o json`);
+      const words = options.replace('REVISION', String((JSON.parse(stdout) as { revision: number }).revision));
+      expect(await eve(`set ${name} OWN= INHERITED= ${words}`.trim())).toMatchObject({ exitCode: 0 });
+    },
+  );
+
   test.each(['--keys', '--issuer-ca'])('an empty file for %s of an issuer is refused', async (option) => {
     const command = `issuer create corp --url https://127.0.0.1 --audience env-cli ${option} /dev/null`;
     expect(await attempt(command)).toMatchObject(ends(1, '/dev/null is empty'));
@@ -194,6 +215,22 @@ describe('searches of the audit log', () => {
     expect(await commandsOf('--environment cash/')).toHaveLength(2);
     expect(await commandsOf('--environment bank/')).toEqual([]);
     expect(await commandsOf('--environment cash/live --since 2099-01-01')).toEqual([]);
+  });
+
+  test('a search for readers shows no earlier name from a history that its caller cannot read', async () => {
+    await given('create hidden/first A=1', 'move hidden/first hidden/second', 'move hidden/second team/app');
+    await given(`certs user max --directory ${world.folder}`, 'access grant max maintainer team/');
+    const env = envOf('max');
+    const tls = { caFile: env['ENV_CLI_CA']!, certFile: env['ENV_CLI_CERT']!, keyFile: env['ENV_CLI_KEY']! };
+    const client = await connect(world.cluster.addresses, { tls, timeoutMs: 30_000 });
+    const said: string[] = [];
+    try {
+      for await (const { earlierNames, gaps, hints } of client.access.audit({ environment: 'team/app', readers: true }))
+        said.push(...earlierNames.map(({ earlier }) => earlier), ...gaps, ...hints);
+    } finally {
+      await client.close();
+    }
+    expect(said).toEqual(['hidden/second', expect.stringContaining('records of the earlier name can be missing')]);
   });
 
   test('after a compaction, a search says that writes and earlier names can be missing', async () => {

@@ -27,15 +27,15 @@ import type { CallerRights } from '../../calls/rights/caller-rights.ts';
 import { MEMBER, type Member } from '../../member/member.ts';
 import { earlierNamesOf } from './earlier-names.ts';
 import { mergedRecords } from './merged-records.ts';
-import { nearMisses } from './near-misses.ts';
+import { isFolder, nearMisses } from './near-misses.ts';
 import { readHistory, readState } from './read-history.ts';
 import { readsAmong } from './readers.ts';
 import { messageOfRecord, recordOfMessage } from './record-message.ts';
-import { historyGaps, logGaps, otherLogs } from './search-gaps.ts';
+import { historyGaps, historyVerbs, logGaps, otherLogs } from './search-gaps.ts';
 
 const memberIdMax = 0xffff_ffff;
 /** A search accepts any string, but only a name or a prefix can be part of a key. */
-const keyPartPattern = /^[\w./-]{1,256}$/;
+const isKeyPart = (...parts: readonly string[]): boolean => parts.every((part) => /^[\w./-]{1,256}$/.test(part));
 
 interface Missing {
   readonly missingMemberIds: bigint[];
@@ -99,26 +99,36 @@ export class AuditController {
       isEmpty = false;
       yield messageOf(AccessAuditResponseSchema, { records: shown.map(messageOfRecord) });
     }
-    await this.#addGaps(request, end);
+    await this.#addGaps(request, rights, end);
     if (isEmpty && !request.onlyMember) {
-      const wider = { ...request, principal: '', namespace: '', environment: '' };
       // A search for readers has no right to other records.
-      if (!readers)
-        end.hints.push(...(await nearMisses(request, () => this.#records(wider, context, { missingMemberIds: [], gaps: [] }))));
+      if (!readers) end.hints.push(...(await this.#nearMisses(request, context, end)));
       end.hints.push(...(await readState(this.member, otherLogs)));
     }
     if (Object.values(end).some(({ length }) => length > 0)) yield messageOf(AccessAuditResponseSchema, end);
   }
 
+  async #nearMisses(request: AccessAuditRequest, context: CallContext, { missingMemberIds }: Missing): Promise<string[]> {
+    const { environment } = request;
+    const namespace = request.namespace || defaultNamespace;
+    const wider = { ...request, principal: '', namespace: '', environment: '' };
+    return await nearMisses(request, {
+      records: () => this.#records(wider, context, { missingMemberIds: [...missingMemberIds], gaps: [] }),
+      isFolder: () =>
+        readState(this.member, (tables) => isKeyPart(namespace, environment) && isFolder(tables, namespace, environment)),
+    });
+  }
+
+  /** Does not wait again for the members that are already in `missing`. */
   #records(request: AccessAuditRequest, context: CallContext, missing: Missing): AsyncIterable<readonly AuditRecord[]> {
     const { member, auditLog: audit } = this;
     const filter = new RecordFilter(request.readers ? { ...request, namespace: namespaceOf(request), verb: 'reveal' } : request);
     const sources: AsyncIterable<readonly AuditRecord[]>[] = [audit.records(filter)];
     if (!request.onlyMember) {
-      if (!request.readers) sources.push(readHistory(member, filter));
+      if (!request.readers && historyVerbs.includes(request.verb)) sources.push(readHistory(member, filter));
       const { members, memberId } = member.view();
       for (const other of members) {
-        if (other.memberId === memberId) continue;
+        if (other.memberId === memberId || missing.missingMemberIds.includes(BigInt(other.memberId))) continue;
         if (other.apiAddress === null) missing.missingMemberIds.push(BigInt(other.memberId));
         else sources.push(this.#recordsOf(other.memberId, other.apiAddress, request, context, missing));
       }
@@ -126,7 +136,7 @@ export class AuditController {
     return mergedRecords(sources);
   }
 
-  async #addGaps(request: AccessAuditRequest, { gaps, earlierNames }: SearchEnd): Promise<void> {
+  async #addGaps(request: AccessAuditRequest, rights: CallerRights, { gaps, earlierNames }: SearchEnd): Promise<void> {
     const { member } = this;
     const { environment, verb, readers } = request;
     const { sinceMs } = new RecordFilter(request);
@@ -135,8 +145,10 @@ export class AuditController {
     if (request.onlyMember) return;
     if (!readers) gaps.push(...(await readState(member, (tables) => historyGaps(tables, verb, sinceMs))));
     const namespace = request.namespace || defaultNamespace;
-    if (!keyPartPattern.test(namespace) || !keyPartPattern.test(environment)) return;
-    const { names, isComplete } = await earlierNamesOf(member, { namespace, environment, sinceMs });
+    if (!isKeyPart(namespace, environment)) return;
+    const mayRead = (name: string): boolean =>
+      !readers || rights.allows('read', { namespace, name }) || rights.allows('audit', { namespace, name });
+    const { names, isComplete } = await earlierNamesOf(member, { namespace, environment, sinceMs, mayRead });
     for (const { moveTimeMs, ...name } of names) earlierNames.push({ ...name, moveTime: timestampFromMs(moveTimeMs) });
     if (!isComplete) gaps.push(`If ${environment} got its name by a move, records of the earlier name can be missing.`);
   }

@@ -23,7 +23,7 @@ export interface EarlierName {
 
 export interface EarlierNames {
   readonly names: EarlierName[];
-  /** False if a limit or the start of the history has ended the search. */
+  /** False if a limit, a missing right or the start of the history has ended the search. */
   isComplete: boolean;
 }
 
@@ -32,6 +32,8 @@ interface Scope {
   /** A name, or a prefix that ends in `/`. */
   readonly environment: string;
   readonly sinceMs: number;
+  /** Whether the caller can see the history of a name. */
+  readonly mayRead: (name: string) => boolean;
 }
 
 /** Limits one read, so that other calls do not wait long. */
@@ -62,6 +64,11 @@ function addEarlierNames(tables: ReadTables, scope: Scope, environment: string, 
   const { floor, revision: newest } = readProgress(tables);
   const open: [name: string, before: Revision][] = [[environment, newest]];
   for (const [name, revision] of open) {
+    // Any writer can claim a move in its reason, so the claim gives no right to the history of that name.
+    if (!scope.mayRead(name)) {
+      found.isComplete = false;
+      continue;
+    }
     const bytes = tables.get('environments', environmentKeyBytes(namespace, name));
     if (bytes === undefined) continue;
     const row = new EnvironmentRow(namespace, name, bytes);

@@ -1,5 +1,6 @@
 import { verbs } from '@env-cli/access';
 import type { AuditRecord } from '@env-cli/audit';
+import { afterPrefix, environmentKeyBytes, type ReadTables } from '@env-cli/keyspace';
 import type { AccessAuditRequest } from '@env-cli/wire';
 
 import { nearest } from '../../base/options/nearest.ts';
@@ -16,14 +17,15 @@ const proposalsMax = 3;
 /** No longer name exists, and the comparison takes quadratic time. */
 const nameLengthMax = 512;
 
-/**
- * Explains an empty search by the records that differ from it in the principal or in the place. `records` are those of its time
- * and its verb. Returns sentences.
- */
-export async function nearMisses(
-  request: AccessAuditRequest,
-  records: () => AsyncIterable<readonly AuditRecord[]>,
-): Promise<string[]> {
+interface Sources {
+  /** The records with the time and the verb of the search. */
+  readonly records: () => AsyncIterable<readonly AuditRecord[]>;
+  /** Whether the searched name is also a folder. */
+  readonly isFolder: () => Promise<boolean>;
+}
+
+/** Explains an empty search by the records that differ from it in the principal or in the place. Returns sentences. */
+export async function nearMisses(request: AccessAuditRequest, sources: Sources): Promise<string[]> {
   const { verb, principal, environment, namespace } = request;
   if ([verb, principal, environment].some(({ length }) => length > nameLengthMax)) return [];
   if (verb !== '' && !recordedVerbs.includes(verb))
@@ -40,7 +42,7 @@ export async function nearMisses(
   const ofPrincipal = new RecordFilter({ ...request, environment: '', namespace: '' });
   const [principals, places] = [new Set<string>(), new Set<string>()];
   let [count, isPrincipalKnown, isPlaceKnown] = [0, false, false];
-  for await (const batch of records()) {
+  for await (const batch of sources.records()) {
     for (const record of batch) {
       if (ofPlace.matches(record)) {
         isPlaceKnown = true;
@@ -58,7 +60,16 @@ export async function nearMisses(
     ...(isPrincipalKnown ? [] : similarPrincipals(principal, [...principals])),
     ...(environment === '' ? [] : similarPlaces(namespace, base, [...places], isPlaceKnown)),
   ];
-  return [...hints, ...similar.slice(0, proposalsMax).map((what) => `There are records of ${what}.`)];
+  hints.push(...similar.slice(0, proposalsMax).map((what) => `There are records of ${what}.`));
+  // The records of the folder can come after those that were examined.
+  if (count >= recordsMax && !places.has(`${namespace} ${environment}/`) && (await sources.isFolder()))
+    hints.push(`To search the folder ${environment}/, add the slash.`);
+  return hints;
+}
+
+export function isFolder(tables: ReadTables, namespace: string, name: string): boolean {
+  const [from, to] = [environmentKeyBytes(namespace, `${name}/`), afterPrefix(namespace, `${name}/`)];
+  return tables.range('environments', { from, to, limit: 1, keysOnly: true }).length > 0;
 }
 
 /** The name, or its folder, with as many segments as `base`. */

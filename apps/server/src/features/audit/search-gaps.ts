@@ -6,7 +6,7 @@ import { formatTime } from '@env-cli/support';
 import type { AuditCoverage } from '../../calls/audit/audit.ts';
 
 /** The verbs of the records that come from the history. */
-const historyVerbs: readonly string[] = ['', 'write', 'delete', 'grant'];
+export const historyVerbs: readonly string[] = ['', 'write', 'delete', 'grant'];
 
 const timeOf = (ms: number): string => formatTime(new Date(ms));
 
