@@ -45,6 +45,7 @@ import { refusalOfReplacement } from './request-actors.ts';
 import { credentialFieldOf } from './request-credentials.ts';
 import { respondToList } from './request-list.ts';
 import { requestMessageOf } from './request-messages.ts';
+import { demandsOfOrigins } from './request-origins.ts';
 import { reviewOf } from './request-review.ts';
 import { demandsOfApprover, demandsOfClosing, storedGroupsOf, visibleRequest } from './request-rights.ts';
 import { requestStateOf } from './request-state.ts';
@@ -111,16 +112,18 @@ export class RequestsController {
   @GrpcMethod(service, 'Approve')
   async approve(call: ChangeRequestsApproveRequest, context: CallContext): Promise<Encoded> {
     const { identity } = context;
-    const { request, protections, credential } = await this.reads.readLocal(context, strong, (snapshot) => {
+    const { request, protections, ofOrigins, credential } = await this.reads.readLocal(context, strong, (snapshot) => {
       const { rules } = snapshot.rights;
       const [state, found] = [this.#stateOf(snapshot), visibleRequest(snapshot, call.number)];
       // This refusal says more than a missing right. Apply decides about a closed request, because the call can be a retry.
       const refusal =
         found.closure === null ? (refusalOfApproval(state, found, identity) ?? refusalOfReplacement(state, rules, found)) : null;
       if (refusal !== null) throw new Refused(refusal);
+      const covering = protectionsOfRequest(state, found);
       return {
         request: found,
-        protections: protectionsOfRequest(state, found),
+        protections: covering,
+        ofOrigins: demandsOfOrigins(snapshot.tables, found, covering, identity),
         credential: credentialFieldOf(state, rules, context, 'approver'),
       };
     });
@@ -128,7 +131,7 @@ export class RequestsController {
     const { number, namespace } = request;
     const require = (): void => {
       if (request.closure === null)
-        this.access.rightsOf(identity).require(() => demandsOfApprover(request, protections, identity));
+        this.access.rightsOf(identity).require(() => [...demandsOfApprover(request, protections, identity), ...ofOrigins]);
     };
     require();
     const groups = storedGroupsOf(identity, this.access.rules, protections);

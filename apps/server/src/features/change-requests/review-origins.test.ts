@@ -32,7 +32,9 @@ test.each([
   const review = await app.show('ann', number, View.FULL);
   expect(textOf(review)).not.toContain('zebra');
   expect(review.notApprovable).toMatch(/^ann does not have the right "reveal" for .*app\/staging/);
-  expect((await app.show('lea', number)).notApprovable).toBe('');
+  expect(await app.refused(() => app.approve('ann', number))).toMatch(/^access-denied: .*app\/staging/);
+  await app.approve('lea', number);
+  expect(await app.stateOf(number)).toBe('APPROVED');
 });
 
 test('a promotion of plain values needs no right for its source', async () => {
