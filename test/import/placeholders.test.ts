@@ -99,8 +99,28 @@ test.each(Object.entries(commands))(
     expect((await attempt('dev', command(values))).exitCode).toBe(1);
     expect(await output('robot', command(values))).toContain(`Not changed in ${name}: PASSWORD, because`);
     expect(await valuesOf()).toEqual({ ...stored, PORT: '81' });
+    expect(JSON.parse((await attempt('robot', `${command(values)} -o json`)).stdout)).toMatchObject({ skippedVariables: 1 });
+    expect(JSON.parse((await attempt('robot', `${command(stored)} -o json`)).stdout)).not.toHaveProperty('skippedVariables');
   },
 );
+
+test('apply and diff report no match while a secret was left alone, and a warning does not hide a match', async () => {
+  const apply = commands.manifests({ PASSWORD: '', PORT: '81' });
+  expect(await output('robot', apply)).toMatch(/Applied .*\. 1 secret may differ from the files/);
+  expect(await output('robot', apply)).toContain('Nothing was written, but 1 secret may differ from the files');
+  expect(await attempt('robot', apply.replace('apply', 'diff'))).toMatchObject({
+    exitCode: 1,
+    stdout: expect.stringContaining('unknown'),
+  });
+  const withAddress = commands.manifests({ ADDRESS: 'op://shop/a/b' });
+  await output('dev', withAddress);
+  expect(await output('dev', withAddress)).toContain('The cluster already matches the files');
+});
+
+test('the mask that get prints replaces no secret', async () => {
+  const mask = /\(secret.*\)/.exec(await output('dev', `get ${name}`))![0];
+  expect((await attempt('dev', imports['JSON']!({ KEY: mask }))).stderr).toContain('a placeholder would replace KEY');
+});
 
 test.each(Object.entries(commands))(
   'the address of a secret in %s gets a warning, and replaces no secret',

@@ -6,7 +6,7 @@ test.each([
   ['empty', ['', ' ', '\r\n']],
   ['hidden', ['[SENSITIVE]', '[SENSITIVE]\n', '<hidden-by-infisical>', '[RESTRICTED]', '[MASKED]', '[secret]', '<sensitive>']],
   ['hidden', ['(sensitive value)', 'REDACTED', '***REDACTED***', '***', '••••••••', '****************a1b2']],
-  ['hidden', ['<your-api-key>', 'your_api_key_here']],
+  ['hidden', ['<your-api-key>', 'your_api_key_here', '(secret)', '(secret, 1 byte)', '(secret, 1,024 bytes)', '(redacted)']],
   ['reference', ['op://shop/database/password', 'pg://app:{{ op://shop/db/password }}@db', 'ref+awsssm://shop/key']],
   ['reference', ['vault:secret/data/shop#api_key', '<path:secret/data/shop#key>', '{{resolve:ssm-secure:/shop/key}}']],
   ['reference', ['@Microsoft.KeyVault(VaultName=shop;SecretName=key)', 'sm://shop/key']],

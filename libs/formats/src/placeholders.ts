@@ -4,11 +4,12 @@ export type Placeholder = 'empty' | 'hidden' | 'reference';
 /** A longer value is no placeholder. */
 const placeholderCharactersMax = 1024;
 
-/** What Vercel, Doppler, Infisical, Netlify, Terraform, Pulumi, kubectl and the logs of CI print, and what example files contain. */
+/** What env-cli, Vercel, Doppler, Infisical, Netlify, Terraform, Pulumi, kubectl and the logs of CI print, and what example files contain. */
 const hiddenForms = [
   /^[[<(*_]+ ?(?:sensitive|restricted|redacted|masked|hidden|filtered|secret)(?: value|-by-infisical)? ?[\]>)*_]+$/i,
   /^(?:REDACTED|[*•●]{3,}|\*{8,}[^*]{1,4})$/,
   /^(?:<your[ _-][\w -]+>|your[_-][\w-]+[_-]here)$/i,
+  /^\(secret, [\d,]+ bytes?\)$/,
 ];
 
 /** Each form, with the step that gives the values. */

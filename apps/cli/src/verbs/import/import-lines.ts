@@ -22,6 +22,7 @@ import { MirrorWait } from '../environments/mirror-wait.ts';
 import { SecretMarksHint } from '../environments/secret-marks-hint.ts';
 import type { ImportFlags } from './import-flags.ts';
 import { folderOfPrefix } from './import-folder.ts';
+import { skippedField } from './kept-values.ts';
 import { LineWriter, type FailedLine } from './line-writer.ts';
 import { placeholdersOf } from './value-guard.ts';
 
@@ -112,7 +113,7 @@ export async function importLines(invocation: Invocation, file: string, prefix: 
     return writer;
   };
 
-  const { written, changed, failed } = await withInterruption(io, { endsAtSecondSignal: true }, async (signal) => {
+  const { written, skipped, changed, failed } = await withInterruption(io, { endsAtSecondSignal: true }, async (signal) => {
     try {
       return await withClient(invocation, (client) => importWith(client, signal), { signal });
     } catch (error) {
@@ -140,7 +141,7 @@ export async function importLines(invocation: Invocation, file: string, prefix: 
   if (lastLine === 0) throw refusedError(`${from} contains no environments. Nothing was written.`);
   if (isDry) return await endDryRuns(invocation, changed);
   const took = `in ${formatDuration(progress.seconds)}`;
-  if (!(await printAsData(invocation, { written, changed })))
+  if (!(await printAsData(invocation, { written, changed, ...skippedField(skipped) })))
     await printMessage(
       io,
       `Imported ${formatCount(written, 'environment')} from ${from} ${took}${changed ? '' : '; none of them changed'}.`,

@@ -21,12 +21,14 @@ import { printRequests, submits } from '../requests/submission.ts';
 import { writeFileVariables } from './file-write.ts';
 import type { ImportFlags } from './import-flags.ts';
 import { readFolder } from './import-folder.ts';
-import { keptValuesOf, lossError, needsGuard, readIfAllowed } from './kept-values.ts';
+import { keptValuesOf, lossError, needsGuard, readIfAllowed, skippedField } from './kept-values.ts';
 import { listNames, summarizeNames } from './name-list.ts';
 import { placeholdersOf } from './value-guard.ts';
 
 /** Maximum number of concurrent writes. */
 const concurrentWritesMax = 16;
+
+type ImportAnswer = WriteAnswer & ReturnType<typeof skippedField>;
 
 /** The new variables of one environment. */
 interface Import extends Required<Pick<FileVariables, 'warnings' | 'resolved' | 'dollarWords'>> {
@@ -93,7 +95,8 @@ async function importVariables(invocation: Invocation, source: VariablesFile, fl
   const hint = new SecretMarksHint(invocation, { comparesFolder: flags.secretNames === undefined });
   hint.add(environment, variables, read.resolved);
   await withClient(invocation, async (client) => {
-    const { response, keptCount } = await write(invocation, client, read, flags, writeModeOf(flags));
+    const response = await write(invocation, client, read, flags, writeModeOf(flags));
+    const { skippedVariables: keptCount = 0 } = response;
     const foreign = format === null ? foreignFormatOf(file) : null;
     if (foreign !== null)
       await printMessage(io, `${from} was read as dotenv, because env-cli does not read ${foreign}. Check the values.`);
@@ -134,7 +137,7 @@ async function importFolder(invocation: Invocation, folder: string, prefix: stri
   if (empty.length > 0)
     await printMessage(invocation.io, `Not imported, because the file contains no variables: ${summarizeNames(empty)}.`);
   const progress = new Progress(invocation.io, 'environments', imports.length);
-  const written: WriteAnswer[] = [];
+  const written: ImportAnswer[] = [];
   const wait = new MirrorWait(flags);
   const hint = new SecretMarksHint(invocation);
   for (const { environment, variables, resolved } of imports) hint.add(environment, variables, resolved);
@@ -163,15 +166,17 @@ async function importFolder(invocation: Invocation, folder: string, prefix: stri
   await printWarnings(invocation, imports);
   if (foreign !== null) await printMessage(invocation.io, foreign);
   const changed = written.filter((response) => response.changed).length;
+  const skippedCount = skippedField(written.reduce((sum, { skippedVariables = 0 }) => sum + skippedVariables, 0));
   if (flags.dryRun === true) {
     for (const response of written) await printPreview(invocation, response);
     return await endDryRuns(invocation, changed > 0);
   }
   if (submits(flags)) {
-    if (!(await printAsData(invocation, { requests: wait.requests }))) await printRequests(invocation, wait.requests);
+    if (!(await printAsData(invocation, { requests: wait.requests, ...skippedCount })))
+      await printRequests(invocation, wait.requests);
     return await wait.printReturns(invocation);
   }
-  if (!(await printAsData(invocation, { environments: imports.map(({ environment }) => environment), changed })))
+  if (!(await printAsData(invocation, { environments: imports.map(({ environment }) => environment), changed, ...skippedCount })))
     await printMessage(
       invocation.io,
       `Imported ${formatCount(imports.length, 'environment')} from ${folder}; ${changed === 0 ? 'none' : changed} of them changed.`,
@@ -229,7 +234,7 @@ interface Writing {
   readonly imports: readonly Import[];
   readonly flags: ImportFlags;
   /** Grows as writes are acknowledged. */
-  readonly written: WriteAnswer[];
+  readonly written: ImportAnswer[];
   readonly progress: Progress;
   readonly wait: MirrorWait;
 }
@@ -246,7 +251,7 @@ async function writeAll(
     for (const each of rest) {
       if (failed) return;
       try {
-        written.push(await wait.write(async (options) => (await write(invocation, client, each, flags, options)).response));
+        written.push(await wait.write((options) => write(invocation, client, each, flags, options)));
         progress.add(1);
       } catch (error) {
         if (!failed)
@@ -339,7 +344,7 @@ async function write(
   file: Import,
   { wait: _wait, ...flags }: ImportFlags,
   wait: WriteOptions,
-): Promise<{ readonly response: WriteAnswer; readonly keptCount: number }> {
+): Promise<ImportAnswer> {
   const options = { ...setOptions(flags), ...wait };
   const { environment, from, variables, dollarWords } = file;
   const { response, overridden, marked, before, kept } = await writeFileVariables(client, file, options, flags);
@@ -360,5 +365,5 @@ async function write(
       io,
       `The file overrides inherited variables or templates of ${environment}: ${summarizeNames(overridden)}.`,
     );
-  return { response, keptCount: kept.names.size };
+  return { ...response, ...skippedField(kept.names.size) };
 }

@@ -32,6 +32,11 @@ export interface KeptValues {
 
 export const nothingKept: KeptValues = { names: new Set(), conditions: [], note: null, problem: null };
 
+/** The field of a result as data that says that the cluster can still differ from the file. */
+export function skippedField(count: number): { readonly skippedVariables?: number } {
+  return count === 0 ? {} : { skippedVariables: count };
+}
+
 export function needsGuard({ variables }: Pick<FileContent, 'variables'>, { allowEmpty }: EmptyFlags): boolean {
   return allowEmpty !== true && placeholdersOf(variables).size > 0;
 }

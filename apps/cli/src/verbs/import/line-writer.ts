@@ -61,6 +61,8 @@ export class LineWriter {
   failed: FailedLine | null = null;
   /** Number of written environments. */
   written = 0;
+  /** Number of variables that were left out of them. */
+  skipped = 0;
   /** Whether a write changed anything. */
   changed = false;
 
@@ -166,7 +168,10 @@ export class LineWriter {
       },
       parts.find(({ home }) => home !== undefined)?.home,
     );
-    for (const { kept } of parts) if (kept.note !== null) this.#options.onKept?.(kept.note);
+    for (const { kept } of parts) {
+      this.skipped += kept.names.size;
+      if (kept.note !== null) this.#options.onKept?.(kept.note);
+    }
     return response;
   }
 

@@ -7,6 +7,7 @@ import { printData, printMessage } from '../../output/io.ts';
 import { formatDependents } from '../../output/link-text.ts';
 import { cell, type Column, formatTable } from '../../output/table.ts';
 import { formatCount } from '../../output/text.ts';
+import { skippedField } from '../import/kept-values.ts';
 import { warnOfLostOverrides } from '../links/lost-overrides.ts';
 import { emptyScopeWarnings } from '../schemas/scope-warnings.ts';
 import { keepCommand } from '../requests/return-notes.ts';
@@ -70,6 +71,7 @@ export async function apply(invocation: Invocation, flags: ApplyFlags): Promise<
         dryRun,
         revisions,
         mirrors,
+        ...skippedField(plan.keptCount),
         ...(requests.length > 0 && { requests }),
         ...(previewed && { previewed }),
         ...(effects.length > 0 && { effects }),
@@ -163,7 +165,7 @@ function countsOf(items: readonly PlanItem[]): string {
 
 function outcomeOf(
   { schemas, revisions, mirrors, wait: { dependents } }: PlanWriter,
-  { doubts, warnings }: Plan,
+  { doubts, keptCount }: Plan,
   namespace: string,
 ): string {
   const parts: string[] = [];
@@ -171,13 +173,14 @@ function outcomeOf(
   if (revisions.length === 1) parts.push(`the environments at revision ${revisions[0]}`);
   if (revisions.length > 1) parts.push(`the environments in ${revisions.length} writes, up to revision ${revisions.at(-1)}`);
   if (mirrors.length > 0) parts.push(formatCount(mirrors.length, 'mirror'));
-  // A secret that was left alone can differ from its manifest.
-  if (parts.length === 0 && warnings.length > 0) return 'Nothing was written.';
+  const kept = `${formatCount(keptCount, 'secret')} may differ from the files.`;
+  if (parts.length === 0 && keptCount > 0) return `Nothing was written, but ${kept}`;
   if (parts.length === 0)
     return doubts.length === 0
       ? noDifference
       : `Nothing was written, but ${formatCount(doubts.length, 'variable')} may not keep the declared value.`;
   const sentences = [`Applied ${parts.join(', and ')}.`];
+  if (keptCount > 0) sentences.push(kept);
   if (dependents.changed > 0) sentences.push(`${formatCount(dependents.changed, 'dependent')} changed too.`);
   if (dependents.pending) sentences.push('Further dependents follow in later revisions.');
   if (dependents.frozen > 0)

@@ -10,6 +10,8 @@ export interface GuardedManifest {
   /** Without the values of secrets that stay as they are. */
   readonly manifest: EnvironmentManifest;
   readonly warnings: readonly string[];
+  /** Number of secrets that stay as they are. */
+  readonly keptCount: number;
   /** The values that the manifest would lose. */
   readonly problem: string | null;
 }
@@ -22,13 +24,18 @@ export async function guardManifest(
   { allowEmpty }: PlanFlags,
 ): Promise<GuardedManifest> {
   const { name: environment, variables: declared } = manifest;
-  if (allowEmpty === true || declared === null) return { manifest, warnings: [], problem: null };
+  if (allowEmpty === true || declared === null) return { manifest, warnings: [], keptCount: 0, problem: null };
   const updates: Updates = Object.fromEntries(
     declared.flatMap(({ name, update }) => (update === null || 'generate' in update ? [] : [[name, update]])),
   );
   const { losses } = await guardOf(client, environment, current, updates);
   if (losses.some(({ isCertain }) => isCertain))
-    return { manifest, warnings: [], problem: `${formatSource(manifest.source)}: ${formatLosses(environment, losses)}` };
+    return {
+      manifest,
+      warnings: [],
+      keptCount: 0,
+      problem: `${formatSource(manifest.source)}: ${formatLosses(environment, losses)}`,
+    };
   const [kept, placeholders] = [new Set(losses.map(({ name }) => name)), placeholdersOf(updates)];
   const warnings = declared.flatMap(({ name, source }) => {
     const problem = placeholderProblem(placeholders.get(name) ?? '');
@@ -36,7 +43,7 @@ export async function guardManifest(
   });
   if (kept.size > 0) warnings.push(formatKeptSecrets(environment, [...kept]));
   const variables = declared.map((each) => (kept.has(each.name) ? { ...each, update: null } : each));
-  return { manifest: { ...manifest, variables }, warnings, problem: null };
+  return { manifest: { ...manifest, variables }, warnings, keptCount: kept.size, problem: null };
 }
 
 /** Why these manifests are refused, or null. */

@@ -38,7 +38,7 @@ async function planEnvironments(
   manifests: readonly EnvironmentManifest[],
   flags: PlanFlags,
   now: Date,
-): Promise<Pick<Plan, 'environments' | 'brake' | 'doubts' | 'warnings'>> {
+): Promise<Pick<Plan, 'environments' | 'brake' | 'doubts' | 'warnings' | 'keptCount'>> {
   const names = new Set(manifests.map(({ name }) => name));
   const found = names.size === 0 ? [] : (await client.environments.batchGet([...names], strong)).environments;
   const byName = new Map(found.map((environment) => [environment.name, requireHeld(environment)]));
@@ -72,8 +72,9 @@ async function planEnvironments(
   const doubts = manifests.flatMap(({ name }) => doubtsOf.get(name) ?? []);
   const guarded = manifests.map(({ name }) => guards.get(name)!);
   const [warnings, loss] = [guarded.flatMap((each) => each.warnings), lossOf(guarded)];
+  const keptCount = guarded.reduce((sum, each) => sum + each.keptCount, 0);
   if (flags.prune !== true || flags.set === undefined)
-    return { environments: inLinkOrder(steps, manifests, found), doubts, warnings, brake: loss };
+    return { environments: inLinkOrder(steps, manifests, found), doubts, warnings, keptCount, brake: loss };
 
   const owned = await environmentsOfSet(client, flags.set);
   const surplus = owned.filter(({ name }) => !names.has(name));
@@ -93,6 +94,7 @@ async function planEnvironments(
     environments,
     doubts,
     warnings,
+    keptCount,
     brake: loss ?? brakeOf(environments, { environments: owned.length, variables }, flags.deleteBrake),
   };
 }

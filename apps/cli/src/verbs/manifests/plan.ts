@@ -61,6 +61,8 @@ export interface Plan {
   readonly doubts: readonly Doubt[];
   /** Sentences about empty values and placeholders that do not stop the plan. */
   readonly warnings: readonly string[];
+  /** Number of secrets that the plan leaves alone, although they can differ from their manifests. */
+  readonly keptCount: number;
   /** Why the delete brake or the loss of a secret stops the plan, or null. */
   readonly brake: string | null;
 }
