@@ -117,6 +117,10 @@ test('apply and diff report no match while a secret was left alone, and a warnin
   expect(await output('dev', withAddress)).toContain('The cluster already matches the files');
 });
 
+test('an import that changes nothing does not claim that the environment has a value that was left out', async () => {
+  expect(await output('robot', imports['JSON']!({ PASSWORD: '', PORT: '80' }))).toContain('already has the other values.');
+});
+
 test('the mask that get prints replaces no secret', async () => {
   const mask = /\(secret.*\)/.exec(await output('dev', `get ${name}`))![0];
   expect((await attempt('dev', imports['JSON']!({ KEY: mask }))).stderr).toContain('a placeholder would replace KEY');

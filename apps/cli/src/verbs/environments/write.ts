@@ -228,17 +228,18 @@ export function revisionConditions(environment: string, { ifRevision }: WriteFla
 /** Prints the response of a write as data, or `sentence` for a user. After `printNotes`, it throws if the write waited in vain. */
 export async function confirm(
   invocation: Invocation,
-  response: WriteAnswer,
+  response: WriteAnswer & { readonly skippedVariables?: number },
   flags: WaitFlags,
   sentence: string,
   printNotes?: () => Promise<void>,
 ): Promise<void> {
   if (response.preview !== undefined) return await printDryRun(invocation, response, flags);
   if (submits(flags)) return await printSubmission(invocation, response);
+  const values = response.skippedVariables === undefined ? 'these values' : 'the other values';
   if (!(await printAsData(invocation, response)))
     await printMessage(
       invocation.io,
-      response.changed ? `${sentence}.` : 'Nothing was changed, because the environment already has these values.',
+      response.changed ? `${sentence}.` : `Nothing was changed, because the environment already has ${values}.`,
     );
   await printNotes?.();
   await endWrite(invocation, response, flags);
