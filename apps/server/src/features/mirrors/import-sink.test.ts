@@ -75,6 +75,24 @@ describe('an import of changes at a target', () => {
     expect(await stored()).toContain('PLAIN=p');
   });
 
+  test.each([
+    ['SECRET', ''],
+    ['SECRET', 'op://shop/a/b'],
+    ['PLAIN', '[SENSITIVE]'],
+  ])('an import in which %s has become %j writes nothing', async (name, value) => {
+    expect(await imported(2, { OTHER: 'o2', [name]: value })).toEqual({
+      kind: 'refused',
+      reason: expect.stringContaining(`a placeholder would replace ${name}. To restore the target`),
+    });
+    expect(await stored()).toEqual(['OTHER=o', 'PLAIN=p', 'SECRET=s (secret)']);
+  });
+
+  test('an import accepts empty values that replace no secret', async () => {
+    expect(await imported(2, { PLAIN: '', NEW: '' })).toEqual({ kind: 'written' });
+    expect(await imported(3, { OTHER: 'o2', NEW: '' })).toEqual({ kind: 'written' });
+    expect(await stored()).toEqual(['NEW= (secret)', 'OTHER=o2', 'PLAIN=', 'SECRET=s (secret)']);
+  });
+
   test('an import of an invalid name is refused with the reason', async () => {
     expect(await imported(2, { 'no name': 'x' })).toMatchObject({ kind: 'refused', reason: expect.stringContaining('name') });
   });

@@ -13,10 +13,11 @@ import {
   type VariableInput,
   type WriteBody,
 } from '@env-cli/environments';
+import { losesValue, placeholderOf } from '@env-cli/formats';
 import { type EnvironmentReader, readProgress, type ReadTables, toRevision } from '@env-cli/keyspace';
 import { readMirrors } from '@env-cli/mirroring';
 import type { ImportedVariable, ImportRequest, ImportResult, ImportSink } from '@env-cli/outbox';
-import { equalBytes } from '@env-cli/support';
+import { decodeUtf8, equalBytes, isUtf8, shellWord } from '@env-cli/support';
 
 import { Refused } from '../../calls/errors/refusal.ts';
 import { rpcStatusOf } from '../../calls/errors/status.ts';
@@ -64,6 +65,7 @@ export class MemberImportSink implements ImportSink {
     if (made === null) return { kind: 'conflict' };
     if (made.inputs.length === 0) return { kind: 'unchanged' };
     const { environment, modifyRevision } = request;
+    if (made.lost !== null) return { kind: 'refused', reason: lossReason(made, environment, made.lost) };
     const body: WriteBody = {
       kind: 'write',
       conditions: [{ kind: 'environment-at-revision', environment, revision: toRevision(modifyRevision) }],
@@ -94,6 +96,28 @@ export class MemberImportSink implements ImportSink {
 /** After these refusals, the delivery compares again. */
 const conflicts: ReadonlySet<RefusalCode> = new Set(['condition-failed', 'entry-full', 'rights-changed']);
 
+function lossReason(
+  { namespace, mirror }: { readonly namespace: string; readonly mirror: string },
+  environment: string,
+  variable: string,
+): string {
+  const place = `${shellWord(environment)}${namespace === 'default' ? '' : ` -n ${shellWord(namespace)}`}`;
+  return (
+    `an empty value or a placeholder would replace ${variable}. ` +
+    `To restore the target, run 'env-cli cloud sync push ${place} --mirrors ${shellWord(mirror)} --overwrite'. ` +
+    `To accept the value, write it with 'env-cli set ${place} ${shellWord(`${variable}=-`)} --allow-empty'`
+  );
+}
+
+/** A failed program leaves such values at a target, and the import would deliver them to all other targets. */
+function isLost(environment: EnvironmentReader, { name, value: bytes }: ImportedVariable, secrets: Secrets): boolean {
+  const value = isUtf8(bytes) ? decodeUtf8(bytes) : null;
+  const stored = value === null || placeholderOf(value) === null ? null : environment.cursorAt(name);
+  if (value === null || stored === null) return false;
+  const present = plaintextOf(secrets, { namespace: environment.namespace, environment: environment.name }, stored);
+  return losesValue(value, { secret: stored.secret, value: decodeUtf8(present) });
+}
+
 /** The variables that must be written. Null if the environment has changed since the comparison, or if the owner lacks a right. */
 function writeOf(
   tables: ReadTables,
@@ -111,6 +135,8 @@ function writeOf(
   readonly limits: Limits;
   readonly hashKey: KeyObject;
   readonly inputs: readonly VariableInput[];
+  /** The first variable whose value an empty one or a placeholder would replace. */
+  readonly lost: string | null;
 } | null {
   const row = readMirrors(tables, null).find(({ id }) => id === mirror);
   const { accessVersion } = readProgress(tables);
@@ -132,6 +158,7 @@ function writeOf(
     limits: limitsOf(tables),
     hashKey: rules.hashKey,
     inputs,
+    lost: variables.find((variable) => isLost(found.environment, variable, secrets))?.name ?? null,
   };
 }
 
