@@ -80,6 +80,7 @@ export function VariableDialog({
   const needsReveal = hasContent(total.edit) ? isTemplate : (edit.secret === false && stored?.secret) || edit.type !== undefined;
   const expireSeconds = variableAfter({ ...startOf(first, name ?? ''), ...total })!.expireTime?.seconds;
   const isLoss = !isGenerated && !keepsValue && losesValue(value, stored);
+  const [openedMs] = useState(Date.now);
   const [typedDay, setTypedDay] = useState<string>();
   const lackIn = (each: Shown): string | null =>
     missing('write', each.name) ?? (needsReveal ? missing('reveal', each.name) : null);
@@ -186,7 +187,7 @@ export function VariableDialog({
         <Input
           label="Expires (UTC)"
           type="date"
-          hint={expireSeconds && expireSeconds * 1000n < Date.now() ? 'This day has already begun.' : ''}
+          hint={expireSeconds && expireSeconds * 1000n < openedMs ? 'This day has already begun.' : ''}
           min="1970-01-02"
           max="9999-12-31"
           value={typedDay ?? (expireSeconds ? formatDay(expireSeconds) : '')}

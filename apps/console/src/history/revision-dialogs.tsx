@@ -81,7 +81,7 @@ export function RollbackDialog({
   });
   const rotated = query.data?.rotated ?? [];
   const actions = (): Promise<ActionInit[]> => rollbackActions({ name, home }, revision, rotated);
-  const { isRequest, isEmergency, action, reasonField } = useApproval([name])();
+  const { isRequest, isEmergency, action: titleOf, reasonField } = useApproval([name])();
   const canPreview = useMissingRight()('reveal', name) === null && query.isSuccess;
   const preview = usePreview(
     `rollback ${name} ${revision} ${query.data?.seen.modifyRevision}`,
@@ -111,7 +111,7 @@ export function RollbackDialog({
     <Dialog
       title={`Roll back all variables to revision ${formatNumber(revision)}`}
       isWide
-      action={action('Roll back')}
+      action={titleOf('Roll back')}
       blocked={query.isSuccess ? obstacleOf(preview) : 'The differences are not loaded.'}
       onSubmit={submit}
     >

@@ -26,7 +26,7 @@ export function PromotionDialog({ names }: { readonly names: readonly string[] }
   const [[source, target], setPair] = useState([names.at(-2)!, names.at(-1)!] as const);
   const [chosen, choose] = useState<readonly string[] | null>(null);
   const missing = useMissingRight();
-  const { isRequest, isEmergency, action, reasonField } = useApproval([target])();
+  const { isRequest, isEmergency, action: titleOf, reasonField } = useApproval([target])();
   const query = useQuery({
     queryKey: ['promotion', source, target],
     queryFn: () => readPromotion([source, target]),
@@ -89,7 +89,7 @@ export function PromotionDialog({ names }: { readonly names: readonly string[] }
     <Dialog
       title="Promote"
       isWide
-      action={action(usualAction)}
+      action={titleOf(usualAction)}
       blocked={obstacle ?? obstacleOf(preview) ?? (preview.result?.changes.length === 0 ? 'There is nothing to promote.' : null)}
       onSubmit={submit}
     >

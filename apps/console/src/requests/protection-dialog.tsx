@@ -19,11 +19,13 @@ import { Callout, Warnings } from '../controls/states.tsx';
 
 const approvalChoices = ['1', '2', '3', '4', '5'];
 
-export function rereadAfter<Result>(change: Promise<Result>): Promise<Result> {
-  return change.finally(() => {
+export async function rereadAfter<Result>(change: Promise<Result>): Promise<Result> {
+  try {
+    return await change;
+  } finally {
     rereadRequests();
-    return queries.invalidateQueries({ queryKey: ['protections'] });
-  });
+    await queries.invalidateQueries({ queryKey: ['protections'] });
+  }
 }
 
 export function AlarmNote(): ReactNode {
@@ -34,9 +36,6 @@ export function AlarmNote(): ReactNode {
     </p>
   );
 }
-
-/** The name in a certificate can contain a space, so only commas separate names. */
-const subjectsIn = (list: string): string[] => list.split(',').flatMap((name) => name.trim() || []);
 
 interface Review {
   readonly warnings: readonly string[];
@@ -63,11 +62,11 @@ export function ProtectionDialog({
     const rule = {
       selfApproval,
       approvals: Number(fields('approvals') || 1),
-      approvers: subjectsIn(fields('approvers')),
-      authors: subjectsIn(fields('authors')),
-      pipelines: subjectsIn(fields('pipelines')),
-      exempt: subjectsIn(fields('exempt')),
-      emergency: subjectsIn(fields('emergency')),
+      approvers: namesIn(fields('approvers')),
+      authors: namesIn(fields('authors')),
+      pipelines: namesIn(fields('pipelines')),
+      exempt: namesIn(fields('exempt')),
+      emergency: namesIn(fields('emergency')),
     };
     const [all, named] = await Promise.all([readProtections(''), readEnvironments(scopes.filter((each) => !isFolder(each)))]);
     const replaced = all.filter((each) => scopes.includes(each.scope));
