@@ -1,7 +1,14 @@
 export { isUnverified } from './claims.ts';
 export { FailureLimit, failuresPerSecondMax } from './failure-limit.ts';
 export { groupsProblem } from './groups.ts';
-export { audiencesOf, type IssuerSettings, type RequiredClaim, type SigningAlgorithm, signingAlgorithms } from './issuer.ts';
+export {
+  audiencesOf,
+  type IssuerSettings,
+  namingRulesOf,
+  type RequiredClaim,
+  type SigningAlgorithm,
+  signingAlgorithms,
+} from './issuer.ts';
 export { type IssuerPreset, type IssuerPresetName, issuerPresets } from './issuer-presets.ts';
 export { issuerProblem } from './issuer-rules.ts';
 export {

@@ -52,6 +52,15 @@ export interface IssuerSettings {
   readonly scopes: readonly string[];
 }
 
+/**
+ * The settings that decide who gets which principal and which groups, as a text for comparisons. The others, such as keys and
+ * recipients, decide only how it proves them.
+ */
+export function namingRulesOf(issuer: Pick<IssuerSettings, 'url' | 'requiredClaims' | 'subjects' | 'groupsClaim'>): string {
+  const required = issuer.requiredClaims.map(({ claim, values }) => JSON.stringify([claim, values.toSorted()]));
+  return JSON.stringify([issuer.url, required.toSorted(), issuer.subjects, issuer.groupsClaim]);
+}
+
 /** The recipients of accepted tokens. A login returns a token for the command line. */
 export function audiencesOf({ audiences, clientId }: IssuerSettings): readonly string[] {
   return clientId === '' ? audiences : [...audiences, clientId];

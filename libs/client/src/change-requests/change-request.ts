@@ -50,7 +50,7 @@ export interface ChangeRequest {
   readonly approvalsMissing: number;
   /** The principals and groups that can give them. Empty if any writer can. */
   readonly approvers: readonly string[];
-  /** Why it is outdated or has failed, or the reason with which it was closed. */
+  /** Why it is outdated or has failed, or the reason with which it was closed. Otherwise empty, unless its author has lost a right. */
   readonly problem: string;
   /** Empty unless the state is `closed`. */
   readonly closedBy: string;

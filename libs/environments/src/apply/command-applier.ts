@@ -79,8 +79,8 @@ export class CommandApplier {
     const caches = this.#caches;
     const { identity, policies, federation } = caches;
     const result = this.#applyOnce(command, bytes, term, work);
-    if (caches.identity !== identity || caches.policies !== policies || caches.federation !== federation)
-      this.#outdating.afterRules();
+    if (caches.identity !== identity || caches.policies !== policies) this.#outdating.afterRules();
+    else if (caches.federation !== federation) this.#outdating.afterFederation();
     if (caches.identity !== identity) this.#outdating.checkPins();
     return result;
   }

@@ -48,7 +48,7 @@ export interface Actor extends Person {
 
 /** What an actor has proved its identity with. It contains no secret. */
 export interface Credential {
-  /** The id of a service token, or a hash of the settings of an issuer. Empty for a certificate. */
+  /** The id of a service token, or a hash of the naming rules of an issuer. Empty for a certificate. */
   readonly id: string;
   readonly issuedMs: number;
   /** 0 if the action outlasts the credential. */

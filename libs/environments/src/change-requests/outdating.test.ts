@@ -73,6 +73,17 @@ test('feature level 5 stores no mark, and the rise of the level marks the reques
   expect(findRequest(member.tables, 1)!.outdated).toMatchObject({ obstacle: { variable: 'A' } });
 });
 
+test.each([
+  [5, ['environment-at-revision']],
+  [6, ['environment-exists', 'variable-absent', 'variable-at-revision']],
+])('at feature level %i, a template has the pins %j', (level, kinds) => {
+  const member = memberAt(level);
+  const references = [{ at: 0, environment: '', variable: 'B', isUrl: false }];
+  const write = writeOf([setOf('app', input('A', '1', { references, secret: false, hash: new Uint8Array(16) }))]);
+  expect(member.apply({ ...scheduleOf(member), write } as CommandBody)).toMatchObject({ kind: 'applied' });
+  expect(findRequest(member.tables, 1)!.pins.map(({ kind }) => kind)).toEqual(kinds);
+});
+
 test('a request whose condition fails at its submission is outdated from the start', () => {
   const member = memberAt(6);
   member.apply(scheduleOf(member, [{ kind: 'environment-exists', environment: 'later' }]));

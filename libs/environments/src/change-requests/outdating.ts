@@ -7,7 +7,7 @@ import { holdsIn } from '../writes/conditions.ts';
 import type { Obstacle } from './change-request.ts';
 import { type PinnedRequest, PinnedRequests } from './pinned-requests.ts';
 import { RequestRows, requestsAfter } from './request-rows.ts';
-import { obstacle, obstacleOfPin, obstacleOfRules, tracksRequests } from './request-status.ts';
+import { obstacle, obstacleOfHome, obstacleOfPin, obstacleOfRules, tracksRequests } from './request-status.ts';
 
 const none = new PinnedRequests();
 
@@ -53,10 +53,15 @@ export class Outdating {
     this.#store(found);
   }
 
-  /** Call it after a change of the policies or of the federation. */
+  /** Call it after a change of the policies. It includes {@link afterFederation}. */
   afterRules(): void {
     const state = { ...this.#caches, tables: this.#transaction.tables };
     this.#check(this.requests.all(), (request) => obstacleOfRules(state, request));
+  }
+
+  /** Each batch from another region changes the federation, so this computes no hash of protections. */
+  afterFederation(): void {
+    this.#check(this.requests.all(), (request) => obstacleOfHome(this.#caches.federation, request));
   }
 
   /** For new requests, and for those from before the feature level. */

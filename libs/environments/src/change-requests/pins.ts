@@ -13,15 +13,19 @@ export function namesOf({ operations, conditions }: WriteBody): string[] {
 
 /**
  * Conditions on everything that a write replaces, so that an approval refers to one change. Requests for different variables of an
- * environment do not conflict.
+ * environment do not conflict. Below feature level 6 (`isTracked`), a template pins its whole environment.
  */
-export function pinsOf(write: WriteBody, read: Read): Condition[] {
-  const hasFewVariables = write.operations.flatMap(variablesOf).length <= requestLimits.pinnedVariablesMax;
+export function pinsOf(write: WriteBody, read: Read, isTracked: boolean): Condition[] {
+  const pinnedBy = (operation: Operation): string[] => [...variablesOf(operation), ...(isTracked ? partsOf(operation) : [])];
+  const changesOnlyItsVariables = (operation: Operation): boolean =>
+    operation.kind === 'unset' ||
+    (operation.kind === 'set' && (isTracked || operation.variables.every(({ references }) => !references)));
+  const hasFewVariables = write.operations.flatMap(pinnedBy).length <= requestLimits.pinnedVariablesMax;
   const pins = [...new Set(write.operations.map(({ environment }) => environment))].flatMap((environment): Condition[] => {
     const [operations, live] = [operationsOn(write, environment), read(environment)];
     if (live === null || !hasFewVariables || !operations.every(changesOnlyItsVariables))
       return [pinOfEnvironment(environment, live)];
-    const ofVariables = [...new Set(operations.flatMap(variablesOf))].map((name) => pinOfVariable(environment, live, name));
+    const ofVariables = [...new Set(operations.flatMap(pinnedBy))].map((name) => pinOfVariable(environment, live, name));
     return [{ kind: 'environment-exists', environment }, ...ofVariables];
   });
   // A condition with a plain value stays in the row of the write.
@@ -75,8 +79,12 @@ function variablesOf(operation: Operation): readonly string[] {
   return 'variables' in operation ? operation.variables.map(({ name }) => name) : [];
 }
 
-function changesOnlyItsVariables(operation: Operation): boolean {
-  return operation.kind === 'unset' || (operation.kind === 'set' && operation.variables.every(({ references }) => !references));
+/** The variables of its own environment that the templates of a `set` contain. */
+function partsOf(operation: Operation): string[] {
+  return (operation.kind === 'set' ? operation.variables : [])
+    .flatMap(({ references = [] }) => references)
+    .filter(({ environment }) => environment === '' || environment === operation.environment)
+    .map(({ variable }) => variable);
 }
 
 function canWriteSecret(operation: Operation, secrets: ReadonlySet<string>): boolean {

@@ -138,12 +138,10 @@ export class RequestCommands {
     return 'applied';
   }
 
-  /** Stores the loss of rights before the request is due. It is final, even if the rights return. */
+  /** Stores void approvals before the request is due. The rights of its author count only when it runs. */
   #deny(state: RequestState, request: ChangeRequest, denied: readonly string[]): Outcome {
-    const outdates = denied.includes(request.author.principal) && request.outdated === undefined;
-    if (outdates) this.#rows.outdate(new Map([[request.number, obstacle('author-denied')]]));
     const valid = { ...request, ...approvalsWithout(state, request, denied) };
-    if (valid.approvals.length === request.approvals.length) return outdates ? 'applied' : 'unchanged';
+    if (valid.approvals.length === request.approvals.length) return 'unchanged';
     const isApproved = lackingApprovals(protectionsOfRequest(state, request), valid).length === 0;
     this.#rows.update(request, { ...valid, dueMs: isApproved ? request.dueMs : expireMsOf(request) });
     return 'applied';

@@ -78,10 +78,15 @@ export function obstacleOf(state: RequestState, request: ChangeRequest): Obstacl
 
 /** Whether a request has another home or other protections than at its submission. */
 export function obstacleOfRules(state: Omit<RequestState, 'nowMs'>, request: PinnedRequest): Obstacle | null {
-  const moved = movedTargetOf(state.federation, request);
-  if (moved !== undefined) return obstacle('moved', moved);
+  const moved = obstacleOfHome(state.federation, request);
+  if (moved !== null) return moved;
   const isSame = equalBytes(hashOfProtections(protectionsOfRequest(state, request)), request.protectionsHash);
   return isSame ? null : obstacle('protections-changed');
+}
+
+export function obstacleOfHome(federation: Federation | null, request: PinnedRequest): Obstacle | null {
+  const moved = movedTargetOf(federation, request);
+  return moved === undefined ? null : obstacle('moved', moved);
 }
 
 export function obstacleOfPin({ targets }: PinnedRequest, pin: Condition): Obstacle {
@@ -113,6 +118,8 @@ export function refusalOfApproval(state: RequestState, request: ChangeRequest, a
     : { code: 'not-approver', number, isAuthor: approver.principal === author.principal, isProtected: protections.length > 0 };
 }
 
-export function refusalOfOutdated(number: number, { code, environment, variable }: Obstacle): Refusal {
+export function refusalOfOutdated(number: number, found: Obstacle): Refusal {
+  // An approver can read the targets, but possibly not their parents.
+  const { code, environment, variable } = found.code === 'inherited-changed' ? obstacle(found.code) : found;
   return { code: 'request-outdated', number, obstacle: code, environment, variable };
 }

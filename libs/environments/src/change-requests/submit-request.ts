@@ -61,7 +61,10 @@ export function submitRequest(
     reason,
     targets,
     rights,
-    pins: [...pinsOf(write, read), ...(isTracked ? [...comparedPinsOf(write, read), ...inheritedPinsOf(write, read)] : [])],
+    pins: [
+      ...pinsOf(write, read, isTracked),
+      ...(isTracked ? [...comparedPinsOf(write, read), ...inheritedPinsOf(write, read)] : []),
+    ],
     protectionsHash: hashOfProtections(protections),
     federationVersion: state.federation?.version ?? 0,
     ...times,

@@ -130,7 +130,7 @@ export type RequestBody =
       readonly credential?: Credential;
     }
   | { readonly kind: 'close-request'; readonly number: number }
-  /** Executes a request that is due, or lets it fail. From feature level 6 on, `denied` takes effect before that time too. */
+  /** Executes a request that is due, or lets it fail. From feature level 6 on, `denied` voids approvals before that time too. */
   | {
       readonly kind: 'run-request';
       readonly number: number;

@@ -35,6 +35,7 @@ export function formatState(request: ChangeRequest): string {
     (principal) => !request.approvals.some((each) => each.principal === principal),
   );
   const voided = state === 'waiting' && lapsed.length > 0 ? ` The approval of ${lapsed.join(', ')} no longer counts.` : '';
+  const doubt = (state === 'waiting' || state === 'approved') && problem !== '' ? ` But ${problem}.` : '';
   const sentences: Readonly<Record<ChangeRequest['state'], string>> = {
     waiting: `needs ${formatCount(approvalsMissing, request.approvals.length === 0 ? 'approval' : 'more approval')} from ${from}${time && `, and then runs${time}`}`,
     approved: `runs${time || ' now'}`,
@@ -44,7 +45,7 @@ export function formatState(request: ChangeRequest): string {
     failed: `has failed: ${problem}`,
     unknown: 'has a state that this version does not know',
   };
-  return oneLine(`Request ${number} ${sentences[state]}.${voided}`);
+  return oneLine(`Request ${number} ${sentences[state]}.${voided}${doubt}`);
 }
 
 /** `2h`, `90m`, `45s`. */

@@ -69,15 +69,17 @@ describe('a request ends with the credential of its author', () => {
     expect(await app.stateOf(number)).toBe(ended);
   });
 
-  test('the loss of a right makes a schedule outdated, also if the right returns', async () => {
-    const number = await app.submit('eve', dev, { inMs: hourMs });
-    const { version } = await requestOf(number);
+  test.each([
+    ['runs if the right returns', true, 'APPLIED'],
+    ['fails at its time without the right', false, 'FAILED: its author no longer has the rights for the write'],
+  ])('a schedule shows that its author has lost a right, and %s', async (_what, returns, state) => {
+    const { number } = await app.approve('lea', await app.submit('eve', prod, { inMs: hourMs }));
     await edit({ kind: 'revoke', grant: grantOf('eve', 'editor', 'app/') });
     await app.work();
-    await edit({ kind: 'give', grant: grantOf('eve', 'editor', 'app/') });
-    expect(await changedAfter(version)).toMatchObject([{ state: RequestState.OUTDATED }]);
+    expect(await app.stateOf(number)).toMatch(/^APPROVED: its author has lost a right/);
+    if (returns) await edit({ kind: 'give', grant: grantOf('eve', 'developer', 'app/') });
     await app.work(hourMs);
-    expect(await app.stateOf(number)).toBe('FAILED: its author no longer has the rights for the write');
+    expect([await app.stateOf(number), await app.values('app/prod')]).toEqual([state, { POOL: returns ? '40' : '10' }]);
   });
 });
 

@@ -2,6 +2,7 @@ import { ChangeRequests, RequestState, type WriteRequestSchema } from '@env-cli/
 import type { MessageInitShape } from '@bufbuild/protobuf';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
 
+import { changeAccess, grantOf } from '../../testing/access-rules.ts';
 import { child, grant, type Operation, remove, set, unset } from '../../testing/linked-api.ts';
 import { ProtectedApi } from '../../testing/protected-api.ts';
 
@@ -28,6 +29,7 @@ const cache = set('app/prod', { CACHE: 'on' });
 const poolIs10: Conditions = [
   { environment: 'app/prod', demand: { case: 'variable', value: { name: 'POOL', demand: { case: 'value', value: '10' } } } },
 ];
+const template = set('app/prod', { URL: { template: 'db?pool=${POOL}' } });
 const withoutRetries = unset('app/prod', 'RETRIES');
 const cases: readonly (readonly [string, Operation[], Conditions, Step, Step, string])[] = [
   [
@@ -109,6 +111,14 @@ const cases: readonly (readonly [string, Operation[], Conditions, Step, Step, st
     'RETRIES in app/',
   ],
   [
+    'a part of a template',
+    [template],
+    [],
+    () => emergency(set('app/prod', { POOL: '11' })),
+    () => emergency(set('app/prod', { POOL: '10' })),
+    'POOL in app/prod has',
+  ],
+  [
     'a new parent',
     child('app/plain', 'app/other'),
     [],
@@ -154,6 +164,25 @@ test('changes of other variables, also in a parent, leave an unset valid', async
   expect(await changedAfter(version)).toEqual([]);
   await app.work(hourMs);
   expect([await app.stateOf(number), (await app.values('app/prod'))['RETRIES']]).toEqual(['APPLIED', '3']);
+});
+
+test('a template depends on the parts of its parts, and not on other variables', async () => {
+  await emergency(template);
+  const number = await app.submit('max', [set('app/prod', { FLAGS: { template: '--url ${URL}' } })]);
+  await emergency(set('app/prod', { KEY: 'rotated' }));
+  expect(await app.stateOf(number)).toBe('WAITING');
+  await emergency(set('app/prod', { POOL: '11' }));
+  expect(await app.stateOf(number)).toMatch(/^OUTDATED: URL in app\/prod has/);
+});
+
+test('neither a review nor a refused approval names a parent that the approver cannot read', async () => {
+  await changeAccess(app.api.member, [{ kind: 'give', grant: grantOf('narrow', 'developer', 'app/prod') }]);
+  await app.protect('app/', { approvers: ['lea', 'narrow'] });
+  const number = await app.submit('eve', [withoutRetries]);
+  await emergency(set('app/base', { RETRIES: '0' }));
+  const hidden = expect.stringContaining('a parent has changed');
+  expect((await app.show('narrow', number)).request!.problem).toEqual(hidden);
+  expect(await app.refused(() => app.approve('narrow', number))).toEqual(hidden);
 });
 
 test('a request that runs outdates its rival, and leaves no mark of its own', async () => {

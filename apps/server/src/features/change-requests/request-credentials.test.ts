@@ -8,9 +8,26 @@ import { requestStateOf } from './request-state.ts';
 const dayMs = 86_400_000;
 const state = { ...requestStateOf(FakeMember.alone().tables, null), nowMs: 100 * dayMs };
 
-function rulesWith(settings: string | null): AccessRules {
-  const issuers = settings === null ? [] : [{ name: 'corp', settings, madeBy: 'root', reason: '', madeAtMs: 0 }];
-  return new AccessRules(1, 'on', [], issuers);
+const first = {
+  url: 'https://corp',
+  requiredClaims: [{ claim: 'hd', values: ['a', 'b'] }],
+  subjects: ['{sub}'],
+  groupsClaim: '',
+};
+const changes = {
+  first: {},
+  routine: { keys: '{}', audiences: ['cli'], clientId: 'cli', publicClientSecret: 'new', ca: 'new' },
+  sorted: { requiredClaims: [{ claim: 'hd', values: ['b', 'a'] }] },
+  narrower: { requiredClaims: [{ claim: 'hd', values: ['a'] }] },
+  moved: { url: 'https://other' },
+  renamed: { subjects: ['{email}'] },
+  grouped: { groupsClaim: 'roles' },
+};
+
+function rulesWith(change: keyof typeof changes | null): AccessRules {
+  if (change === null) return new AccessRules(1, 'on', []);
+  const settings = JSON.stringify({ ...first, ...changes[change] });
+  return new AccessRules(1, 'on', [], [{ name: 'corp', settings, madeBy: 'root', reason: '', madeAtMs: 0 }]);
 }
 
 const cases = [
@@ -22,7 +39,12 @@ const cases = [
   ['an author outlasts a SPIFFE certificate', 'spiffe://corp/job', 'author', 7, null, false],
   ['an author outlasts the token of its issuer', 'corp:job', 'author', 1, 'first', false],
   ['an author ends with its issuer', 'corp:job', 'author', 1, null, true],
-  ['an approval ends with the settings of its issuer', 'corp:lea', 'approver', 1, 'narrower', true],
+  ['an author outlasts new keys, audiences and clients', 'corp:job', 'author', 1, 'routine', false],
+  ['an author outlasts another order of required values', 'corp:job', 'author', 1, 'sorted', false],
+  ['an approval ends with the required claims of its issuer', 'corp:lea', 'approver', 1, 'narrower', true],
+  ['an approval ends with the address of its issuer', 'corp:lea', 'approver', 1, 'moved', true],
+  ['an approval ends with the subjects of its issuer', 'corp:lea', 'approver', 1, 'renamed', true],
+  ['an approval ends with the claim for groups', 'corp:lea', 'approver', 1, 'grouped', true],
 ] as const;
 
 test.each(cases)('%s', (_what, principal, role, days, settings, isEnded) => {
@@ -33,5 +55,5 @@ test.each(cases)('%s', (_what, principal, role, days, settings, isEnded) => {
 
 test('an actor without a stored credential ends with its issuer, but not with its settings', () => {
   const actor = { principal: 'corp:lea', groups: [] };
-  expect(['other', null].map((settings) => hasEnded(state, rulesWith(settings), actor, 1))).toEqual([false, true]);
+  expect((['narrower', null] as const).map((settings) => hasEnded(state, rulesWith(settings), actor, 1))).toEqual([false, true]);
 });

@@ -1,14 +1,18 @@
 import { hash } from 'node:crypto';
 
-import { type AccessRules, listTokens, readToken, tokensOfServiceMax } from '@env-cli/access';
+import { type AccessRules, type Issuer, listTokens, readToken, tokensOfServiceMax } from '@env-cli/access';
 import { type Actor, type Credential, type RequestState, tracksRequests } from '@env-cli/environments';
+import { namingRulesOf } from '@env-cli/identity';
 
 import { isRenewedAutomatically } from '../../base/tls/client-certificates.ts';
 import type { CallContext } from '../../calls/admission/call-context.ts';
+import { settingsOf } from '../../calls/rights/issuer-messages.ts';
 
 const servicePrefix = 'service:';
 const tokenProofPrefix = 'token ';
 const issuerHashDigits = 16;
+/** The leader checks each open request every few seconds, and the settings can have 64 KiB. */
+const issuerHashes = new WeakMap<Issuer, string>();
 
 type Caller = Pick<CallContext, 'principal' | 'proof' | 'identityStartMs' | 'identityEndMs'>;
 
@@ -56,12 +60,15 @@ function kindOf(principal: string): 'service' | 'issuer' | 'certificate' {
   return principal.includes(':') && !principal.startsWith('spiffe://') ? 'issuer' : 'certificate';
 }
 
-/** A request does not keep the claims of a token, so it cannot tell whether other settings would accept them. */
+/** A request does not keep the claims of a token, so it cannot tell whether other naming rules would accept them. */
 function isOtherIssuer(present: string | null, credential: Credential | undefined): boolean {
   return present === null || (credential !== undefined && credential.id !== present);
 }
 
 function issuerHashOf({ issuers }: AccessRules, principal: string): string | null {
   const issuer = issuers.find(({ name }) => principal.startsWith(`${name}:`));
-  return issuer === undefined ? null : hash('sha256', issuer.settings).slice(0, issuerHashDigits);
+  if (issuer === undefined) return null;
+  const found = issuerHashes.get(issuer) ?? hash('sha256', namingRulesOf(settingsOf(issuer))).slice(0, issuerHashDigits);
+  issuerHashes.set(issuer, found);
+  return found;
 }

@@ -14,7 +14,7 @@ import { type ChangeRequestSchema, RequestState as WireState } from '@env-cli/wi
 
 import { problemOfObstacle } from '../../calls/errors/request-problems.ts';
 import type { CallerRights } from '../../calls/rights/caller-rights.ts';
-import { lapsedApprovalsOf } from './request-actors.ts';
+import { lapsedApprovalsOf, standingOfAuthor } from './request-actors.ts';
 import { tokenIdOf } from './request-credentials.ts';
 
 type Message = Omit<MessageInitShape<typeof ChangeRequestSchema>, '$typeName'>;
@@ -81,6 +81,9 @@ function statusOf(state: RequestState, rights: CallerRights, request: ChangeRequ
       state: lacking.length === 0 ? WireState.APPROVED : WireState.WAITING,
       approvalsMissing: Math.max(0, ...lacking.map(({ count }) => count)),
       approvers: [...approvers],
+      ...(standingOfAuthor(state, rights.rules, request) === 'denied' && {
+        problem: 'its author has lost a right for the write, and must get it again before it runs',
+      }),
     };
   }
   const closeTime = timestampFromMs(closure.timeMs);

@@ -119,7 +119,7 @@ export class RequestWorker {
     yield* left.map(taskOfRevert);
   }
 
-  /** The requests whose author or approvers have lost a right or their credential. A change of the rules starts a search at once. */
+  /** The requests with a void approval, or whose author has lost its credential. A change of the rules starts a search at once. */
   *#tasksOfLapses(state: RequestState): Generator<Task> {
     let isDone = true;
     for (const request of tracksRequests(state) ? requestsAfter(state.tables, 'open') : []) {
@@ -145,7 +145,7 @@ export class RequestWorker {
     return {
       subject: `request ${number}`,
       proposal: { ...internalProposal(body, { principal, namespace }), authorisationRevision },
-      isNews: standing === 'ended' || lapsed.length > 0 || (standing === 'denied' && request.outdated === undefined),
+      isNews: standing === 'ended' || lapsed.length > 0,
     };
   }
 

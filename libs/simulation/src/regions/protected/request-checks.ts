@@ -60,7 +60,7 @@ export function checkOutdated({ cluster, model, count }: Observed): void {
     ];
     if (obstacles.length > 0 && present.length === 0) count('cause of an outdated request undone');
     request.obstacles = [...new Set([...obstacles, ...present])];
-    if (request.obstacles.length === 0) continue;
+    if (request.obstacles.length === 0 && !request.hasMoved) continue;
     const { outdated } = findRequest(cluster.first.tables, number)!;
     demand(outdated !== undefined, 'an outdated request stays outdated', `${number} in ${cluster.name}`);
   }
@@ -109,7 +109,6 @@ function run({ cluster, model, changes, count }: Observed, { number, denied }: B
   const { write, runMs, expireMs, author } = request;
   const what = `${number} in ${cluster.name}`;
   request.approvers = request.approvers.filter(({ principal }) => !denied.includes(principal));
-  if (denied.includes(author.principal)) request.obstacles = [...request.obstacles, 'author-denied'];
   if (closure !== null) model.requests.delete(number);
   // Each rule has the code with which a request must fail if it breaks the rule.
   const rules: Readonly<Record<string, readonly [string, boolean]>> = {
@@ -119,7 +118,7 @@ function run({ cluster, model, changes, count }: Observed, { number, denied }: B
       'a request runs only under the protections of its submission',
       !request.obstacles.includes('protections-changed'),
     ],
-    'author-denied': ['a request runs only while its author has the rights', !request.obstacles.includes('author-denied')],
+    'author-denied': ['a request runs only while its author has the rights', !denied.includes(author.principal)],
   };
   if (closure?.kind !== 'applied') {
     demand(changes.length === 0, 'the command that runs a request closes it', what);
@@ -145,8 +144,10 @@ function pinnedOf({ views }: RegionModel, { operations }: WriteBody): string {
       const view = views.get(operation.environment) ?? null;
       if (view === null) return null;
       if (operation.kind === 'unset') return operation.variables.map((name) => view.own[name]);
-      const isPlain = operation.kind === 'set' && operation.variables.every(({ references }) => references === undefined);
-      return isPlain ? operation.variables.map(({ name }) => view.own[name]) : view.content;
+      if (operation.kind !== 'set') return view.content;
+      return operation.variables.map(({ name, references = [] }) =>
+        [name, ...references.map(({ variable }) => variable)].map((each) => view.own[each]),
+      );
     }),
   );
 }
