@@ -1,6 +1,7 @@
 import { beforeAll, expect, test } from '@jest/globals';
 
-import { attempt, output, submit, useApprovalCluster, valueOf } from './approval-cluster.ts';
+import { TestIssuer } from '../../libs/identity/src/testing/test-issuer.ts';
+import { attempt, file, output, submit, useApprovalCluster, valueOf } from './approval-cluster.ts';
 
 useApprovalCluster(1);
 beforeAll(() => output('root', 'protect payments/prod --approvers lea,leo --authors dev --exempt robot'));
@@ -44,7 +45,10 @@ test('a requested promotion of named variables depends only on those', async () 
     await submit("promote payments/dev payments/prod POOL_SIZE --request --reason 'more load'"),
     await submit('promote payments/dev payments/prod FRESH --request'),
   ];
+  await output('dev', 'set payments/dev --template FLAGS=pool=${POOL_SIZE}');
+  const flags = await submit('promote payments/dev payments/prod FLAGS --request');
   await output('robot', 'set payments/prod FRESH=0 OTHER=1');
+  expect(await output('lea', `request approve ${flags} --yes`)).toContain('was applied');
   expect((await attempt('dev', `request wait ${fresh}`)).exitCode).toBe(4);
   expect(await output('lea', `request approve ${pool} --yes`)).toMatch(
     /promotion of payments\/dev at revision \d+: more load[^]*was applied/,
@@ -69,6 +73,40 @@ test('redact names each request with the earlier value, and works after the comm
   }
   await output('root', 'redact payments/prod KEY --yes');
   expect((await attempt('dev', `rollback payments/prod ${revision} KEY --request`)).stderr).toContain('is redacted');
+});
+
+test('a schedule outlasts a role that is replaced in two steps, and access block names it', async () => {
+  const number = (await attempt('robot', 'set payments/dev BY_ROBOT=1 --at 2h')).stdout.trim().split(' ')[1]!;
+  await output('root', 'access revoke robot developer payments/');
+  expect(await output('lea', `request show ${number}`)).toMatch(/runs at .*\. But its author has lost a right/);
+  await output('root', 'access grant robot editor payments/');
+  expect(await output('lea', `request show ${number}`)).toMatch(/runs at [^.]*\.\n/);
+  expect(await output('root', 'access block robot')).toMatch(new RegExp(`Request ${number} of robot .* fails`));
+  expect((await attempt('lea', `request wait ${number}`)).exitCode).toBe(1);
+});
+
+test('a schedule outlasts new keys of its issuer, and the commands that fail it name it', async () => {
+  const issuer = await TestIssuer.start('https://127.0.0.1:1');
+  const create = (flags: string): Promise<string> =>
+    output('root', `issuer create corp --url ${issuer.url} --keys ${file('keys', JSON.stringify(issuer.keySet))} ${flags}`);
+  const schedule = async (): Promise<string> => {
+    const env = { ENV_CLI_TOKEN: await issuer.sign({ team: 'a' }), ENV_CLI_CERT: '', ENV_CLI_KEY: '' };
+    return await submit('set payments/dev BY_JOB=1 --at 2h', { env });
+  };
+  await create('--audience env-cli');
+  await output('root', 'access grant corp:alice editor payments/dev');
+  const first = await schedule();
+  await issuer.replaceKeys('second');
+  expect(await create('--audience env-cli --audience other')).not.toContain('Request');
+  const second = await schedule();
+  expect(await output('lea', `request show ${first}`)).toContain(`Request ${first} runs at`);
+  expect(await create('--audience env-cli --require team=a')).toMatch(
+    new RegExp(`Request ${first} .* fails.*\nRequest ${second} .* fails`),
+  );
+  for (const number of [first, second]) expect((await attempt('lea', `request wait ${number}`)).exitCode).toBe(1);
+  const third = await schedule();
+  expect(await output('root', 'issuer delete corp')).toMatch(new RegExp(`Request ${third} of corp:alice .* fails`));
+  expect((await attempt('lea', `request wait ${third}`)).exitCode).toBe(1);
 });
 
 test('access remove names the approvals and the requests that end, and another approval lets the schedule run', async () => {

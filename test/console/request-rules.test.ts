@@ -35,6 +35,7 @@ test.each([
   ['Waiting', true, { state: RequestState.WAITING, approvalsMissing: 1 }, 'from any writer'],
   ['Approved', true, { state: RequestState.APPROVED }, 'is applying it'],
   ['Scheduled', true, { state: RequestState.APPROVED, runTime: { seconds: 1n } }, 'runs at its time'],
+  ['At risk', true, { state: RequestState.APPROVED, problem: 'a right is lost' }, 'can fail: a right is lost.'],
   ['Outdated', true, { state: RequestState.OUTDATED, problem: 'A has changed' }, 'cannot run: A has changed.'],
   ['Applied', false, { state: RequestState.APPLIED, revision: 7n }, 'revision 7'],
   ['Applied', false, { state: RequestState.APPLIED }, 'changed nothing'],

@@ -22,6 +22,8 @@ export function statusOf({
   closedBy,
   revision,
 }: ChangeRequest): RequestStatus {
+  if (problem !== '' && (state === RequestState.WAITING || state === RequestState.APPROVED))
+    return { tone: 'warn', title: 'At risk', detail: `It can fail: ${problem}.` };
   switch (state) {
     case RequestState.WAITING: {
       const from = approvers.length === 0 ? 'any writer, also the author' : approvers.join(', ');

@@ -1,5 +1,5 @@
 import type { Client, IssuerDefinition, RequiredClaim, TokenTest } from '@env-cli/client';
-import { groupsProblem, type IssuerPresetName, issuerPresets, signingAlgorithms } from '@env-cli/identity';
+import { groupsProblem, type IssuerPresetName, issuerPresets, namingRulesOf, signingAlgorithms } from '@env-cli/identity';
 
 import { CliError, exitCodes, refusedError, usageError } from '../../errors/cli-error.ts';
 import { inputLimits, readFileWithin, readInput } from '../../formats/bounded-input.ts';
@@ -62,7 +62,7 @@ export async function create(invocation: Invocation, name: string, flags: Issuer
   const { reason = '' } = flags;
   invocation.attempt = { fields: { ...fields, name: `'${name}'` } };
   const { consequences, changed } = await withClient(invocation, async (client) => ({
-    consequences: await consequencesOfChange(client, name),
+    consequences: (await changesNames(client, issuer)) ? await consequencesOfChange(client, name) : [],
     changed: await client.identities.setIssuer(issuer, { reason }),
   }));
   if (!(await printAsData(invocation, { changed }))) {
@@ -78,7 +78,12 @@ export async function create(invocation: Invocation, name: string, flags: Issuer
   await noteIfCertificateRequired(invocation);
 }
 
-/** A request ends with the settings of the issuer that have accepted its author or its approver. */
+async function changesNames({ identities }: Client, issuer: IssuerDefinition): Promise<boolean> {
+  const before = (await identities.issuers()).issuers.find(({ name }) => name === issuer.name);
+  return before !== undefined && namingRulesOf(before) !== namingRulesOf(issuer);
+}
+
+/** A request ends with the naming rules of the issuer that have accepted its author or its approver. */
 async function consequencesOfChange(client: Client, name: string): Promise<string[]> {
   const pending = { ...(await pendingChangesOf(client)), temporaryValues: [] };
   return consequencesFor(pending, { isPrincipal: (principal) => principal.startsWith(`${name}:`) });
