@@ -89,6 +89,7 @@ export function protectionJourneys(stage: Stage): void {
   test('an emergency write needs a reason, raises the alarm, and is offered only to those who may make it', async () => {
     const { environments, protections } = stage.admin;
     const { revision } = await environments.create('night/prod', { variables: { POOL: '8', TIMEOUT: '5s' } });
+    await environments.create('night/stage', { variables: { LATER: '1' } });
     await protections.put([{ scope: 'night/', approvers: [lea], emergency: [leo] }]);
     await stage.admin.access.change([
       { give: { subject: leo, role: 'developer', namespace: 'default', environments: 'night/' } },
@@ -100,6 +101,8 @@ export function protectionJourneys(stage: Stage): void {
 
     const visitor = await stage.person('/environments/night/prod', leo);
     await visitor.edit('POOL', '64');
+    await visitor.visit('/environments/night/stage');
+    await visitor.edit('LATER', '2');
     await visitor.tick('Emergency write');
     await visitor.button('Enter a reason to save').waitFor();
     await visitor.fill('Reason', 'The pool is exhausted');
@@ -107,13 +110,12 @@ export function protectionJourneys(stage: Stage): void {
     expect(await maintainer.page.getByRole('checkbox', { name: 'Emergency write' }).count()).toBe(0);
     await maintainer.visit('/environments/night/prod?tab=access');
     expect(await maintainer.button('Remove the protection of night/').getAttribute('aria-disabled')).toBe('true');
-    await visitor.push('Write without approval');
+    await visitor.push('Save only this: night/prod');
     await visitor.sees('has raised an alarm');
     expect([await stage.stored('night/prod'), await takeAlarms()]).toMatchObject([{ POOL: '64' }, ['emergency-write']]);
     // The choice covers one write.
-    await visitor.edit('POOL', '65');
     await visitor.button('Request approval').waitFor();
-    await visitor.push('Discard the change of POOL');
+    await visitor.push('Discard the change of LATER');
 
     const admin = await stage.person('/environments/night/prod?tab=history');
     await admin.sees('emergency: The pool is exhausted');

@@ -54,6 +54,8 @@ export function ReviewPanel(): ReactNode {
       const saved = environments.map(({ name }) => name);
       const { isRequest, isEmergency } = approvalOf(saved);
       await save(environments, { reason, freezes: preview.freezes && isPreviewed(saved), isRequest, isEmergency });
+      // The choice covers one write, also if further changes stay.
+      if (isEmergency) approval.endEmergency();
     },
   });
   const [isEmpty, { isError, reset }] = [changes.length === 0, write];
