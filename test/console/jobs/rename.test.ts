@@ -81,10 +81,12 @@ describeWhere('the rename of a variable in the console', chromiumMissing, () => 
     const visitor = await stage.person('/environments/app/base');
     await review(visitor, 'HOST', 'DB_HOST');
     await visitor.sees('These replace HOST by DB_HOST at their targets: the mirror files');
-    await visitor.sees('The schema app has a rule for HOST');
+    await visitor.sees('The schema app has a rule for HOST, which will not apply to DB_HOST');
     await visitor.push('Request approval');
     await visitor.sees(/^Submitted request/);
     expect(await stage.defined('app/prod')).toEqual({ HOST: 'prod' });
+    const [schema] = (await stage.admin.schemas.list({ name: 'app' }).pages().next()).value!.items;
+    expect(schema!.variables).toEqual({ HOST: { local: true } });
     await stage.approve('jobs');
     expect(await Promise.all(['app/base', 'app/prod', 'jobs'].map((name) => stage.defined(name)))).toEqual([
       { DB_HOST: 'base', URL: 'template:db://${DB_HOST}' },
@@ -144,6 +146,15 @@ describeWhere('the rename of a variable in the console', chromiumMissing, () => 
     await visitor.push('Rename');
     await visitor.page.getByRole('dialog').waitFor({ state: 'detached' });
     expect([await stage.stored('ruled/prod'), await rules()]).toEqual([{ DB_LOGIN: 'prod' }, { DB_LOGIN: before['DB_USER'] }]);
+
+    // The way back meets the optional copy.
+    const variables = { DB_LOGIN: { required: true }, DB_USER: {} };
+    await schemas.put({ name: 'ruled', scope: 'ruled/', variables });
+    await visitor.row('DB_USER').waitFor({ state: 'detached' });
+    await review(visitor, 'DB_LOGIN', 'DB_USER');
+    await visitor.push('Rename');
+    await visitor.sees('Renamed DB_LOGIN to DB_USER.');
+    expect(await rules()).toEqual({ DB_LOGIN: {}, DB_USER: { required: true } });
   });
 
   test('a temporary value and a pending change prevent a rename', async () => {

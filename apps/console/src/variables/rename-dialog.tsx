@@ -42,7 +42,9 @@ export function RenameDialog({
   const plan = prepared?.input === input ? prepared : null;
   const preview = usePreview(plan?.key ?? 'rename', plan && (() => plan.write));
   const { isRequest, isEmergency, action, reasonField } = useApproval(plan?.written ?? roots)();
-  const [wantsRules, setWantsRules] = useState(true);
+  const [choice, setWantsRules] = useState<boolean>();
+  // A schema changes at once, and a request can be rejected.
+  const wantsRules = choice ?? !isRequest;
   const schemas = plan?.schemas ?? [];
   const foreign = schemas.filter(({ policy }) => missingFor(missing, policy.scope) !== null);
   const renamed = wantsRules ? schemas.filter((each) => !foreign.includes(each)) : [];

@@ -28,13 +28,15 @@ export function ruledSchemas(policies: readonly Policy[], from: string, renamed:
   );
 }
 
-/** A rule that the new name already has stays. While the old name is in use, it keeps its rule, but is no longer required. */
+/** A rule that the new name already has stays, but becomes required if the old one is. While the old name is in use, it keeps its rule, but is no longer required. */
 function withNewName(policy: Policy, { from, to }: Rename, keepsOld: boolean): Policy {
   const schema = policy.kind.value!;
   const hasNew = schema.variables.some(({ name }) => name === to);
-  const variables = schema.variables.flatMap((rule) =>
-    rule.name === from ? [...(hasNew ? [] : [{ ...rule, name: to }]), ...(keepsOld ? [{ ...rule, required: false }] : [])] : rule,
-  );
+  const isRequired = schema.variables.some(({ name, required }) => [from, to].includes(name) && required);
+  const variables = schema.variables.flatMap((rule) => {
+    if (rule.name !== from) return rule.name === to ? { ...rule, required: isRequired } : rule;
+    return [...(hasNew ? [] : [{ ...rule, name: to }]), ...(keepsOld ? [{ ...rule, required: false }] : [])];
+  });
   return { ...policy, kind: { case: 'schema', value: { ...schema, variables } } };
 }
 
