@@ -1,11 +1,21 @@
+import { type DescMessage, fromBinary, type MessageShape, toBinary } from '@bufbuild/protobuf';
 import { until } from '@env-cli/support/testing';
+import { ChangeRequestsShowResponseSchema, PreviewResponseSchema } from '@env-cli/wire/messages';
 import { expect, test } from '@jest/globals';
+import type { Route } from 'playwright-core';
 
 import { person } from '../http/login-cluster.ts';
 import type { Stage } from './stage.ts';
 
 const dev = 'corp:dev@example.com';
 const secret = (value: string) => ({ value: `${value}-not-real`, secret: true });
+
+/** Responds like an earlier member, which leaves these fields empty. */
+async function withoutFields<Schema extends DescMessage>(route: Route, schema: Schema, empty: object): Promise<void> {
+  const response = await route.fetch({ headers: await route.request().allHeaders() });
+  const message: MessageShape<Schema> = { ...fromBinary(schema, await response.body()), ...empty };
+  await route.fulfill({ contentType: 'application/proto', body: Buffer.from(toBinary(schema, message)) });
+}
 
 export function reviewJourneys(stage: Stage): void {
   const lastRequest = async (scope: string): Promise<number> =>
@@ -55,6 +65,8 @@ export function reviewJourneys(stage: Stage): void {
       if (moment === 'before') await failLists();
       else await page.route('**/Write', (route) => failLists().then(() => route.continue()));
       await visitor.save();
+      // The notes of the previous save stay until this one begins.
+      await visitor.sees('Saved unread/dev');
       await visitor.sees('Not checked, because the temporary values of unread/dev could not be read');
       await visitor.sees('Run env-cli request list unread/dev');
       expect(await stage.stored('unread/dev')).toMatchObject({ POOL: moment });
@@ -62,7 +74,7 @@ export function reviewJourneys(stage: Stage): void {
     }
   });
 
-  test('a moved environment leads to its new name, and only a deleted one can be restored from the list', async () => {
+  test('a move says what an earlier member does not check, the old name leads to the new one, and only a deleted one can be restored from the list', async () => {
     const { environments } = stage.admin;
     for (const name of ['gone/old', 'gone/test']) await environments.create(name, { variables: { POOL: '8' } });
     await environments.delete('gone/test');
@@ -70,7 +82,9 @@ export function reviewJourneys(stage: Stage): void {
     await visitor.push('More actions');
     await visitor.page.getByRole('menuitem', { name: 'Rename or move' }).click();
     await visitor.fill('New name', 'kept/new');
+    await visitor.page.route('**/Preview', (route) => withoutFields(route, PreviewResponseSchema, { consequences: undefined }));
     await visitor.push('Review');
+    await visitor.sees('To list them, run env-cli move gone/old kept/new --dry-run');
     await visitor.push('Move');
     await visitor.sees('gone/old is now kept/new.');
     await visitor.visit('/environments/gone/?tab=recently deleted');
@@ -105,6 +119,7 @@ export function reviewJourneys(stage: Stage): void {
     await protections.put([{ scope: 'app/live', ...rule }]);
     await author.push('Retry');
     await author.sees('the mirror files');
+    expect(await author.page.getByText('Not checked').count()).toBe(0);
     await author.inspect('move-dialog');
     await author.push('Request approval');
     await author.sees(/^Submitted request/);
@@ -158,7 +173,7 @@ export function reviewJourneys(stage: Stage): void {
     const editor = await stage.holder('editor', 'redo/prod');
     await editor.visit(`/requests/${number}`);
     await editor.push('Edit and submit again');
-    await editor.sees('you can read for: KEY in redo/prod.');
+    await editor.sees('The pending changes lack: KEY in redo/prod.');
     await editor.press('Escape');
     await editor.sees('3 pending changes');
     expect([await editor.revealingCalls(), await editor.page.getByText('Closes request').count()]).toEqual([[], 0]);
@@ -178,9 +193,54 @@ export function reviewJourneys(stage: Stage): void {
     expect((await environments.get('redo/prod')).environment.variables[1]).toMatchObject({ comment: 'per host' });
   });
 
+  test('a second submission repeats no stale rename, and names what it cannot repeat', async () => {
+    const { environments, protections, requests } = stage.admin;
+    await environments.create('again/prod', { variables: { FROM: secret('old'), MARK: secret('mark'), POOL: '8' } });
+    await environments.create('again/dev', { variables: { POOL: '9', SKIPPED: '1' } });
+    await protections.put([
+      { scope: 'again/prod', approvers: [dev, 'corp:other@example.com'], authors: [person], exempt: ['alice'] },
+    ]);
+    const visitor = await stage.person('/environments/again/');
+    await visitor.push('Promote');
+    await visitor.push('Chosen variables');
+    await visitor.tick('POOL');
+    await visitor.push('Request approval');
+    await visitor.sees(/^Submitted request/);
+    const promotion = await lastRequest('again/');
+    const submit = async (operations: Parameters<typeof environments.write>[0]['operations'], reason = '') =>
+      (await environments.write({ operations }, { request: true, reason })).request!.number;
+    const environment = 'again/prod';
+    const rename = await submit(
+      [
+        { kind: 'unset', environment, names: ['FROM'] },
+        { kind: 'set', environment, variables: { TO: secret('old') } },
+      ],
+      'renamed from FROM',
+    );
+    const unmark = await submit([{ kind: 'set', environment, variables: { MARK: { value: 'open', secret: false } } }]);
+    await environments.set(environment, { FROM: secret('rotated'), MARK: secret('rotated') });
+    // A promotion of chosen variables depends only on these.
+    expect((await requests.show(promotion)).request).toMatchObject({ state: 'waiting', targets: [{ variables: ['POOL'] }] });
+
+    await visitor.visit(`/requests/${rename}`);
+    await visitor.sees('It cannot run');
+    expect(await visitor.button('Edit and submit again').getAttribute('aria-disabled')).toBe('true');
+    await visitor.visit(`/requests/${unmark}`);
+    await visitor.sees('MARK in again/prod has changed');
+    let isEarlier = true;
+    await visitor.page.route('**/Show', (route) =>
+      isEarlier ? withoutFields(route, ChangeRequestsShowResponseSchema, { stored: [] }) : route.continue(),
+    );
+    await visitor.push('Edit and submit again');
+    await visitor.sees('This member is too old');
+    isEarlier = false;
+    await visitor.push('Edit and submit again');
+    await visitor.sees('lack: the removal of the secret mark of MARK in again/prod.');
+  });
+
   test('the review names an approval that has become void, and the author can edit a request that still waits', async () => {
     const { access, environments, protections } = stage.admin;
-    await environments.create('void/prod', { variables: { HOST: 'a', URL: { template: 'db://${HOST}' } } });
+    await environments.create('void/prod', { variables: { HOST: 'a', URL: { template: 'db://${HOST}', secret: true } } });
     const grant = { subject: dev, role: 'developer', namespace: 'default', environments: 'void/' } as const;
     await access.change([{ give: grant }]);
     await protections.put([{ scope: 'void/', approvals: 2, approvers: [dev, 'corp:other@example.com'], authors: [person] }]);

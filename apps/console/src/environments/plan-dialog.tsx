@@ -48,6 +48,8 @@ interface PlanDialogProps {
   readonly review: 'at once' | 'first' | 'if needed';
   /** Whether a protection does not apply to this write. */
   readonly isExempt?: boolean;
+  /** Stands in for the notes of the preview, which an earlier member lacks. */
+  readonly unchecked?: string;
   /** Not called for a request. */
   readonly onWritten: () => void;
   readonly children?: ReactNode;
@@ -62,6 +64,7 @@ export function PlanDialog({
   review,
   action,
   isExempt,
+  unchecked,
   onWritten,
   children,
   ...dialog
@@ -141,6 +144,7 @@ export function PlanDialog({
         </Callout>
       )}
       <Warnings of={data?.notes} />
+      {unchecked && data && obstacleOf(preview) === null && !preview.result?.consequences && <Warnings of={[unchecked]} />}
       {shown !== undefined && preview.result && (
         <div className="change">
           {own ? <DifferenceList differences={own} /> : <p className="change-head muted">Nothing changes.</p>}

@@ -31,7 +31,11 @@ export function RequestActions({ review }: { readonly review: ChangeRequestsShow
       if (lacking.length === 0) return;
       openDialog(
         <Dialog title="Make these changes again">
-          <p>The request has no value that you can read for: {lacking.join(', ')}.</p>
+          <p>The pending changes lack: {lacking.join(', ')}.</p>
+          <p>
+            A secret needs the right reveal, and a change of only a mark, a type or a comment has no value to repeat. The request
+            stays open.
+          </p>
         </Dialog>,
       );
     },
