@@ -27,6 +27,7 @@ import { type EnvironmentObject, environments } from './environment-object.ts';
 import type { Installation } from './installation.ts';
 import { declarationFindingOf } from './obstacle.ts';
 import { withOwnVersion } from './own-version.ts';
+import { refuseLosses } from './secret-losses.ts';
 
 interface Declaring {
   readonly kube: Kube;
@@ -150,6 +151,7 @@ async function withEqualSecrets(
 /** Returns the revision of the write. */
 async function write({ kube, actor, object }: Declaring, plan: DeclarationWrite, before: Environment | null): Promise<number> {
   const { metadata } = object;
+  refuseLosses(plan.set, before);
   // A second leader can have written a newer generation before this process read the environment.
   if ((await kube.get(environments, metadata))?.metadata.resourceVersion !== metadata.resourceVersion)
     throw new KubeError(`declaration of ${keyOf(metadata)}`, 409, { reason: 'Conflict' });
