@@ -136,7 +136,7 @@ export const clusterReasons = {
     code: 'FAILED_PRECONDITION',
     remedy: 'never',
     meaning: 'The environment is protected, and changes only by an approved request.',
-    next: 'Submit the write as a change request, or ask an administrator to add this client to --exempt of `env-cli protect`. A service needs a certificate for that: `env-cli certs user NAME`.',
+    next: 'Submit the write as a change request, or ask an administrator to add the certificate of this client (`env-cli certs user NAME`) to --exempt of `env-cli protect`.',
   },
   SOURCE_UNPROTECTED: {
     code: 'FAILED_PRECONDITION',
@@ -148,7 +148,7 @@ export const clusterReasons = {
     code: 'FAILED_PRECONDITION',
     remedy: 'never',
     meaning: 'A new protection would cover a dependent whose source needs fewer approvals, or a move would end a protection.',
-    next: 'Protect both in one call, or remove the link. Before a move, protect the new name.',
+    next: 'Protect both in one call or remove the link; before a move, protect the new name.',
   },
   PROTECTION_NEEDS_TLS: {
     code: 'FAILED_PRECONDITION',
