@@ -136,7 +136,7 @@ export const clusterReasons = {
     code: 'FAILED_PRECONDITION',
     remedy: 'never',
     meaning: 'The environment is protected, and changes only by an approved request.',
-    next: 'Submit the write as a change request, or ask an administrator to add the certificate of this client (`env-cli certs user NAME`) to --exempt of `env-cli protect`.',
+    next: 'Submit the write as a change request, or ask an administrator to add this client to --exempt of `env-cli protect`, for which a service needs a certificate from `env-cli certs user NAME`.',
   },
   SOURCE_UNPROTECTED: {
     code: 'FAILED_PRECONDITION',
