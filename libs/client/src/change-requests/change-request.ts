@@ -10,7 +10,7 @@ import { numberOf } from '../encoding/numbers.ts';
 /**
  * - `waiting`: open, and needs further approvals.
  * - `approved`: open, and runs at once or at its `runTime`.
- * - `outdated`: open, but its variables, its protections, its home or the rights of its author have changed. It can never run.
+ * - `outdated`: open, but its variables, its protections or its home have changed. It can never run.
  * - `applied`, `closed`, `failed`: its write was executed, a person has closed it, or its write was refused, its time has passed
  *   or the credential of its author has ended.
  * - `unknown`: a state that this client does not know.
