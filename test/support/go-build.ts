@@ -54,7 +54,7 @@ export async function buildGo<Name extends string>(
   }
 }
 
-function sourceHash(source: string): string {
+export function sourceHash(source: string): string {
   const hash = createHash('sha256');
   for (const entry of readdirSync(source, { recursive: true, withFileTypes: true }).filter((found) => found.isFile())) {
     const path = join(entry.parentPath, entry.name);
