@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"math/rand/v2"
 	"net/url"
 	"regexp"
 )
@@ -23,6 +24,9 @@ func New(config Config) (*Client, error) {
 		return nil, problem
 	}
 	m := &members{transport: newTransport(config)}
+	if config.RandomStart {
+		m.preferred.Store(rand.Int64N(int64(len(config.Addresses))))
+	}
 	return &Client{func() *members { return m }}, nil
 }
 
@@ -65,7 +69,7 @@ func (c *Client) Call(ctx context.Context, method string, in, out any) error {
 	if bytes.Contains(body, []byte(secretPlaceholder)) {
 		return errorf("INVALID_FIELD", "the request has the placeholder of a Secret in place of its value. Pass string(secret)")
 	}
-	result, problem := c.members().retry(ctx, request{target: "/envcli.v1." + method, body: body})
+	result, problem := c.members().retry(ctx, request{target: "/envcli.v1." + method, body: body, isCall: true})
 	if problem != nil {
 		return problem
 	}

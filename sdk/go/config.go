@@ -43,6 +43,13 @@ type Config struct {
 
 	// Timeout limits a call with all of its attempts. It defaults to 10 seconds.
 	Timeout time.Duration
+	// AttemptTimeout limits the first attempt of a load at each address, and doubles while attempts are too slow.
+	// Its default and its maximum is Timeout, divided by the number of addresses up to 3.
+	AttemptTimeout time.Duration
+	// RandomStart begins at a random address in place of the first one, so that many processes spread over the members.
+	RandomStart bool
+	// OnRetry gets the error before a load or a call tries all addresses again.
+	OnRetry func(error)
 }
 
 // Secret is a string that fmt, slog and encoding/json do not show.
@@ -76,7 +83,7 @@ func (c *Config) complete() *Error {
 	}
 	c.Namespace = cmp.Or(c.Namespace, os.Getenv("ENV_CLI_NAMESPACE"), "default")
 	c.CAFile = cmp.Or(c.CAFile, os.Getenv("ENV_CLI_CA"))
-	if c.Timeout = cmp.Or(c.Timeout, timeoutDefault); c.Timeout < 0 {
+	if c.Timeout = cmp.Or(c.Timeout, timeoutDefault); c.Timeout < 0 || c.AttemptTimeout < 0 {
 		return errorf("INVALID_FIELD", "the timeout must be positive")
 	}
 	for i, address := range c.Addresses {

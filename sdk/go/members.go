@@ -77,11 +77,13 @@ func (m *members) round(ctx context.Context, r request) (*response, *Error) {
 func (m *members) retry(ctx context.Context, r request) (*response, *Error) {
 	limited, cancel := context.WithTimeout(ctx, m.config.Timeout)
 	defer cancel()
-	if deadline, _ := limited.Deadline(); r.body != nil {
+	if deadline, _ := limited.Deadline(); r.isCall {
 		r.latestStart = deadline.Add(-time.Until(deadline) / 4)
 	}
+	r.attemptTime = min(m.config.AttemptTimeout, m.attemptTime)
 	var last *Error
 	for failures := 0; last == nil || r.hasTime(limited); failures++ {
+		began := time.Now()
 		result, problem := m.round(limited, r)
 		if problem == nil {
 			return result, nil
@@ -93,6 +95,13 @@ func (m *members) retry(ctx context.Context, r request) (*response, *Error) {
 		// A round that the timeout has interrupted explains less than the one before it.
 		if last == nil || limited.Err() == nil {
 			last = problem
+		}
+		if m.config.OnRetry != nil && limited.Err() == nil {
+			m.config.OnRetry(problem)
+		}
+		// An overloaded cluster would never complete an attempt if all of them were equally short.
+		if time.Since(began) >= r.attemptTime {
+			r.attemptTime = min(2*r.attemptTime, m.attemptTime)
 		}
 		retryBackoff.pause(limited, failures)
 	}

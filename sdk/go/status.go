@@ -2,7 +2,6 @@ package envcli
 
 import (
 	"net/http"
-	"strconv"
 	"time"
 )
 
@@ -54,8 +53,7 @@ func (s snapshot) confirmed(r *response, now time.Time) (snapshot, *Error) {
 		}
 		s.values, s.etag = values, r.header.Get("ETag")
 	}
-	ageSeconds, _ := strconv.Atoi(r.header.Get("Age"))
-	s.status = Status{State: Following, Age: time.Duration(ageSeconds) * time.Second, Address: r.address}
+	s.status = Status{State: Following, Age: r.age(), Address: r.address}
 	s.confirmedAt, s.rejectedAt = now, time.Time{}
 	return s, nil
 }

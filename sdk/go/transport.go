@@ -2,6 +2,7 @@ package envcli
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -10,6 +11,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptrace"
+	"strconv"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -22,12 +24,15 @@ const (
 	idleConnectionsMax = 100
 )
 
-// A request is a call if it has a body, and otherwise a read of values.
 type request struct {
 	target string
 	body   []byte
+	// A call can change the state. All other requests are reads, which are repeated after any outage.
+	isCall bool
 	etag   string
 	wait   time.Duration
+	// Limits one attempt of a read, without its wait. 0 for the share of the timeout that each address has.
+	attemptTime time.Duration
 	// A later attempt of a call could time out, which would turn a refusal into an unknown outcome.
 	latestStart time.Time
 }
@@ -41,6 +46,11 @@ type response struct {
 	status  int
 	header  http.Header
 	body    []byte
+}
+
+func (r *response) age() time.Duration {
+	seconds, _ := strconv.Atoi(r.header.Get("Age"))
+	return time.Duration(seconds) * time.Second
 }
 
 // A transport sends single requests. It follows no redirect and uses no proxy.
@@ -97,12 +107,14 @@ func (t *transport) send(ctx context.Context, address string, r request) (*respo
 func (t *transport) exchange(ctx context.Context, address string, r request, credential string) (*response, *Error) {
 	var mayBeExecuted atomic.Bool
 	method, via, url := http.MethodPost, t.calls, address+r.target
-	if r.body != nil {
+	if r.isCall {
 		ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { mayBeExecuted.Store(true) }})
 	} else {
-		method, via, url = http.MethodGet, t.reads, fmt.Sprintf("%s&wait=%d", url, r.wait/time.Second)
+		if via = t.reads; r.body == nil {
+			method, url = http.MethodGet, fmt.Sprintf("%s&wait=%d", url, r.wait/time.Second)
+		}
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, r.wait+t.attemptTime)
+		ctx, cancel = context.WithTimeout(ctx, r.wait+cmp.Or(r.attemptTime, t.attemptTime))
 		defer cancel()
 	}
 	sent, err := http.NewRequestWithContext(ctx, method, url, bytes.NewReader(r.body))
@@ -110,7 +122,7 @@ func (t *transport) exchange(ctx context.Context, address string, r request, cre
 		return nil, errorf("INVALID_FIELD", "%s must have the form https://HOST:PORT", address)
 	}
 	sent.Header = t.headers(r, credential)
-	if deadline, isSet := ctx.Deadline(); isSet && r.body != nil {
+	if deadline, isSet := ctx.Deadline(); isSet && r.isCall {
 		// The member ends a call first, because only it knows whether the call was executed.
 		sent.Header.Set("Connect-Timeout-Ms", fmt.Sprint(max(1, time.Until(deadline).Milliseconds()*9/10)))
 	}
@@ -130,7 +142,7 @@ func (t *transport) exchange(ctx context.Context, address string, r request, cre
 	if result.status == http.StatusOK || (result.status == http.StatusNotModified && r.etag != "") {
 		return result, nil
 	}
-	return nil, refusalOf(result, r.body != nil)
+	return nil, refusalOf(result, r.isCall)
 }
 
 func (t *transport) headers(r request, credential string) http.Header {

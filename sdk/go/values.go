@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"time"
 )
 
 // Values is one immutable state of an environment. Printing or logging it shows no value.
@@ -15,6 +16,7 @@ type Values struct {
 	content  func() map[string]string
 	revision int64
 	frozen   bool
+	age      time.Duration
 }
 
 func valuesOf(r *response) (Values, *Error) {
@@ -23,7 +25,7 @@ func valuesOf(r *response) (Values, *Error) {
 		return Values{}, malformed(r)
 	}
 	revision, _ := strconv.ParseInt(r.header.Get("X-Env-Cli-Revision"), 10, 64)
-	return Values{func() map[string]string { return content }, revision, r.header.Get("X-Env-Cli-Frozen") == "true"}, nil
+	return Values{func() map[string]string { return content }, revision, r.header.Get("X-Env-Cli-Frozen") == "true", r.age()}, nil
 }
 
 func (v Values) all() map[string]string {
@@ -53,6 +55,9 @@ func (v Values) Revision() int64 { return v.revision }
 
 // Frozen reports whether the environment does not follow its sources, so that inherited values and templates can be outdated.
 func (v Values) Frozen() bool { return v.frozen }
+
+// Age returns how old the values were when they arrived. It is 0 unless an agent or a copy gets no updates.
+func (v Values) Age() time.Duration { return v.age }
 
 // warnIfFrozen does not quote the name, because a valid one has no special characters of a shell.
 func (v Values) warnIfFrozen(name string) {
