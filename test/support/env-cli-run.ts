@@ -9,6 +9,8 @@ import { cachedToolAsync } from './tool-cache.ts';
 
 export const buildScript = 'tools/packages/build-env-cli-run.sh';
 export const releasePlatforms = ['linux-arm64', 'linux-armv7', 'linux-x64', 'macos-arm64', 'macos-x64'] as const;
+/** The size that the program may add to an image. */
+export const programBytesMax = 8_000_000;
 
 /**
  * Returns the path of `env-cli-run` as a release contains it, by default for this machine. Needs Go.
