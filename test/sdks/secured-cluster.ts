@@ -23,12 +23,13 @@ export class SecuredCluster {
     this.directory = resolve(directory);
   }
 
-  async start(): Promise<void> {
+  async start(program = bundledMember): Promise<void> {
     await execute(process.execPath, [cliProgram, 'certs', 'create', join(this.directory, 'certs'), '--user', 'alice']);
     const ports = await freePorts(3);
     this.origins = ports.map((port) => `https://127.0.0.1:${port}`);
     this.members = await LocalCluster.start({
       directory: this.directory,
+      program: () => program,
       // The SDKs must not rely on the default consistency.
       flags: [`--tls-ca=${this.pem('ca')}`, '--client-certificates=optional', '--consistency-level=eventual'],
       memberFlags: (id) => [

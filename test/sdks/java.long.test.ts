@@ -1,0 +1,172 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+
+import { expect, test } from '@jest/globals';
+
+import { serverOf } from '../compat/packed-build.ts';
+import { describeWhere } from '../support/capability.ts';
+import { bundledMember } from '../support/cluster.ts';
+import { javaMissing, page } from './java/build.ts';
+import { Example, testMsMax } from './java/example.ts';
+import { testJourney } from './java/journey.ts';
+import { startLosingRelay } from './java/losing-relay.ts';
+
+describeWhere('the Java example with members of 0.5.0', javaMissing, () =>
+  testJourney(new Example(() => serverOf('level-5-5b21c1f'))),
+);
+
+describeWhere('the Java example with faults', javaMissing, () => {
+  const example = new Example(() => bundledMember);
+  const followerId = async (): Promise<number> => ((await example.leaderId()) % 3) + 1;
+
+  /** A token with the rights of the page, in its own file. */
+  async function ownToken(): Promise<{ id: string; env: { ENV_CLI_TOKEN_FILE: string } }> {
+    const { id, token } = await example.cluster.admin.identities.createToken('shop');
+    writeFileSync(join(example.cluster.directory, 'own.token'), token);
+    return { id, env: { ENV_CLI_TOKEN_FILE: 'own.token' } };
+  }
+
+  test(
+    'the follower leaves a silent member, and stays at an idle one that sends progress',
+    async () => {
+      const { members, admin } = example.cluster;
+      const [leaderId, silentId] = [await example.leaderId(), await followerId()];
+      const idle = await example.follow(leaderId);
+      const run = await example.follow(silentId);
+      members.signal(silentId, 'SIGSTOP');
+      try {
+        await run.prints('the member has sent nothing for 30 s');
+      } finally {
+        members.signal(silentId, 'SIGCONT');
+      }
+      await admin.environments.set('shop/prod', { LEVEL: 'last' });
+      for (const each of [run, idle]) await each.prints('LEVEL=last\n');
+      expect(run.levels).toEqual(['read', 'watched', 'last']);
+      expect(idle.log).not.toContain('has sent nothing');
+    },
+    testMsMax,
+  );
+
+  test(
+    'the follower leaves a member that has lost its leader, and outlasts the outage',
+    async () => {
+      const memberId = await followerId();
+      const run = await example.follow(memberId);
+      await example.cluster.kill(...[1, 2, 3].filter((id) => id !== memberId));
+      await run.prints(`a failure at ${example.cluster.members.member(memberId).apiAddress}: UNAVAILABLE`);
+      await example.cluster.startStopped();
+      await example.setLevel('last');
+      await run.prints('LEVEL=last\n');
+      expect(run.levels).toEqual(['read', 'watched', 'last']);
+    },
+    testMsMax,
+  );
+
+  test(
+    'the follower reads the newest values if the changes that it missed are compacted',
+    async () => {
+      const { cluster } = example;
+      const memberId = await followerId();
+      const run = await example.follow(memberId);
+      run.process.kill('SIGSTOP');
+      await cluster.kill(memberId);
+      for (const level of ['missed', 'also missed', 'newest']) await example.setLevel(level);
+      const { header } = await cluster.admin.environments.get('shop/prod', { consistency: 'strong' });
+      await cluster.admin.cluster.compact(header.revision);
+      run.process.kill('SIGCONT');
+      await run.prints('LEVEL=newest\n');
+      await example.setLevel('last');
+      await run.prints('LEVEL=last\n');
+      expect(run.levels).toEqual(['read', 'watched', 'newest', 'last']);
+      expect(run.log).toContain('COMPACTED');
+    },
+    testMsMax,
+  );
+
+  test(
+    'the follower continues with a replaced token, and ends when that token is deleted too',
+    async () => {
+      const { identities } = example.cluster.admin;
+      const first = await ownToken();
+      const run = await example.follow(1, first.env);
+      const second = await ownToken();
+      await identities.deleteToken(first.id);
+      await example.setLevel('last');
+      await run.prints('LEVEL=last\n');
+      await identities.deleteToken(second.id);
+      expect(await run.result()).toMatchObject({ code: 1, log: expect.stringMatching(/\nTOKEN_REJECTED: .*\n$/) });
+    },
+    testMsMax,
+  );
+
+  test(
+    'the follower drops a deleted variable, and ends when the environment is deleted',
+    async () => {
+      const { environments } = example.cluster.admin;
+      const run = await example.follow(1);
+      await environments.unset('shop/prod', ['KEY']);
+      await run.prints(': LEVEL=watched\n');
+      await environments.delete('shop/prod');
+      expect(await run.result()).toMatchObject({ code: 1, log: expect.stringMatching(/^ENVIRONMENT_NOT_FOUND: /m) });
+    },
+    testMsMax,
+  );
+
+  test(
+    'a write whose responses are all lost says that it may have been applied',
+    async () => {
+      await example.setLevel('1');
+      const relay = await startLosingRelay(example.cluster, async () => undefined);
+      try {
+        const { code, output, log } = await example.run(page.set, { ENV_CLI_ENDPOINT: relay.address }).result();
+        expect({ code, output, retries: log.match(/trying again/g)?.length }).toEqual({ code: 1, output: '', retries: 11 });
+        expect(log).toContain('\nthe write may have been applied');
+      } finally {
+        relay.close();
+      }
+    },
+    testMsMax,
+  );
+
+  test(
+    'the example does not trust a member with a certificate of another CA, and names the cause',
+    async () => {
+      const run = example.run(page.get, { ENV_CLI_CA: '' });
+      await run.prints('unable to find valid certification path');
+      expect(run.output).toBe('');
+    },
+    testMsMax,
+  );
+
+  test.each([
+    ['ENV_CLI_ENDPOINT', 'https://127.0.0.1:1', 2, 'set ENV_CLI_ENDPOINT to'],
+    ['ENV_CLI_CA', 'missing.pem', 2, 'cannot load missing.pem'],
+    ['ENV_CLI_CA', 'shop.token', 2, 'cannot load shop.token'],
+    ['ENV_CLI_TOKEN_FILE', '', 2, 'set ENV_CLI_TOKEN_FILE to'],
+    ['ENV_CLI_TOKEN_FILE', 'planted', 1, 'ENV_CLI_TOKEN_FILE cannot be read (NoSuchFileException)'],
+    ['ENV_CLI_TOKEN_FILE', 'ca.pem', 1, 'must contain one token'],
+  ])(
+    'the example refuses %s=%s with a message',
+    async (name, value, code, message) => {
+      expect(await example.run(page.get, { [name]: value }).result()).toEqual({
+        code,
+        output: '',
+        log: expect.stringContaining(message),
+      });
+    },
+    testMsMax,
+  );
+
+  test(
+    'the follower returns to the values of a backup after a restore',
+    async () => {
+      await example.setLevel('saved');
+      const backup = await example.cluster.backUp();
+      const run = await example.follow(1);
+      await example.cluster.restore(backup);
+      await run.prints('LEVEL=saved\n');
+      expect(run.levels).toEqual(['read', 'watched', 'saved']);
+    },
+    testMsMax,
+  );
+});

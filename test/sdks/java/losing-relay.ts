@@ -1,0 +1,42 @@
+import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import { connect, createSecureServer, type Http2Session, type OutgoingHttpHeaders } from 'node:http2';
+import type { AddressInfo } from 'node:net';
+
+import type { SecuredCluster } from '../secured-cluster.ts';
+
+/**
+ * Relays calls to the first member. When the member has responded to a write, the relay calls `onLost` and then breaks the connection
+ * of the client, which never gets the response.
+ */
+export async function startLosingRelay(
+  cluster: SecuredCluster,
+  onLost: () => Promise<unknown>,
+): Promise<{ readonly address: string; close(): void }> {
+  const pem = (name: string): Buffer => readFileSync(cluster.pem(name));
+  const member = connect(`https://${cluster.members.member(1).apiAddress}`, { ca: pem('ca') });
+  const sessions: Http2Session[] = [member];
+  const server = createSecureServer({ cert: pem('member-1'), key: pem('member-1-key') });
+  server.on('session', (session) => sessions.push(session));
+  server.on('stream', (client, headers) => {
+    const call = client.pipe(member.request(headers));
+    // Both streams fail when a connection is broken.
+    for (const stream of [client, call]) stream.on('error', () => undefined);
+    if (headers[':path'] === '/envcli.v1.Environments/Write') {
+      call.resume().on('end', () => void onLost().finally(() => client.session?.destroy()));
+      return;
+    }
+    let trailers: OutgoingHttpHeaders = {};
+    call.on('response', (response) => client.respond(response, { waitForTrailers: true }));
+    call.on('trailers', (received) => (trailers = received));
+    call.pipe(client).on('wantTrailers', () => client.sendTrailers(trailers));
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  return {
+    address: `127.0.0.1:${(server.address() as AddressInfo).port}`,
+    close: () => {
+      for (const session of sessions) session.destroy();
+      server.close();
+    },
+  };
+}
