@@ -16,6 +16,8 @@ jobs:
         with: { persist-credentials: false }
       - uses: actions/setup-node@v6
         with: { node-version: 24 }
+      - uses: actions/setup-go@v6
+        with: { go-version: '1.26', check-latest: true, cache: false }
       - run: npm run release -- "$GITHUB_REF_NAME"
       - uses: actions/upload-artifact@v6
         with: { name: release, path: dist/release, if-no-files-found: error }

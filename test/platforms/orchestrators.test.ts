@@ -6,6 +6,7 @@ import { afterAll, afterEach, beforeAll, beforeEach, expect, jest, test } from '
 
 import { buildMsMax, saveImage } from '../deploy/image/build.ts';
 import { describeWhere, rootMissing } from '../support/capability.ts';
+import { goMissing } from '../support/go-checks.ts';
 import { IsolatedMachine } from './isolated-machine.ts';
 
 jest.setTimeout(15 * 60_000);
@@ -34,7 +35,7 @@ const nomadConfig = ({ folder, engine }: IsolatedMachine, driver: string): strin
 
 const deployStack = (id: string): string => `"$DEPLOY/swarm/deploy-member.sh" ${id} --resolve-image=never`;
 
-describeWhere('members and the agent on real orchestrators', rootMissing, () => {
+describeWhere('members and the agent on real orchestrators', rootMissing ?? goMissing, () => {
   let machine: IsolatedMachine;
   let folder: string;
   beforeAll(async () => {

@@ -6,6 +6,8 @@ import { DockerfileParser } from 'dockerfile-ast';
 import { sh, userEnv } from '../../readme/installation.ts';
 import { debianPrograms } from '../../support/debian-programs.ts';
 import type { DockerEngine } from '../../support/docker-engine.ts';
+import { buildScript } from '../../support/env-cli-run.ts';
+import { go, goEnv } from '../../support/go-checks.ts';
 import { cachedTool } from '../../support/tool-cache.ts';
 
 /** The part of Debian's slim image that the build, Node.js, the scripts of the operator and `kubectl cp` need. */
@@ -20,14 +22,15 @@ const baseVariables = [
 ].join(' ');
 
 /**
- * Gives the engine substitutes for both base images of deploy/Containerfile, because it reaches no registry. They consist of packages
+ * Gives the engine substitutes for the base images of deploy/Containerfile, because it reaches no registry. They consist of packages
  * of Debian. The first one also has Node.js, npm, and a cache with the packages that the files in `sources` install.
+ * The second one has the Go of this machine, and a cache with the compiled standard library.
  */
 export async function importBaseImages(engine: DockerEngine, sources: string): Promise<void> {
   const base = debianPrograms('image-base', basePackages);
   if ('missing' in base) throw new Error(base.missing);
   const stages = DockerfileParser.parse(readFileSync('deploy/Containerfile', 'utf8')).getFROMs();
-  const [nodeImage, debianImage] = stages.map((stage) => stage.getImage());
+  const [nodeImage, goImage, debianImage] = stages.map((stage) => stage.getImage());
   const registry = sh('npm config get registry', '.', userEnv(process.execPath)).trim();
   await engine.sh(
     `cp -a "$BASE" base
@@ -37,6 +40,9 @@ export async function importBaseImages(engine: DockerEngine, sources: string): P
     echo root:x:0: >etc/group
     echo 'hosts: files dns' >etc/nsswitch.conf
     tar -c . | docker import --change 'ENV ${baseVariables}' - ${debianImage}
+    ln -s ../go/bin/go usr/local/bin/go
+    tar -c . -C "$GO" go-cache usr/local/go | docker import --change 'ENV ${baseVariables} GOCACHE=/go-cache' - ${goImage}
+    rm usr/local/bin/go
     cp "$NODE" usr/local/bin/node
     cp -RL "$(dirname "$(realpath "$(command -v npm)")")/.." usr/local/lib/npm
     ln -s ../lib/npm/bin/npm-cli.js usr/local/bin/npm
@@ -44,8 +50,27 @@ export async function importBaseImages(engine: DockerEngine, sources: string): P
     tar -c . -C "$CACHE" npm-cache | docker import --change 'ENV ${baseVariables}' - ${nodeImage}
     cd ..
     rm -r base`,
-    { BASE: base.root, NODE: process.execPath, REGISTRY: registry, CACHE: folderWithNpmCache(sources, registry) },
+    {
+      BASE: base.root,
+      NODE: process.execPath,
+      REGISTRY: registry,
+      CACHE: folderWithNpmCache(sources, registry),
+      GO: await folderWithGo(),
+    },
   );
+}
+
+async function folderWithGo(): Promise<string> {
+  const root = (await go('.', 'env', 'GOROOT')).trim();
+  return cachedTool('image-go', [await go('.', 'version'), readFileSync(buildScript, 'utf8')], (folder) => {
+    const unused = './api ./test ./src/cmd testdata *_test.go'.split(' ').map((path) => `--exclude='${path}'`);
+    sh(
+      `mkdir -p "$FOLDER/usr/local/go" && tar -ch -C "$ROOT" ${unused.join(' ')} . | tar -x -C "$FOLDER/usr/local/go" &&
+      sh ${buildScript} /dev/null`,
+      '.',
+      { ...process.env, ...goEnv, ROOT: root, FOLDER: folder, GOCACHE: join(folder, 'go-cache') },
+    );
+  });
 }
 
 function folderWithNpmCache(sources: string, registry: string): string {

@@ -6,6 +6,7 @@ import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
 import type { Store } from '../../../apps/operator/src/stores/store-access.ts';
 import type { Condition } from '../../../apps/operator/src/stores/store-spec.ts';
 import { describeWhere } from '../../support/capability.ts';
+import { goMissing } from '../../support/go-checks.ts';
 import { isolationMissing } from './isolation.ts';
 import { RealNode } from './real-node.ts';
 
@@ -76,7 +77,7 @@ function upgrade(values: string): string {
 }
 
 // The tests build on each other, in the order of the manual.
-describeWhere('the manual on a real kubelet', isolationMissing(), () => {
+describeWhere('the manual on a real kubelet', isolationMissing() ?? goMissing, () => {
   beforeAll(async () => {
     node = await RealNode.start();
     await node.addVolumes('disk', 10, '20Gi');
