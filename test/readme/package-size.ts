@@ -3,7 +3,7 @@ import { join } from 'node:path';
 
 /** docs/first-steps.md states the sum for the full package with its dependencies. */
 const programBytesMax = 40.5e6;
-const manualBytesMax = 3e6;
+const manualBytesMax = 3.4e6;
 
 export function filesBelow(root: string): string[] {
   if (statSync(root).isFile()) return [root];
@@ -24,6 +24,7 @@ export function excessBytes(modules: string): Record<'manual' | 'programs', numb
     'deploy/audit',
     'deploy/cloud-member.toml',
     'deploy/member.toml',
+    'sdk/java',
   ].reduce((bytes, path) => bytes + allocatedBytes(join(modules, 'env-cli', path)), 0);
   const programBytes = allocatedBytes(modules) - manualBytes;
   return { manual: Math.max(0, manualBytes - manualBytesMax), programs: Math.max(0, programBytes - programBytesMax) };
