@@ -9,54 +9,95 @@ const timeoutMs = 5_000;
 /** Maximum number of environments with a note. Each can need a request for each selector. */
 const environmentsMax = 20;
 
+/** Maximum number of dependents that are compared, with a request for each. A write changes as many in its own revision. */
+const dependentsMax = 100;
+
 interface MarkedEnvironment {
   readonly environment: string;
   readonly variables: readonly MarkedVariable[];
 }
 
-type ChangeSource = () => Promise<readonly MarkedEnvironment[]>;
+/** `isMirrored`: whether a mirror with a choice of variables can select an environment. `unknown` stands for changes that cannot be read. */
+type ChangeSource = (isMirrored: (environment: string) => boolean) => Promise<readonly (MarkedEnvironment | 'unknown')[]>;
 
 /**
  * Notes about the mirrors that lose and gain variables, because these become secrets, or plain. It reads the changes only if a mirror
  * has a choice of variables. Errors of the cluster are ignored, because the write does not depend on the notes.
  */
 export async function mirrorMovesOf(client: Client, changes: ChangeSource): Promise<readonly string[]> {
-  try {
-    return await notesOf(client, changes);
-  } catch (error) {
-    if (error instanceof EnvCliError) return [];
-    throw error;
-  }
+  return (await notesOf(client, changes).catch(nullIfRefused)) ?? [];
 }
 
-/** Prints the notes for a write to one environment, or for its dry run. `assumed` applies if this region has no revision of it yet. */
+/** Prints the notes for a write to one environment and its dependents, or for its dry run. `assumed` applies if this region has no revision of it yet. */
 export async function printMirrorMoves(
   io: Io,
   client: Client,
   environment: string,
-  { preview, request, changed, revision }: WriteAnswer,
+  { preview, request, changed, revision, dependents }: WriteAnswer,
   assumed: readonly MarkedVariable[] = [],
 ): Promise<void> {
   if (!changed && request === undefined) return;
-  const notes = await mirrorMovesOf(client, async () => {
+  const notes = await mirrorMovesOf(client, async (isMirrored) => {
     if (preview !== undefined) return preview.changes;
-    if (request !== undefined || revision === 0) return [{ environment, variables: assumed }];
-    for await (const { items } of client.environments.history(environment, { revision, pageSize: 1, timeoutMs }).pages())
-      return items.filter((change) => change.revision === revision);
-    return [];
+    if (request !== undefined || revision === 0)
+      return [{ environment, variables: assumed }, ...(dependents === undefined ? [] : ['unknown' as const])];
+    const variables = await changedVariables(client, environment, revision);
+    // A new value changes no mark of a dependent. A new or removed variable can, if another parent has it too.
+    const mayMove = dependents !== undefined && variables.some(({ before, after }) => before?.secret !== after?.secret);
+    const others = mayMove ? await changesOfDependents(client, environment, revision, isMirrored).catch(nullIfRefused) : [];
+    return [{ environment, variables }, ...(others ?? ['unknown' as const])];
   });
   for (const note of notes) await printMessage(io, note);
+}
+
+async function changedVariables(client: Client, environment: string, revision: number): Promise<readonly MarkedVariable[]> {
+  for await (const { items } of client.environments.history(environment, { revision, pageSize: 1, timeoutMs }).pages())
+    return items.find((change) => change.revision === revision)?.variables ?? [];
+  return [];
+}
+
+/** Compares with the newest state, because a dependent can follow in a later revision. */
+async function changesOfDependents(
+  client: Client,
+  source: string,
+  revision: number,
+  isMirrored: (environment: string) => boolean,
+): ReturnType<ChangeSource> {
+  for await (const page of client.links.uses(source, { pageSize: 1_000, timeoutMs }).pages()) {
+    const mirrored = page.items.filter(({ environment }) => environment !== source && isMirrored(environment));
+    const changes = await Promise.all(
+      mirrored.slice(0, dependentsMax).map(async ({ environment, state }) => {
+        if (state === 'pending') return 'unknown';
+        const difference = await client.environments
+          .diff(environment, { revision: revision - 1, timeoutMs })
+          .catch(nullIfRefused);
+        return difference === null ? 'unknown' : { environment, variables: difference.variables };
+      }),
+    );
+    const isComplete = page.hidden === 0 && page.nextPageToken === '' && mirrored.length <= dependentsMax;
+    return isComplete ? changes : [...changes, 'unknown'];
+  }
+  return [];
+}
+
+function nullIfRefused(error: unknown): null {
+  if (error instanceof EnvCliError) return null;
+  throw error;
 }
 
 async function notesOf(client: Client, changes: ChangeSource): Promise<readonly string[]> {
   const mirrors = (await client.mirrors.list({ timeoutMs })).mirrors.filter(({ deleting }) => !deleting);
   const choosing = mirrors.filter(({ variables }) => variables !== undefined);
   if (choosing.length === 0) return [];
-  const marked = (await changes()).filter(
-    ({ environment, variables }) =>
-      choosing.some(({ prefix }) => environment.startsWith(prefix)) &&
-      variables.some(({ before, after }) => before !== null && after !== null && before.secret !== after.secret),
-  );
+  const isMirrored = (environment: string): boolean => choosing.some(({ prefix }) => environment.startsWith(prefix));
+  const all = await changes(isMirrored);
+  const marked = all
+    .filter((change) => change !== 'unknown')
+    .filter(
+      ({ environment, variables }) =>
+        isMirrored(environment) &&
+        variables.some(({ before, after }) => before !== null && after !== null && before.secret !== after.secret),
+    );
   const { hasLabels } = await import('../lifecycle/name-notes.ts');
   const notes: string[] = [];
   for (const { environment, variables } of marked.slice(0, environmentsMax)) {
@@ -65,6 +106,7 @@ async function notesOf(client: Client, changes: ChangeSource): Promise<readonly 
     const selecting = candidates.filter((_, at) => matches[at]);
     notes.push(...notesOfChoices(environment, variables, selecting));
   }
-  if (marked.length > environmentsMax) notes.push('Variables of further environments can move between mirrors too.');
+  if (marked.length > environmentsMax || all.includes('unknown'))
+    notes.push('Variables of further environments can move between mirrors too.');
   return notes;
 }
