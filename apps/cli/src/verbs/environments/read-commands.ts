@@ -1,12 +1,13 @@
 import { type Command, Option } from 'commander';
 
-import { positiveArgument, revisionArgument } from '../../arguments/argument-parsers.ts';
+import { filledNamesArgument, positiveArgument, revisionArgument } from '../../arguments/argument-parsers.ts';
 import { addExamples, addOutputOption, addReadOptions, addRevealOption } from '../../arguments/command-options.ts';
 import { usageError } from '../../errors/cli-error.ts';
 import { setAction, type ProgramState } from '../../verb-action.ts';
 import type { ManifestFlags } from '../manifests/apply.ts';
 import { fileOption } from '../manifests/manifest-commands.ts';
-import { addCodeVariableOptions, type CodeVariableFlags } from '../run/code-variable-options.ts';
+import { addCodeVariableOptions } from '../run/code-variable-options.ts';
+import type { ExportFlags } from './export.ts';
 import type { ListFlags } from './list.ts';
 import type { WatchFlags } from './watch.ts';
 
@@ -138,10 +139,13 @@ export function addExportVerb(program: Command, state: ProgramState): void {
     'powershell',
     'systemd',
     'properties',
+    'github-actions',
   )
+    .option('--only <names>', 'only these variables: A,B', filledNamesArgument)
     .addOption(
       new Option('--manifest', "print YAML for 'env-cli apply', with sealed secrets").conflicts([
         'reveal',
+        'only',
         'refuseCodeVariables',
         'allowCodeVariables',
       ]),
@@ -157,16 +161,20 @@ export function addExportVerb(program: Command, state: ProgramState): void {
       'env-cli export payments/dev -o env-file > dev.env && docker run --env-file dev.env shop',
       'eval "$(env-cli export payments/dev --reveal -o shell)"',
       'env-cli export payments/dev --reveal -o powershell | Invoke-Expression',
+      'env-cli export payments/prod -o github-actions        # in a step of a workflow',
       'env-cli export payments/ --manifest > payments.yaml   # all environments below payments/',
     ],
     `dotenv is for docker compose, sh and the libraries of programming languages. env-file is for docker run --env-file,
 podman and kubectl --from-env-file. These programs do not support quotes, so a value with a line break is rejected.
 systemd is for EnvironmentFile=, and properties for Java. A warning names each value that a reader of dotenv would misread.
 
+github-actions masks the secrets in the log of a job, and appends the variables to $GITHUB_ENV for its later steps. It needs no
+--reveal, and always refuses variables that load code, except those of --allow-code-variables. Do not redirect its output.
+
 The output contains names and resolved values, but no links, secret marks, types, comments or labels. To copy an environment with
 all of them, use 'env-cli copy'.`,
   );
-  setAction<{ manifest?: boolean; publicKey?: string; firstKey?: boolean } & CodeVariableFlags>(
+  setAction<{ manifest?: boolean; publicKey?: string; firstKey?: boolean } & ExportFlags>(
     exportVerb,
     state,
     async (invocation, { one }, flags) => {
