@@ -28,6 +28,7 @@ const sections = [
       'P4 leader': 'New connections, leader',
       'P5 export': 'Command line: export',
       'P5 run': 'Command line: run',
+      'P5 env-cli-run': 'Starts with env-cli-run',
     },
   },
   {

@@ -4,14 +4,16 @@ import { join, resolve } from 'node:path';
 import type { Client } from '@env-cli/client';
 import { Consistency, View } from '@env-cli/wire';
 
+import { freePorts } from '../../apps/server/src/testing/free-ports.ts';
 import { LocalCluster } from '../support/cluster.ts';
+import { buildEnvCliRun } from '../support/env-cli-run.ts';
 import { tlsOf } from './access-cost.ts';
 import { adminName, callerName } from './access-rules.ts';
 import { type Build, sdkOf } from './build.ts';
-import { commandLoad } from './command-load.ts';
+import { type Command, commandLoad } from './command-load.ts';
 import type { System } from './load.ts';
 import type { OurCluster } from './our-cluster.ts';
-import { checkAudit, checkedValue, createCertificates, type Secrets, secretWrites, seeder } from './production.ts';
+import { checkAudit, checkedValue, createCertificates, markedOf, type Secrets, secretWrites, seeder } from './production.ts';
 import { environmentsMethod, type HttpsRequests, httpsRequest, withLength } from './requests.ts';
 import { type UnaryGenerator, unaryLoad } from './unary-load.ts';
 import { isWrite, type OurRun } from './workloads.ts';
@@ -24,7 +26,8 @@ export async function startProduction(
 ): Promise<System<OurRun> & Pick<OurCluster, 'cluster' | 'leaderId'>> {
   const { certs, ca } = await createCertificates(directory);
   const { connect } = await sdkOf(build);
-  const cluster = await startWithTls(build, { directory, certs }, nodeFlags);
+  const httpAddresses = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
+  const cluster = await startWithTls(build, { directory, certs, httpAddresses }, nodeFlags);
   const asAdmin = async <Result>(work: (admin: Client) => Promise<Result>): Promise<Result> => {
     const admin = await connect(cluster.addresses, { tls: tlsOf(certs, adminName), timeoutMs: 60_000 });
     try {
@@ -60,17 +63,14 @@ export async function startProduction(
         const environments = await seed(run);
         const leaderAddress = cluster.member(await leaderId()).apiAddress;
         if (run.verb !== undefined) {
-          const argumentsFor = (name: string): string[] => [
-            join(build.directory, 'apps/cli/bin/env-cli.js'),
-            ...(run.verb === 'run' ? ['run', name, '--', 'env'] : ['export', name, '--reveal']),
-          ];
           const env = {
             HOME: resolve(directory),
             ENV_CLI_ENDPOINT: leaderAddress,
+            ENV_CLI_URL: httpAddresses.map((address) => `https://${address}`).join(),
             ENV_CLI_CA: join(certs, 'ca.pem'),
             ENV_CLI_TOKEN: token,
           };
-          return commandLoad({ program: process.execPath, argumentsFor, env, onCalls }, environments);
+          return commandLoad({ ...(await commandOf(build, run.verb)), env, onCalls }, environments);
         }
         const requests = kind === 'writes' ? writeRequests(run) : readRequests(environments);
         const connectsTo = { leader: [leaderAddress], all: cluster.addresses.split(','), none: [] }[run.connectsTo ?? 'none'];
@@ -96,10 +96,22 @@ export async function startProduction(
   }
 }
 
+/** `env-cli-run` is always from this clone, because earlier versions have none. */
+async function commandOf(build: Build, verb: NonNullable<OurRun['verb']>): Promise<Pick<Command, 'program' | 'argumentsFor'>> {
+  if (verb === 'env-cli-run') return { program: await buildEnvCliRun(), argumentsFor: (name) => [name, '--', 'env'] };
+  const cli = join(build.directory, 'apps/cli/bin/env-cli.js');
+  const end = verb === 'run' ? ['--', 'env'] : ['--reveal'];
+  return { program: process.execPath, argumentsFor: (name) => [cli, verb, name, ...end] };
+}
+
 /** Starts three members that accept certificates and tokens. */
 export function startWithTls(
   build: Build,
-  { directory, certs }: { readonly directory: string; readonly certs: string },
+  {
+    directory,
+    certs,
+    httpAddresses,
+  }: { readonly directory: string; readonly certs: string; readonly httpAddresses?: readonly string[] },
   nodeFlags: (memberId: number) => readonly string[],
 ): Promise<LocalCluster> {
   return LocalCluster.start({
@@ -107,7 +119,11 @@ export function startWithTls(
     directory,
     nodeFlags,
     flags: [`--tls-ca=${certs}/ca.pem`, '--client-certificates=optional'],
-    memberFlags: (id) => [`--tls-cert=${certs}/member-${id}.pem`, `--tls-key=${certs}/member-${id}-key.pem`],
+    memberFlags: (id) => [
+      `--tls-cert=${certs}/member-${id}.pem`,
+      `--tls-key=${certs}/member-${id}-key.pem`,
+      ...(httpAddresses ? [`--http-listen=${httpAddresses[id - 1]}`] : []),
+    ],
   });
 }
 
@@ -120,9 +136,6 @@ async function prepare(admin: Client): Promise<string> {
   ]);
   return (await admin.identities.createToken(callerName)).token;
 }
-
-const markedOf = (values: Secrets['values']) =>
-  Object.fromEntries(Object.entries(values).map(([name, value]) => [name, { value, secret: true }]));
 
 function writeRequests(run: OurRun): HttpsRequests['requests'] {
   const { path, requestSerialize } = environmentsMethod('Write');

@@ -29,6 +29,10 @@ export function newSecrets(count = 1): Secrets[] {
   }));
 }
 
+/** The variables of a write that marks all values as secret. */
+export const markedOf = (values: Secrets['values']) =>
+  Object.fromEntries(Object.entries(values).map(([name, value]) => [name, { value, secret: true }]));
+
 /** The value that a read checks. Each environment has it at another position. */
 export function checkedValue({ values }: Secrets, n: number): string {
   const all = Object.values(values);

@@ -86,8 +86,8 @@ export interface OurRun extends ComparedRun {
   readonly changesOne?: true;
   /** The members to which each call opens a new connection. */
   readonly connectsTo?: 'leader' | 'all';
-  /** Each call starts the command line with this verb, and `vault kv get` for Vault. */
-  readonly verb?: 'export' | 'run';
+  /** Each call starts the command line with this verb, or the program `env-cli-run`. For Vault, it starts `vault kv get`. */
+  readonly verb?: 'export' | 'run' | 'env-cli-run';
 }
 
 /** The secrets in an environment of a real size. */
@@ -157,6 +157,7 @@ export const productionRuns: readonly OurRun[] = [
   { id: 'P4 spread', ...connecting, connectsTo: 'all' },
   { id: 'P5 export', ...starting, verb: 'export' },
   { id: 'P5 run', ...starting, verb: 'run' },
+  { id: 'P5 env-cli-run', ...starting, verb: 'env-cli-run', goal: 6 },
   { id: 'P3 writes 128', ...realWrite, goal: 4 },
   { id: 'P3 changes 128', ...realWrite, changesOne: true, goal: null },
   { id: 'P1 128', ...secretWrite, inFlight: 128, connections: 8, goal: 10 },
