@@ -1,29 +1,28 @@
-import { execFileSync } from 'node:child_process';
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { cpSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 
 import { describe, expect, test } from '@jest/globals';
 
-import { goTool, pathOf } from './tools.ts';
+import { apiServices } from '../../apps/server/src/calls/rights/rules.ts';
+import { go, goEnv } from '../support/go-checks.ts';
+import { commandsBelow, envWith, newProject, shell } from './page.ts';
+import { goTool, pathOf, protoc } from './tools.ts';
 
-const messages = pathOf(goTool('protoc-gen-go'));
-const services = pathOf(goTool('protoc-gen-go-grpc'));
+const tools = [protoc(), goTool('protoc-gen-go'), goTool('protoc-gen-go-grpc')].map(pathOf);
 
-(messages === null || services === null ? describe.skip : describe)('code generation for Go', () => {
-  test('Go code can be generated from the proto files without extra options', () => {
-    const out = mkdtempSync(join(tmpdir(), 'env-cli-go-'));
+(tools.includes(null) ? describe.skip : describe)('code generation for Go', () => {
+  test('the commands of docs/grpc.md give a Go module a client for each service', async () => {
+    const project = newProject();
     try {
-      const plugins = [messages, services].map((local) => ({ local, out }));
-      const template = JSON.stringify({ version: 'v2', plugins });
-      execFileSync('node_modules/.bin/buf', ['generate', 'proto', '--path', 'proto/envcli', '--template', template], {
-        stdio: ['ignore', 'ignore', 'pipe'],
-      });
-      const made = readdirSync(join(out, 'envcli/v1'));
-      expect(made).toEqual(expect.arrayContaining(['common.pb.go', 'environments.pb.go', 'environments_grpc.pb.go']));
-      for (const name of made) expect(readFileSync(join(out, 'envcli/v1', name), 'utf8')).toMatch(/^package envcliv1$/m);
+      // These files fix the versions of the libraries.
+      for (const name of ['go.mod', 'go.sum']) cpSync(join('test/clients/unary-go', name), join(project, name));
+      await go(project, 'mod', 'edit', '-module=example.com/shop');
+      const clients = apiServices.map(({ name }) => `var _ = envcliv1.New${name}Client`);
+      writeFileSync(join(project, 'shop.go'), ['package shop', 'import "example.com/shop/envcli/v1"', ...clients].join('\n'));
+      const output = await shell(commandsBelow('Go'), project, { ...envWith(...tools.map((path) => dirname(path!))), ...goEnv });
+      expect(output).not.toMatch(/warning/i);
     } finally {
-      rmSync(out, { recursive: true });
+      rmSync(project, { recursive: true });
     }
-  });
+  }, 900_000);
 });

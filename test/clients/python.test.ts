@@ -1,11 +1,11 @@
 import { spawnSync } from 'node:child_process';
-import { globSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { globSync, rmSync } from 'node:fs';
+import { basename, dirname } from 'node:path';
 
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 
 import { LocalCluster } from '../support/cluster.ts';
+import { commandsBelow, envWith, newProject, shell } from './page.ts';
 import { pathOf, python } from './tools.ts';
 
 const tool = pathOf(python());
@@ -14,16 +14,21 @@ const tool = pathOf(python());
   let cluster: LocalCluster;
   let generated: string;
   beforeAll(async () => {
-    generated = mkdtempSync(join(tmpdir(), 'env-cli-python-'));
-    const protos = globSync('envcli/v1/*.proto', { cwd: 'proto' });
-    const args = ['-m', 'grpc_tools.protoc', '-Iproto', `--python_out=${generated}`, `--grpc_python_out=${generated}`, ...protos];
-    const { status, stderr } = spawnSync(tool!, args, { encoding: 'utf8' });
-    if (status !== 0) throw new Error(stderr);
+    generated = newProject();
+    await shell(commandsBelow('Python'), generated, envWith(dirname(tool!)));
     cluster = await LocalCluster.start({ memberCount: 1 });
   }, 120_000);
   afterAll(async () => {
     rmSync(generated, { recursive: true, force: true });
     await cluster.close();
+  });
+
+  test('the commands of docs/grpc.md give Python modules and type stubs for the whole API', async () => {
+    const names = globSync('proto/envcli/v1/*.proto').map((path) => basename(path, '.proto'));
+    const imports = names.map((name) => `from envcli.v1 import ${name}_pb2, ${name}_pb2_grpc`).join('; ');
+    const stubs = names.map((name) => `envcli/v1/${name}_pb2.pyi`).join(' ');
+    const commands = `python -W error -c '${imports}'; python -m py_compile ${stubs}`;
+    expect(await shell(commands, generated, envWith(dirname(tool!)))).toBe('');
   });
 
   test('a Python client writes in a session, reads its writes, pipelines, watches, and reads error details', () => {

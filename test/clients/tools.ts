@@ -30,6 +30,12 @@ export function grpcurl(): Tool {
   return 'bin' in found ? { path: join(found.bin, 'grpcurl') } : goTool('grpcurl');
 }
 
+/** protoc from conda-forge. The plugins of gRPC are beside it, and the headers for C++ in `../include`. */
+export function protoc(): Tool {
+  const found = condaPrograms('libgrpc=1.83.1');
+  return 'bin' in found ? { path: join(found.bin, 'protoc') } : found;
+}
+
 /** Builds a program of {@link goPackages} if it is missing. */
 export function goTool(name: keyof typeof goPackages): Tool {
   try {
