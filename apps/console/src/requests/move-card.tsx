@@ -15,7 +15,7 @@ interface MoveCardProps {
 const byName = (change: Change | undefined) => new Map(change?.variables.map((each) => [each.name, each]));
 
 /** A move as one line, with all that the new environment has in another way than the old one. */
-export function MoveCard({ move: { from, to, differing, uncompared }, deleted, created }: MoveCardProps): ReactNode {
+export function MoveCard({ move: { oldName, newName, differing, uncompared }, deleted, created }: MoveCardProps): ReactNode {
   const [old, moved] = [byName(deleted), byName(created)];
   const variables = [...differing, ...uncompared].map((name) => ({
     name,
@@ -27,7 +27,7 @@ export function MoveCard({ move: { from, to, differing, uncompared }, deleted, c
     <div className="change">
       <div className="change-head line">
         <span>
-          Moves <EnvironmentLink name={from} /> to <code className="name">{to}</code>
+          Moves <EnvironmentLink name={oldName} /> to <code className="name">{newName}</code>
         </span>
         {variables.length === 0 && <Tag tone="good">{counted(moved.size, 'variable')}, all unchanged</Tag>}
         {differing.length > 0 && <Tag tone="warn">{counted(differing.length, 'variable differs', 'variables differ')}</Tag>}

@@ -61,7 +61,7 @@ export function RequestChanges({ review }: { readonly review: ChangeRequestsShow
   const moves = preview?.consequences?.moves ?? [];
   // A move does not show its equal variables.
   const listed = changesOf(review).map((change) => {
-    const move = moves.find(({ from, to }) => [from, to].includes(change.environment));
+    const move = moves.find(({ oldName, newName }) => [oldName, newName].includes(change.environment));
     const names = move && new Set([...move.differing, ...move.uncompared]);
     return { ...change, variables: change.variables.filter(({ name }) => names?.has(name) ?? true) };
   });
@@ -91,11 +91,11 @@ export function RequestChanges({ review }: { readonly review: ChangeRequestsShow
       {review.noPreview && <Callout tone="warn">{review.noPreview}</Callout>}
       <ShowsSecrets value={isRevealed}>
         {moves.map((move) => (
-          <MoveCard key={move.from} move={move} deleted={changeOf(move.from)} created={changeOf(move.to)} />
+          <MoveCard key={move.oldName} move={move} deleted={changeOf(move.oldName)} created={changeOf(move.newName)} />
         ))}
         {named.map((target) => {
           const { environment } = target;
-          if (moves.some(({ from, to }) => environment === from || environment === to)) return null;
+          if (moves.some(({ oldName, newName }) => environment === oldName || environment === newName)) return null;
           const change = changeOf(environment);
           return (
             <div key={environment} className="change">

@@ -182,7 +182,12 @@ export function previewOf({
       ...(frozen.length > 0 && { frozen }),
       ...(guarded.length > 0 && { protected: guarded }),
       ...(consequences && {
-        moves: consequences.moves.map(({ from, to, differing, uncompared }) => ({ from, to, differing, uncompared })),
+        moves: consequences.moves.map(({ oldName: from, newName: to, differing, uncompared }) => ({
+          from,
+          to,
+          differing,
+          uncompared,
+        })),
         notes: consequences.notes,
       }),
     },

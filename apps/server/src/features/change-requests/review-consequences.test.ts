@@ -71,8 +71,8 @@ describe('a move out of a protection', () => {
     await app.unprotect('app/new/dev');
     await app.protect('app/new/prod');
     expect((await consequencesFor('lea', await app.submit('max', folder))).moves).toMatchObject([
-      { from: 'app/dev', to: 'app/new/dev' },
-      { from: prod, to: 'app/new/prod' },
+      { oldName: 'app/dev', newName: 'app/new/dev' },
+      { oldName: prod, newName: 'app/new/prod' },
     ]);
   });
 

@@ -38,7 +38,7 @@ export function compareMove({ secrets, rights }: Snapshot, sight: PreviewSight |
     else if (hidings?.has(name) || (one.secret && !reveals)) uncompared.push(name);
     else if (!equalBytes(textOf(from, one), textOf(to, other))) differing.push(name);
   }
-  return [{ from: from.name, to: to.name, differing, uncompared }];
+  return [{ oldName: from.name, newName: to.name, differing, uncompared }];
 }
 
 /** The variables of a created or deleted environment. */
