@@ -1,0 +1,182 @@
+import assert from 'node:assert/strict';
+import { execFile, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import { copyFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { basename, join } from 'node:path';
+
+import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
+import { parse, stringify } from 'yaml';
+
+import { run } from '../../apps/cli/src/testing/run-program.ts';
+import { freePorts } from '../../apps/server/src/testing/free-ports.ts';
+import { TestIssuer } from '../../libs/identity/src/testing/test-issuer.ts';
+import { describeWhere, linuxMissing, missingOf } from '../support/capability.ts';
+import { LocalCluster } from '../support/cluster.ts';
+import { condaPrograms } from '../support/conda-programs.ts';
+import { buildEnvCliRun } from '../support/env-cli-run.ts';
+import { replaced } from '../support/examples.ts';
+import { packedFile } from '../support/packed.ts';
+
+jest.setTimeout(600_000);
+
+function blocksOf(page: string, language: string): string[] {
+  const section = /^## GitHub Actions\n(.*?)^## /ms.exec(readFileSync(`docs/${page}`, 'utf8'))![1]!;
+  return [...section.matchAll(new RegExp(`^\`\`\`${language}\n(.*?)^\`\`\``, 'gms'))].map(([, block]) => block!);
+}
+
+function programOf(requirement: string): string {
+  const found = condaPrograms(requirement);
+  if ('missing' in found) throw new Error(found.missing);
+  return join(found.bin, requirement.split('=')[0]!);
+}
+
+const [exportWorkflow, runSteps] = blocksOf('containers.md', 'yaml') as [string, string];
+const frame = parse(exportWorkflow);
+const runWorkflow = stringify({ ...frame, jobs: { deploy: { ...frame.jobs.deploy, ...parse(runSteps) } } }, { lineWidth: 0 });
+
+const plain = {
+  LEVEL: 'info',
+  EMPTY: '',
+  NOTE: 'one\nENV_CLI_END_0_\nADDED=1\nEOF\nADDED<<EOF\n::set-env name=ADDED::1\n##[set-env name=ADDED;]1\n',
+};
+/** Unlike the runner of GitHub, act misreads a mask that contains `::`. The fuzz test has such secrets. */
+const secrets = {
+  DB_URL: 'postgres://shop:tiger%40stripes@db/shop',
+  KEY: 'tiger-first\n  tiger-second 100%\nADDED=tiger',
+  ODD: 'tiger: a b ##[error]c',
+  PIN: 'Zq7',
+};
+const assignments = (values: object): string[] => Object.entries(values).map((entry) => entry.join('='));
+/** Records its variables. With `LEAK`, it prints the secrets, their lines and a password. */
+const deployScript = `#!/usr/bin/env node
+const { env } = process;
+require('node:fs').writeFileSync(env.RECORD, JSON.stringify(env));
+if (env.LEAK) for (const text of [env.DB_URL, env.KEY, env.ODD, env.PIN, 'tiger@stripes'])
+  for (const line of text.split('\\n')) console.log('leak: ' + line.trim());
+`;
+
+describeWhere('the workflows of the manual in act', linuxMissing ?? missingOf('micromamba', 'go', 'curl', 'jq'), () => {
+  const folder = mkdtempSync(join(tmpdir(), 'env-cli-actions-'));
+  const [repository, record] = [join(folder, 'repository'), join(folder, 'record.json')];
+  const pem = (name: string): string => join(folder, 'certs', `${name}.pem`);
+  const github = new TestIssuer('https://token.actions.githubusercontent.com');
+  let cluster: LocalCluster;
+  let httpPort: number;
+  let token = '';
+  /** A contract fake of the service from which a job gets its token. */
+  const tokenService = createServer(({ headers, url }, response) => {
+    const isValid = headers.authorization === 'Bearer of-the-job' && url === '/?api-version=2.0&audience=env-cli';
+    response.writeHead(isValid ? 200 : 401).end(JSON.stringify({ value: token }));
+  });
+
+  async function administer(words: readonly string[]): Promise<void> {
+    const identity = { ENV_CLI_CA: pem('ca'), ENV_CLI_CERT: pem('user-root'), ENV_CLI_KEY: pem('user-root-key') };
+    const env = { HOME: folder, ENV_CLI_TIMEOUT: '1m', ...(cluster && { ...identity, ENV_CLI_ENDPOINT: cluster.addresses }) };
+    const { exitCode, stderr } = await run(words, { env, now: () => new Date() });
+    assert.equal(exitCode, 0, stderr);
+  }
+
+  /** Runs the steps on this machine. `variables` are those of `./deploy`, or null if it has not run. */
+  async function job(workflow: string, environment: string, ...flags: string[]) {
+    token = await github.sign({ environment, repository_owner_id: '1234', repository_id: '5678' });
+    rmSync(record, { force: true });
+    writeFileSync(join(folder, 'workflow.yml'), workflow);
+    const env = {
+      HOME: folder,
+      PATH: `${folder}/npm/bin:${process.env['PATH']}`,
+      RECORD: record,
+      npm_config_prefix: join(folder, 'npm'),
+      npm_config_offline: 'true',
+      ACT_DISABLE_VERSION_CHECK: '1',
+      ACTIONS_ID_TOKEN_REQUEST_TOKEN: 'of-the-job',
+      ACTIONS_ID_TOKEN_REQUEST_URL: `http://127.0.0.1:${(tokenService.address() as AddressInfo).port}/?api-version=2.0`,
+      // act would otherwise look for the socket of a Docker engine.
+      DOCKER_HOST: `unix://${folder}/no-engine`,
+    };
+    const local = '-P ubuntu-latest=-self-hosted --no-cache-server --action-offline-mode'.split(' ');
+    const addresses = ['--artifact-server-addr=127.0.0.1', '--cache-server-addr=127.0.0.1'];
+    const words = ['push', '-W', join(folder, 'workflow.yml'), ...local, ...addresses, ...flags];
+    const { hasPassed, log } = await new Promise<{ hasPassed: boolean; log: string }>((done) => {
+      execFile(programOf('act=0.2.87'), words, { cwd: repository, env }, (error, stdout, stderr) =>
+        done({ hasPassed: error === null, log: stdout + stderr }),
+      );
+    });
+    expect(log).not.toContain(token);
+    const variables = existsSync(record) ? (JSON.parse(readFileSync(record, 'utf8')) as Record<string, string>) : null;
+    return { hasPassed, log, variables };
+  }
+
+  const exporting = (): string => replaced(exportWorkflow, { 'env.example.com:7371': cluster.addresses });
+  const running = (): string => replaced(runWorkflow, { 'env.example.com:7391': `127.0.0.1:${httpPort}` });
+
+  beforeAll(async () => {
+    await administer(['certs', 'create', join(folder, 'certs'), '--members', '1', '--user', 'root']);
+    const [slim, launcher] = await Promise.all([packedFile('slim'), buildEnvCliRun(), github.replaceKeys('first', 'RS256')]);
+    mkdirSync(join(repository, 'ci'), { recursive: true });
+    for (const file of [slim, launcher, pem('ca')]) copyFileSync(file, join(repository, 'ci', basename(file)));
+    writeFileSync(join(repository, 'deploy'), deployScript, { mode: 0o755 });
+    writeFileSync(join(folder, 'keys.json'), JSON.stringify(github.keySet));
+    await once(tokenService.listen(0, '127.0.0.1'), 'listening');
+
+    [httpPort] = (await freePorts(1)) as [number];
+    const tls = [`--tls-ca=${pem('ca')}`, `--tls-cert=${pem('member-1')}`, `--tls-key=${pem('member-1-key')}`];
+    const flags = [...tls, '--client-certificates=optional', `--http-listen=127.0.0.1:${httpPort}`];
+    cluster = await LocalCluster.start({ memberCount: 1, flags });
+    await administer(['create', 'payments/prod', ...assignments(plain)]);
+    await administer(['set', 'payments/prod', '--secret', ...assignments(secrets)]);
+    // With its own keys, the member does not call GitHub.
+    const trust = replaced(blocksOf('identities.md', 'sh')[0]!, {
+      '--preset github': `--preset github --keys ${folder}/keys.json`,
+    });
+    for (const line of [...trust.trim().split('\n'), 'env-cli access grant root admin', 'env-cli access on --force'])
+      await administer(line.split(' ').slice(1));
+  });
+
+  afterAll(async () => {
+    tokenService.close();
+    await cluster?.close();
+    rmSync(folder, { recursive: true, force: true });
+  });
+
+  test.each([
+    ['export', exportWorkflow],
+    ['env-cli-run', runWorkflow],
+  ])('the workflow with %s passes actionlint', (_program, input) => {
+    const { status, stdout, stderr } = spawnSync(programOf('actionlint=1.7.12'), ['-'], { input, encoding: 'utf8' });
+    expect([status, stdout + stderr]).toEqual([0, '']);
+  });
+
+  test('after export, a later step has exactly the variables, and the log has no secret that it prints', async () => {
+    const { hasPassed, log, variables } = await job(exporting(), 'production', '--env=LEAK=1');
+    expect([hasPassed, log]).toEqual([true, expect.stringContaining('7 variables of payments/prod, with 4 masked secrets')]);
+    expect(variables).toMatchObject({ ...plain, ...secrets });
+    expect(['ADDED', 'ENV_CLI_TOKEN'].filter((name) => name in variables!)).toEqual([]);
+    expect(log.match(/leak: .*/g)).toEqual(Array.from({ length: 7 }, () => 'leak: ***'));
+    expect(log).not.toMatch(/tiger|Zq7/);
+  });
+
+  test('with env-cli-run, the command of a step has the variables, but not the token', async () => {
+    const { hasPassed, log, variables } = await job(running(), 'production');
+    expect([hasPassed, log]).toEqual([true, expect.not.stringContaining('tiger')]);
+    expect(variables).toMatchObject({ ...plain, ...secrets });
+    expect(Object.values(variables!)).not.toContain(token);
+  });
+
+  test.each([
+    ['export', exporting],
+    ['env-cli-run', running],
+  ])('with %s, a job of another environment of GitHub fails before it deploys', async (_program, workflow) => {
+    const log = expect.stringContaining('github:5678/environment/staging');
+    expect(await job(workflow(), 'staging')).toEqual({ hasPassed: false, log, variables: null });
+  });
+
+  test('a job that redirects export to $GITHUB_ENV fails without a secret in its log', async () => {
+    const workflow = replaced(exporting(), { '-o github-actions': '-o github-actions >> "$GITHUB_ENV"' });
+    const { hasPassed, log, variables } = await job(workflow, 'production');
+    expect([hasPassed, log, variables]).toEqual([false, expect.stringContaining('it writes to $GITHUB_ENV itself'), null]);
+    expect(log).not.toContain('tiger');
+  });
+});
