@@ -84,10 +84,10 @@ async function measureGroup<Run extends Line>({ data, options, results }: Compar
     // This build is in the middle, so that its turn is always next to both others.
     if (group.startPeer !== null && runs.some(({ against }) => against !== null)) await start('peer', group.startPeer);
     for (const [side, build] of buildsOf(options)) await start(side, (home) => group.start(build, home));
-    // The members need the long warm-up for batches only once.
-    const firstBatched = runs.find((run) => timesOf(run, options).warmMs > options.warmMs);
+    // The members need a long warm-up only once.
+    const firstLong = runs.find((run) => timesOf(run, options).warmMs > options.warmMs);
     for (const run of runs) {
-      const times = { ...options, ...(run === firstBatched && timesOf(run, options)), peerWarmMs: options.warmMs / 2 };
+      const times = { ...options, ...(run === firstLong && timesOf(run, options)), peerWarmMs: options.warmMs / 2 };
       await results.step(run.id, async () => results.addLine(await measureLine(run, systems, times)));
     }
     for (const [side, system] of systems) {

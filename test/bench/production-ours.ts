@@ -61,12 +61,13 @@ export async function startProduction(
         const kind = isWrite(run.operation) ? 'writes' : 'reads';
         const onCalls = (count: number): void => void (calls[kind] += count);
         const environments = await seed(run);
-        const leaderAddress = cluster.member(await leaderId()).apiAddress;
+        const leader = cluster.member(await leaderId());
+        const leaderAddress = leader.apiAddress;
         if (run.verb !== undefined) {
           const env = {
             HOME: resolve(directory),
             ENV_CLI_ENDPOINT: leaderAddress,
-            ENV_CLI_URL: httpAddresses.map((address) => `https://${address}`).join(),
+            ENV_CLI_URL: `https://${httpAddresses[leader.id - 1]}`,
             ENV_CLI_CA: join(certs, 'ca.pem'),
             ENV_CLI_TOKEN: token,
           };

@@ -233,9 +233,12 @@ export const watchRuns: readonly WatchRun[] = [
 
 /** Factor for the warm-up of concurrent writes through the SDK. They form fewer than 100 batches a second, and most functions run once for each batch. */
 const batchedWarmupFactor = 4;
+/** The same for `env-cli-run`, with about 50 starts a second. No earlier line has used the HTTP API. */
+const startsWarmupFactor = 10;
 
 /** The durations for one load on our members. */
 export function timesOf(run: Line, times: Times): Times {
   const isBatched = 'way' in run && run.way === 'sdk' && run.inFlight > 1 && isWrite(run.operation);
-  return { warmMs: times.warmMs * (isBatched ? batchedWarmupFactor : 1), measureMs: times.measureMs };
+  const factor = isBatched ? batchedWarmupFactor : 'way' in run && run.verb === 'env-cli-run' ? startsWarmupFactor : 1;
+  return { warmMs: times.warmMs * factor, measureMs: times.measureMs };
 }
