@@ -1,6 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
+import { until } from '@env-cli/support/testing';
 import { expect, test } from '@jest/globals';
 
 import { serverOf } from '../compat/packed-build.ts';
@@ -73,6 +74,9 @@ describeWhere('the Java example with faults', javaMissing, () => {
       for (const level of ['missed', 'also missed', 'newest']) await example.setLevel(level);
       const { header } = await cluster.admin.environments.get('shop/prod', { consistency: 'strong' });
       await cluster.admin.cluster.compact(header.revision);
+      const { commitIndex } = await cluster.admin.cluster.status({ address: header.leaderAddress });
+      for (const { apiAddress: address } of cluster.members.members.filter(({ id }) => id !== memberId))
+        await until(async () => (await cluster.admin.cluster.status({ address })).appliedIndex >= commitIndex);
       run.process.kill('SIGCONT');
       await run.prints('LEVEL=newest\n');
       await example.setLevel('last');
@@ -116,7 +120,7 @@ describeWhere('the Java example with faults', javaMissing, () => {
     'a write whose responses are all lost says that it may have been applied',
     async () => {
       await example.setLevel('1');
-      const relay = await startLosingRelay(example.cluster, async () => undefined);
+      const relay = await startLosingRelay(example.cluster, 'Write', async () => undefined);
       try {
         const { code, output, log } = await example.run(page.set, { ENV_CLI_ENDPOINT: relay.address }).result();
         expect({ code, output, retries: log.match(/trying again/g)?.length }).toEqual({ code: 1, output: '', retries: 11 });
@@ -134,6 +138,24 @@ describeWhere('the Java example with faults', javaMissing, () => {
       const run = example.run(page.get, { ENV_CLI_CA: '' });
       await run.prints('unable to find valid certification path');
       expect(run.output).toBe('');
+    },
+    testMsMax,
+  );
+
+  test(
+    'the follower misses no change if its first watch fails before it starts',
+    async () => {
+      await example.setLevel('read');
+      const relay = await startLosingRelay(example.cluster, 'WatchSet', async () => {
+        for (const level of ['first', 'last']) await example.setLevel(level);
+      });
+      try {
+        const run = example.run(page.follow, { ENV_CLI_ENDPOINT: `${relay.address},${example.cluster.members.addresses}` });
+        await run.prints('LEVEL=last\n');
+        expect(run.levels).toEqual(['read', 'first', 'last']);
+      } finally {
+        relay.close();
+      }
     },
     testMsMax,
   );

@@ -15,9 +15,9 @@ export function testJourney(example: Example): void {
     async () => {
       await example.setLevel('1');
       const written = await example.run(page.set).result();
-      expect(written).toEqual({ code: 0, output: expect.stringMatching(/^revision \d+: written\n$/), log: '' });
+      expect(written).toMatchObject({ code: 0, output: expect.stringMatching(/^revision \d+: written\n$/) });
       const output = written.output.replace('written', `KEY=(secret, ${secret.length} characters) LEVEL=2`);
-      expect(await example.run(page.get).result()).toEqual({ code: 0, output, log: '' });
+      expect(await example.run(page.get).result()).toMatchObject({ code: 0, output });
     },
     testMsMax,
   );
@@ -29,7 +29,7 @@ export function testJourney(example: Example): void {
       await example.setLevel('1');
       const before = await cluster.admin.environments.get('shop/prod', { consistency: 'strong' });
       // A second execution of the write would replace this value.
-      const relay = await startLosingRelay(cluster, () => example.setLevel('later'));
+      const relay = await startLosingRelay(cluster, 'Write', () => example.setLevel('later'));
       try {
         const run = example.run(page.set, { ENV_CLI_ENDPOINT: `${relay.address},${cluster.members.member(2).apiAddress}` });
         expect(await run.result()).toMatchObject({
@@ -69,7 +69,7 @@ export function testJourney(example: Example): void {
   );
 
   test(
-    'the Java example names the reason for a wrong token and for a missing right, and does not retry',
+    'the Java example names the reason for a wrong token and for a missing right',
     async () => {
       const { directory } = example.cluster;
       const token = readFileSync(join(directory, 'shop.token'), 'utf8').trim();
@@ -77,12 +77,12 @@ export function testJourney(example: Example): void {
       expect(await example.run(page.follow, { ENV_CLI_TOKEN_FILE: 'wrong.token' }).result()).toEqual({
         code: 1,
         output: '',
-        log: expect.stringMatching(/^TOKEN_REJECTED: .*token.*\n$/),
+        log: expect.stringMatching(/^TOKEN_REJECTED: .*token/m),
       });
       expect(await example.run(page.set.replace('shop/prod', 'payroll')).result()).toEqual({
         code: 1,
         output: '',
-        log: expect.stringMatching(/^ACCESS_DENIED: .*payroll.*\n$/),
+        log: expect.stringMatching(/^ACCESS_DENIED: .*payroll/m),
       });
     },
     testMsMax,

@@ -6,11 +6,12 @@ import type { AddressInfo } from 'node:net';
 import type { SecuredCluster } from '../secured-cluster.ts';
 
 /**
- * Relays calls to the first member. When the member has responded to a write, the relay calls `onLost` and then breaks the connection
+ * Relays calls to the first member. When the member has responded to `method`, the relay calls `onLost` and then breaks the connection
  * of the client, which never gets the response.
  */
 export async function startLosingRelay(
   cluster: SecuredCluster,
+  method: 'Write' | 'WatchSet',
   onLost: () => Promise<unknown>,
 ): Promise<{ readonly address: string; close(): void }> {
   const pem = (name: string): Buffer => readFileSync(cluster.pem(name));
@@ -22,8 +23,8 @@ export async function startLosingRelay(
     const call = client.pipe(member.request(headers));
     // Both streams fail when a connection is broken.
     for (const stream of [client, call]) stream.on('error', () => undefined);
-    if (headers[':path'] === '/envcli.v1.Environments/Write') {
-      call.resume().on('end', () => void onLost().finally(() => client.session?.destroy()));
+    if (headers[':path'] === `/envcli.v1.Environments/${method}`) {
+      call.once('data', () => void onLost().finally(() => client.session?.destroy()));
       return;
     }
     let trailers: OutgoingHttpHeaders = {};

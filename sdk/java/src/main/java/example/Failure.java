@@ -54,8 +54,11 @@ final class Failure extends Exception {
     Status status = error.getStatus();
     String reason = reasonOf(error);
     String message = (reason.isEmpty() ? status.getCode() : reason) + ": " + status.getDescription();
-    // Only the cause tells a refused connection from an untrusted certificate.
-    return status.getCause() == null ? message : message.lines().findFirst().orElseThrow() + " (" + status.getCause() + ")";
+    Throwable cause = status.getCause();
+    if (cause == null) return message;
+    // Only the innermost cause says what is wrong with a connection or a certificate.
+    while (cause.getCause() != null) cause = cause.getCause();
+    return message.lines().findFirst().orElseThrow() + " (" + cause.getMessage() + ")";
   }
 
   private static String reasonOf(StatusException error) {

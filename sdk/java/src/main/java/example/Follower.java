@@ -30,8 +30,9 @@ final class Follower {
   private final String environment;
   private final Consumer<Values> listener;
   private final Backoff backoff = new Backoff();
+  /** The last reported values. Null if a read must come first. */
   private Values values;
-  /** The position after {@link #values}. Unlike a revision, it lets a member notice a restore. Empty if a read must come first. */
+  /** The position after {@link #values}. Empty until a watch has started. */
   private String resumeToken = "";
   /** Whether a member has accepted the current watch. */
   private boolean hasStarted;
@@ -48,13 +49,13 @@ final class Follower {
       ManagedChannel member = members.current();
       hasStarted = false;
       try {
-        if (resumeToken.isEmpty()) report(Values.read(member, environment));
+        if (values == null) report(Values.read(member, environment));
         watch(member);
       } catch (StatusException error) {
         Failure failure = new Failure(error);
         // A watch also ends when its access token expires. The file can have a newer one.
         boolean mayHaveNewToken = hasStarted && failure.code == Status.Code.UNAUTHENTICATED;
-        if (READ_AGAIN.contains(failure.reason)) resumeToken = "";
+        if (READ_AGAIN.contains(failure.reason)) forgetPosition();
         else if (!failure.isTemporary() && !mayHaveNewToken) throw failure;
         members.leave(member, failure);
         backoff.pauseAfter(failure);
@@ -74,7 +75,7 @@ final class Follower {
         WatchResponse response = call.read(SILENCE_SECONDS_MAX, TimeUnit.SECONDS);
         if (response == null) throw unavailable("the member has closed the watch");
         handle(response);
-      } while (!resumeToken.isEmpty());
+      } while (values != null);
     } catch (TimeoutException silence) {
       throw unavailable("the member has sent nothing for " + SILENCE_SECONDS_MAX + " s");
     } finally {
@@ -89,7 +90,7 @@ final class Follower {
         for (Change change : response.getChanges().getChangesList()) {
           if (change.getKind() != ChangeKind.CHANGE_KIND_UPDATED) {
             // The environment was deleted. A read shows whether it exists again.
-            resumeToken = "";
+            forgetPosition();
             return;
           }
           report(values.after(change));
@@ -114,6 +115,11 @@ final class Follower {
   private void report(Values newest) {
     values = newest;
     listener.accept(newest);
+  }
+
+  private void forgetPosition() {
+    values = null;
+    resumeToken = "";
   }
 
   private static StatusException unavailable(String problem) {

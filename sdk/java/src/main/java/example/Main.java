@@ -50,7 +50,8 @@ public final class Main {
     try (Session session = Session.open(members)) {
       WriteResponse response = session.write(WriteRequest.newBuilder().addOperations(operation).build());
       String result = response.getChanged() ? "written" : "unchanged";
-      System.out.println("revision " + response.getRevision() + ": " + result + (response.getReplayed() ? " by an earlier attempt" : ""));
+      if (response.getReplayed()) result += " by an earlier attempt";
+      System.out.println("revision " + response.getRevision() + ": " + result);
     }
   }
 
