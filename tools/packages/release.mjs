@@ -1,6 +1,6 @@
 /**
- * `npm run release -- TAG`: writes the packages, the image, the chart and their checksums into `dist/release`, and prints their
- * paths. Needs Helm and Docker. Uploads nothing.
+ * `npm run release -- TAG`: writes the packages, the image, the chart, env-cli-run and their checksums into `dist/release`, and
+ * prints their paths. Needs Go, Helm and Docker. Uploads nothing.
  */
 import {
   createReadStream,
@@ -22,6 +22,7 @@ import { checksumLine, run } from './npm-pack.mjs';
 process.chdir(fileURLToPath(new URL('../..', import.meta.url)));
 const { version } = JSON.parse(readFileSync('package.json', 'utf8'));
 const folder = 'dist/release';
+const platforms = ['linux-x64', 'linux-arm64', 'linux-armv7', 'macos-x64', 'macos-arm64'];
 
 function fail(exitCode, message) {
   process.stderr.write(`release: ${message}\n`);
@@ -44,6 +45,12 @@ async function packImage() {
   rmSync(path);
 }
 
+function buildEnvCliRun() {
+  const script = 'tools/packages/build-env-cli-run.sh';
+  writeFileSync(join(folder, `env-cli-run-${version}-THIRD-PARTY-LICENSES.txt`), run('sh', [script, '--licenses']));
+  for (const platform of platforms) run('sh', [script, join(folder, `env-cli-run-${version}-${platform}`), platform]);
+}
+
 const tag = process.argv.slice(2).join(' ');
 if (tag !== `v${version}`)
   fail(2, `the tag '${tag}' does not match the version in package.json. Change the version, or use the tag v${version}`);
@@ -52,13 +59,14 @@ rmSync(folder, { recursive: true, force: true });
 mkdirSync(folder, { recursive: true });
 try {
   packChart();
+  buildEnvCliRun();
   await packImage();
   for (const script of ['tools/packages/pack.mjs', 'tools/packages/pack-client.mjs']) run(process.execPath, [script, folder]);
 } catch (error) {
   rmSync(folder, { recursive: true });
   fail(
     1,
-    `${error.message.trim()}\nrelease: no files were kept. Correct this error, then try again. A release needs Helm and Docker`,
+    `${error.message.trim()}\nrelease: no files were kept. Correct this error, then try again. A release needs Go, Helm and Docker`,
   );
 }
 
