@@ -71,10 +71,12 @@ test('the workflows install every program and Debian package that a suite names 
   const lists = sources.flatMap((path) => readFileSync(path, 'utf8').match(requirement) ?? []);
   const required = new Set(lists.flatMap((list) => list.replaceAll("'", '').split(/, | and /)));
   expect([...required]).toEqual(expect.arrayContaining(['firefox-esr', 'mvn', 'nftables']));
-  // The container of the jobs has the first two, and the package wine has the last one.
+  // The container of the jobs has the first three. The next two are in the packages systemd and wine.
   const installed = [
+    'dpkg',
     'go',
     'util-linux',
+    'systemd-creds',
     'wineserver',
     ...readFileSync('.ci/packages', 'utf8').split(/[^\w-]+/),
     ...action.match(/(?<=setup-)\w+/g)!,
