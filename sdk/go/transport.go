@@ -165,7 +165,7 @@ func connectionError(address string, err error, mayBeExecuted bool) *Error {
 		unverified *tls.CertificateVerificationError
 		network    *net.OpError
 	)
-	cause := "no complete HTTP response"
+	cause := "no complete HTTP response, as from a gRPC port or a member that stops"
 	switch {
 	case errors.As(err, &own):
 		return own

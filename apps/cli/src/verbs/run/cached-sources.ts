@@ -1,6 +1,6 @@
 import { rm } from 'node:fs/promises';
 
-import type { Live, LiveCacheOptions } from '@env-cli/client';
+import type { Client, EnvCliError, Environment, Live, LiveCacheOptions, TrafficRouter } from '@env-cli/client';
 
 import { type Invocation, lazyClient } from '../../invocation.ts';
 import { FrozenNotices } from '../../output/frozen-notices.ts';
@@ -12,6 +12,7 @@ import { connectAgent } from '../agent/agent-router.ts';
 import { ageMsMaxDefault, requireRecent } from '../agent/cache-options.ts';
 import { cacheWait } from '../agent/cache-wait.ts';
 import { liveSource } from './live-source.ts';
+import { OneStateReader } from './one-state.ts';
 import type { Source } from './source.ts';
 import { outdatedNotice, printNotice } from './update-notices.ts';
 
@@ -56,7 +57,8 @@ export async function withCachedSources<T>(
       );
     }
     const frozen = new FrozenNotices((sentence) => void printNotice(io, sentence));
-    const result = await work(environments.map((live) => liveSource(live, frozen)));
+    const first = cached.length === 0 && names.length > 1 ? await oneStateOf(invocation, client, environments) : [];
+    const result = await work(environments.map((live, at) => liveSource(live, frozen, { first: first[at] })));
     for (const live of environments) {
       await live.close();
       const problem = live.status.cache?.problem ?? null;
@@ -67,6 +69,28 @@ export async function withCachedSources<T>(
     // The client does not wait for a refused environment, which can still be removing its cache.
     await Promise.all(environments.map((live) => live.close()));
     await client.close();
+  }
+}
+
+/** Live environments load separately, so a transaction can lie between two of them. Empty if the cluster has just become unavailable. */
+async function oneStateOf(
+  invocation: Invocation,
+  client: Client | TrafficRouter,
+  environments: readonly Live<unknown>[],
+): Promise<readonly Environment[]> {
+  const signal = AbortSignal.timeout(invocation.settings.connectTimeoutMs);
+  // The reads must come from the same place as the live environments, also at a delayed copy.
+  const reader = new OneStateReader(invocation, client, {
+    signal,
+    ...(!('environments' in client) && { consistency: 'eventual' }),
+  });
+  const loaded = environments.map(({ environment }) => environment);
+  try {
+    if (!(await Promise.all(loaded.map((environment) => reader.isCurrent(environment)))).includes(false)) return loaded;
+    return (await reader.read(environments.map(({ name }) => name))).map(({ environment }) => environment);
+  } catch (error) {
+    if (signal.aborted || ['UNAVAILABLE', 'DEADLINE_EXCEEDED'].includes((error as EnvCliError).code)) return [];
+    throw error;
   }
 }
 

@@ -1,16 +1,17 @@
 import type { Client, GetAnswer, TrafficRouter } from '@env-cli/client';
 
-import { type Invocation, readOptions, withClient } from '../../invocation.ts';
+import { type Invocation, withClient } from '../../invocation.ts';
 import { FrozenNotices } from '../../output/frozen-notices.ts';
 import { withRouter } from '../../routing/router.ts';
 import { liveSource } from './live-source.ts';
+import { OneStateReader } from './one-state.ts';
 import { revealedVariables, type Source, type SourceState } from './source.ts';
 import { outdatedNotice, printNotice } from './update-notices.ts';
 
 /** A user who corrects a grant often waits for the command. */
 const firstDeniedPauseMs = 1000;
 
-/** Reads each environment with one call, and closes the connection. */
+/** Reads one state of the environments, and closes the connection. */
 export function readSources(invocation: Invocation, names: readonly string[]): Promise<readonly SourceState[]> {
   return withEnvironments(invocation, names, (environments) =>
     environments.map(({ environment: { name, variables } }) => ({ name, variables: revealedVariables(name, variables) })),
@@ -44,14 +45,10 @@ function withEnvironments<T>(
   const { io, settings } = invocation;
   const frozen = new FrozenNotices((sentence) => void printNotice(io, sentence));
   const read = async (client: Client | TrafficRouter): Promise<T> => {
-    const reader = 'environments' in client ? client.environments : client;
-    const environments = [];
-    for (const name of names) {
-      invocation.attempt = { environment: name, atRevision: settings.revision };
-      const answer = await reader.get(name, readOptions(invocation, 'full'));
-      frozen.update(answer.environment);
-      if (answer.lag?.problem != null) await printNotice(io, outdatedNotice(name, answer.lag.problem));
-      environments.push(answer);
+    const environments = await new OneStateReader(invocation, client).read(names);
+    for (const { environment, lag } of environments) {
+      frozen.update(environment);
+      if (lag?.problem != null) await printNotice(io, outdatedNotice(environment.name, lag.problem));
     }
     return await work(environments, client, frozen);
   };

@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 
-import type { Live, Reason } from '@env-cli/client';
+import type { Environment, Live, Reason } from '@env-cli/client';
 
 import type { FrozenNotices } from '../../output/frozen-notices.ts';
 import { withdrawalOf } from '../agent/served.ts';
@@ -9,19 +9,34 @@ import { revealedVariables, type Source, type SourceListener } from './source.ts
 /** After these errors, the live environment reads again at once, so that updates do not stop. */
 const harmlessReasons: ReadonlySet<Reason> = new Set(['EPOCH_CHANGED', 'REVISION_IN_FUTURE', 'RIGHTS_CHANGED', 'COMPACTED']);
 
-/** The live environment must be ready. `pollsHome`: it has a handover, and so reads at the home while this region has no copy. */
-export function liveSource(live: Live<unknown>, frozen: FrozenNotices, { pollsHome = false } = {}): Source {
+interface LiveSourceOptions {
+  /** The live environment has a handover, and so reads at the home while this region has no copy. */
+  readonly pollsHome?: boolean;
+  /** The state for the first start of the command. */
+  readonly first?: Environment | undefined;
+}
+
+/** The live environment must be ready. */
+export function liveSource(
+  live: Live<unknown>,
+  frozen: FrozenNotices,
+  { pollsHome = false, first }: LiveSourceOptions = {},
+): Source {
+  let isFollowed = false;
   frozen.update(live.environment);
   live.onChange(() => frozen.update(live.environment));
   return {
     name: live.name,
     get variables() {
-      return revealedVariables(live.name, live.environment.variables);
+      return revealedVariables(live.name, (isFollowed ? live.environment : (first ?? live.environment)).variables);
     },
     get revision() {
       return live.status.revision;
     },
-    follow: (listener) => follow(live, listener, pollsHome),
+    follow: (listener) => {
+      isFollowed = true;
+      return follow(live, listener, pollsHome);
+    },
   };
 }
 
