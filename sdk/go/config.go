@@ -43,7 +43,7 @@ type Config struct {
 
 	// Timeout limits a call with all of its attempts. It defaults to 10 seconds.
 	Timeout time.Duration
-	// AttemptTimeout limits the first attempt of a load at each address, and doubles while attempts are too slow.
+	// AttemptTimeout limits the first attempt of a load, and doubles with each slow attempt.
 	// Its default and its maximum is Timeout, divided by the number of addresses up to 3.
 	AttemptTimeout time.Duration
 	// RandomStart begins at a random address in place of the first one, so that many processes spread over the members.

@@ -119,7 +119,7 @@ func (l *Live) follow(ctx context.Context, m *members, name, target string) {
 		if failures == 0 {
 			r.wait = min(max(m.config.Timeout, time.Second), waitMax)
 		}
-		result, problem := m.round(ctx, r)
+		result, problem := m.round(ctx, &r)
 		if ctx.Err() != nil {
 			s.status.State = Closed
 			l.publish(s)

@@ -31,13 +31,18 @@ type members struct {
 	preferred atomic.Int64
 }
 
-// round tries each address at most once, and starts with the last one that worked.
-func (m *members) round(ctx context.Context, r request) (*response, *Error) {
+// round tries each address at most once, and starts with the last one that worked. It updates the times of the request.
+func (m *members) round(ctx context.Context, r *request) (*response, *Error) {
 	var refusal, certificate *Error
 	var causes []string
 	first, count := m.preferred.Load(), int64(len(m.config.Addresses))
 	for i := first; i < first+count && ctx.Err() == nil; i++ {
-		result, problem := m.send(ctx, m.config.Addresses[i%count], r)
+		began := time.Now()
+		result, problem := m.send(ctx, m.config.Addresses[i%count], *r)
+		// An overloaded cluster would never complete an attempt if all of them were equally short.
+		if time.Since(began) >= r.attemptTime {
+			r.attemptTime = min(2*r.attemptTime, m.attemptTime)
+		}
 		if outage := historyOutage(m.config.Addresses[i%count], r.etag, result, problem); outage != nil {
 			problem = outage
 		}
@@ -83,8 +88,7 @@ func (m *members) retry(ctx context.Context, r request) (*response, *Error) {
 	r.attemptTime = min(m.config.AttemptTimeout, m.attemptTime)
 	var last *Error
 	for failures := 0; last == nil || r.hasTime(limited); failures++ {
-		began := time.Now()
-		result, problem := m.round(limited, r)
+		result, problem := m.round(limited, &r)
 		if problem == nil {
 			return result, nil
 		}
@@ -98,10 +102,6 @@ func (m *members) retry(ctx context.Context, r request) (*response, *Error) {
 		}
 		if m.config.OnRetry != nil && limited.Err() == nil {
 			m.config.OnRetry(problem)
-		}
-		// An overloaded cluster would never complete an attempt if all of them were equally short.
-		if time.Since(began) >= r.attemptTime {
-			r.attemptTime = min(2*r.attemptTime, m.attemptTime)
 		}
 		retryBackoff.pause(limited, failures)
 	}

@@ -66,11 +66,7 @@ describeWhere('programs that start a command with environments of several region
         async (address) => {
           const env = { XDG_CONFIG_HOME: mkdtempSync(join(folder, 'user-')), ENV_CLI_URL: `http://${address}` };
           const flags = isGo ? [] : starter === 'env-cli run' ? ['--endpoint', address] : ['--context', 'world'];
-          const contexts = [
-            `us --endpoint ${address}`,
-            `eu --endpoint ${regions.all.get('eu').server.address}`,
-            'world --region-contexts us,eu',
-          ];
+          const contexts = [`us --endpoint ${address}`, `eu --endpoint ${address}`, 'world --region-contexts us,eu'];
           for (const line of flags.includes('world') ? contexts : []) await run(['context', 'set', ...line.split(' ')], { env });
           return new Start(isGo ? [program] : nodeStarter, [`local,${a},${b}`, '--timeout=1m', ...flags, ...printVariables], env)
             .outcome;

@@ -110,10 +110,10 @@ const cases: Readonly<Record<string, Case>> = {
     exitCode: 1,
     message: /token/i,
   },
-  'members with a certificate of another CA are unavailable': {
+  'members with a certificate of another CA are refused': {
     line: 'app/base',
     local: { ENV_CLI_CA: 'BIN/other-ca' },
-    exitCode: 5,
+    exitCode: 1,
     message: /certificate/,
   },
   'an invalid name starts nothing': { line: 'app/base,App?', exitCode: 1, message: /App\?/ },

@@ -36,6 +36,9 @@ func loadsCode(name, value string) bool {
 		return false
 	}
 	return slices.ContainsFunc(codeNames, func(pattern string) bool {
+		if !strings.Contains(pattern, "*") {
+			return pattern == name
+		}
 		matches, _ := path.Match(pattern, name)
 		return matches
 	})

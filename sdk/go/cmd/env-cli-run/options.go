@@ -11,7 +11,7 @@ import (
 const (
 	environmentsMax = 16
 	// Outlasts an election, a restart of all members, and the start of many programs at once.
-	timeoutDefault = time.Minute
+	timeoutDefault = 2 * time.Minute
 )
 
 const help = `Usage: env-cli-run [options] ENVIRONMENT[,...] -- COMMAND [arguments...]
@@ -21,7 +21,7 @@ Loads the variables of environments, of which a later one wins, and replaces its
 
   --only <names>                  only these variables of the environments: A,B
   --preserve-env                  variables that are already set win over the environments
-  --timeout <duration>            how long to wait for the cluster or the agent (default: 1m)
+  --timeout <duration>            how long to wait for the cluster or the agent (default: 2m)
   --refuse-code-variables         refuse variables that make a program load code, such as NODE_OPTIONS (default: warn)
   --allow-code-variables <names>  accept these variables that load code: A,B
   --pass-token                    keep the variables of the identity, for a command that uses env-cli itself
