@@ -11,9 +11,9 @@ const defaultPath = 'PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbi
 /** Writes `FOLDER/busybox.tar`, which is the application of the examples and the sandbox of each pod. */
 export function writeBusyboxImage(folder: string, busybox: string): void {
   const root = join(folder, 'busybox');
-  mkdirSync(join(root, 'bin'), { recursive: true });
+  for (const path of ['bin', 'var/www']) mkdirSync(join(root, path), { recursive: true });
   execFileSync('cp', [busybox, join(root, 'bin')]);
-  for (const name of ['sh', 'sleep']) symlinkSync('busybox', join(root, 'bin', name));
+  for (const name of ['httpd', 'nc', 'sh', 'sleep']) symlinkSync('busybox', join(root, 'bin', name));
   pack(root, ['busybox:1.37', sandboxImage], { Env: [defaultPath], Cmd: ['sleep', '86400'] });
 }
 

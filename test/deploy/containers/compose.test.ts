@@ -1,0 +1,69 @@
+import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
+
+import { describeWhere } from '../../support/capability.ts';
+import { replaced } from '../../support/examples.ts';
+import { type EngineMember, startMemberIn } from '../image/engine-member.ts';
+import { importStandIn } from '../image/stand-in.ts';
+import { commandOf } from './page.ts';
+import { composeExamples, Shop, shopMissing } from './shop.ts';
+
+jest.setTimeout(600_000);
+
+const { prepare, file, start } = composeExamples;
+let shop: Shop;
+let member: EngineMember;
+
+// The tests continue with the state of the previous ones. trial-cluster.long.test.ts runs the example without changes.
+describeWhere('the Dockerfile and Compose of docs/containers.md on a real Docker engine', shopMissing, () => {
+  beforeAll(async () => {
+    shop = await Shop.start(
+      replaced(file, {
+        'https://member-1:7391,https://member-2:7391,https://member-3:7391': 'https://127.0.0.1:7391',
+        'networks:\n  default: { name: env-cli_default, external: true }\n': '',
+        'read_only: true': 'read_only: true\n    network_mode: host',
+      }),
+    );
+    await importStandIn(shop.engine);
+    member = await startMemberIn(shop.engine);
+    const steps = replaced(prepare, {
+      [commandOf("alias env-cli='docker")]: '',
+      'docker compose -f deploy/compose.yaml cp member-1:/keys/ca.pem': `cp ${member.caFile}`,
+    });
+    // The strictest umask shows whether the user of the container can read the files.
+    await member.asAdmin(`umask 077\n${steps}`);
+  });
+  afterAll(() => shop?.engine.stop());
+
+  test('Compose starts the program as process 1 without root, with values that Docker does not store', async () => {
+    expect(await shop.sh(start)).toContain('LOG_LEVEL is info');
+    expect(await shop.sh('docker compose exec web sh -c "cat /proc/1/comm; id -u"')).toBe('sh\n1000\n');
+    expect(await shop.inspect('Config.Env')).not.toContain('LOG_LEVEL');
+  });
+
+  test('the token stays out of the context of a build', async () => {
+    const dockerfile = 'FROM busybox:1.37\nCOPY . /context';
+    await shop.sh(`echo '${dockerfile}' >Copying; docker build -f Copying -t copying .`);
+    expect(await shop.sh('docker run --rm copying sh -c "ls /context"')).toBe('Copying\nDockerfile\ncompose.yaml\n');
+  });
+
+  test('docker exec has the variables only through env-cli-run', async () => {
+    expect(await shop.sh(`docker compose exec web sh -c 'echo $LOG_LEVEL'`)).toBe('\n');
+    expect(await shop.sh(commandOf('docker compose exec'))).toBe('info\n');
+  });
+
+  test('a wrong token starts no program', async () => {
+    const output = await shop.sh('docker compose run --rm -e ENV_CLI_TOKEN=wrong web sh -c "echo started" 2>&1 || echo $?');
+    expect(output).toMatch(/^env-cli-run: cannot load shop\/prod: .*token.*\n+1\n$/);
+  });
+
+  test('a restart gives the program a new value', async () => {
+    await member.asAdmin('env-cli set shop/prod LOG_LEVEL=debug');
+    await shop.sh(commandOf('docker compose restart'));
+    expect(await shop.logWith('LOG_LEVEL is debug')).not.toContain('env-cli-run');
+  });
+
+  test('docker stop reaches the program, which ends with its own exit code', async () => {
+    await shop.sh('docker compose up --wait; docker compose stop --timeout 300');
+    expect(await shop.inspect('State.ExitCode')).toBe('0\n');
+  });
+});
