@@ -18,7 +18,9 @@ import { Seaweed } from './object-stores.ts';
 import { postgresMissing } from './postgres-server.ts';
 
 /** Packages of conda-forge whose versions stand in files that only Jest can load. */
-const condaNames = 'actionlint jaeger-all-in-one kubernetes-client kubernetes-helm=4 lua nodejs powershell terraform'.split(' ');
+const condaNames = 'act actionlint jaeger-all-in-one kubernetes-client kubernetes-helm=4 lua nodejs powershell terraform'.split(
+  ' ',
+);
 
 await buildPorcupine();
 emulator('ministack');
