@@ -42,12 +42,12 @@ const plain = {
   EMPTY: '',
   NOTE: 'one\nENV_CLI_END_0_\nADDED=1\nEOF\nADDED<<EOF\n::set-env name=ADDED::1\n##[set-env name=ADDED;]1\n',
 };
-/** Unlike the runner of GitHub, act misreads a mask that contains `::`. The fuzz test has such secrets. */
 const secrets = {
   DB_URL: 'postgres://shop:tiger%40stripes@db/shop',
   KEY: 'tiger-first\n  tiger-second 100%\nADDED=tiger',
   ODD: 'tiger: a b ##[error]c',
   PIN: 'Zq7',
+  COLONS: ':tiger-left::tiger-right ::error::tiger-end',
 };
 const assignments = (values: object): string[] => Object.entries(values).map((entry) => entry.join('='));
 /** Records its variables. With `LEAK`, it prints the secrets, their lines and a password. */
@@ -56,6 +56,7 @@ const { env } = process;
 require('node:fs').writeFileSync(env.RECORD, JSON.stringify(env));
 if (env.LEAK) for (const text of [env.DB_URL, env.KEY, env.ODD, env.PIN, 'tiger@stripes'])
   for (const line of text.split('\\n')) console.log('leak: ' + line.trim());
+if (env.LEAK) console.log('pieces: ' + env.COLONS);
 `;
 
 describeWhere('the workflows of the manual in act', linuxMissing ?? missingOf('micromamba', 'go', 'curl', 'jq'), () => {
@@ -151,10 +152,11 @@ describeWhere('the workflows of the manual in act', linuxMissing ?? missingOf('m
 
   test('after export, a later step has exactly the variables, and the log has no secret that it prints', async () => {
     const { hasPassed, log, variables } = await job(exporting(), 'production', '--env=LEAK=1');
-    expect([hasPassed, log]).toEqual([true, expect.stringContaining('7 variables of payments/prod, with 4 masked secrets')]);
+    expect([hasPassed, log]).toEqual([true, expect.stringContaining('8 variables of payments/prod, with 5 masked secrets')]);
     expect(variables).toMatchObject({ ...plain, ...secrets });
     expect(['ADDED', 'ENV_CLI_TOKEN'].filter((name) => name in variables!)).toEqual([]);
     expect(log.match(/leak: .*/g)).toEqual(Array.from({ length: 7 }, () => 'leak: ***'));
+    expect(log).toContain('pieces: :***::*** ::***::***');
     expect(log).not.toMatch(/tiger|Zq7/);
   });
 

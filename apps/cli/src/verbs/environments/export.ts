@@ -45,17 +45,18 @@ export async function printExport(
   { io, output }: Invocation,
   environment: string,
   variables: readonly RevealedVariable[],
-  rule: CodeVariableRule,
+  rule: CodeVariableRule & ExportFlags,
 ): Promise<void> {
   const format = output as ExportFormat;
   const codeWarning = checkCodeVariables(environment, variables, rule, format);
   await printData(io, await formatExport(variables, format));
   for (const warning of [codeWarning, ...exportWarnings(variables, format)])
     if (warning !== null) await printMessage(io, warning);
+  const only = rule.only === undefined ? '' : ` --only ${shellWord(rule.only.join(','))}`;
   if (io.env['GITHUB_ENV'] !== undefined && (await import('./github/step-output.ts')).writesToEnvFile(io))
     await printMessage(
       io,
       `In $GITHUB_ENV, the format ${format} masks no secret, and a value can add variables. ` +
-        `Use 'env-cli export ${shellWord(environment)} -o github-actions' without a redirection.`,
+        `Use 'env-cli export ${shellWord(environment)}${only} -o github-actions' without a redirection.`,
     );
 }

@@ -82,6 +82,23 @@ test('the masks for GitHub Actions cover passwords within secrets, and parts fro
   expect((await runnerAfter()).masked('shop p%40ss-word p@ss-word zebra-hoof lion-mane 1')).toBe('shop *** *** *** *** 1');
 });
 
+test('export --only masks a secret that is part of a selected one, and sends no other secret to the runner', async () => {
+  variables = [
+    secret('KEY', 'lion-mane'),
+    secret('OTHER', 'zebra-hoof'),
+    secret('HEADER', 'Key lion-mane', { template: { text: 'Key ${KEY}' } }),
+  ];
+  expect([...(await runnerAfter('--only', 'HEADER')).masks]).toEqual(['Key lion-mane', 'lion-mane']);
+});
+
+test('only act gets the pieces of a secret with ::, and the longest mask first', async () => {
+  variables = [secret('A', ':lion'), secret('B', 'lion-mane:::zebra:: ')];
+  expect((await exported([], { env: { ACT: 'true' } })).stdout).toBe(
+    '\n::add-mask::lion-mane\n::add-mask::zebra\n::add-mask::lion\n',
+  );
+  expect([...(await runnerAfter()).masks]).toEqual([':lion', 'lion-mane:::zebra:: ', 'lion-mane:::zebra::']);
+});
+
 test('a short secret is masked with a warning, because the runner logs all variables, and a blank one gets no mask', async () => {
   variables = [secret('PIN', '123'), secret('EMPTY', ''), secret('BLANK', ' \n')];
   const runner = await runnerAfter();
@@ -149,13 +166,20 @@ test.each(['EXPORT >> "$GITHUB_ENV"', 'EXPORT > /dev/null', ...pipes])('the step
   expect([await step(script), written()]).toEqual([refusal('the runner must read the standard output'), '']);
 });
 
-test('a step can export for GitHub Actions from a subshell', async () => {
-  expect(await step('(EXPORT; true)')).toMatchObject({ exitCode: 0, stdout: '\n::add-mask::tiger-stripes\n' });
-});
+test.each([
+  ['a subshell', '(EXPORT; true)'],
+  ['npx', `npx --offline --no-update-notifier --cache npm -c 'EXPORT'`],
+])(
+  'a step can export for GitHub Actions through %s',
+  async (_wrapper, script) => {
+    expect(await step(script)).toMatchObject({ exitCode: 0, stdout: '\n::add-mask::tiger-stripes\n' });
+  },
+  60_000,
+);
 
 test('another format warns if it is redirected to $GITHUB_ENV', async () => {
   expect((await step('EXPORT -o dotenv --only LEVEL >> "$GITHUB_ENV"')).stderr).toContain(
-    "'env-cli export shop -o github-actions'",
+    "'env-cli export shop --only LEVEL -o github-actions'",
   );
 });
 

@@ -36,7 +36,7 @@ export function assertInStep(io: Io): void {
   if (!reachesRunner(io))
     throw refusedError(
       'the runner must read the standard output of this command to mask the secrets. Nothing was exported. ' +
-        'Call it directly in a step, without >, >>, | or $(…): it writes to $GITHUB_ENV itself.',
+        'Call it directly in a step, without >, >>, |, $(…) or a program that collects its output: it writes to $GITHUB_ENV itself.',
     );
 }
 
@@ -53,10 +53,13 @@ export async function exportToSteps(
 
   const secretNames = new Set(selected.filter(({ secret }) => secret).map(({ name }) => name));
   const secrets = variables.filter(({ name }) => secretNames.has(name));
-  const related = secretsOf(all.map((variable) => ({ ...variable, secret: secretNames.has(variable.name) })));
+  // A template can contain a secret that --only leaves out. The runner gets no other secret.
+  const isPassed = ({ secret, value }: Variable): boolean => secret && secrets.some((each) => each.value.includes(value ?? ''));
+  const related = secretsOf(all.map((variable) => ({ ...variable, secret: isPassed(variable) })));
   const masks = formatMaskCommands(
     secrets.map(({ value }) => value),
     [...related, io.env['ENV_CLI_TOKEN'] ?? ''],
+    { isAct: io.env['ACT'] === 'true' },
   );
   const isWindows = io.env['RUNNER_OS'] === 'Windows';
   await appendAfterMasks(io, masks, formatEnvFile(variables, isWindows ? '\r\n' : '\n'));

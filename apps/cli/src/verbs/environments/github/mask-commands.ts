@@ -16,14 +16,15 @@ const combiningStart = /^[\p{M}\p{Cc}\p{Cf}\p{Grapheme_Extend}\p{Emoji_Modifier}
  *
  * Unlike `run --mask`, it masks short secrets too, because the runner logs all variables at the start of each later step.
  */
-export function formatMaskCommands(secrets: readonly string[], related: readonly string[]): string {
+export function formatMaskCommands(secrets: readonly string[], related: readonly string[], { isAct = false } = {}): string {
   const parts = [...new Set([...secrets, ...related])].flatMap((text) => [text, ...shortestPartsOf(text)]);
   const masks = new Set([
     ...secrets.filter((secret) => linesOf(secret).length > 0).flatMap((secret) => [secret, ...linesOf(secret)]),
     ...parts.flatMap(linesOf).filter((line) => !isShort(line)),
   ]);
+  const commands = (isAct ? masksForAct([...masks]) : [...masks]).map(commandFor);
   // A command counts only at the start of a line, and earlier output of the step can lack its line break.
-  return masks.size === 0 ? '' : `\n${[...masks].map(commandFor).join('')}`;
+  return commands.length === 0 ? '' : `\n${commands.join('')}`;
 }
 
 /** Whether a mask of this secret also hides ordinary text. */
@@ -41,6 +42,18 @@ function linesOf(text: string): string[] {
 function shortestPartsOf(text: string): string[] {
   let budget = text.length * partsRatioMax;
   return [...new Set(partsOf(text))].toSorted((a, b) => a.length - b.length).filter((part) => (budget -= part.length) >= 0);
+}
+
+/**
+ * act takes all up to the last `::` as the name of a command, and logs the line of an unknown command. It also applies one mask after
+ * the other, so a short mask would prevent the match of a longer one.
+ */
+function masksForAct(masks: readonly string[]): string[] {
+  const pieces = masks
+    .flatMap(linesOf)
+    .flatMap((line) => line.split(/::+/))
+    .flatMap((piece) => linesOf(piece.replace(/^[\s\x85:]+/, '')));
+  return [...new Set(pieces)].toSorted((a, b) => b.length - a.length);
 }
 
 function commandFor(mask: string): string {
