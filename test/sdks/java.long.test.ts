@@ -1,16 +1,20 @@
+import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
+import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { join } from 'node:path';
 
 import { until } from '@env-cli/support/testing';
 import { expect, test } from '@jest/globals';
 
 import { serverOf } from '../compat/packed-build.ts';
-import { describeWhere } from '../support/capability.ts';
+import { describeWhere, missingOf } from '../support/capability.ts';
 import { bundledMember } from '../support/cluster.ts';
-import { javaMissing, page } from './java/build.ts';
+import { javaPrograms, page } from './java/build.ts';
 import { Example, testMsMax } from './java/example.ts';
 import { testJourney } from './java/journey.ts';
 import { startLosingRelay } from './java/losing-relay.ts';
+
+const javaMissing = missingOf(...javaPrograms);
 
 describeWhere('the Java example with members of 0.5.0', javaMissing, () =>
   testJourney(new Example(() => serverOf('level-5-5b21c1f'))),
@@ -44,6 +48,31 @@ describeWhere('the Java example with faults', javaMissing, () => {
       for (const each of [run, idle]) await each.prints('LEVEL=last\n');
       expect(run.levels).toEqual(['read', 'watched', 'last']);
       expect(idle.log).not.toContain('has sent nothing');
+    },
+    testMsMax,
+  );
+
+  test(
+    'the follower replaces a connection that has died without a sign, if it has only the address of a load balancer',
+    async () => {
+      const { hostname, port } = new URL(`https://${example.cluster.members.member(1).apiAddress}`);
+      const sockets: Socket[] = [];
+      const balancer = createServer((client) => {
+        const member = connect(Number(port), hostname);
+        for (const socket of [client, member]) sockets.push(socket.on('error', () => undefined));
+        client.pipe(member).pipe(client);
+      });
+      await once(balancer.listen(0, '127.0.0.1'), 'listening');
+      try {
+        const run = await example.follow(1, { ENV_CLI_ENDPOINT: `127.0.0.1:${(balancer.address() as AddressInfo).port}` });
+        for (const socket of sockets) socket.unpipe();
+        await example.setLevel('last');
+        await run.prints('LEVEL=last\n');
+        expect(run.levels).toEqual(['read', 'watched', 'last']);
+      } finally {
+        for (const socket of sockets) socket.destroy();
+        balancer.close();
+      }
     },
     testMsMax,
   );

@@ -3,10 +3,9 @@ import { cpSync, globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 
-import { missingOf } from '../../support/capability.ts';
 import { cachedTool, cachedToolAsync } from '../../support/tool-cache.ts';
 
-export const javaMissing: string | null = missingOf('mvn', 'javac');
+export const javaPrograms = ['mvn', 'javac'] as const;
 
 const blocks = [...readFileSync('docs/java.md', 'utf8').matchAll(/```sh\n(.*?)```/gs)].map(([, block]) => block!.trimEnd());
 const [build = '', setUp = '', variables = '', runs = ''] = blocks;

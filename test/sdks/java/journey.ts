@@ -23,6 +23,32 @@ export function testJourney(example: Example): void {
   );
 
   test(
+    'the Java example writes, reads and follows in the namespace of ENV_CLI_NAMESPACE',
+    async () => {
+      const { access, environments } = example.cluster.admin;
+      const namespace = 'staging';
+      await example.setLevel('of default');
+      await access.change([
+        { give: { subject: 'service:default/shop', role: 'developer', namespace, environments: 'shop/prod' } },
+      ]);
+      const operation = {
+        kind: 'set',
+        environment: 'shop/prod',
+        variables: { LEVEL: 'of staging' },
+        createIfAbsent: true,
+      } as const;
+      await environments.write({ operations: [operation] }, { namespace });
+      const variables = { ENV_CLI_NAMESPACE: namespace };
+      const follower = example.run(page.follow, variables);
+      await follower.prints('LEVEL=of ');
+      expect(await example.run(page.set, variables).result()).toMatchObject({ code: 0 });
+      await follower.prints('LEVEL=2\n');
+      expect(follower.levels).toEqual(['of staging', '2']);
+    },
+    testMsMax,
+  );
+
+  test(
     'the Java example retries a write whose response is lost, and the cluster applies it once',
     async () => {
       const { cluster } = example;

@@ -27,7 +27,7 @@ final class Follower {
       Set.of("COMPACTED", "EPOCH_CHANGED", "TOKEN_AHEAD", "REVISION_IN_FUTURE", "RIGHTS_CHANGED");
 
   private final Members members;
-  private final String environment;
+  private final Target environment;
   private final Consumer<Values> listener;
   private final Backoff backoff = new Backoff();
   /** The last reported values. Null if a read must come first. */
@@ -37,7 +37,7 @@ final class Follower {
   /** Whether a member has accepted the current watch. */
   private boolean hasStarted;
 
-  Follower(Members members, String environment, Consumer<Values> listener) {
+  Follower(Members members, Target environment, Consumer<Values> listener) {
     this.members = members;
     this.environment = environment;
     this.listener = listener;
@@ -65,7 +65,8 @@ final class Follower {
 
   /** Returns if the environment must be read again. */
   private void watch(ManagedChannel member) throws StatusException, InterruptedException {
-    WatchStart.Builder start = WatchStart.newBuilder().setName(environment).setView(View.VIEW_FULL);
+    WatchStart.Builder start =
+        WatchStart.newBuilder().setNamespace(environment.namespace()).setName(environment.name()).setView(View.VIEW_FULL);
     if (resumeToken.isEmpty()) start.setStartRevision(values.revision + 1);
     else start.setResumeToken(resumeToken);
     BlockingClientCall<?, WatchResponse> call = EnvironmentsGrpc.newBlockingV2Stub(member)

@@ -29,26 +29,29 @@ public final class Main {
   }
 
   private static void run(String[] args) throws Failure, Session.OutcomeUnknown, InterruptedException {
+    if (args.length < 2) throw new IllegalArgumentException(USAGE);
     Settings settings = Settings.of(System.getenv());
+    Target environment = new Target(settings.namespace(), args[1]);
     try (Members members = new Members(settings.addresses(), settings.credentials())) {
-      if (args.length == 2 && args[0].equals("get")) get(members, args[1]);
-      else if (args.length == 4 && args[0].equals("set")) set(members, args[1], variable(args[2], args[3]));
-      else if (args.length == 2 && args[0].equals("follow")) new Follower(members, args[1], System.out::println).run();
+      if (args.length == 2 && args[0].equals("get")) get(members, environment);
+      else if (args.length == 4 && args[0].equals("set")) set(members, environment, variable(args[2], args[3]));
+      else if (args.length == 2 && args[0].equals("follow")) new Follower(members, environment, System.out::println).run();
       else throw new IllegalArgumentException(USAGE);
     }
   }
 
-  private static void get(Members members, String environment) throws Failure, InterruptedException {
+  private static void get(Members members, Target environment) throws Failure, InterruptedException {
     Values values = members.retry(member -> Values.read(member, environment));
     System.out.println(values);
   }
 
-  private static void set(Members members, String environment, VariableUpdate variable)
+  private static void set(Members members, Target environment, VariableUpdate variable)
       throws Failure, Session.OutcomeUnknown, InterruptedException {
     Operation.Builder operation =
-        Operation.newBuilder().setEnvironment(environment).setSet(SetOperation.newBuilder().addVariables(variable));
+        Operation.newBuilder().setEnvironment(environment.name()).setSet(SetOperation.newBuilder().addVariables(variable));
+    WriteRequest request = WriteRequest.newBuilder().setNamespace(environment.namespace()).addOperations(operation).build();
     try (Session session = Session.open(members)) {
-      WriteResponse response = session.write(WriteRequest.newBuilder().addOperations(operation).build());
+      WriteResponse response = session.write(request);
       String result = response.getChanged() ? "written" : "unchanged";
       if (response.getReplayed()) result += " by an earlier attempt";
       System.out.println("revision " + response.getRevision() + ": " + result);

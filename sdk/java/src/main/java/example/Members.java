@@ -40,7 +40,8 @@ final class Members implements AutoCloseable {
     ManagedChannel next = channels.get((channels.indexOf(member) + 1) % channels.size());
     // After a long outage, gRPC would wait up to two minutes before it connects again.
     next.resetConnectBackoff();
-    current.compareAndSet(member, next);
+    // A connection can die without a sign, and gRPC would keep using it. Running calls continue, and later ones get a new connection.
+    if (current.compareAndSet(member, next)) member.enterIdle();
   }
 
   /** Repeats a call after temporary failures. The call must be safe to repeat, and must have a deadline. */

@@ -47,7 +47,7 @@ final class Session implements AutoCloseable {
     return new Session(members, request.getSessionId());
   }
 
-  /** Applies a write once. After a {@link Failure}, it was not applied. */
+  /** Applies a write once. After a {@link Failure}, it was not applied. After an interruption, it can have been applied. */
   WriteResponse write(WriteRequest write) throws Failure, OutcomeUnknown, InterruptedException {
     sequence++;
     // All attempts have the same sequence. No earlier write is pending, so the cluster can delete their results.

@@ -13,8 +13,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 
-/** The addresses and the credentials, from the same variables as in the command line. */
-record Settings(List<String> addresses, ChannelCredentials credentials) {
+/** The addresses, the credentials and the namespace, from the same variables as in the command line. */
+record Settings(List<String> addresses, ChannelCredentials credentials, String namespace) {
   private static final Pattern ADDRESS = Pattern.compile("([A-Za-z0-9.-]+|\\[[0-9A-Fa-f:]+\\]):\\d{1,5}");
 
   /** Throws IllegalArgumentException if a variable is missing or wrong. */
@@ -26,7 +26,9 @@ record Settings(List<String> addresses, ChannelCredentials credentials) {
     String tokenFile = variables.getOrDefault("ENV_CLI_TOKEN_FILE", "");
     if (tokenFile.isEmpty()) throw new IllegalArgumentException("set ENV_CLI_TOKEN_FILE to the path of a file with a token");
     ChannelCredentials tls = tlsWith(variables.getOrDefault("ENV_CLI_CA", ""));
-    return new Settings(addresses, CompositeChannelCredentials.create(tls, new TokenFile(Path.of(tokenFile))));
+    ChannelCredentials credentials = CompositeChannelCredentials.create(tls, new TokenFile(Path.of(tokenFile)));
+    // For the members, the empty namespace is `default`.
+    return new Settings(addresses, credentials, variables.getOrDefault("ENV_CLI_NAMESPACE", ""));
   }
 
   /** Without a file, it trusts the CAs of the JVM. */

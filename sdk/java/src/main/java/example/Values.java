@@ -28,11 +28,11 @@ final class Values {
   }
 
   /** Reads the newest values. Without VIEW_FULL, each secret would be the empty string. */
-  static Values read(Channel member, String environment) throws StatusException {
+  static Values read(Channel member, Target environment) throws StatusException {
     ReadOptions options = ReadOptions.newBuilder().setView(View.VIEW_FULL).setConsistency(Consistency.CONSISTENCY_STRONG).build();
     GetResponse response = EnvironmentsGrpc.newBlockingV2Stub(member)
         .withDeadlineAfter(Members.ATTEMPT_TIME_MAX)
-        .get(GetRequest.newBuilder().setName(environment).setOptions(options).build());
+        .get(GetRequest.newBuilder().setNamespace(environment.namespace()).setName(environment.name()).setOptions(options).build());
     SortedMap<String, Variable> variables = new TreeMap<>();
     for (Variable variable : response.getEnvironment().getVariablesList()) variables.put(variable.getName(), variable);
     // The last change of the environment can be so old that no watch can start there. The header has the newest revision.
