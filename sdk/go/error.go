@@ -46,7 +46,7 @@ func (e *Error) isTemporary() bool {
 	case "UNREACHABLE", "RIGHTS_CHANGED", "DEADLINE_EXCEEDED":
 		return true
 	}
-	return e.Status == http.StatusServiceUnavailable || e.Reason == "TOO_BUSY"
+	return e.Status == http.StatusServiceUnavailable || e.Status == http.StatusRequestTimeout || e.Reason == "TOO_BUSY"
 }
 
 // Agents before 0.5.0 send no reason.
@@ -67,6 +67,10 @@ func refusalOf(r *response, isCall bool) *Error {
 	err := json.Unmarshal(r.body, &refusal)
 	refusal.Reason = cmp.Or(refusal.Reason, reasonByAgentCode[refusal.Code])
 	if err != nil || refusal.Reason == "" {
+		// An overloaded member or client can exceed the time for receiving a request, which is then not executed.
+		if r.status == http.StatusRequestTimeout {
+			return noResponse(r.address, "the request did not arrive in time", false)
+		}
 		if r.status >= http.StatusInternalServerError {
 			return noResponse(r.address, fmt.Sprint("HTTP status ", r.status), isCall)
 		}

@@ -49,13 +49,17 @@ func TestLoadAllRepeatsItsRequestAfterEachKindOfOutage(t *testing.T) {
 			http.Error(w, `{"reason":"NO_LEADER"}`, http.StatusServiceUnavailable)
 		case 4:
 			http.Error(w, "a proxy", http.StatusBadGateway)
+		case 5:
+			w.WriteHeader(http.StatusRequestTimeout)
+		case 6:
+			http.Error(w, `{"reason":"REQUEST_INCOMPLETE"}`, http.StatusRequestTimeout)
 		default:
 			fmt.Fprint(w, batchOfTwo)
 		}
 	})
 	var reasons []string
 	all, err := loadTwo(t, context.Background(), Config{Addresses: []string{address}, OnRetry: func(err error) { reasons = append(reasons, Reason(err)) }})
-	if got := fmt.Sprint(reasons, all, err); got != "[UNREACHABLE TOO_BUSY NO_LEADER UNREACHABLE] [Values(revision=0, names=[A]) Values(revision=7, names=[])] <nil>" {
+	if got := fmt.Sprint(reasons, all, err); got != "[UNREACHABLE TOO_BUSY NO_LEADER UNREACHABLE UNREACHABLE REQUEST_INCOMPLETE] [Values(revision=0, names=[A]) Values(revision=7, names=[])] <nil>" {
 		t.Error(got)
 	}
 }

@@ -35,6 +35,13 @@ const exchanges: readonly (readonly [string, readonly string[], readonly string[
     [reply(503, '{"reason":"NO_LEADER"}'), reply(200, '{}')],
     { response: {} },
   ],
+  ['a read that arrived too late is sent again', load, [reply(408, ''), chunked], { level: '0' }],
+  [
+    'a write that arrived too late is sent again',
+    write,
+    [reply(408, ''), reply(408, '{"reason":"REQUEST_INCOMPLETE"}'), reply(200, '{}')],
+    { response: {} },
+  ],
 ];
 
 /** HOST stands for the address of the test's server. */

@@ -21,7 +21,7 @@ class EnvCliError(Exception):
 
 def is_temporary(error: EnvCliError) -> bool:
     """Whether another attempt is safe and can succeed."""
-    return error.status == 503 or error.reason in {"UNREACHABLE", "RIGHTS_CHANGED", "DEADLINE_EXCEEDED", "TOO_BUSY"}
+    return error.status in {408, 503} or error.reason in {"UNREACHABLE", "RIGHTS_CHANGED", "DEADLINE_EXCEEDED", "TOO_BUSY"}
 
 
 def no_response(address: str, cause: str, *, may_be_executed: bool) -> EnvCliError:

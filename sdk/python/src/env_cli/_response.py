@@ -51,6 +51,8 @@ class Response:
             return EnvCliError(str(reason), str(content.get("message")), self.status, content.get("metadata"))
         if self.status >= 500:
             return no_response(self.address, f"HTTP status {self.status}", may_be_executed=is_call)
+        if self.status == 408:
+            return no_response(self.address, "the request did not arrive in time", may_be_executed=False)
         return EnvCliError("OTHER", f"{self.address} returned HTTP status {self.status}. {ADVICE}", self.status)
 
     def _decode(self) -> dict[str, Any] | None:
