@@ -433,7 +433,7 @@ export const refusalRows: Rows = {
       `${target} contains data of a mirror, and ${principal} does not have the right "reveal" for all environments of this mirror`,
     metadata: ({ principal, target }) => ({ principal, target }),
   },
-  'rights-changed': { reason: 'RIGHTS_CHANGED', problem: () => 'a right was removed while the call was in progress' },
+  'rights-changed': { reason: 'RIGHTS_CHANGED', problem: () => 'your rights have changed while the call was in progress' },
   'access-changed': {
     reason: 'ACCESS_CHANGED',
     problem: ({ version, asked }) => `the access rules have version ${version}, not ${asked}`,

@@ -86,7 +86,7 @@ test.each(['eu', 'us'])(
       changes: [{ environment: 'p/both/a', variables: [{ after: { valueHash: '' } }] }],
     });
     await changeAccess(regions.all.get(region).member, [{ kind: 'give', grant: grantOf('alice', 'viewer', 'p/more/') }]);
-    expect(await endOf(events)).toContain('a right was removed');
+    expect(await endOf(events)).toContain('your rights have changed');
   },
   30_000,
 );
