@@ -29,6 +29,7 @@ const needsTls = ({ command }: Step): boolean => command.includes('-cacert');
 const stepWith = (words: string): Step => steps.find(({ command }) => command.includes(words))!;
 /** The options that the page gives as the replacement of `-plaintext`. */
 const tokenOptions = /-cacert .+'/.exec(stepWith('Bearer').command)![0];
+const admin = 'env-cli --cert user-alice.pem --key user-alice-key.pem';
 
 /** A user's terminal, with a cluster in place of the addresses of the page. */
 class Terminal {
@@ -73,7 +74,6 @@ class Terminal {
 
   /** Creates a token for a service that has one role, and only for `shop/`. */
   async tokenOf(service: string, role: string): Promise<string> {
-    const admin = 'env-cli --cert user-alice.pem --key user-alice-key.pem';
     await this.sh(`${admin} access grant service:default/${service} ${role} shop/`);
     return (await this.sh(`${admin} token create ${service} --for 1h 2>/dev/null`)).trim();
   }
@@ -169,6 +169,22 @@ describeWhere('docs/grpc.md', tool === null ? 'it needs grpcurl' : missingOf('jq
       expect(await run('"options": {"view": "VIEW_FULL"}')).toEqual({ code: 71, output: refusal });
       expect(await run('"startRevision": 3')).toEqual({ code: 0, output: refusal });
     }, 60_000);
+
+    test.each(['grant', 'revoke'])(
+      'the page says to start over after the reason with which a %s ends a watch',
+      async (verb) => {
+        const service = `shop/${verb}`;
+        const env = { ENV_CLI_TOKEN: await terminal.tokenOf(service, 'viewer') };
+        const right = verb === 'grant' ? 'viewer billing/' : 'viewer shop/';
+        const watch = `grpcurl -plaintext -d '{"watchId": 1, "start": {"prefix": ""}}' localhost:7371 envcli.v1.Environments/Watch`;
+        // The first line of the output shows that the watch has started.
+        const command = `${watch} | { read -r _ && env -u ENV_CLI_TOKEN ${admin} access ${verb} service:default/${service} ${right} && cat; }`;
+        const { output, code } = await terminal.run({ command, shown: '' }, env);
+        expect({ output, code }).toEqual({ code: 0, output: expect.stringContaining('"reason": "RIGHTS_CHANGED"') });
+        expect(page).toMatch(/^\| `RIGHTS_CHANGED` .+\| start over +\|$/m);
+      },
+      60_000,
+    );
   });
 
   test.each([
