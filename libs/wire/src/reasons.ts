@@ -983,7 +983,7 @@ export const clusterReasons = {
     code: 'ABORTED',
     remedy: 'again',
     meaning: 'The rights of the caller changed while the call was in progress. Nothing was written.',
-    next: 'Try again.',
+    next: 'Try again; for a watch, read the environments again, and watch from that read.',
   },
   DEADLINE_EXCEEDED: {
     code: 'DEADLINE_EXCEEDED',
