@@ -13,6 +13,8 @@ import type { Manifest } from './support/objects.ts';
 import { describeKubernetes, toolPath } from './support/requirements.ts';
 
 const digest = `sha256:${'a'.repeat(64)}`;
+const consoleService = 'env-cli-console.env-cli.svc';
+const hostsAtLimit = Array.from({ length: 32 }, (_, at) => `host-${at}.example`);
 const withPrometheus = ['PodMonitor', 'PrometheusRule'].map((kind) => `--api-versions=monitoring.coreos.com/v1/${kind}`);
 
 const yamlOf = (path: string): object => parse(readFileSync(path, 'utf8')) as object;
@@ -175,6 +177,16 @@ describeKubernetes('the values of the chart', {}, () => {
     ]);
     expect(ofKind(objects, 'Ingress')).toEqual([]);
     expect(JSON.stringify(objects)).not.toContain('client_certificates');
+  });
+
+  test.each([
+    [undefined, [consoleService]],
+    [['balancer.example'], ['balancer.example', consoleService]],
+    [[consoleService], [consoleService]],
+    [hostsAtLimit, hostsAtLimit],
+  ])('console.enabled adds its Service to the names in the certificates, and keeps the others: %#', async (hosts, expected) => {
+    const store = await storeOf({ console: { enabled: true }, store: hosts ? { tls: { hosts } } : {} });
+    expect(store).toHaveProperty('tls.hosts', expected);
   });
 
   test('console.host adds an Ingress that verifies the members, and gives them the options of the login', async () => {

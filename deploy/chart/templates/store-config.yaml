@@ -46,6 +46,11 @@
     {{- $_ = set $spec "volumeMounts" (append ($store.volumeMounts | default list) $mount) }}
     {{- $_ = set $options "http.client_secret_file" "/etc/env-cli/console/client-secret" }}
   {{- end }}
+  {{- /* The operator does not know the Service of the chart. A Store accepts at most 32 hosts. */}}
+  {{- $hosts := ($store.tls).hosts | default list }}
+  {{- if and (include "env-cli.servesHttp" .) (lt (len $hosts) 32) }}
+    {{- $_ = set $spec "tls" (dict "hosts" (append $hosts (printf "env-cli-console.%s.svc" .Release.Namespace) | uniq)) }}
+  {{- end }}
   {{- $_ = set $spec "options" $options }}
   {{- $_ = set $spec "image" (include "env-cli.memberImage" .) }}
   {{- $_ = set $spec "imagePullPolicy" (($store.image).pullPolicy | default .Values.controller.image.pullPolicy) }}

@@ -16,7 +16,7 @@ jest.setTimeout(3 * waitMsMax);
 const { prepare, upgrade, manifest, start } = examplesOf('Kubernetes', ['prepare', 'upgrade', 'manifest', 'start']);
 const install = /^helm install .*\n(?:kubectl wait .*\n)+/m.exec(readFileSync('docs/kubernetes.md', 'utf8'))![0];
 const smallStore = `--set controller.replicaCount=1,store.replicationFactor=1,store.backup.enabled=false \
-  --set-json 'store.options={"security.first_admin":"env-cli-operator"}'`;
+  --set 'store.tls.hosts={balancer.example}' --set-json 'store.options={"security.first_admin":"env-cli-operator"}'`;
 let node: RealNode;
 
 const envCli = (args: string): Promise<string> => node.run(`${commandOf("alias env-cli='kubectl")}\nenv-cli ${args}`);
@@ -44,6 +44,13 @@ describeWhere('docs/containers.md on a real kubelet', isolationMissing() ?? goMi
     expect(await node.run(`kubectl exec -n shop deployment/web -c web -- sh -c 'cat /proc/1/comm'`)).toBe('sh\n');
     expect(await node.run('kubectl get secrets -n shop -o name')).toBe('');
     expect(await envCli('access status 2>&1')).toMatch(/access control is on/i);
+  });
+
+  test('the upgrade has kept the options and the names in the certificates', async () => {
+    expect(JSON.parse(await node.run(`kubectl get store -n env-cli main -o jsonpath='{.spec}'`))).toMatchObject({
+      options: { 'security.first_admin': 'env-cli-operator', 'security.client_certificates': 'optional' },
+      tls: { hosts: ['balancer.example', 'env-cli-console.env-cli.svc'] },
+    });
   });
 
   test('kubectl exec has the variables only through env-cli-run', async () => {
