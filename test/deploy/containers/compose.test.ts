@@ -13,6 +13,12 @@ const { prepare, file, start } = composeExamples;
 let shop: Shop;
 let member: EngineMember;
 
+const build = (image: string, lines: readonly string[]): Promise<string> =>
+  shop.sh(`echo '${lines.join('\n')}' | docker build -t ${image} -`);
+const runImage = (image: string, command: string): Promise<string> =>
+  shop.sh(`docker run --rm --network host -v "$PWD/secrets:/secrets:ro" -e ENV_CLI_URL=${member.url} \\
+    -e ENV_CLI_CA=/secrets/ca.pem -e ENV_CLI_TOKEN_FILE=/secrets/token ${image} ${command}`);
+
 // The tests continue with the state of the previous ones. trial-cluster.long.test.ts runs the example without changes.
 describeWhere('the Dockerfile and Compose of docs/containers.md on a real Docker engine', shopMissing, () => {
   beforeAll(async () => {
@@ -26,7 +32,7 @@ describeWhere('the Dockerfile and Compose of docs/containers.md on a real Docker
     await importStandIn(shop.engine);
     member = await startMemberIn(shop.engine);
     const steps = replaced(prepare, {
-      [commandOf("alias env-cli='docker")]: '',
+      [commandOf('alias env-cli="docker')]: '',
       'docker compose -f deploy/compose.yaml cp member-1:/keys/ca.pem': `cp ${member.caFile}`,
     });
     // The strictest umask shows whether the user of the container can read the files.
@@ -54,6 +60,22 @@ describeWhere('the Dockerfile and Compose of docs/containers.md on a real Docker
   test('a wrong token starts no program', async () => {
     const output = await shop.sh('docker compose run --rm -e ENV_CLI_TOKEN=wrong web sh -c "echo started" 2>&1 || echo $?');
     expect(output).toMatch(/^env-cli-run: cannot load shop\/prod: .*token.*\n+1\n$/);
+  });
+
+  test('the entry point of a base image gets the values, if the Dockerfile repeats it after the dashes', async () => {
+    const script = '#!/bin/sh\necho "entry point with $LOG_LEVEL"\nexec "$@"';
+    const base = `FROM busybox:1.37\nCOPY docker-entrypoint.sh /usr/local/bin/\nENTRYPOINT ["docker-entrypoint.sh"]\nCMD ["true"]`;
+    const entryPoint = commandOf('ENTRYPOINT ["env-cli-run", "shop/prod", "--", ');
+    await shop.sh(`mkdir ../base; cd ../base; echo '${script}' >docker-entrypoint.sh; chmod 755 docker-entrypoint.sh
+      echo '${base}' >Dockerfile; docker build -t base .`);
+    await build('based', ['FROM base', commandOf('COPY --from'), entryPoint]);
+    expect(await runImage('based', `sh -c 'echo $$'`)).toBe('entry point with info\n1\n');
+    expect(await shop.sh(`docker inspect --format '{{json .Config.Cmd}}' based`)).toBe('null\n');
+  });
+
+  test('an image without an environment gets it from the command of the container', async () => {
+    await build('general', ['FROM busybox:1.37', commandOf('COPY --from'), commandOf('ENTRYPOINT ["env-cli-run"]')]);
+    expect(await runImage('general', `shop/prod -- sh -c 'echo $LOG_LEVEL'`)).toBe('info\n');
   });
 
   test('a restart gives the program a new value', async () => {

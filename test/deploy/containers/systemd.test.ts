@@ -75,4 +75,17 @@ describeWhere('docs/containers.md with the real systemd', labMissing() ?? goMiss
     await lab.sh(encrypt);
     await logged('LOG_LEVEL is warn');
   });
+
+  test('with Type=notify, the unit becomes active only when the program has its values', async () => {
+    // The sender is a child of the shell, so the unit must accept messages of all its processes.
+    const program = `/bin/sh -c 'systemd-notify --ready --status=$$LOG_LEVEL; exec sleep infinity'`;
+    const settings = [commandOf('Type=notify'), commandOf('TimeoutStartSec='), 'NotifyAccess=all', 'ExecStart='];
+    const lines = ['[Service]', ...settings, `ExecStart=/usr/local/bin/env-cli-run shop/prod -- ${program}`];
+    await sh('cat >>/etc/systemd/system/shop.service', `${lines.join('\n')}\n`);
+    await sh('systemctl daemon-reload && systemctl stop env-cli-server && systemctl restart --no-block shop');
+    await becomes('env-cli-run');
+    expect(await sh('systemctl show -P ActiveState shop')).toBe('activating\n');
+    await sh('systemctl start env-cli-server && systemctl start shop');
+    expect(await sh('systemctl show -P StatusText shop')).toBe('warn\n');
+  });
 });

@@ -11,7 +11,7 @@ const { prepare, file, start } = composeExamples;
 const trial = 'docker compose -f deploy/compose.yaml';
 let shop: Shop;
 
-const inClone = (script: string): Promise<string> => shop.sh(`${commandOf("alias env-cli='docker")}\n${script}`, 'sources');
+const inClone = (script: string): Promise<string> => shop.sh(`${commandOf('alias env-cli="docker')}\n${script}`, 'sources');
 
 // The tests continue with the state of the previous ones.
 describeWhere('docs/containers.md with the real image and the trial cluster of Compose', shopMissing, () => {
