@@ -7,6 +7,7 @@ import { globSync, readFileSync } from 'node:fs';
 import { oldestNode } from '../client/oldest-node.ts';
 import { buildPorcupine } from '../faults/porcupine.ts';
 import { prometheusProgram } from '../observability/prometheus.ts';
+import { buildExample } from '../sdks/java/build.ts';
 import { pythonTools } from '../sdks/tools.ts';
 import { emulator } from './aws-emulators.ts';
 import { condaPrograms } from './conda-programs.ts';
@@ -40,3 +41,4 @@ for (const requirement of new Set(requirements))
   if (condaNames.some((name) => new RegExp(`^${name}[=.]`).test(requirement))) condaPrograms(requirement);
 // This downloads and compiles the libraries once for all suites.
 for (const module of ['sdk/go', 'sdk/terraform']) await goFindings(module);
+await buildExample();
