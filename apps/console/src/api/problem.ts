@@ -38,7 +38,9 @@ export function problemOf(error: unknown): Problem {
   if (info === undefined && connectionCodes.has(error.code)) {
     return { message: 'The cluster does not respond. Check your connection.', reason: 'CONNECTION_LOST', metadata: {} };
   }
-  const reason = info !== undefined && Object.hasOwn(reasonTable, info.reason) ? (info.reason as Reason) : 'OTHER';
+  // A slow upload has its own reason in the HTTP API. Both mean that the request was not executed.
+  const sent = info?.reason === 'REQUEST_INCOMPLETE' ? 'DEADLINE_EXCEEDED' : (info?.reason ?? '');
+  const reason = Object.hasOwn(reasonTable, sent) ? (sent as Reason) : 'OTHER';
   const metadata = info?.metadata ?? {};
   return { reason, metadata, ...wordingOf(reason, error.rawMessage) };
 }
