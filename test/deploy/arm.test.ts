@@ -10,7 +10,7 @@ import { secret } from '../sdks/driver.ts';
 import { SecuredCluster } from '../sdks/secured-cluster.ts';
 import { describeWhere, missingOf } from '../support/capability.ts';
 import { debianPrograms } from '../support/debian-programs.ts';
-import { buildEnvCliRun, programBytesMax } from '../support/env-cli-run.ts';
+import { buildEnvCliRun, programBytesMax, withoutWaitNotices } from '../support/env-cli-run.ts';
 import { goMissing } from '../support/go-checks.ts';
 
 jest.setTimeout(900_000);
@@ -45,7 +45,8 @@ describeWhere('env-cli-run for ARM under qemu-user', goMissing ?? missingOf('dpk
       const running = promisify(execFile)(join(emulators, qemu), ['-cpu', cpu, program, 'shop/prod', '--', ...command], {
         env: { ...cluster.env('shop/prod'), EXPECTED: secret },
       });
-      expect(await running).toEqual({ stdout: `${running.child.pid} 0\n`, stderr: '' });
+      const { stdout, stderr } = await running;
+      expect([stdout, withoutWaitNotices(stderr)]).toEqual([`${running.child.pid} 0\n`, '']);
     },
   );
 });

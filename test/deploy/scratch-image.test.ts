@@ -6,7 +6,7 @@ import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
 
 import { describeWhere, rootMissing } from '../support/capability.ts';
 import { DockerEngine, dockerOrSkip } from '../support/docker-engine.ts';
-import { programBytesMax } from '../support/env-cli-run.ts';
+import { programBytesMax, withoutWaitNotices } from '../support/env-cli-run.ts';
 import { goMissing } from '../support/go-checks.ts';
 import { type EngineMember, startMemberIn } from './image/engine-member.ts';
 import { importStandIn } from './image/stand-in.ts';
@@ -25,7 +25,7 @@ describeWhere('env-cli-run in an image FROM scratch, on a real Docker engine', r
 
   const inspect = async (name: string, field: string): Promise<string> =>
     (await engine.sh(`docker inspect --format '{{${field}}}' ${name}`)).trim();
-  const logsOf = (name: string): Promise<string> => engine.sh(`docker logs ${name}`);
+  const logsOf = async (name: string): Promise<string> => withoutWaitNotices(await engine.sh(`docker logs ${name}`));
 
   /** The container has a read-only root, no capabilities, and a user without a name. */
   const start = (name: string, { url = member.url, token = 'shop.token', flags = '', args = '' } = {}): Promise<string> =>
@@ -79,8 +79,8 @@ describeWhere('env-cli-run in an image FROM scratch, on a real Docker engine', r
 
   test('a container whose token has no right to the environment ends without starting the application', async () => {
     await start('refused', { token: 'other.token' });
-    expect(await engine.sh('docker wait refused')).not.toBe('0\n');
-    expect(await logsOf('refused')).toMatch(/^env-cli-run: .*shop\/prod/);
+    expect(await engine.sh('docker wait refused')).toBe('1\n');
+    expect(await logsOf('refused')).toMatch(/^env-cli-run: cannot load shop\/prod: /);
     expect(await logsOf('refused')).not.toContain('process 1 runs');
   });
 

@@ -24,3 +24,6 @@ export async function buildEnvCliRun(platform?: (typeof releasePlatforms)[number
   );
   return join(folder, 'env-cli-run');
 }
+
+/** On a slow machine, an attempt can time out or meet an election. The program then reports that it waits. */
+export const withoutWaitNotices = (output: string): string => output.replace(/^.*env-cli-run: waiting for .*\n/gm, '');
