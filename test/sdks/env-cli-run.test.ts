@@ -1,6 +1,8 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
@@ -127,6 +129,15 @@ describeWhere('programs that start a command with variables', linuxMissing ?? go
     },
     testMsMax,
   );
+
+  test('requests that never arrive in time end with the exit code of an outage', async () => {
+    const server = createServer((_request, response) => response.writeHead(408).end('{"reason":"REQUEST_INCOMPLETE"}'));
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    const env = { ENV_CLI_URL: `http://127.0.0.1:${(server.address() as AddressInfo).port}` };
+    const outcome = await new Start([program], ['app/base', '--timeout=1s', ...printVariables], env).outcome;
+    server.close();
+    expect(outcome).toMatchObject({ exitCode: 5, stdout: '' });
+  });
 
   test('--install replaces a file, also the running one, by an executable copy, and needs no cluster', async () => {
     const target = join(cluster.directory, 'installed');

@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
 
 import { describeWhere } from '../../support/capability.ts';
+import { withoutWaitNotices } from '../../support/env-cli-run.ts';
 import { replaced } from '../../support/examples.ts';
 import { type EngineMember, startMemberIn } from '../image/engine-member.ts';
 import { importStandIn } from '../image/stand-in.ts';
@@ -15,8 +16,9 @@ let member: EngineMember;
 
 const build = (image: string, lines: readonly string[]): Promise<string> =>
   shop.sh(`echo '${lines.join('\n')}' | docker build -t ${image} -`);
+const outputOf = async (script: string): Promise<string> => withoutWaitNotices(await shop.sh(script));
 const runImage = (image: string, command: string): Promise<string> =>
-  shop.sh(`docker run --rm --network host -v "$PWD/secrets:/secrets:ro" -e ENV_CLI_URL=${member.url} \\
+  outputOf(`docker run --rm --network host -v "$PWD/secrets:/secrets:ro" -e ENV_CLI_URL=${member.url} \\
     -e ENV_CLI_CA=/secrets/ca.pem -e ENV_CLI_TOKEN_FILE=/secrets/token ${image} ${command}`);
 
 // The tests continue with the state of the previous ones. trial-cluster.long.test.ts runs the example without changes.
@@ -54,11 +56,11 @@ describeWhere('the Dockerfile and Compose of docs/containers.md on a real Docker
 
   test('docker exec has the variables only through env-cli-run', async () => {
     expect(await shop.sh(`docker compose exec web sh -c 'echo $LOG_LEVEL'`)).toBe('\n');
-    expect(await shop.sh(commandOf('docker compose exec'))).toBe('info\n');
+    expect(await outputOf(commandOf('docker compose exec'))).toBe('info\n');
   });
 
   test('a wrong token starts no program', async () => {
-    const output = await shop.sh('docker compose run --rm -e ENV_CLI_TOKEN=wrong web sh -c "echo started" 2>&1 || echo $?');
+    const output = await outputOf('docker compose run --rm -e ENV_CLI_TOKEN=wrong web sh -c "echo started" 2>&1 || echo $?');
     expect(output).toMatch(/^env-cli-run: cannot load shop\/prod: .*token.*\n+1\n$/);
   });
 
@@ -81,7 +83,7 @@ describeWhere('the Dockerfile and Compose of docs/containers.md on a real Docker
   test('a restart gives the program a new value', async () => {
     await member.asAdmin('env-cli set shop/prod LOG_LEVEL=debug');
     await shop.sh(commandOf('docker compose restart'));
-    expect(await shop.logWith('LOG_LEVEL is debug')).not.toContain('env-cli-run');
+    expect(withoutWaitNotices(await shop.logWith('LOG_LEVEL is debug'))).not.toContain('env-cli-run');
   });
 
   test('docker stop reaches the program, which ends with its own exit code', async () => {
