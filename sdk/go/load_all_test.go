@@ -110,3 +110,14 @@ func TestLoadAllReadsAnAgentUntilNothingChanges(t *testing.T) {
 		}
 	}
 }
+
+func TestTLSAtAPlainPortIsExplained(t *testing.T) {
+	address := strings.Replace(serve(t, nil), "http", "https", 1)
+	ctx, cancel := context.WithCancel(context.Background())
+	defer cancel()
+	var cause error
+	_, _ = loadTwo(t, ctx, Config{Agent: address, OnRetry: func(err error) { cause = err; cancel() }})
+	if want := "UNREACHABLE: check the agent and its address: " + address + ": this port has no TLS. Correct the port, or use http://"; fmt.Sprint(cause) != want {
+		t.Error(cause)
+	}
+}

@@ -75,7 +75,11 @@ func (m *members) round(ctx context.Context, r *request) (*response, *Error) {
 		}
 		causes = append(causes, certificate.Message)
 	}
-	return nil, errorf("UNREACHABLE", "check the HTTP addresses, and that a majority of the members runs: %s", strings.Join(causes, "; "))
+	advice := "check the HTTP addresses, and that a majority of the members runs"
+	if m.config.Agent != "" {
+		advice = "check the agent and its address"
+	}
+	return nil, errorf("UNREACHABLE", "%s: %s", advice, strings.Join(causes, "; "))
 }
 
 // retry repeats rounds until the timeout.

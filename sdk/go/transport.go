@@ -163,14 +163,20 @@ func connectionError(address string, err error, mayBeExecuted bool) *Error {
 	var (
 		own        *Error
 		unverified *tls.CertificateVerificationError
+		plain      tls.RecordHeaderError
 		network    *net.OpError
 	)
 	cause := "no complete HTTP response, as from a gRPC port or a member that stops"
+	if strings.HasPrefix(address, "http:") {
+		cause = "no complete HTTP response, as from a port that needs https://, a gRPC port or a program that stops"
+	}
 	switch {
 	case errors.As(err, &own):
 		return own
 	case errors.As(err, &unverified):
 		return errorf("CERTIFICATE_REFUSED", "%s: %v. Check the address and ENV_CLI_CA", address, unverified.Err)
+	case errors.As(err, &plain):
+		cause = "this port has no TLS. Correct the port, or use http://"
 	case errors.Is(err, context.DeadlineExceeded):
 		cause = "no response in time"
 	case errors.As(err, &network):

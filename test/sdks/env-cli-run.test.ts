@@ -6,10 +6,13 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
+import type { Live } from '@env-cli/client';
 import { until } from '@env-cli/support/testing';
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
 
+import { run as runInProcess } from '../../apps/cli/src/testing/run-program.ts';
 import { freePorts } from '../../apps/server/src/testing/free-ports.ts';
+import { folderOf } from '../compat/packed-build.ts';
 import { Rotation } from '../rotation/rotation.ts';
 import { describeWhere, linuxMissing } from '../support/capability.ts';
 import { buildEnvCliRun } from '../support/env-cli-run.ts';
@@ -18,6 +21,7 @@ import { type Env, secret } from './driver.ts';
 import { cliProgram, SecuredCluster } from './secured-cluster.ts';
 import { pairThroughRelay, starterCases } from './starter-cases.ts';
 import { nodeStarter, type Outcome, printVariables, Start } from './starters.ts';
+import { pairWriter } from './write-relay.ts';
 
 const folder = 'sdk/go/cmd/env-cli-run';
 const testMsMax = 180_000;
@@ -59,18 +63,56 @@ describeWhere('programs that start a command with variables', linuxMissing ?? go
 
   starterCases(() => cluster);
 
-  test.each(['--watch', '--cache-dir', '--cache-dir --watch'])(
-    'env-cli run %s starts with one state of several environments',
-    async (mode) => {
+  test(
+    'env-cli run --watch starts with one state of several environments',
+    async () => {
+      const { A, B } = await pairThroughRelay(cluster, nodeStarter, ['--watch', '--debounce=1h']);
+      expect([A, B]).toEqual([expect.stringMatching(/^\d+$/), A]);
+    },
+    testMsMax,
+  );
+
+  test.each(['--cache-dir', '--watch --debounce=1h --cache-dir'])(
+    'env-cli run %s starts with one state, although a transaction has reached only one environment',
+    async (flags) => {
       const key = join(cluster.directory, 'cache.key');
       writeFileSync(key, 'ab'.repeat(32), { mode: 0o600 });
-      const cache = `--cache-dir=${mkdtempSync(join(cluster.directory, 'cache-'))} --cache-key-file=${key}`;
-      const { A, B } = await pairThroughRelay(
-        cluster,
-        nodeStarter,
-        mode.replace('--cache-dir', cache).replace('--watch', '--watch --debounce=1h').split(' '),
-      );
-      expect([A, B]).toEqual([expect.stringMatching(/^\d+$/), A]);
+      const write = pairWriter(cluster.admin, ['app/one', 'app/two']);
+      await write();
+      const sample = cluster.admin.live('app/one');
+      await sample.close();
+      const loaded: Live<unknown>[] = [];
+      let torn: Promise<unknown> | undefined;
+      // The first environment stops following before the second transaction, and both are ready only after it.
+      const tear = async (): Promise<void> => {
+        await until(() => loaded.every(({ status }) => status.source === 'cluster'), 60_000);
+        await loaded[0]!.close();
+        await write();
+        await until(() => loaded[1]!.environment.variables[0]!.value === '2', 60_000);
+      };
+      const ready = jest.spyOn(Object.getPrototypeOf(sample) as Live<unknown>, 'ready', 'get').mockImplementation(function (
+        this: Live<unknown>,
+      ) {
+        if (!loaded.includes(this)) loaded.push(this);
+        return (torn ??= Promise.resolve().then(tear)).then(() => this);
+      });
+      try {
+        const cache = [mkdtempSync(join(cluster.directory, 'cache-')), '--cache-key-file', key];
+        const args = [
+          'run',
+          'app/one,app/two',
+          '--timeout=1m',
+          ...flags.split(' '),
+          ...cache,
+          '--',
+          '/bin/sh',
+          '-c',
+          'exit $A$B',
+        ];
+        expect(await runInProcess(args, { env: cluster.env('app') })).toMatchObject({ exitCode: 22 });
+      } finally {
+        ready.mockRestore();
+      }
     },
     testMsMax,
   );
@@ -139,6 +181,25 @@ describeWhere('programs that start a command with variables', linuxMissing ?? go
     expect(outcome).toMatchObject({ exitCode: 5, stdout: '' });
   });
 
+  test('env-cli-run refers to env-cli run only for options that it has', async () => {
+    const options = /optionsOfRun = strings.Fields\(`(.*?)`/s
+      .exec(readFileSync(join(folder, 'options.go'), 'utf8'))![1]!
+      .split(/\s+/);
+    const pages = await Promise.all([runInProcess(['run', '--help']), runInProcess(['help', 'options'])]);
+    expect(pages.flatMap(({ stdout }) => stdout.match(/(?<=^ {2})--[\w-]+/gm))).toEqual(expect.arrayContaining(options));
+  });
+
+  test(
+    'env-cli-run explains http:// at a port with TLS while it waits',
+    async () => {
+      const waiting = start('app/base', { ENV_CLI_URL: cluster.origins[0]!.replace('https', 'http'), ENV_CLI_TOKEN_FILE: '' });
+      const message = await waiting.waits();
+      waiting.process.kill('SIGTERM');
+      expect([message, (await waiting.outcome).exitCode]).toEqual([expect.stringContaining('needs https://'), 143]);
+    },
+    testMsMax,
+  );
+
   test('--install replaces a file, also the running one, by an executable copy, and needs no cluster', async () => {
     const target = join(cluster.directory, 'installed');
     const copy = join(target, 'env-cli-run');
@@ -194,20 +255,25 @@ describeWhere('programs that start a command with variables', linuxMissing ?? go
     testMsMax,
   );
 
-  test(
-    'env-cli-run waits for an agent, and needs no identity there',
-    async () => {
+  test.each([
+    ['this version', () => cliProgram],
+    ['0.5.0', () => join(folderOf('level-5-5b21c1f'), 'dist/cli.js')],
+  ])(
+    'env-cli-run waits for an agent of %s, and needs no identity there',
+    async (_version, cliOf) => {
       const address = `127.0.0.1:${(await freePorts(1))[0]}`;
       const passwordFile = join(cluster.directory, 'password');
       writeFileSync(passwordFile, 'planted-password-of-the-agent-0123456789\n', { mode: 0o600 });
       const env = { ENV_CLI_AGENT_URL: `http://${address}`, ENV_CLI_AGENT_PASSWORD_FILE: passwordFile, ENV_CLI_TOKEN_FILE: '' };
+      const args = [cliOf(), 'agent', 'app/base', 'app/prod', '--listen', address, '--password-file', passwordFile];
       const early = start('app/base,app/prod --timeout 3m', env);
       await early.waits();
-      const args = [cliProgram, 'agent', 'app/base', 'app/prod', '--listen', address, '--password-file', passwordFile];
       const agent = spawn(process.execPath, args, { env: cluster.env('app'), stdio: 'ignore' });
       const exited = once(agent, 'exit');
       try {
-        expect((await early.outcome).variables).toMatchObject({ A: 'prod', B: 'base', KEY: secret });
+        const { variables, stderr } = await early.outcome;
+        expect(variables).toMatchObject({ A: 'prod', B: 'base', KEY: secret });
+        expect(stderr).not.toContain('outdated');
         expect(await run('app/base,app/odd', env)).toMatchObject({
           exitCode: 1,
           stdout: '',
@@ -220,6 +286,21 @@ describeWhere('programs that start a command with variables', linuxMissing ?? go
     },
     testMsMax,
   );
+
+  test('env-cli-run warns if the values of an agent can be outdated', async () => {
+    const agent = createServer((_request, response) =>
+      response.writeHead(200, { age: '90', etag: '"1"', 'x-env-cli-revision': 1 }).end('{"A":"1"}'),
+    );
+    await once(agent.listen(0, '127.0.0.1'), 'listening');
+    try {
+      expect(await run('old', { ENV_CLI_AGENT_URL: `http://127.0.0.1:${(agent.address() as AddressInfo).port}` })).toMatchObject({
+        variables: { A: '1' },
+        stderr: 'env-cli-run: the values of old can be outdated: the cluster confirmed them 1m30s ago.\n',
+      });
+    } finally {
+      agent.close();
+    }
+  });
 
   test(
     'env-cli-run passes over a member that does not respond',

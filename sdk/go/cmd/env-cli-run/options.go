@@ -36,7 +36,7 @@ Exit codes before the command starts: 1 refused, 2 usage, 3 not found, 5 unavail
 
 var (
 	optionsOfRun = strings.Fields(`--watch --on-change --debounce --grace --mask --secret-file --secret-dir --decode --preserve-names
-		--cache-dir --cache-key-file --max-age --revision --consistency --consistency-token --max-lag --context --regions`)
+		--cache-dir --cache-key-file --max-age --revision --consistency --consistency-token --max-lag --context --region-contexts`)
 	variableByOption = map[string]string{"--endpoint": "ENV_CLI_URL", "-e": "ENV_CLI_URL", "--namespace": "ENV_CLI_NAMESPACE", "-n": "ENV_CLI_NAMESPACE",
 		"--ca": "ENV_CLI_CA", "--cert": "ENV_CLI_CERT", "--key": "ENV_CLI_KEY", "--token": "ENV_CLI_TOKEN", "--token-file": "ENV_CLI_TOKEN_FILE"}
 	plainWordPattern = regexp.MustCompile(`^[\w.,/-]+$`)
