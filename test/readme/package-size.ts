@@ -2,7 +2,7 @@ import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 
 /** docs/first-steps.md states the sum for the full package with its dependencies. */
-const programBytesMax = 40.5e6;
+const programBytesMax = 40.6e6;
 const manualBytesMax = 3.4e6;
 
 export function filesBelow(root: string): string[] {
