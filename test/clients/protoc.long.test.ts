@@ -4,8 +4,6 @@ import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 
 import { describeWhere, missingOf } from '../support/capability.ts';
-import { replaced } from '../support/examples.ts';
-import { isFullRun } from '../support/full-run.ts';
 import { commandsBelow, envWith, newProject, shell } from './page.ts';
 import { pathOf, protoc } from './tools.ts';
 
@@ -17,10 +15,8 @@ describeWhere('the generators of protoc and gRPC', tool === null ? 'it needs pro
   afterAll(() => rmSync(project, { recursive: true }));
 
   test('the commands of docs/grpc.md compile all messages and services for C++', async () => {
-    // The check without object files takes half the time.
-    const commands = replaced(commandsBelow('C++'), { ' -c ': isFullRun ? ' -c ' : ' -fsyntax-only ' });
     const env = { ...envWith(dirname(tool!)), CPLUS_INCLUDE_PATH: join(tool!, '../../include') };
-    expect(await shell(commands, project, env)).toBe('');
+    expect(await shell(commandsBelow('C++'), project, env)).toBe('');
     expect(globSync('envcli/v1/*.grpc.pb.cc', { cwd: project })).toHaveLength(globSync('proto/envcli/v1/*.proto').length);
   }, 1_800_000);
 
