@@ -1,10 +1,15 @@
-import { execFile } from 'node:child_process';
-import { promisify } from 'node:util';
+import { spawn } from 'node:child_process';
+import { createInterface } from 'node:readline';
 
+import { shellWord } from '@env-cli/support';
+
+import { ended } from './client-process.ts';
 import type { Load } from './load.ts';
 import { median } from './measurement.ts';
 import type { Secrets } from './production.ts';
 import { quantile } from './quantile.ts';
+
+const endLine = '# end of the output';
 
 export interface Command {
   readonly program: string;
@@ -17,6 +22,19 @@ export interface Command {
 
 /** Starts a command line for one environment after the other. Rejects if its output lacks a value. */
 export function commandLoad({ program, argumentsFor, env, onCalls }: Command, environments: readonly Secrets[]): Load {
+  // A fork of this large process takes over 5 ms, which is a fifth of a start of env-cli-run. A shell forks much faster.
+  const shell = spawn('sh', { env: { PATH: process.env['PATH'], ...env }, stdio: ['pipe', 'pipe', 'inherit'] });
+  const lines = createInterface({ input: shell.stdout })[Symbol.asyncIterator]();
+  const outputFor = async (name: string): Promise<string> => {
+    const command = [program, ...argumentsFor(name)].map((word) => shellWord(word)).join(' ');
+    shell.stdin.write(`${command} </dev/null || exit; echo; echo '${endLine}'\n`);
+    let output = '';
+    for (let line = await lines.next(); line.value !== endLine; line = await lines.next()) {
+      if (line.done === true) throw new Error(`the command for ${name} has failed`);
+      output += `${line.value}\n`;
+    }
+    return output;
+  };
   let next = 0;
   return {
     async measure(durationMs) {
@@ -24,7 +42,7 @@ export function commandLoad({ program, argumentsFor, env, onCalls }: Command, en
       do {
         const { name, values } = environments[next++ % environments.length]!;
         const startMs = performance.now();
-        const { stdout } = await promisify(execFile)(program, argumentsFor(name), { env: { PATH: process.env['PATH'], ...env } });
+        const stdout = await outputFor(name);
         timesMs.push(performance.now() - startMs);
         if (Object.values(values).some((value) => !stdout.includes(value)))
           throw new Error(`the output for ${name} lacks a value`);
@@ -41,6 +59,6 @@ export function commandLoad({ program, argumentsFor, env, onCalls }: Command, en
         cost: null,
       };
     },
-    close: () => Promise.resolve(),
+    close: () => ended(shell),
   };
 }

@@ -234,7 +234,7 @@ export const watchRuns: readonly WatchRun[] = [
 /** Factor for the warm-up of concurrent writes through the SDK. They form fewer than 100 batches a second, and most functions run once for each batch. */
 const batchedWarmupFactor = 4;
 /** The same for `env-cli-run`, with about 50 starts a second. No earlier line has used the HTTP API. */
-const startsWarmupFactor = 10;
+const startsWarmupFactor = 4;
 
 /** The durations for one load on our members. */
 export function timesOf(run: Line, times: Times): Times {
