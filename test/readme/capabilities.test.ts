@@ -37,6 +37,7 @@ function unknownWords(line: string): string[] {
       ...files,
       ...flags.filter((flag) => flag !== '--config' && !optionKeys.some((key) => flag === `--${optionOf(key).flag}`)),
     ];
+  if (program === 'env-cli-run') return flags.filter((flag) => !read('docs/env-cli-run.md').includes(flag));
   if (program === 'npm')
     return Object.hasOwn(scripts, words[1]!) ? flags.filter((flag) => !read('docs/performance.md').includes(flag)) : [words[1]!];
   return ['kubectl', 'helm', 'consul', 'sh', 'otelcol-contrib'].includes(program!) ? files : [program!];
