@@ -73,6 +73,14 @@ export async function startProduction(
           };
           return commandLoad({ ...(await commandOf(build, run.verb)), env, onCalls }, environments);
         }
+        if (run.overHttp) {
+          const requests = environments.map((each, n) =>
+            httpsRequest({ path: valuesPathOf(each), expected: checkedValue(each, n) }),
+          );
+          const target = { leaderAddress: httpAddresses[leader.id - 1]!, pids, onCalls };
+          const { authorization } = headers;
+          return unaryLoad(target, { ca, method: 'GET', headers: { authorization }, requests }, run, { generator, directory });
+        }
         const requests = kind === 'writes' ? writeRequests(run) : readRequests(environments);
         const connectsTo = { leader: [leaderAddress], all: cluster.addresses.split(','), none: [] }[run.connectsTo ?? 'none'];
         return unaryLoad({ leaderAddress, pids, onCalls }, { ca, method: 'POST', headers, requests, connectsTo }, run, {
@@ -153,6 +161,11 @@ function readRequests(environments: readonly Secrets[]): HttpsRequests['requests
   return environments.map((each, n) =>
     httpsRequest({ path, body: frameOf(requestSerialize({ name: each.name, options })), expected: checkedValue(each, n) }),
   );
+}
+
+/** The request of the SDK for Go. */
+function valuesPathOf({ name }: Secrets): string {
+  return `/v1/environments/${encodeURIComponent(name)}?format=json&consistency=strong&namespace=default&wait=0`;
 }
 
 /** The first byte of a gRPC message states that it is not compressed. */

@@ -84,6 +84,8 @@ export interface OurRun extends ComparedRun {
   readonly secrets?: number;
   /** Whether a write changes only one of the secrets. */
   readonly changesOne?: true;
+  /** Whether a read is `GET /v1/environments/NAME`, as in the SDKs for Python and Go, in place of a gRPC call. */
+  readonly overHttp?: true;
   /** The members to which each call opens a new connection. */
   readonly connectsTo?: 'leader' | 'all';
   /** Each call starts the command line with this verb, or the program `env-cli-run`. For Vault, it starts `vault kv get`. */
@@ -152,6 +154,7 @@ export const productionRuns: readonly OurRun[] = [
   { id: 'P2 128', ...secretRead, inFlight: 128, connections: 8, goal: 7 },
   { id: 'P2 one', ...secretRead, inFlight: 1, connections: 1, goal: 1.5 },
   { id: 'P3 reads 128', ...realRead, goal: 4 },
+  { id: 'P3 HTTP 128', ...realRead, overHttp: true, goal: 2.5 },
   { id: 'P3 reads one', ...realRead, inFlight: 1, connections: 1, goal: 2 },
   { id: 'P4 leader', ...connecting, connectsTo: 'leader' },
   { id: 'P4 spread', ...connecting, connectsTo: 'all' },
