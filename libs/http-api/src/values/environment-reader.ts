@@ -4,10 +4,8 @@ import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
 import { durationMs } from '@bufbuild/protobuf/wkt';
 import {
   currentLagMsMax,
-  type Environment,
   Environments,
   GetRequestSchema,
-  GetResponseSchema,
   type Lag,
   WatchResponseSchema,
   WatchSetRequestSchema,
@@ -17,6 +15,7 @@ import type { Backend } from '../backend.ts';
 import { Failure, followingOffers } from '../failure.ts';
 import type { Exchange } from '../listener/exchange.ts';
 import type { ValuesQuery } from './values-query.ts';
+import { decodeValuesResponse, type EnvironmentValues } from './values-response.ts';
 
 const lagProblemHeader = 'env-cli-lag-problem';
 
@@ -25,7 +24,7 @@ const pollMs = 1_000;
 
 export interface Reading {
   /** Undefined if the client has this state. */
-  readonly environment: Environment | undefined;
+  readonly environment: EnvironmentValues | undefined;
   readonly etag: string;
   readonly revision: bigint;
   /** Size of the binary response. */
@@ -104,11 +103,13 @@ export class EnvironmentReader {
     const call = { method: Environments.method.get, caller: exchange.caller, deadlineMs: Infinity, signal: exchange.signal };
     const response = await this.#backend.unary(call, toBinary(GetRequestSchema, request));
     exchange.reserve(response.length);
-    const { header, environment, lag } = await exchange.convert(response.length, (step) =>
-      step(() => fromBinary(GetResponseSchema, response)),
-    );
+    const {
+      revision: seenRevision,
+      environment,
+      lag,
+    } = await exchange.convert(response.length, (step) => step(() => decodeValuesResponse(response)));
     if (environment === undefined) exchange.hold(-response.length);
-    this.#seenRevision = home === undefined ? header!.revision : null;
+    this.#seenRevision = home === undefined ? seenRevision : null;
     const revision = environment?.modifyRevision ?? unlessRevision;
     const lagHeaders = lagHeadersOf(lag);
     this.#lagHeaders ??= lagHeaders;
