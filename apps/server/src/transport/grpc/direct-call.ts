@@ -22,6 +22,10 @@ const responseHeaders = {
 const successTrailers = { 'grpc-status': status.OK, 'grpc-message': 'OK' } as const;
 const beforeTrailers = { waitForTrailers: true } as const;
 
+const callEvents = ['data', 'end', 'wantTrailers', 'close'] as const;
+/** `close` follows each error. */
+const ignoreError = (): void => undefined;
+
 /** Maximum delay of a Node.js timer. */
 const timerMsMax = 2 ** 31 - 1;
 
@@ -67,9 +71,12 @@ export class DirectCall extends ConnectionCall implements UnaryCall {
     const stream = this.#stream;
     stream.on('data', (part: Buffer) => this.#receive(part));
     stream.on('end', () => this.#complete());
-    stream.on('close', () => this.#finish());
-    // `close` follows.
-    stream.on('error', () => undefined);
+    stream.on('close', () => {
+      this.#finish();
+      // Old tables of the connection keep a closed stream until the next full collection. It must not keep this call too.
+      for (const event of callEvents) stream.removeAllListeners(event);
+    });
+    stream.on('error', ignoreError);
   }
 
   protected connection(): ServerHttp2Session | undefined {

@@ -1,6 +1,7 @@
 import { once } from 'node:events';
-import { connect, type IncomingHttpHeaders } from 'node:http2';
+import { connect, type IncomingHttpHeaders, type ServerHttp2Stream } from 'node:http2';
 
+import { http2ServersOf } from '@env-cli/peers-grpc';
 import { Client, credentials, Metadata, Server, ServerCredentials, type ServiceError, status } from '@grpc/grpc-js';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 
@@ -104,4 +105,13 @@ test('a direct call with the flag "compressed" and without an encoding fails wit
   const [headers] = (await once(stream, 'response')) as [IncomingHttpHeaders];
   session.destroy();
   expect(headers['grpc-status']).toBe(String(status.INTERNAL));
+});
+
+test('a closed stream does not keep its call in memory', async () => {
+  received = (call) => call.respond(Buffer.from('done'));
+  const { promise: closed, resolve } = Promise.withResolvers<ServerHttp2Stream>();
+  http2ServersOf(server)[0]!.once('stream', (stream) => stream.once('close', () => resolve(stream)));
+  await start('/test/Direct').outcome;
+  const stream = await closed;
+  expect(['data', 'end', 'wantTrailers', 'close'].filter((event) => stream.listenerCount(event) > 0)).toEqual([]);
 });
