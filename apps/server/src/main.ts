@@ -1,5 +1,5 @@
 import './base/thread-pool.ts';
-import { readFileSync } from 'node:fs';
+import { readFileSync, statSync } from 'node:fs';
 
 import { probeAddresses } from './base/addresses.ts';
 import { type Log, makeLog } from './base/observability/log.ts';
@@ -7,10 +7,10 @@ import { exitCodes, type ExitReason, StartRefused } from './base/options/exit-co
 import { helpText, printedConfig } from './base/options/manual.ts';
 import { derivedOrigin, type Options, readOptions } from './base/options/read.ts';
 import { repeatedListWarnings } from './base/options/repeated-lists.ts';
+import { restartWithMemberSettings, setEngineFlags } from './base/process-settings.ts';
 import { softwareVersion } from './base/version.ts';
 import { framesOf } from './calls/errors/faults.ts';
 import { checkOptions } from './lifecycle/check-options.ts';
-import { tuneEngine } from './lifecycle/engine-tuning.ts';
 import {
   readRecoverArgs,
   readRepairArgs,
@@ -31,9 +31,18 @@ function reportRefusal(reason: ExitReason, message: string): void {
   process.exitCode = exitCodes[reason].code;
 }
 
-function optionsOf(args: readonly string[]): Options | null {
+/** `beforeRun` can replace the program, which then reads the options again. The warnings therefore come after it. */
+function optionsOf(args: readonly string[], beforeRun?: (values: Options['values']) => void): Options | null {
   try {
-    return readOptions({ args, env: process.env, readFile: (path) => readFileSync(path, 'utf8') });
+    let hasReadPipe = false;
+    const readFile = (path: string): string => {
+      hasReadPipe ||= !statSync(path).isFile();
+      return readFileSync(path, 'utf8');
+    };
+    const options = readOptions({ args, env: process.env, readFile });
+    if (options.action === 'run' && !hasReadPipe) beforeRun?.(options.values);
+    for (const warning of repeatedListWarnings(process.argv)) process.stderr.write(`env-cli-server: ${warning}\n`);
+    return options;
   } catch (error) {
     if (!(error instanceof StartRefused)) throw error;
     reportRefusal(error.reason, error.message);
@@ -78,6 +87,8 @@ async function run({ values, origins }: Options): Promise<void> {
   }
   // Loaded late, so that help and refusals appear without delay.
   const { MemberServer } = await import('./lifecycle/member-server.ts');
+  // Not earlier, because V8 does not use the compiled code of Node.js after a change of its flags.
+  setEngineFlags();
   const server = new MemberServer(values, log);
   const stopSignal = waitForStopSignal(log);
   process.on('SIGHUP', () => server.reloadCertificates());
@@ -89,7 +100,6 @@ async function run({ values, origins }: Options): Promise<void> {
   } catch (error) {
     return exitWith(log, error instanceof StartRefused ? error.reason : 'failed', messageOf(error));
   }
-  tuneEngine(() => server.revision);
   // A parent process can wait for this message.
   void server.ready.then(() => process.connected && process.send?.({ kind: 'ready' }));
   try {
@@ -229,11 +239,10 @@ async function runAction(options: Options | null): Promise<void> {
   }
 }
 
-for (const warning of repeatedListWarnings(process.argv)) process.stderr.write(`env-cli-server: ${warning}\n`);
 const [subcommand, ...subcommandArgs] = process.argv.slice(2);
 if (subcommand === restoreCommand) await restore(subcommandArgs);
 else if (subcommand === 'internal-drill') await drill(subcommandArgs);
 else if (subcommand === recoverCommand) await recover(subcommandArgs);
 else if (subcommand === repairCommand) await repair(subcommandArgs);
 else if (subcommand === accessCommand) await emergencyAccess(subcommandArgs);
-else await runAction(optionsOf(process.argv.slice(2)));
+else await runAction(optionsOf(process.argv.slice(2), restartWithMemberSettings));

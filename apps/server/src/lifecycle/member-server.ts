@@ -47,7 +47,6 @@ export class MemberServer {
   #tls: TlsIdentity | null = null;
   /** Null until the API starts. /metrics is empty until then. */
   #metrics: Metrics | null = null;
-  #revision = 0;
 
   constructor(options: OptionValues, log: Log) {
     this.#options = options;
@@ -63,11 +62,6 @@ export class MemberServer {
   /** Resolves when clients can send calls to this member for the first time. */
   get ready(): Promise<void> {
     return this.#readiness.firstReady;
-  }
-
-  /** The revision of the last applied write; 0 if this process has applied none. */
-  get revision(): number {
-    return this.#revision;
   }
 
   /** Starts all services. Rejects with {@link StartRefused} if the member cannot start with its options or its data. */
@@ -110,7 +104,6 @@ export class MemberServer {
     const times = options['observability.tracing_endpoint'] === '' ? null : new EntryTimes();
     const member = await services.start(memberService(options, log, services.stopping, times));
     this.#watchForFailure(member);
-    member.onApplied((revision) => (this.#revision = revision));
     if (member.isDrill) log.warn(drillProblem);
     recommendClusterId(member, options, log);
     await refuseMemberWithAlarm(member, readRepaired(dataDir));

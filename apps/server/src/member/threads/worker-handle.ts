@@ -20,7 +20,7 @@ type StopMode = 'no' | 'in-order' | 'at-once';
 /** Maximum time in milliseconds for a worker to release its resources. */
 const abandonTimeoutMs = 2_000;
 
-/** Memory for new objects. Most objects of a worker end with their batch, so the default of up to 192 MiB saves no time. */
+/** Memory for new objects in a process without `--max-semi-space-size`. Most objects of a worker end with their batch. */
 const youngGenerationMibMax = 24;
 
 /** A worker thread, as the thread that started it uses it. */

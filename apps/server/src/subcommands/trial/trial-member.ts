@@ -2,6 +2,8 @@ import { type ChildProcessByStdio, spawn } from 'node:child_process';
 import type { Readable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
 
+import { withMemberSettings } from '../../base/process-settings.ts';
+
 /** Delay before a killed member is started again, in milliseconds: long enough to see the effect of its absence. */
 export const restartMs = 2_000;
 
@@ -11,20 +13,6 @@ export const restartMs = 2_000;
  */
 export const restartsMax = 5;
 const restartWindowMs = 60_000;
-
-/**
- * Options of Node.js for three members on one machine. docs/operating.md states what they and fewer arenas of glibc save.
- * An option that `nodeOptions` contains keeps its value.
- */
-export function memoryFlags(nodeOptions = ''): readonly string[] {
-  const flags = [
-    // Half of the default size for new objects in each of the three threads.
-    { name: '--max-semi-space-size', mib: 8 },
-    // Below the limit from which a busy member lets its heaps grow (`flagsOfLoad`). glibc would not return that memory.
-    { name: '--max-old-space-size', mib: 1024 },
-  ];
-  return flags.filter(({ name }) => !nodeOptions.replaceAll('_', '-').includes(name)).map(({ name, mib }) => `${name}=${mib}`);
-}
 
 /** Windows has no signals. The Task Manager and `taskkill` give a process the first code, and `Stop-Process` the second. */
 const killedCodesOfWindows: readonly (number | null)[] = [1, 0xffff_ffff];
@@ -81,16 +69,13 @@ export class TrialMember {
     const { env = process.env } = this.#options;
     // A process group of its own: Ctrl-C reaches this process only, which then stops the members gracefully. The members stop by
     // themselves when this process ends.
-    const child = spawn(
-      this.#options.node,
-      [...memoryFlags(env['NODE_OPTIONS']), '--disable-warning=ExperimentalWarning', program, ...this.#options.flags],
-      {
-        stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
-        env: { MALLOC_ARENA_MAX: '2', ...env },
-        detached: true,
-        windowsHide: true,
-      },
-    ) as ChildProcessByStdio<null, Readable, Readable>;
+    const start = withMemberSettings({ execArgv: ['--disable-warning=ExperimentalWarning'], env });
+    const child = spawn(this.#options.node, [...start.execArgv, program, ...this.#options.flags], {
+      stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
+      env: start.env,
+      detached: true,
+      windowsHide: true,
+    }) as ChildProcessByStdio<null, Readable, Readable>;
     this.#process = child;
     let lastLine = '';
     let hasAnnouncedEnd = false;

@@ -1,0 +1,60 @@
+/** The settings of V8 and glibc for the process of a member. docs/decisions/0156-fixed-settings.md has their measurements. */
+import { inspect } from 'node:util';
+import { setFlagsFromString } from 'node:v8';
+
+/** Limits the memory for new objects in each thread. With half of it, the objects of 128 large writes would reach the old generation. */
+const semiSpace = { option: '--max-semi-space-size', mib: 16 } as const;
+
+/** Without these variables, glibc keeps the buffers of a burst, and the memory that the threads of backups have freed. */
+const mallocVariables = { MALLOC_ARENA_MAX: '2', MALLOC_MMAP_THRESHOLD_: '1048576', MALLOC_TRIM_THRESHOLD_: '2097152' } as const;
+
+/** The version of V8 in Node.js 24. Its flags are not a stable interface, so other versions keep their defaults. */
+const testedVersion = '13.6.';
+
+const engineFlags = [
+  // Calls that wait for the disk look long-lived. V8 would create all later ones in the old generation, and need full collections.
+  '--no-allocation-site-pretenuring',
+  // The threads of a member need the cores more than a collection of a few milliseconds does.
+  '--no-parallel-scavenge',
+  // The buffers of entries would otherwise count towards the limit of a small heap, and cause three full collections a second.
+  '--external-memory-accounted-in-global-limit',
+  // Most members get few calls per second, and would run unoptimized code for minutes.
+  '--invocation-count-for-maglev=100',
+  '--invocation-count-for-turbofan=600',
+] as const;
+
+/** A file that names a descriptor of this process, as `<(command)` of a shell does. */
+const descriptorPath = /\/dev\/(?:fd\/|stdin)|\/proc\/\w+\/fd\//;
+
+export interface Start {
+  /** The options of Node.js. */
+  readonly execArgv: readonly string[];
+  readonly env: NodeJS.ProcessEnv;
+}
+
+/** Adds the settings that a process can get only at its start. A setting of the operator keeps its value. */
+export function withMemberSettings({ execArgv, env }: Start): Start {
+  const isSet = [...execArgv, env['NODE_OPTIONS']].join(' ').replaceAll('_', '-').includes(semiSpace.option);
+  return {
+    execArgv: isSet ? execArgv : [`${semiSpace.option}=${semiSpace.mib}`, ...execArgv],
+    env: { ...mallocVariables, ...env },
+  };
+}
+
+/**
+ * Replaces the program of this process by one with the settings of a member, unless it has them. The process id stays.
+ * That closes all descriptors except the standard ones, so it does nothing if a parent has a channel, or if `options` name one.
+ */
+export function restartWithMemberSettings(options: object): void {
+  const { execArgv, env } = withMemberSettings(process);
+  if (execArgv === process.execArgv && Object.keys(mallocVariables).every((name) => name in process.env)) return;
+  const needsDescriptor =
+    process.send !== undefined || descriptorPath.test(inspect([options, process.argv, env], { depth: null }));
+  if (needsDescriptor || process.platform === 'win32') return;
+  process.execve?.(process.execPath, [process.argv0, ...execArgv, ...process.argv.slice(1)], env);
+}
+
+/** Call it once, before the first thread starts. Each flag changes only a decision that V8 makes again and again at run time. */
+export function setEngineFlags(): void {
+  if (process.versions.v8.startsWith(testedVersion)) for (const flag of engineFlags) setFlagsFromString(flag);
+}

@@ -1,0 +1,40 @@
+import { readFileSync } from 'node:fs';
+
+import { afterEach, expect, test } from '@jest/globals';
+
+import { describeWhere, linuxMissing } from '../support/capability.ts';
+import { type ClusterOptions, LocalCluster, loopback } from '../support/cluster.ts';
+
+/** Starts the member with a script of bash, in which `"$@"` is its command. */
+const startedBy = (script: string): ClusterOptions => ({
+  network: { ...loopback, launcherOf: () => ['bash', '-c', script, 'bash'] },
+});
+
+describeWhere('the process of a member', linuxMissing, () => {
+  let cluster: LocalCluster | undefined;
+  afterEach(() => cluster?.close());
+
+  /** Resolves when the member is ready, with the arguments and variables of its process. */
+  async function start(options: ClusterOptions): Promise<readonly string[]> {
+    cluster = await LocalCluster.start({ memberCount: 1, ...options });
+    const { pid } = cluster.member(1).process!;
+    return ['cmdline', 'environ'].flatMap((file) => readFileSync(`/proc/${pid}/${file}`, 'utf8').split('\0'));
+  }
+
+  test('env-cli-server gives its own process the settings for memory, and still stops gracefully', async () => {
+    const words = await start({ program: () => 'apps/server/bin/env-cli-server.js', nodeFlags: () => ['--no-deprecation'] });
+    const expected = ['--max-semi-space-size=16', '--no-deprecation', 'MALLOC_ARENA_MAX=2'];
+    expect(expected.filter((word) => !words.includes(word))).toEqual([]);
+    await cluster!.end(1, 'SIGTERM');
+    expect(cluster!.member(1).log).toContain('the member has stopped');
+    expect(cluster!.member(1).log).not.toContain('Warning');
+  });
+
+  test.each([
+    ['the output of a command', 'exec "$@" --config <(echo)'],
+    ['a named pipe', 'pipe=$(mktemp -u); mkfifo "$pipe"; (echo >"$pipe"; rm "$pipe") & exec "$@" --config "$pipe"'],
+    ['an open file', 'file=$(mktemp); exec 9<"$file"; rm "$file"; ENV_CLI_CONFIG=/dev/fd/9 exec "$@"'],
+  ])('a member starts with a configuration from %s, which a new program could not read again', async (_source, script) => {
+    expect((await start(startedBy(script))).includes('--max-semi-space-size=16')).toBe(false);
+  });
+});
