@@ -78,7 +78,7 @@ test('the workflows install every program and Debian package that a suite names 
     'util-linux',
     'systemd-creds',
     'wineserver',
-    ...readFileSync('.ci/packages', 'utf8').split(/[^\w-]+/),
+    ...readFileSync('.ci/packages', 'utf8').split(/[^\w+-]+/),
     ...action.match(/(?<=setup-)\w+/g)!,
   ];
   expect([...required].filter((name) => !installed.includes(name))).toEqual([]);
