@@ -21,7 +21,8 @@ export function approvalJourney(stage: Stage): void {
     await author.edit('STRIPE_KEY', 'new-not-real');
     await author.fill('Reason', 'Prepare for the holiday load');
     await author.push('Request approval');
-    await author.page.getByRole('link', { name: 'request 1', exact: true }).click();
+    // The changed cells get links with the same name.
+    await author.page.getByLabel('Last request').getByRole('link', { name: 'request 1', exact: true }).click();
     await author.sees('You are the author of request 1');
     expect(await author.button('Approve').getAttribute('aria-disabled')).toBe('true');
     await author.sees('1 waiting');

@@ -178,10 +178,11 @@ describeWhere('the manual on a real kubelet', isolationMissing() ?? goMissing, (
 
   test('a restore lists the files if none matches, and then restores the named file to three members', async () => {
     await node.run('kubectl exec service/main-api -- env-cli set shop/payments LOG_LEVEL=after-the-backup');
-    await node.run(upgrade('--set store.restoreFrom.file=latest'));
+    // `latest` would match the backup that follows the rotation of the master key.
+    await node.run(upgrade('--set store.restoreFrom.file=friday.backup'));
     await reported('main', 'Ready', 'RestoreWaits');
     await node.run('kubectl delete sts -l env-cli.io/store=main');
-    expect((await reported('main', 'Ready', 'RestoreFailed')).message).toMatch(/No file matches .* contains: monday\.backup/);
+    expect((await reported('main', 'Ready', 'RestoreFailed')).message).toMatch(/No file matches .* contains: .*monday\.backup/);
     await node.run(upgrade('--set store.restoreFrom.file=monday.backup'));
     await reported('main', 'Ready', 'Running');
     expect(await node.run(`kubectl get store main -o jsonpath='{.status.voters}'`)).toBe('3');
