@@ -54,10 +54,13 @@ export interface ClientOptions {
    */
   readonly connectTimeoutMs?: number;
   /**
-   * Whether the client connects to the leader after its first few calls. False: the client uses only the given addresses. Defaults
-   * to true. In a cluster over several regions, the client prefers the nearest healthy member to a far leader.
+   * Whether the client moves after its first few calls: to the leader if it has written, and otherwise to a random one of the given
+   * addresses. False: the client uses only the given addresses, in their order. Defaults to true. In a cluster over several regions,
+   * the client prefers the nearest healthy member.
    */
   readonly followLeader?: boolean;
+  /** Begins at a random address in place of the first one, so that the starts and watches of many programs spread. Defaults to false. */
+  readonly randomStart?: boolean;
   /**
    * How the client proves its identity, besides its certificate. The client gets a new token before the old one ends. Tokens are
    * sent only with TLS, or to this machine. Defaults to none.
@@ -162,7 +165,7 @@ export class Client {
    * @internal
    */
   constructor(addresses: readonly string[], options: ClientOptions) {
-    const { timeoutMs = 10_000, connectTimeoutMs = 5000, followLeader = true, token = '' } = options;
+    const { timeoutMs = 10_000, connectTimeoutMs = 5000, followLeader = true, randomStart = false, token = '' } = options;
     const backoff = { ...backoffDefault, ...options.backoff };
     const random = Math.random;
     const tls = options.tls ?? null;
@@ -181,7 +184,7 @@ export class Client {
     const attemptMs = Math.min(attemptMsRange.max, Math.max(attemptMsRange.min, options.attemptMs ?? attemptMsDefault));
     const staggerMs = attemptMs * staggerShare;
     const connecting = { attemptMs, staggerMs, connectTimeoutMs, followLeader, tls, tokens, keepaliveIntervalMs };
-    this.#members = new Members(addresses, { ...connecting, backoff, random });
+    this.#members = new Members(addresses, { ...connecting, randomStart, backoff, random });
     this.#unary = new UnaryCalls(this.#members, { backoff, random, tokens });
     this.#pipeline = new Pipeline(this.#members, {
       backoff,

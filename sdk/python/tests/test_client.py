@@ -39,3 +39,10 @@ class ClientTest(unittest.TestCase):
 
     def test_port_above_65535_is_refused(self) -> None:
         self.assertRaisesRegex(EnvCliError, "INVALID_FIELD", Client, "https://127.0.0.1:73910")
+
+    def test_only_random_start_spreads_the_first_address(self) -> None:
+        addresses = [f"https://127.0.0.{host}:1" for host in (1, 2, 3)]
+        for random_start, expected in [(False, {0}), (True, {0, 1, 2})]:
+            with patch("ssl.SSLContext.load_default_certs"):
+                clients = [Client(addresses, random_start=random_start) for _ in range(64)]
+            self.assertEqual({client._members._preferred for client in clients}, expected)

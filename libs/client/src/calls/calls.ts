@@ -149,7 +149,7 @@ export class Calls {
   /** Stores the token and the leader address of a response. */
   onHeader(header: ResponseHeader, began: number | null): void {
     this.#tokens.observe(header, began);
-    this.#members.onLeaderReported(header.leaderAddress, header.stretched);
+    this.#members.onLeaderReported(header.leaderAddress, header.stretched, began !== null);
   }
 
   /** Returns the token of this client if the read needs it: the caller passed none and requested read-your-writes. */

@@ -7,7 +7,7 @@ import { afterEach, describe, expect, test } from '@jest/globals';
 import { boundsFrom } from '../calls/bounds.ts';
 import { connect, type Client, type ClientOptions } from '../client.ts';
 import type { EnvCliError } from '../errors/error.ts';
-import { Members, responsesBeforeLeader } from './members.ts';
+import { Members, responsesBeforeMove } from './members.ts';
 import { refusal, FakeMember, ScriptedRefusal, FakeClusterState, type FakeMemberScript } from '../testing/fake-member.ts';
 
 const quick: ClientOptions = { backoff: { initialMs: 1, maxMs: 5 } };
@@ -184,14 +184,15 @@ describe('a member that has accepted a connection, but is busy', () => {
   });
 });
 
-describe('a client follows the leader', () => {
-  test('a program that only reads its values at its start opens no second connection', async () => {
+describe('a client that writes follows the leader', () => {
+  test('a program that makes only a few calls opens no second connection', async () => {
     const state = stateWith('a');
     const follower = await member(state);
     let connections = 0;
     state.leaderAddress = await swallower((count) => (connections = count));
     const client = await clientOf([follower.address]);
-    for (let i = 0; i < responsesBeforeLeader; i++) await client.environments.get('a');
+    await client.environments.set('a', { X: '1' });
+    for (let i = 1; i < responsesBeforeMove; i++) await client.environments.get('a');
     expect(connections).toBe(0);
     await client.environments.get('a');
     await until(() => Promise.resolve(connections === 1));
@@ -202,7 +203,7 @@ describe('a client follows the leader', () => {
     const [follower, leader] = [await member(state), await member(state)];
     state.leaderAddress = leader.address;
     const client = await clientOf([follower.address]);
-    await client.environments.get('a');
+    await client.environments.set('a', { X: '1' });
     await until(async () => {
       await client.environments.get('a');
       return leader.messages.length > 0;
@@ -217,7 +218,7 @@ describe('a client follows the leader', () => {
     const [follower, leader] = [await member(state), await member(state)];
     state.leaderAddress = leader.address;
     const client = await clientOf([follower.address]);
-    await client.environments.get('a');
+    await client.environments.set('a', { X: '1' });
     await until(async () => {
       await client.environments.get('a');
       return leader.messages.length > 0;
@@ -235,14 +236,45 @@ describe('a client follows the leader', () => {
     const follower = await member(state);
     state.leaderAddress = unusedAddress;
     const client = await clientOf([follower.address]);
-    for (let i = 0; i < responsesBeforeLeader + 5; i++) await client.environments.get('a');
+    for (let i = 0; i < responsesBeforeMove + 5; i++) await client.environments.set('a', { X: String(i) });
     expect(follower.pipelinesOpened).toBe(1);
 
     const leader = await member(state);
     state.leaderAddress = leader.address;
     const homely = await clientOf([follower.address], { followLeader: false });
-    for (let i = 0; i < responsesBeforeLeader + 5; i++) await homely.environments.get('a');
+    for (let i = 0; i < responsesBeforeMove + 5; i++) await homely.environments.set('a', { X: String(i) });
     expect(leader.messages.length).toBe(0);
+  });
+});
+
+describe('many clients with the same addresses', () => {
+  /** With this many clients, the chance that one of three members gets none is below 1 in 10^10. */
+  const clientCount = 64;
+
+  async function start(options: ClientOptions) {
+    const state = stateWith('a');
+    const [leader, ...listed] = await Promise.all(Array.from({ length: 4 }, () => member(state)));
+    state.leaderAddress = leader!.address;
+    const addresses = listed.map(({ address }) => address);
+    // A slow machine must not make a client try its second address.
+    const connectOne = () => clientOf(addresses, { attemptMs: 30_000, ...options });
+    const clients = await Promise.all(Array.from({ length: clientCount }, connectOne));
+    const readAll = () => Promise.all(clients.map((client) => client.environments.get('a')));
+    return { leader: leader!, readAll, used: () => listed.map(({ messages }) => messages.length > 0) };
+  }
+
+  test('clients that only read begin at the first address, and then spread over all addresses instead of moving to the leader', async () => {
+    const { leader, readAll, used } = await start({});
+    for (let i = 0; i < responsesBeforeMove; i++) await readAll();
+    expect(used()).toEqual([true, false, false]);
+    await until(async () => (await readAll()) && used().every(Boolean));
+    expect(leader.messages).toEqual([]);
+  });
+
+  test('clients with randomStart spread their first calls over all addresses', async () => {
+    const { readAll, used } = await start({ randomStart: true });
+    await readAll();
+    expect(used()).toEqual([true, true, true]);
   });
 });
 

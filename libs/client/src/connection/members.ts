@@ -17,6 +17,7 @@ export interface MembersOptions extends ChannelSettings {
   /** Maximum time that a call waits for a connection to any member, in milliseconds. */
   readonly connectTimeoutMs: number;
   readonly followLeader: boolean;
+  readonly randomStart?: boolean;
   readonly backoff: BackoffOptions;
   /** Returns a number in [0, 1). */
   readonly random: () => number;
@@ -29,7 +30,7 @@ export interface MembersOptions extends ChannelSettings {
 const leaderCooldownMs = 5000;
 
 /** A program that only reads its values at its start needs fewer responses. A second handshake would cost more than its forwarded calls. */
-export const responsesBeforeLeader = 8;
+export const responsesBeforeMove = 8;
 
 /** Advice for the causes of UNREACHABLE that are on the side of the client. */
 const nextSteps = {
@@ -40,8 +41,9 @@ const nextSteps = {
 /**
  * Selects the member that the client uses.
  *
- * The client tries the configured addresses until one responds. After a few calls it connects to the leader, because every response
- * names the leader address. If the leader is lost, the client returns to the configured addresses.
+ * The client tries the configured addresses until one responds. After a few calls, a client that has written connects to the leader,
+ * which every response names. A client that only reads moves to a random configured address, so that many clients spread over the
+ * members. If its member is lost, the client tries the leader and the configured addresses.
  *
  * In a stretched cluster, the client uses the nearest healthy member instead. That member serves eventual reads itself. It reaches a
  * far leader as fast as the client would, and learns sooner that the leader was lost.
@@ -49,7 +51,7 @@ const nextSteps = {
 export class Members {
   readonly #configured: readonly string[];
   readonly #options: MembersOptions;
-  #next = 0;
+  #next: number;
   #current: Channel | null = null;
   #leader: string | null = null;
   #avoidedLeader: { readonly address: string; readonly untilMs: number } | null = null;
@@ -58,6 +60,7 @@ export class Members {
   readonly #queued = new QueuedAttempts();
   /** Responses since the client last connected without a connection in use. */
   #responses = 0;
+  #hasWritten = false;
   #connecting: Promise<Channel> | null = null;
   #waiters = 0;
   /** Whether the present attempts had to wait for other clients of this thread. */
@@ -74,6 +77,7 @@ export class Members {
   constructor(configured: readonly string[], options: MembersOptions) {
     this.#configured = configured;
     this.#options = options;
+    this.#next = options.randomStart === true ? this.#randomPosition() : 0;
   }
 
   /** The member in use, if it is connected. */
@@ -142,20 +146,20 @@ export class Members {
     this.#distances?.failed(channel.address, performance.now());
   }
 
-  /**
-   * Stores the leader address of a response and connects to the leader. An empty address means that the member knows no leader.
-   */
-  onLeaderReported(leaderAddress: string, isStretched = false): void {
+  /** Stores the leader address of a response, and moves if that is due. An empty address means that the member knows no leader. */
+  onLeaderReported(leaderAddress: string, isStretched = false, isRead = false): void {
+    this.#hasWritten ||= !isRead;
     // A member that starts while it is cut off knows neither a leader nor other regions.
     if (isStretched || (leaderAddress === '' && this.#distances !== null)) return this.#followNearest(leaderAddress || null);
     this.#distances = null;
     if (leaderAddress === '' || !this.#options.followLeader) return;
     this.#leader = leaderAddress;
-    if (++this.#responses <= responsesBeforeLeader) return;
-    if (this.#current === null || this.#current.address === leaderAddress || this.#isSwitching || this.#isAvoided(leaderAddress))
-      return;
+    const isDue = ++this.#responses === responsesBeforeMove + 1 || (this.#hasWritten && this.#responses > responsesBeforeMove);
+    if (!isDue || this.#current === null || this.#isSwitching) return;
+    const address = this.#hasWritten ? leaderAddress : this.#configured[this.#randomPosition()]!;
+    if (this.#current.address === address || this.#isAvoided(address)) return;
     this.#isSwitching = true;
-    void this.#switchTo(leaderAddress).finally(() => {
+    void this.#switchTo(address).finally(() => {
       this.#isSwitching = false;
     });
   }
@@ -329,6 +333,10 @@ export class Members {
     const configured = [...this.#configured.slice(this.#next), ...this.#configured.slice(0, this.#next)];
     const leader = this.#leader === null || !this.#options.followLeader || this.#isAvoided(this.#leader) ? [] : [this.#leader];
     return [...new Set([...(this.#distances?.addresses ?? []), ...leader, ...configured])];
+  }
+
+  #randomPosition(): number {
+    return Math.floor(this.#options.random() * this.#configured.length);
   }
 
   /** Moves to the next configured address. */

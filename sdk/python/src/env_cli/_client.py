@@ -18,6 +18,7 @@ class Client:
     """Reads from the members of one cluster, or from an agent. It keeps no connection, and is safe for threads and forks.
 
     Absent options come from the variables in docs/http-sdks.md. `timeout` limits a call with all attempts, in seconds.
+    `random_start` begins at a random address in place of the first one, so that many processes spread over the members.
     """
 
     def __init__(
@@ -33,6 +34,7 @@ class Client:
         token: str | None = None,
         token_file: FilePath | None = None,
         timeout: float = 10,
+        random_start: bool = False,
     ) -> None:
         self._config = Config(
             addresses=addresses.split(",") if isinstance(addresses, str) else list(addresses),
@@ -46,7 +48,7 @@ class Client:
             token_file=token_file,
             timeout=timeout,
         )
-        self._members = Members(self._config)
+        self._members = Members(self._config, random_start=random_start)
 
     @property
     def namespace(self) -> str:

@@ -31,9 +31,9 @@ REVOKED_BACKOFF = Backoff(1, 30)
 class Members:
     """Selects the address for each attempt."""
 
-    def __init__(self, config: Config) -> None:
+    def __init__(self, config: Config, *, random_start: bool = False) -> None:
         self.config = config
-        self._preferred = 0
+        self._preferred = random.SystemRandom().randrange(len(config.addresses)) if random_start else 0
 
     def round(self, connection: Connection, request: Request, deadline: float = math.inf) -> Response:
         """Tries each address at most once, and starts with the last one that worked."""
