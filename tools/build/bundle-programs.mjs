@@ -91,6 +91,7 @@ export async function bundlePrograms(plugins = []) {
     write: false,
     chunkNames: '[name]-[hash]',
     // Not minified: a stack trace shows the line, and minified lines have thousands of characters.
+    // Some packages compare the names of their classes.
     keepNames: true,
     target,
     conditions: ['@env-cli/source'],
@@ -146,6 +147,9 @@ const ownShareMax = 0.25;
  * Returns the path and the content of an output file. A file that contains mostly code of other packages loses its white space and
  * gets shorter syntax and variables, which saves over 4 MB. Its functions keep their names, and its lines stay short, so a stack trace
  * remains readable.
+ *
+ * In the other files, only classes and declared functions get their names from `keepNames`. A closure would get its name each time that
+ * it is created, which takes 3 % of the time of a read. `Object` returns its first argument.
  */
 async function compacted({ path, contents }, { outputs }) {
   const name = relative('.', path).replaceAll('\\', '/');
@@ -155,7 +159,7 @@ async function compacted({ path, contents }, { outputs }) {
     relative('.', path),
     isForeign
       ? Buffer.from((await transform(contents, { ...compactOptions, minifyIdentifiers: true, format: 'esm' })).code)
-      : contents,
+      : Buffer.from(Buffer.from(contents).toString().replaceAll('/* @__PURE__ */ __name(', 'Object(')),
   ];
 }
 

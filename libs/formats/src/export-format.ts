@@ -23,7 +23,9 @@ export async function formatExport(variables: readonly RevealedVariable[], forma
       return variables.map(({ name, value }) => formatEnvFileAssignment(name, value)).join('');
     case 'json':
     case 'yaml': {
-      const values = Object.fromEntries(variables.map(({ name, value }) => [name, value]));
+      // Without a prototype, `__proto__` is an ordinary name, and V8 creates no class for each list of names.
+      const values = Object.create(null) as Record<string, string>;
+      for (const { name, value } of variables) values[name] = value;
       return format === 'json'
         ? `${escapeHidden(JSON.stringify(values, null, 2))}\n`
         : (await import('./lazy-yaml.ts')).writeYaml(values);
