@@ -8,7 +8,7 @@ import type { Connection } from '../backend.ts';
 import { Failure, refusal, tooBusy } from '../failure.ts';
 import { limits } from '../limits.ts';
 import { Callers } from './callers.ts';
-import { Connections, connectionsMax } from './connections.ts';
+import { Connections, connectionsMax, type OpenRequest } from './connections.ts';
 import { Conversions } from './conversions.ts';
 import { Exchange, type Resources, type Route } from './exchange.ts';
 import { requireKnownHost, requireSameOrigin, type Site } from './guards.ts';
@@ -138,7 +138,9 @@ export class ApiListener {
     const exchange = new Exchange(request, response, this.#callers.of(request.headers, open), this.#resources);
     const route = this.#options.routes.find((each) => each.matches(exchange.path));
     const end = (): void => {
-      if (!open.requests.delete(end)) return;
+      if (!open.requests.delete(entry)) return;
+      // Earlier tables of the set keep the entry until the next full collection. It must not keep the request too.
+      entry.end = null;
       open.idleUntilMs = performance.now() + (this.#callers.isProxy(open.host) ? limits.proxyIdleMsMax : limits.idleMsMax);
       exchange.close();
       this.#count(
@@ -146,8 +148,9 @@ export class ApiListener {
       );
       if (--this.#requestCount === 0) this.#onDrained?.();
     };
+    const entry: OpenRequest = { end };
     this.#requestCount++;
-    open.requests.add(end);
+    open.requests.add(entry);
     response.on('close', end);
     request.on('aborted', end);
     this.#serve(exchange, route).catch((error: unknown) => this.#fail(exchange, route, error));

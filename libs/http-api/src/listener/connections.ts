@@ -5,12 +5,16 @@ import { openFilesMax } from '@env-cli/http';
 import type { Connection } from '../backend.ts';
 import { limits } from '../limits.ts';
 
+export interface OpenRequest {
+  /** Null after the request has ended. */
+  end: (() => void) | null;
+}
+
 export interface OpenConnection {
   readonly connection: Connection;
   readonly host: string;
   readonly port: number;
-  /** The functions that end its open requests. */
-  readonly requests: Set<() => void>;
+  readonly requests: Set<OpenRequest>;
   /** Without a request, the connection is closed at this time of `performance.now()`. */
   idleUntilMs: number;
 }
@@ -22,12 +26,12 @@ export class Connections {
   add(connection: Connection): void {
     const { remoteAddress: host = 'unknown', remotePort: port = 0 } =
       connection instanceof Socket ? connection : connection.socket;
-    const requests = new Set<() => void>();
+    const requests = new Set<OpenRequest>();
     this.open.set(connection, { connection, host, port, requests, idleUntilMs: performance.now() + limits.receiveMsMax });
     connection.once('close', () => {
       this.open.delete(connection);
       // The response to a pipelined request of HTTP/1.1 reports no end of its own.
-      for (const end of requests) end();
+      for (const { end } of requests) end?.();
     });
   }
 

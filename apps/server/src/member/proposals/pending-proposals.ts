@@ -4,8 +4,8 @@ import type { ProposalRefusedCode } from '@env-cli/replica';
 import { type Applied, MemberUnavailable } from '../member.ts';
 
 interface Pending {
-  readonly resolve: (applied: Applied) => void;
-  readonly reject: (error: MemberUnavailable) => void;
+  /** Null after the command has its result. */
+  result: PromiseWithResolvers<Applied> | null;
   readonly deadlineMs: number;
   /** The term of the leader to which the command was forwarded; 0 if it was not forwarded. */
   forwardedTerm: number;
@@ -43,15 +43,13 @@ export class PendingProposals {
 
   add(counter: number, deadlineMs: number): Promise<Applied> {
     if (deadlineMs < this.#deadlineMsMin) this.#deadlineMsMin = deadlineMs;
-    return new Promise((resolve, reject) => {
-      this.#pending.set(counter, { resolve, reject, deadlineMs, forwardedTerm: 0 });
-    });
+    const result = Promise.withResolvers<Applied>();
+    this.#pending.set(counter, { result, deadlineMs, forwardedTerm: 0 });
+    return result.promise;
   }
 
   applied(counter: number, appliedIndex: number, result: CommandResult): void {
-    const pending = this.#pending.get(counter);
-    this.#pending.delete(counter);
-    pending?.resolve({ result, appliedIndex });
+    this.#take(counter)?.resolve({ result, appliedIndex });
   }
 
   refused(counters: readonly number[], code: ProposalRefusedCode): void {
@@ -104,11 +102,20 @@ export class PendingProposals {
   }
 
   #refuse(counter: number, code: ProposalRefusedCode): void {
-    const pending = this.#pending.get(counter);
-    this.#pending.delete(counter);
-    if (pending === undefined) return;
+    const result = this.#take(counter);
+    if (result === null) return;
     this.failed[publicCodes[code]]++;
-    pending.reject(new MemberUnavailable(publicCodes[code], messages[code]));
+    result.reject(new MemberUnavailable(publicCodes[code], messages[code]));
+  }
+
+  #take(counter: number): Pending['result'] {
+    const pending = this.#pending.get(counter);
+    if (pending === undefined) return null;
+    this.#pending.delete(counter);
+    const { result } = pending;
+    // Earlier tables of the map keep the entry until the next full collection. It must not keep the result too.
+    pending.result = null;
+    return result;
   }
 }
 

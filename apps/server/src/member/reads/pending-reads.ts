@@ -46,7 +46,7 @@ export class PendingReads {
   #source: SnapshotRunner | null;
   /** Strong reads of this turn. They share one read index. */
   #unsent: Read[] = [];
-  readonly #indexRequests = new Map<number, { readonly sentMs: number; readonly reads: readonly Read[] }>();
+  readonly #indexRequests = new Map<number, { readonly sentMs: number; readonly reads: Read[] }>();
   /** Reads with a known index, and reads that wait for a fresh state. */
   #waiting: Read[] = [];
   #lastId = 0;
@@ -122,7 +122,8 @@ export class PendingReads {
       this.#probeId = null;
       this.#freshness.probeConfirmed(request.sentMs, index);
     }
-    for (const read of request.reads) {
+    // Earlier tables of the map keep the request until the next full collection. It must not keep the reads and their responses too.
+    for (const read of request.reads.splice(0)) {
       read.index = Math.max(index, read.need.appliedIndex);
       this.#waiting.push(read);
     }
@@ -183,7 +184,7 @@ export class PendingReads {
     this.#requestIndex(reads, deadlineMs);
   }
 
-  #requestIndex(reads: readonly Read[], deadlineMs: number): number {
+  #requestIndex(reads: Read[], deadlineMs: number): number {
     const id = ++this.#lastId;
     this.#indexRequests.set(id, { sentMs: this.#options.nowMs(), reads });
     this.#options.requestReadIndex(id, deadlineMs);
