@@ -2,7 +2,7 @@
 import { inspect } from 'node:util';
 import { setFlagsFromString } from 'node:v8';
 
-/** Limits the memory for new objects in each thread. With half of it, the objects of 128 large writes would reach the old generation. */
+/** Limits the memory for new objects in the API thread. With half of it, the objects of 128 large writes would reach the old generation. */
 const semiSpace = { option: '--max-semi-space-size', mib: 16 } as const;
 
 /** Without these variables, glibc keeps the buffers of a burst, and the memory that the threads of backups have freed. */
@@ -12,6 +12,10 @@ const mallocVariables = { MALLOC_ARENA_MAX: '2', MALLOC_MMAP_THRESHOLD_: '104857
 const testedVersion = '13.6.';
 
 const engineFlags = [
+  // Threads that start later get the smaller limit of their `resourceLimits`, which this option of the process would replace.
+  '--max-semi-space-size=0',
+  // V8 collects new buffers at four times this size. With the default, those of large reads and writes cause full collections first.
+  '--scavenger-max-new-space-capacity-mb=2',
   // Calls that wait for the disk look long-lived. V8 would create all later ones in the old generation, and need full collections.
   '--no-allocation-site-pretenuring',
   // The threads of a member need the cores more than a collection of a few milliseconds does.
