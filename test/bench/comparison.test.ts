@@ -27,7 +27,7 @@ function at(ratePerSecond: number): Measurement {
 }
 
 const run = productionRuns.find(({ id }) => id === 'P3 reads one')!;
-const line: LineResult = { run, rounds: { ours: [100, 200, 900].map(at), other: [], peer: [50, 400, 450].map(at) } };
+const line: LineResult = { run, rounds: { ours: [100, 200, 900].map(at), other: [], third: [], peer: [50, 400, 450].map(at) } };
 
 test('a ratio divides our value by that of the other side in the same round', () => {
   expect(ratiosOf(line, 'peer', 'rate')).toEqual([2, 0.5, 2]);

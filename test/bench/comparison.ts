@@ -68,9 +68,14 @@ function vaultProgram(): string {
   return join(found.bin, 'vault');
 }
 
-function buildsOf({ against }: BenchOptions): Map<Side, Build> {
-  const builds = new Map<Side, Build>([['ours', ownBuild]]);
-  return against === null ? builds : builds.set('other', against);
+/** This build is in the middle, so that its turn is next to those of the other builds. */
+function buildsOf({ against, third }: BenchOptions): (readonly [Side, Build])[] {
+  const builds = [
+    ['third', third],
+    ['ours', ownBuild],
+    ['other', against],
+  ] as const;
+  return builds.flatMap(([side, build]) => (build === null ? [] : [[side, build] as const]));
 }
 
 async function measureGroup<Run extends Line>({ data, options, results }: Comparison, group: Group<Run>): Promise<void> {
@@ -81,7 +86,6 @@ async function measureGroup<Run extends Line>({ data, options, results }: Compar
   const start = (side: Side, starter: (directory: string) => Promise<System<Run>>): Promise<void> =>
     results.step(`start of ${sideName(side, runs[0])}`, async () => void systems.set(side, await starter(join(directory, side))));
   try {
-    // This build is in the middle, so that its turn is always next to both others.
     if (group.startPeer !== null && runs.some(({ against }) => against !== null)) await start('peer', group.startPeer);
     for (const [side, build] of buildsOf(options)) await start(side, (home) => group.start(build, home));
     // The members need a long warm-up only once.

@@ -10,6 +10,8 @@ export interface BenchOptions {
   readonly only: ReadonlySet<WorkloadName | AccessWorkName | RegionLineName>;
   /** Another build that is measured in turn with this one; null otherwise. */
   readonly against: Build | null;
+  /** The build of a second `--against`. Only the comparison with Vault and etcd measures it. */
+  readonly third: Build | null;
   /** Number of rounds for each system. The results are medians. Defaults to 3. */
   readonly rounds: number;
   /** Duration of the load before each measurement, in milliseconds. Defaults to 3,000, and to 1,000 with `curve`. */
@@ -67,7 +69,7 @@ Measures env-cli, Vault (P1 to P5) and etcd on this machine in turn, with three 
 Saves bench.txt, bench.json and headline.svg in .results after each line. Needs Go, and micromamba for Vault.
 
   --only W1,W3   only these workloads: ${workloadNames.join(', ')}
-  --against DIR  also measure the members and the SDK of the built clone in this directory
+  --against DIR  also measure the members and the SDK of the built clone in this directory; can be given twice
   --rounds 3     number of rounds for each system; the results are medians
   --seconds 8    duration of each measurement
   --due 100000   number of environments that M1 delivers at the same time
@@ -109,7 +111,7 @@ export function readBenchOptions(args: readonly string[]): BenchOptions {
     args: [...args],
     options: {
       only: { type: 'string' },
-      against: { type: 'string' },
+      against: { type: 'string', multiple: true, default: [] },
       rounds: { type: 'string' },
       seconds: { type: 'string' },
       due: { type: 'string' },
@@ -154,10 +156,13 @@ export function readBenchOptions(args: readonly string[]): BenchOptions {
     rate: within('--rate', Number(values.rate), 100_000),
     fills: values.fill.split(',').map((count) => within('--fill', Number(count), 2_000_000)),
   };
+  if (values.against.length > 2) throw new TypeError('--against can be given at most twice');
+  const [against = null, third = null] = values.against.map(otherBuild);
   const known = values.regions ? regionLineNames : access ? accessWorkNames : curve ? curveWorkNames : workloadNames;
   return {
     only: new Set(values.only?.split(',').map((name) => workName(name, known)) ?? (profile ? profiledByDefault : known)),
-    against: values.against === undefined ? null : otherBuild(values.against),
+    against,
+    third,
     rounds: values.rounds === undefined ? (quick ? 1 : 3) : within('--rounds', Number(values.rounds), 20),
     warmMs: curve ? 1000 : quick ? 2000 : 3000,
     measureMs: durationMs ?? measureMsDefault(values),

@@ -15,8 +15,9 @@ export interface BenchReport {
   readonly rounds: number;
   readonly warmMs: number;
   readonly measureMs: number;
-  /** The directory of the other build. */
+  /** The directories of the other builds. */
   readonly against: string | null;
+  readonly third: string | null;
   /** Measured at the start, and after the lines of each peer. */
   readonly noises: Noise[];
   readonly lines: LineResult[];
@@ -27,12 +28,11 @@ export interface BenchReport {
   readonly errors: string[];
 }
 
-export const sides: readonly Side[] = ['ours', 'other', 'peer'];
+export const sides: readonly Side[] = ['ours', 'other', 'third', 'peer'];
 
 export function sideName(side: Side, run?: Line): string {
-  return { ours: 'env-cli', other: 'the other build', peer: run?.against === 'vault' ? `Vault ${vaultVersion}` : 'etcd 3.7.4' }[
-    side
-  ];
+  const peer = run?.against === 'vault' ? `Vault ${vaultVersion}` : 'etcd 3.7.4';
+  return { ours: 'env-cli', other: 'the other build', third: 'the third build', peer }[side];
 }
 
 /** The compared values. Processor times are for one operation; other processes influence them least. */
@@ -52,17 +52,19 @@ export function ratiosOf({ rounds }: LineResult, side: Side, value: keyof typeof
 
 /** Formats the report as text. */
 export function formatReport(report: BenchReport): string {
-  const { machine, rounds, measureMs, against, noises, checks, failovers, mirrors, errors } = report;
+  const { machine, rounds, measureMs, against, third, noises, checks, failovers, mirrors, errors } = report;
   const lines = report.lines.toSorted((a, b) => a.run.work.localeCompare(b.run.work));
   return [
     '',
     `Three members and the clients on one machine: ${machine.cores} cores (${machine.cpu}), ${machine.memoryGib} GiB, kernel ${machine.kernel}, Node ${machine.node}.`,
     `Medians of ${rounds} round(s) of ${measureMs / 1000} s for each system, in turn. docs/performance.md describes the lines and the method.`,
     ...(against === null ? [] : [`The other build is ${against}.`]),
+    ...(third === null ? [] : [`The third build is ${third}.`]),
     ...noises.map(noiseLine),
     ...measuredTable(lines),
     ...ratioTable(lines, 'peer'),
     ...ratioTable(lines, 'other'),
+    ...ratioTable(lines, 'third'),
     '',
     ...checks,
     ...ofBuilds(failovers, formatFailovers, {
@@ -85,10 +87,10 @@ function formatSyncLatency({ p50, p99 }: SyncLatency): string {
 function measuredTable(lines: readonly LineResult[]): string[] {
   if (lines.length === 0) return [];
   const heading = ['', '', 'per second', 'p50 ms', 'p99 ms', 'failed', 'spread', 'µs each: members', 'clients', 'both'];
-  const rows = lines.flatMap(({ run, rounds }) =>
+  const rows = lines.flatMap(({ run, rounds, writtenMib }) =>
     sides
       .filter((side) => rounds[side].length > 0)
-      .map((side) => [side === 'ours' ? run.id : '', sideName(side, run), ...measuredCells(rounds[side])]),
+      .map((side) => [side === 'ours' ? run.id : '', sideName(side, run), ...measuredCells(rounds[side], writtenMib?.[side])]),
   );
   return [
     '',
@@ -97,19 +99,19 @@ function measuredTable(lines: readonly LineResult[]): string[] {
   ];
 }
 
-function measuredCells(rounds: readonly Measurement[]): string[] {
-  const { ratePerSecond, p50Ms, p99Ms, failures, spread, cpu, cost } = summary(rounds);
+function measuredCells(rounds: readonly Measurement[], writtenMib: number | undefined): string[] {
+  const { ratePerSecond, p50Ms, p99Ms, failures, spread, cpu } = summary(rounds);
   return [
     ...[ratePerSecond, p50Ms, p99Ms].map(figure),
     String(failures),
     rounds.length === 1 ? '–' : `${Math.round(spread * 100)} %`,
     ...[values.membersUs, values.clientsUs, values.totalUs].map((value) => figure(median(rounds.map(value)))),
-    figure(cost?.writtenMib),
+    figure(writtenMib),
     `${cpu !== null && cpu.others > disturbedCores ? '*' : ''}${figure(cpu?.others)}`,
   ];
 }
 
-function ratioTable(lines: readonly LineResult[], side: 'peer' | 'other'): string[] {
+function ratioTable(lines: readonly LineResult[], side: Exclude<Side, 'ours'>): string[] {
   const rows = lines
     .filter(({ rounds }) => rounds[side].length > 0)
     .map((line) => {
@@ -140,12 +142,15 @@ function ratioTable(lines: readonly LineResult[], side: 'peer' | 'other'): strin
 
 /** The result of each build, and the ratios of some of its figures. */
 function ofBuilds<Result>(
-  { ours, other }: Partial<Record<Side, Result>>,
+  { ours, ...others }: Partial<Record<Side, Result>>,
   format: (result: Result) => string,
   figures: Readonly<Record<string, (result: Result) => number>>,
 ): string[] {
   if (ours === undefined) return [];
-  if (other === undefined) return ['', format(ours)];
-  const ratios = Object.entries(figures).map(([name, of]) => `${name} ${figure(of(ours) / of(other))}`);
-  return ['', format(ours), '\nThe other build:', format(other), `env-cli divided by the other build: ${ratios.join(', ')}`];
+  const compared = Object.entries(others).flatMap(([side, other]) => {
+    const ratios = Object.entries(figures).map(([name, of]) => `${name} ${figure(of(ours) / of(other))}`);
+    const name = sideName(side as Side);
+    return [`\nWith ${name}:`, format(other), `env-cli divided by ${name}: ${ratios.join(', ')}`];
+  });
+  return ['', format(ours), ...compared];
 }

@@ -15,8 +15,15 @@ export class Results {
   readonly #stop: AbortSignal;
 
   constructor(directory: string, options: BenchOptions, progress: (line: string) => void, stop: AbortSignal) {
-    const { rounds, warmMs, measureMs, against } = options;
-    const method = { machine: machine(), rounds, warmMs, measureMs, against: against?.directory ?? null };
+    const { rounds, warmMs, measureMs, against, third } = options;
+    const method = {
+      machine: machine(),
+      rounds,
+      warmMs,
+      measureMs,
+      against: against?.directory ?? null,
+      third: third?.directory ?? null,
+    };
     this.report = { ...method, noises: [noise(directory)], lines: [], checks: [], failovers: {}, mirrors: {}, errors: [] };
     this.#directory = directory;
     this.#progress = progress;

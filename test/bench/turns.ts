@@ -1,17 +1,20 @@
 import { setTimeout as pause } from 'node:timers/promises';
 
+import { CostWatch } from './cost-watch.ts';
 import { CpuWatch } from './cpu-watch.ts';
 import type { Load, System } from './load.ts';
 import { joined, type Measurement } from './measurement.ts';
 import { isWrite, type Line, type Times } from './workloads.ts';
 
-/** This build, the build of `--against`, and etcd or Vault. */
-export type Side = 'ours' | 'other' | 'peer';
+/** This build, the builds of `--against`, and etcd or Vault. */
+export type Side = 'ours' | 'other' | 'third' | 'peer';
 
 export interface LineResult {
   readonly run: Line;
   /** The rounds of each side. Empty if it was not measured. */
   readonly rounds: Readonly<Record<Side, readonly Measurement[]>>;
+  /** The MiB that a million writes need on the disk. Only for the lines W1 to W4. */
+  readonly writtenMib?: Readonly<Partial<Record<Side, number>>>;
 }
 
 export interface TurnTimes extends Times {
@@ -27,6 +30,8 @@ const idleChecksMax = 50;
 /** V8 optimizes a function after a few thousand calls. A slow load repeats its warm-up until it has made this number. */
 const warmCallsMin = 5000;
 const warmUpsMax = 5;
+/** A member starts a checkpoint at most a second after a write. */
+const checkpointMsMax = 1500;
 
 /** Measures one line on all systems in turn, because the speed of a shared machine changes within seconds. */
 export async function measureLine<Run extends Line>(
@@ -34,7 +39,7 @@ export async function measureLine<Run extends Line>(
   systems: ReadonlyMap<Side, System<Run>>,
   times: TurnTimes,
 ): Promise<LineResult> {
-  const rounds: Record<Side, Measurement[]> = { ours: [], other: [], peer: [] };
+  const rounds: Record<Side, Measurement[]> = { ours: [], other: [], third: [], peer: [] };
   const turns: { side: Side; pids: readonly number[]; load: Load; slices: Measurement[] }[] = [];
   try {
     for (const [side, system] of systems) {
@@ -56,7 +61,11 @@ export async function measureLine<Run extends Line>(
       }
       for (const { side, slices } of turns) rounds[side].push(joined(slices.splice(0)));
     }
-    return { run, rounds };
+    if (!run.work.startsWith('W')) return { run, rounds };
+    const writtenMib: Partial<Record<Side, number>> = {};
+    await pause(checkpointMsMax);
+    for (const { side, pids, load } of turns) writtenMib[side] = await measureWritten(load, pids, times.measureMs);
+    return { run, rounds, writtenMib };
   } finally {
     await Promise.all(turns.map(({ load }) => load.close()));
   }
@@ -71,6 +80,19 @@ function sliceMsOf(run: Line): number | null {
   if (run.verb !== undefined) return 1000;
   if (run.inFlight === 1) return 500;
   return isWrite(run.operation) ? null : 1000;
+}
+
+/**
+ * The counter of the disk includes all processes, and a checkpoint follows its writes with a delay. In the turns of a round, a system
+ * would get the bytes of the system before it. The bytes therefore have their own turn, which ends after the checkpoint.
+ */
+async function measureWritten(load: Load, pids: readonly number[], durationMs: number): Promise<number> {
+  const watch = new CostWatch(pids);
+  const startMs = performance.now();
+  const { ratePerSecond } = await load.measure(durationMs);
+  const operations = (ratePerSecond * (performance.now() - startMs)) / 1000;
+  await pause(checkpointMsMax);
+  return watch.end(operations)?.writtenMib ?? Number.NaN;
 }
 
 export async function warmUp(load: Load, warmMs: number): Promise<void> {
