@@ -6,7 +6,7 @@ import { setFlagsFromString } from 'node:v8';
 const semiSpace = { option: '--max-semi-space-size', mib: 16 } as const;
 
 /** Without these variables, glibc keeps the buffers of a burst, and the memory that the threads of backups have freed. */
-const mallocVariables = { MALLOC_ARENA_MAX: '2', MALLOC_MMAP_THRESHOLD_: '1048576', MALLOC_TRIM_THRESHOLD_: '2097152' } as const;
+const mallocVariables = { MALLOC_ARENA_MAX: '2', MALLOC_MMAP_THRESHOLD_: '4194304', MALLOC_TRIM_THRESHOLD_: '8388608' } as const;
 
 /** The version of V8 in Node.js 24. Its flags are not a stable interface, so other versions keep their defaults. */
 const testedVersion = '13.6.';
@@ -15,7 +15,7 @@ const engineFlags = [
   // Threads that start later get the smaller limit of their `resourceLimits`, which this option of the process would replace.
   '--max-semi-space-size=0',
   // V8 collects new buffers at four times this size. With the default, those of large reads and writes cause full collections first.
-  '--scavenger-max-new-space-capacity-mb=2',
+  '--scavenger-max-new-space-capacity-mb=4',
   // Calls that wait for the disk look long-lived. V8 would create all later ones in the old generation, and need full collections.
   '--no-allocation-site-pretenuring',
   // The threads of a member need the cores more than a collection of a few milliseconds does.
