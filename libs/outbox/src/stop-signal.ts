@@ -3,7 +3,7 @@
  * or removed, and thousands of calls listen to the end of a term.
  */
 export class StopSignal {
-  readonly #callbacks = new Set<() => void>();
+  readonly #listeners = new Set<{ callback: (() => void) | null }>();
   #stopped = false;
 
   get stopped(): boolean {
@@ -14,13 +14,18 @@ export class StopSignal {
   stop(): void {
     if (this.#stopped) return;
     this.#stopped = true;
-    for (const callback of this.#callbacks) callback();
-    this.#callbacks.clear();
+    for (const { callback } of this.#listeners) callback?.();
+    this.#listeners.clear();
   }
 
   /** Calls `callback` at the stop, but not if it has already happened. Returns a function that removes the callback. */
   onStop(callback: () => void): () => void {
-    if (!this.#stopped) this.#callbacks.add(callback);
-    return () => void this.#callbacks.delete(callback);
+    const listener: { callback: (() => void) | null } = { callback };
+    if (!this.#stopped) this.#listeners.add(listener);
+    return () => {
+      this.#listeners.delete(listener);
+      // Earlier tables of the set keep the listener until the next full collection. It must not keep a whole delivery too.
+      listener.callback = null;
+    };
   }
 }
