@@ -1,5 +1,5 @@
 import { type DescMessage, fromBinary, type MessageShape } from '@bufbuild/protobuf';
-import { BinaryReader } from '@bufbuild/protobuf/wire';
+import { BinaryReader, WireType } from '@bufbuild/protobuf/wire';
 import {
   EnvironmentSchema,
   GetResponseSchema,
@@ -39,11 +39,15 @@ export function decodeValuesResponse(response: Uint8Array): ValuesResponse {
     return text;
   };
   const variable = (): EnvironmentValues['variables'][number] => {
-    let [name, value]: [string, string | undefined] = ['', undefined];
+    let name = '';
+    let value: string | undefined;
     for (const end = endOfField(); reader.pos < end;) {
       const [field, type] = reader.tag();
       if (field === VariableSchema.field.name.number) name = string();
       else if (field === VariableSchema.field.value.number) value = string();
+      // `skip` would create a view of each of these fields.
+      else if (type === WireType.LengthDelimited) reader.pos = endOfField();
+      else if (type === WireType.Varint) while (bytes[reader.pos++]! >= 0x80);
       else reader.skip(type);
     }
     return { name, value };
