@@ -26,6 +26,7 @@ import { Results } from './results.ts';
 import { measureRecovery } from './scale-recovery.ts';
 import { measureScale } from './scale.ts';
 import { measureSdks } from './sdks.ts';
+import { measureSizing } from './sizing.ts';
 import { measureStretched } from './stretched.ts';
 import { figure } from './text-table.ts';
 import { ourRuns, productionRuns, timesOf } from './workloads.ts';
@@ -124,6 +125,7 @@ if (options.help) {
     if (options.regions !== null) await measureRegions(data, options, join(results, 'regions.json'));
     else if (options.stretched) printLine(await measureStretched(data));
     else if (options.recovery !== null) printLine(await measureRecovery(data, { ...options, ...options.recovery }));
+    else if (options.sizing) await measureSizing((await requireGoPrograms()).unary, data, options, printLine);
     else if (options.http) printLine(await measureHttp(data));
     else if (options.sdks) printLine(await measureSdks(data));
     else if (options.links) printLine(await measureLinks(data));

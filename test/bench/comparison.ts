@@ -62,7 +62,7 @@ export async function compare(comparison: Comparison): Promise<void> {
   }
 }
 
-function vaultProgram(): string {
+export function vaultProgram(): string {
   const found = condaPrograms(`vault=${vaultVersion}`);
   if ('missing' in found) throw new Error(found.missing);
   return join(found.bin, 'vault');

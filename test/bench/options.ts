@@ -28,6 +28,8 @@ export interface BenchOptions {
   readonly access: boolean;
   /** Measure a cluster over three regions instead of comparing with etcd. */
   readonly stretched: boolean;
+  /** Measure the processor time and the memory of the leader instead of comparing with etcd. */
+  readonly sizing: boolean;
   /** Measure the HTTP API instead of comparing with etcd. */
   readonly http: boolean;
   /** Measure the SDKs for Python and Go instead of comparing with etcd. */
@@ -80,6 +82,8 @@ Saves bench.txt, bench.json and headline.svg in .results after each line. Needs 
   --access       measure the cost of access control instead: ${accessWorkNames.join(', ')} with access control off, in a dry run and on
                  (three minutes; --only and --seconds apply)
   --stretched    measure latencies and the loss of regions in a cluster over three regions instead (six minutes)
+  --sizing       measure the processor time and the memory of the leader beside Vault, and P4 beside a bare server instead
+                 (eight minutes with --seconds 2; --rounds applies)
   --http         measure the processor time of the HTTP API, and gRPC reads under its largest load instead (two minutes)
   --sdks         measure the time from a write or a killed member until the callback in Python and Go instead (one minute)
   --links        measure writes to a base with up to 100,000 dependents, and reads of inherited secrets instead (two minutes)
@@ -121,6 +125,7 @@ export function readBenchOptions(args: readonly string[]): BenchOptions {
       curve: { type: 'boolean', default: false },
       access: { type: 'boolean', default: false },
       stretched: { type: 'boolean', default: false },
+      sizing: { type: 'boolean', default: false },
       http: { type: 'boolean', default: false },
       sdks: { type: 'boolean', default: false },
       links: { type: 'boolean', default: false },
@@ -171,6 +176,7 @@ export function readBenchOptions(args: readonly string[]): BenchOptions {
     curve,
     access,
     stretched: values.stretched,
+    sizing: values.sizing,
     http: values.http,
     sdks: values.sdks,
     links: values.links,
