@@ -8,7 +8,7 @@ import { mainThreadUs, threadTimeUs } from './thread-time.ts';
 const { line, addresses, tls, members } = JSON.parse(process.argv[2] ?? '') as AccessLoadStart;
 const calls: { next(): Promise<unknown> } =
   line.way === 'sdk'
-    ? new Calls(await connect(addresses, { tls, timeoutMs: 30_000 }), line.operation, 0)
+    ? new Calls(await connect(addresses, { tls, followLeader: false, timeoutMs: 30_000 }), line.operation, 0)
     : new Http2Calls(addresses.split(',')[0]!, line.operation, { tls, connections: line.connections });
 
 const [leader] = members;

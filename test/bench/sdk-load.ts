@@ -22,7 +22,7 @@ export async function loadBySdk(ours: OurCluster, run: OurRun, times: Times): Pr
 export async function sdkLoad(ours: OurCluster, run: OurRun): Promise<Load> {
   const children = Array.from({ length: run.connections }, (_, index) => {
     const start: SdkStart = {
-      addresses: ours.cluster.addresses,
+      addresses: ours.leaderAddress,
       build: ours.build,
       operation: run.operation,
       inFlight: Math.ceil(run.inFlight / run.connections),

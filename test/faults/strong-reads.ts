@@ -37,6 +37,9 @@ export class StrongReads {
   async begin(reader: string, addresses: string, options: { readonly followLeader: boolean }): Promise<void> {
     // A read that takes longer than one election timeout counts as failed. The first connection can take longer on a busy machine.
     const client = await connect(addresses, { ...options, timeoutMs: electionMs, connectTimeoutMs: recoveryMsMax });
+    // Only a client that has written moves to the leader.
+    if (options.followLeader)
+      await client.environments.set('reader', { NAME: reader }, { createIfAbsent: true, timeoutMs: recoveryMsMax });
     const over = new AbortController();
     const running = this.#read(reader, client, over.signal);
     running.catch(() => undefined);

@@ -1,4 +1,5 @@
 import { until } from '@env-cli/support/testing';
+import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
 import { type AddressInfo, connect as connectTo, createServer, type Socket } from 'node:net';
 
@@ -23,6 +24,17 @@ async function member(state: FakeClusterState, script: FakeMemberScript = {}, ad
   const started = await FakeMember.start(state, script, address);
   ended.push(() => started.stop());
   return started;
+}
+
+/** An address for a member that starts later. Its port is below the ephemeral ones, so that no client socket takes it meanwhile. */
+function freeAddress(): Promise<string> {
+  return until(async () => {
+    const port = randomInt(5000, 7000);
+    const server = createServer().listen(port, '127.0.0.1');
+    const isFree = await once(server, 'listening').catch(() => null);
+    await new Promise((resolve) => server.close(resolve));
+    return isFree && `127.0.0.1:${port}`;
+  });
 }
 
 async function clientOf(addresses: readonly string[], options: ClientOptions = {}): Promise<Client> {
@@ -81,9 +93,7 @@ describe('a client connects to a member that responds', () => {
   });
 
   test('a lazy client connects with the first call, and calls wait within the connect timeout', async () => {
-    const port = await member(new FakeClusterState());
-    const { address } = port;
-    port.stop();
+    const address = await freeAddress();
     const client = await clientOf([address], { lazy: true });
     const read = client.environments.get('a');
     const error = await failure((await clientOf([address], { lazy: true, connectTimeoutMs: 50 })).environments.get('a'));
@@ -175,11 +185,10 @@ describe('a member that has accepted a connection, but is busy', () => {
   });
 
   test('the client still tries the other addresses while it waits in a queue', async () => {
-    const stopped = await member(new FakeClusterState());
-    stopped.stop();
-    const connecting = clientOf([await swallower(), stopped.address], short);
+    const address = await freeAddress();
+    const connecting = clientOf([await swallower(), address], short);
     await severalAttempts();
-    await member(stateWith('a'), {}, stopped.address);
+    await member(stateWith('a'), {}, address);
     expect((await (await connecting).environments.get('a')).environment.name).toBe('a');
   });
 });
@@ -251,9 +260,13 @@ describe('many clients with the same addresses', () => {
   /** With this many clients, the chance that one of three members gets none is below 1 in 10^10. */
   const clientCount = 64;
 
+  const namingLeader = (state: FakeClusterState, onAsked = (): unknown => null): FakeMemberScript => ({
+    unary: { 'Environments.BatchGet': () => (onAsked(), { header: state.header() }) },
+  });
+
   async function start(options: ClientOptions) {
     const state = stateWith('a');
-    const [leader, ...listed] = await Promise.all(Array.from({ length: 4 }, () => member(state)));
+    const [leader, ...listed] = await Promise.all(Array.from({ length: 4 }, () => member(state, namingLeader(state))));
     state.leaderAddress = leader!.address;
     const addresses = listed.map(({ address }) => address);
     // A slow machine must not make a client try its second address.
@@ -269,6 +282,25 @@ describe('many clients with the same addresses', () => {
     expect(used()).toEqual([true, false, false]);
     await until(async () => (await readAll()) && used().every(Boolean));
     expect(leader.messages).toEqual([]);
+  });
+
+  test('clients that only read do not move to a member that names another leader, as one from before a restore does', async () => {
+    const [state, earlier] = [stateWith('a'), stateWith('a')];
+    let questions = 0;
+    const [present, stale] = [
+      await member(state),
+      await member(
+        earlier,
+        namingLeader(earlier, () => questions++),
+      ),
+    ];
+    [state.leaderAddress, earlier.leaderAddress] = [present.address, stale.address];
+    const connectOne = () => clientOf([present.address, stale.address], { attemptMs: 30_000 });
+    const clients = await Promise.all(Array.from({ length: clientCount }, connectOne));
+    const readAll = () => Promise.all(clients.map((client) => client.environments.get('a')));
+    await until(async () => (await readAll()) && questions > 0);
+    for (let i = 0; i < responsesBeforeMove; i++) await readAll();
+    expect(stale.messages).toEqual([]);
   });
 
   test('clients with randomStart spread their first calls over all addresses', async () => {

@@ -1,7 +1,9 @@
+import { create } from '@bufbuild/protobuf';
+import { Consistency, Environments } from '@env-cli/wire';
 import { lookUpAhead, pendingLookupOf } from '@env-cli/wire/host-lookup';
 
 import { backoffMs, type BackoffOptions } from './backoff.ts';
-import { expiredError, within, type Bounds } from '../calls/bounds.ts';
+import { boundsFrom, expiredError, within, type Bounds } from '../calls/bounds.ts';
 import { Channel, type ChannelSettings, tlsRequired } from './channel.ts';
 import { turnToConnect } from './connection-turns.ts';
 import { type Distance, Distances, measureDistance } from './distances.ts';
@@ -159,7 +161,7 @@ export class Members {
     const address = this.#hasWritten ? leaderAddress : this.#configured[this.#randomPosition()]!;
     if (this.#current.address === address || this.#isAvoided(address)) return;
     this.#isSwitching = true;
-    void this.#switchTo(address).finally(() => {
+    void this.#switchTo(address, this.#hasWritten ? null : leaderAddress).finally(() => {
       this.#isSwitching = false;
     });
   }
@@ -218,13 +220,16 @@ export class Members {
     }
   }
 
-  /** Connects to a member in the background and then switches to it, so that no call has to wait. */
-  async #switchTo(address: string): Promise<void> {
+  /**
+   * Connects to a member in the background and then switches to it, so that no call has to wait. With `leader`, the member must name
+   * this leader. A configured address can belong to a member that is cut off, or to a cluster from before a restore.
+   */
+  async #switchTo(address: string, leader: string | null = null): Promise<void> {
     const turn = turnToConnect();
     if (turn !== null) await turn;
     if (this.#closed) return;
     const channel = new Channel(address, this.#options);
-    if (!(await this.#tryConnect(channel))) {
+    if (!(await this.#tryConnect(channel)) || (leader !== null && (await this.#leaderAt(channel)) !== leader)) {
       channel.close();
       this.#avoid(address);
     } else if (this.#closed) {
@@ -233,6 +238,17 @@ export class Members {
       this.#current?.retire();
       this.#current = channel;
     }
+  }
+
+  /** A read of no environment needs no right. */
+  async #leaderAt(channel: Channel): Promise<string | undefined> {
+    const { batchGet } = Environments.method;
+    const request = create(batchGet.input, { options: { consistency: Consistency.EVENTUAL } });
+    const close = (): void => channel.close();
+    this.#onClose.add(close);
+    const response = await channel.unary(batchGet, request, boundsFrom(this.#options.attemptMs, undefined)).catch(() => null);
+    this.#onClose.delete(close);
+    return response?.header?.leaderAddress;
   }
 
   /** Tries all addresses repeatedly until a member responds or no call is waiting. */
