@@ -149,7 +149,8 @@ const ownShareMax = 0.25;
  * remains readable.
  *
  * In the other files, only classes and declared functions get their names from `keepNames`. A closure would get its name each time that
- * it is created, which takes 3 % of the time of a read. `Object` returns its first argument.
+ * it is created, which takes 3 % of the time of a read. `Object` returns its first argument. A stack trace shows only the
+ * position of such a function.
  */
 async function compacted({ path, contents }, { outputs }) {
   const name = relative('.', path).replaceAll('\\', '/');

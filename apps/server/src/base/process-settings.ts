@@ -12,8 +12,6 @@ const mallocVariables = { MALLOC_ARENA_MAX: '2', MALLOC_MMAP_THRESHOLD_: '419430
 const testedVersion = '13.6.';
 
 const engineFlags = [
-  // Threads that start later get the smaller limit of their `resourceLimits`, which this option of the process would replace.
-  '--max-semi-space-size=0',
   // V8 collects new buffers at four times this size. With the default, those of large reads and writes cause full collections first.
   '--scavenger-max-new-space-capacity-mb=4',
   // Calls that wait for the disk look long-lived. V8 would create all later ones in the old generation, and need full collections.
@@ -60,5 +58,7 @@ export function restartWithMemberSettings(options: object): void {
 
 /** Call it once, before the first thread starts. Each flag changes only a decision that V8 makes again and again at run time. */
 export function setEngineFlags(): void {
+  // The other threads have a smaller limit in their `resourceLimits`, which this option of the process would replace.
+  if (process.execArgv.includes(`${semiSpace.option}=${semiSpace.mib}`)) setFlagsFromString(`${semiSpace.option}=0`);
   if (process.versions.v8.startsWith(testedVersion)) for (const flag of engineFlags) setFlagsFromString(flag);
 }
