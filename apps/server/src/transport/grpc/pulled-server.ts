@@ -105,8 +105,6 @@ export class PulledServer extends ServerGrpc {
     try {
       this.#server = new Server({
         'grpc.max_receive_message_length': requestBytesMax,
-        // No service shows these statistics, which cost time for each connection.
-        'grpc.enable_channelz': 0,
         // Closes the connection of a client that disappeared without closing it.
         'grpc.keepalive_time_ms': 30_000,
         'grpc.keepalive_timeout_ms': 10_000,
