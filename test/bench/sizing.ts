@@ -36,8 +36,8 @@ export async function measureSizing(
       side,
       timed(system, (turn) => turns.set(side, [...(turns.get(side) ?? []), turn])),
     );
+  const listOf = (side: Side): string => systems.get(side)!.pids.map(memoryMib).join(', ');
   const printMemory = (when: string): void => {
-    const listOf = (side: Side): string => systems.get(side)!.pids.map(memoryMib).join(', ');
     printLine(`Anonymous memory of each member ${when}, in MiB: env-cli ${listOf('ours')}; Vault ${listOf('peer')}`);
   };
   try {

@@ -46,5 +46,5 @@ test('services with default options and rights to one folder spread their reads 
     used = new Set(reads.map(({ header }) => header.memberId));
     return used.size === 3;
   });
-  expect([...used].toSorted()).toEqual([1, 2, 3]);
+  expect(used).toEqual(new Set([1, 2, 3]));
 }, 180_000);

@@ -256,13 +256,17 @@ describe('a client that writes follows the leader', () => {
   });
 });
 
+function namingLeader(state: FakeClusterState, onAsked?: () => unknown): FakeMemberScript {
+  const respond = (): object => {
+    onAsked?.();
+    return { header: state.header() };
+  };
+  return { unary: { 'Environments.BatchGet': respond } };
+}
+
 describe('many clients with the same addresses', () => {
   /** With this many clients, the chance that one of three members gets none is below 1 in 10^10. */
   const clientCount = 64;
-
-  const namingLeader = (state: FakeClusterState, onAsked = (): unknown => null): FakeMemberScript => ({
-    unary: { 'Environments.BatchGet': () => (onAsked(), { header: state.header() }) },
-  });
 
   async function start(options: ClientOptions) {
     const state = stateWith('a');

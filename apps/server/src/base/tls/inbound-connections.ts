@@ -110,8 +110,8 @@ export class InboundConnections {
 /**
  * This is not ideal because grpc-js keeps its connections in a private field. A check for each call would parse a certificate for
  * each call and would miss silent streams. A separate listener in front of grpc-js would have to repeat the work of `bindAsync`.
+ * grpc-js fills the field only while channelz is on, which is its default.
  */
-/** grpc-js fills this map only while channelz is on, which is its default. */
 function sessionsOf(server: Server): Map<ServerHttp2Session, unknown> {
   return server['sessions'] as Map<ServerHttp2Session, unknown>;
 }
