@@ -240,7 +240,7 @@ export class Members {
     }
   }
 
-  /** A read of no environment needs no right. */
+  /** A read of no environment needs no right. Undefined after any error, so that the client stays with its member. */
   async #leaderAt(channel: Channel): Promise<string | undefined> {
     const { batchGet } = Environments.method;
     const request = create(batchGet.input, { options: { consistency: Consistency.EVENTUAL } });
