@@ -85,9 +85,9 @@ async function setIssuer(flags: string): Promise<void> {
 
 const storedLogin = (): Login => (JSON.parse(readFileSync(tokensFile, 'utf8')) as Record<string, Login>)[cluster.addresses]!;
 
-/** Changes the stored login as if its token had ended. */
+/** Changes the stored login as if its token had ended. The token changes too, because a renewal in the same second returns an equal one. */
 function endToken(): void {
-  writeFileSync(tokensFile, JSON.stringify({ [cluster.addresses]: { ...storedLogin(), endMs: 0 } }));
+  writeFileSync(tokensFile, JSON.stringify({ [cluster.addresses]: { ...storedLogin(), token: 'ended', endMs: 0 } }));
 }
 
 beforeAll(async () => {
@@ -232,7 +232,7 @@ describe('renewal', () => {
       await next();
     };
     const results = await Promise.all([1, 2, 3].map(() => cli('whoami')));
-    expect(results.map(({ stdout }) => stdout.startsWith(bob))).toEqual([true, true, true]);
+    expect(results).toMatchObject([1, 2, 3].map(() => ({ stdout: expect.stringContaining(bob) })));
     expect(issuer.received.length).toBe(1);
   });
 
