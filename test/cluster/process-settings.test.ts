@@ -23,7 +23,7 @@ describeWhere('the process of a member', linuxMissing, () => {
 
   test('env-cli-server gives its own process the settings for memory, and still stops gracefully', async () => {
     const words = await start({ program: () => 'apps/server/bin/env-cli-server.js', nodeFlags: () => ['--no-deprecation'] });
-    const expected = ['--max-semi-space-size=16', '--no-deprecation', 'MALLOC_ARENA_MAX=2'];
+    const expected = ['--max-semi-space-size=32', '--no-deprecation', 'MALLOC_ARENA_MAX=2'];
     expect(expected.filter((word) => !words.includes(word))).toEqual([]);
     await cluster!.end(1, 'SIGTERM');
     expect(cluster!.member(1).log).toContain('the member has stopped');
@@ -35,6 +35,6 @@ describeWhere('the process of a member', linuxMissing, () => {
     ['a named pipe', 'pipe=$(mktemp -u); mkfifo "$pipe"; (echo >"$pipe"; rm "$pipe") & exec "$@" --config "$pipe"'],
     ['an open file', 'file=$(mktemp); exec 9<"$file"; rm "$file"; ENV_CLI_CONFIG=/dev/fd/9 exec "$@"'],
   ])('a member starts with a configuration from %s, which a new program could not read again', async (_source, script) => {
-    expect((await start(startedBy(script))).includes('--max-semi-space-size=16')).toBe(false);
+    expect((await start(startedBy(script))).includes('--max-semi-space-size=32')).toBe(false);
   });
 });

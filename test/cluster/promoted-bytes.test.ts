@@ -37,7 +37,7 @@ describeWhere('the API thread of a member', linuxMissing, () => {
     cluster = await LocalCluster.start({
       memberCount: 1,
       // With a young generation of a fixed size, no call survives two collections.
-      nodeFlags: () => ['--min-semi-space-size=16', `--import=${resolve('test/support/promoted-bytes-preload.ts')}`],
+      nodeFlags: () => ['--min-semi-space-size=32', `--import=${resolve('test/support/promoted-bytes-preload.ts')}`],
       flags: [
         `--tls-ca=${certs}/ca.pem`,
         `--tls-cert=${certs}/member-1.pem`,

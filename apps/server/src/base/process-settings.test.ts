@@ -3,8 +3,8 @@ import { expect, test } from '@jest/globals';
 import { withMemberSettings } from './process-settings.ts';
 
 test.each([
-  [[], undefined, ['--max-semi-space-size=16']],
-  [['--cpu-prof'], '--max-old-space-size=4096', ['--max-semi-space-size=16', '--cpu-prof']],
+  [[], undefined, ['--max-semi-space-size=32']],
+  [['--cpu-prof'], '--max-old-space-size=4096', ['--max-semi-space-size=32', '--cpu-prof']],
   [[], '--max_semi_space_size=64', []],
   [['--max-semi-space-size=8'], undefined, ['--max-semi-space-size=8']],
 ])('with the options %j and NODE_OPTIONS=%s, a member gets the options %j', (execArgv, nodeOptions, expected) => {

@@ -2,8 +2,8 @@
 import { inspect } from 'node:util';
 import { setFlagsFromString } from 'node:v8';
 
-/** Limits the memory for new objects in the API thread. With half of it, the objects of 128 large writes would reach the old generation. */
-const semiSpace = { option: '--max-semi-space-size', mib: 16 } as const;
+/** Limits the memory for new objects in the API thread. With half of it, large writes and deliveries of mirrors reach the old generation. */
+const semiSpace = { option: '--max-semi-space-size', mib: 32 } as const;
 
 /** Without these variables, glibc keeps the buffers of a burst, and the memory that the threads of backups have freed. */
 const mallocVariables = { MALLOC_ARENA_MAX: '2', MALLOC_MMAP_THRESHOLD_: '4194304', MALLOC_TRIM_THRESHOLD_: '8388608' } as const;
