@@ -19,7 +19,7 @@ import type { Results } from './results.ts';
 import { measureLine, type Side } from './turns.ts';
 import { type Line, ourRuns, productionRuns, timesOf, vaultVersion, watchRuns } from './workloads.ts';
 
-/** Number of times that each leader is killed in a round. It receives SIGTERM once, because that pause has no random timeout. */
+/** Number of times that each leader gets each signal in a round. Single pauses differ by a factor of three. */
 const killsPerRound = 3;
 
 export interface Comparison {
@@ -125,7 +125,7 @@ async function measureFailovers({ programs, data, options, results }: Comparison
       const ours = await startOurs(join(data, `failover-${side}`), undefined, {}, build);
       try {
         const killedMs = await measureOurs(ours, 'SIGKILL', kills);
-        failovers[side] = { etcdKilledMs, killedMs, stoppedMs: await measureOurs(ours, 'SIGTERM', options.rounds) };
+        failovers[side] = { etcdKilledMs, killedMs, stoppedMs: await measureOurs(ours, 'SIGTERM', kills) };
       } finally {
         await ours.cluster.close();
       }
