@@ -4,8 +4,10 @@ import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
 import { durationMs } from '@bufbuild/protobuf/wkt';
 import {
   currentLagMsMax,
+  type Environment,
   Environments,
   GetRequestSchema,
+  GetResponseSchema,
   type Lag,
   WatchResponseSchema,
   WatchSetRequestSchema,
@@ -15,7 +17,6 @@ import type { Backend } from '../backend.ts';
 import { Failure, followingOffers } from '../failure.ts';
 import type { Exchange } from '../listener/exchange.ts';
 import type { ValuesQuery } from './values-query.ts';
-import { decodeValuesResponse, type EnvironmentValues } from './values-response.ts';
 
 const lagProblemHeader = 'env-cli-lag-problem';
 
@@ -24,7 +25,7 @@ const pollMs = 1_000;
 
 export interface Reading {
   /** Undefined if the client has this state. */
-  readonly environment: EnvironmentValues | undefined;
+  readonly environment: Environment | undefined;
   readonly etag: string;
   readonly revision: bigint;
   /** Size of the binary response. */
@@ -103,13 +104,11 @@ export class EnvironmentReader {
     const call = { method: Environments.method.get, caller: exchange.caller, deadlineMs: Infinity, signal: exchange.signal };
     const response = await this.#backend.unary(call, toBinary(GetRequestSchema, request));
     exchange.reserve(response.length);
-    const {
-      revision: seenRevision,
-      environment,
-      lag,
-    } = await exchange.convert(response.length, (step) => step(() => decodeValuesResponse(response)));
+    const { header, environment, lag } = await exchange.convert(response.length, (step) =>
+      step(() => fromBinary(GetResponseSchema, response)),
+    );
     if (environment === undefined) exchange.hold(-response.length);
-    this.#seenRevision = home === undefined ? seenRevision : null;
+    this.#seenRevision = home === undefined ? header!.revision : null;
     const revision = environment?.modifyRevision ?? unlessRevision;
     const lagHeaders = lagHeadersOf(lag);
     this.#lagHeaders ??= lagHeaders;

@@ -1,4 +1,5 @@
-import { FormatError, type RevealedVariable } from '@env-cli/formats';
+import { FormatError } from '@env-cli/formats';
+import type { Environment } from '@env-cli/wire';
 
 import type { Backend } from '../backend.ts';
 import { refusal } from '../failure.ts';
@@ -7,7 +8,6 @@ import { EnvironmentReader, isSameStanding } from './environment-reader.ts';
 import { Turns } from './turns.ts';
 import { contentTypeOf, stateHeaders, valuesBody, valuesPath } from './values-contract.ts';
 import { type ValuesQuery, valuesQueryOf } from './values-query.ts';
-import type { EnvironmentValues } from './values-response.ts';
 
 export interface ValuesOptions {
   readonly backend: Backend;
@@ -43,7 +43,7 @@ export function valuesRoute({ backend, hasTls, historyId, stopping }: ValuesOpti
         reading = await reader.read();
       }
       const { environment, etag, revision, bytes, lagHeaders } = reading;
-      const headers = { etag, ...lagHeaders, ...stateHeaders(revision, environment?.frozen) };
+      const headers = { etag, ...lagHeaders, ...stateHeaders(revision, environment?.links?.frozen) };
       if (environment === undefined) return exchange.respond(304, headers);
       const body = await exchange.convert(bytes, (step) => step(() => textOf(environment, query)));
       // Escapes can make the text six times as long.
@@ -54,8 +54,8 @@ export function valuesRoute({ backend, hasTls, historyId, stopping }: ValuesOpti
 }
 
 /** A masked secret has no value, and is left out. */
-async function textOf({ variables }: EnvironmentValues, query: ValuesQuery): Promise<string> {
-  const shown = variables.filter((each): each is RevealedVariable => each.value !== undefined);
+async function textOf({ variables }: Environment, query: ValuesQuery): Promise<string> {
+  const shown = variables.flatMap(({ name, value }) => (value === undefined ? [] : [{ name, value }]));
   const body = await valuesBody(shown, query).catch((error: unknown) => {
     throw error instanceof FormatError ? refusal('FORMAT_UNFIT', error.message, 422) : error;
   });
