@@ -1,4 +1,6 @@
-import { readFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 
 import { afterEach, expect, test } from '@jest/globals';
 
@@ -36,5 +38,17 @@ describeWhere('the process of a member', linuxMissing, () => {
     ['an open file', 'file=$(mktemp); exec 9<"$file"; rm "$file"; ENV_CLI_CONFIG=/dev/fd/9 exec "$@"'],
   ])('a member starts with a configuration from %s, which a new program could not read again', async (_source, script) => {
     expect((await start(startedBy(script))).includes('--max-semi-space-size=32')).toBe(false);
+  });
+
+  test('the variables of --env-file do not appear in the list of processes', async () => {
+    const folder = mkdtempSync(join(tmpdir(), 'env-cli-settings-'));
+    writeFileSync(join(folder, '.env'), 'CLOUD_PASSWORD=example\n');
+    const nodeFlags = (): string[] => [`--env-file=${join(folder, '.env')}`];
+    const words = await start({ nodeFlags }).finally(() => rmSync(folder, { recursive: true }));
+    expect(words.includes('CLOUD_PASSWORD=example')).toBe(false);
+  });
+
+  test('a variable that names the standard output of a container does not prevent the settings', async () => {
+    expect((await start(startedBy('LOG=/proc/1/fd/1 exec "$@"'))).includes('--max-semi-space-size=32')).toBe(true);
   });
 });

@@ -25,8 +25,8 @@ const engineFlags = [
   '--invocation-count-for-turbofan=600',
 ] as const;
 
-/** A file that names a descriptor of this process, as `<(command)` of a shell does. */
-const descriptorPath = /\/dev\/(?:fd\/|stdin)|\/proc\/\w+\/fd\//;
+/** An input that names a descriptor of this process, as `<(command)` of a shell does. */
+const descriptorPath = /\/dev\/stdin|\/(?:dev|proc\/\w+)\/fd\/(?![12]\b)/;
 
 export interface Start {
   /** The options of Node.js. */
@@ -51,14 +51,16 @@ export function restartWithMemberSettings(options: object): void {
   const { execArgv, env } = withMemberSettings(process);
   if (execArgv === process.execArgv && Object.keys(mallocVariables).every((name) => name in process.env)) return;
   const needsDescriptor =
-    process.send !== undefined || descriptorPath.test(inspect([options, process.argv, env], { depth: null }));
-  if (needsDescriptor || process.platform === 'win32') return;
+    process.send !== undefined || descriptorPath.test(inspect([options, execArgv, process.argv, env], { depth: null }));
+  // The variables of such a file would appear in the list of processes.
+  const hasEnvFile = execArgv.some((option) => option.startsWith('--env-file'));
+  if (needsDescriptor || hasEnvFile || process.platform === 'win32') return;
   process.execve?.(process.execPath, [process.argv0, ...execArgv, ...process.argv.slice(1)], env);
 }
 
 /** Call it once, before the first thread starts. Each flag changes only a decision that V8 makes again and again at run time. */
 export function setEngineFlags(): void {
-  // The other threads have a smaller limit in their `resourceLimits`, which this option of the process would replace.
+  // The consensus and apply threads have a smaller limit in their `resourceLimits`, which this option of the process would replace.
   if (process.execArgv.includes(`${semiSpace.option}=${semiSpace.mib}`)) setFlagsFromString(`${semiSpace.option}=0`);
   if (process.versions.v8.startsWith(testedVersion)) for (const flag of engineFlags) setFlagsFromString(flag);
 }
