@@ -56,7 +56,7 @@ export function measureManyWatches(directory: string, options: Load & Pick<Bench
 
 async function measure({ cluster, admin, caFile, tokens }: WatchedCluster, times: Load): Promise<ManyWatches> {
   await Promise.all(Array.from({ length: environmentsCount }, (_, n) => write(admin, n, 0)));
-  // All connections go to the leader, like those of programs that also read.
+  // All connections go to the leader, which is the worst case.
   const { leaderId } = await admin.cluster.status();
   const members = cluster.members.toSorted((a, b) => Number(b.id === leaderId) - Number(a.id === leaderId));
   const pids = members.map((member) => member.process!.pid!);

@@ -36,7 +36,9 @@ test('services with default options and rights to one folder spread their reads 
   await admin.environments.set('shop/prod', { X: '1' }, { createIfAbsent: true });
   const { token } = await admin.identities.createToken('shop');
 
-  const options = { tls: { caFile: join(certs, 'ca.pem') }, credentials: () => Promise.resolve(token), timeoutMs: 60_000 };
+  // A slow machine must not make a client try its second address.
+  const limits = { timeoutMs: 60_000, attemptMs: 30_000 };
+  const options = { tls: { caFile: join(certs, 'ca.pem') }, credentials: () => Promise.resolve(token), ...limits };
   // With this many clients, the chance that a member gets none is below 1 in 10^8.
   const services = await Promise.all(Array.from({ length: 50 }, () => connect(cluster!.addresses, options)));
   clients.push(...services);

@@ -1,3 +1,4 @@
+import { type BatchGetRequest, Consistency } from '@env-cli/wire';
 import { until } from '@env-cli/support/testing';
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
@@ -305,6 +306,24 @@ describe('many clients with the same addresses', () => {
     await until(async () => (await readAll()) && questions > 0);
     for (let i = 0; i < responsesBeforeMove; i++) await readAll();
     expect(stale.messages).toEqual([]);
+  });
+
+  test('clients that only read do not move to a member that is still catching up, because it could return older values', async () => {
+    const state = stateWith('a');
+    let questions = 0;
+    const respond = (request: unknown): object => {
+      questions++;
+      if ((request as BatchGetRequest).options?.consistency === Consistency.EVENTUAL) return { header: state.header() };
+      throw new ScriptedRefusal(refusal('DEADLINE_EXCEEDED'));
+    };
+    const [present, behind] = [await member(state), await member(state, { unary: { 'Environments.BatchGet': respond } })];
+    state.leaderAddress = present.address;
+    const connectOne = () => clientOf([present.address, behind.address], { attemptMs: 30_000 });
+    const clients = await Promise.all(Array.from({ length: clientCount }, connectOne));
+    const readAll = () => Promise.all(clients.map((client) => client.environments.get('a')));
+    await until(async () => (await readAll()) && questions > 0);
+    for (let i = 0; i < responsesBeforeMove; i++) await readAll();
+    expect(behind.messages).toEqual([]);
   });
 
   test('clients with randomStart spread their first calls over all addresses', async () => {

@@ -240,10 +240,13 @@ export class Members {
     }
   }
 
-  /** A read of no environment needs no right. Undefined after any error, so that the client stays with its member. */
+  /**
+   * A read of no environment needs no right. It is strong, so that a member responds only after it has caught up.
+   * Undefined after any error, so that the client stays with its member.
+   */
   async #leaderAt(channel: Channel): Promise<string | undefined> {
     const { batchGet } = Environments.method;
-    const request = create(batchGet.input, { options: { consistency: Consistency.EVENTUAL } });
+    const request = create(batchGet.input, { options: { consistency: Consistency.STRONG } });
     const close = (): void => channel.close();
     this.#onClose.add(close);
     const response = await channel.unary(batchGet, request, boundsFrom(this.#options.attemptMs, undefined)).catch(() => null);
