@@ -10,8 +10,11 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { LocalCluster } from '../support/cluster.ts';
 
 const pages = ['docs/sdk.md', 'libs/client/README.md'];
-/** Inside the repository, so that the examples can import the package like the program of a user. */
-const folder = resolve('test/client/generated');
+/**
+ * Inside the repository, so that the examples can import the package like the program of a user.
+ * Git must ignore the folder, because other suites copy the working tree at the same time.
+ */
+const folder = resolve(`.cache/guide-${process.pid}`);
 
 interface Example {
   readonly title: string;
