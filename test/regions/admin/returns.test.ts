@@ -157,3 +157,14 @@ test('at a copy whose feed is late, `set` reaches the home and cancels the retur
     resolve();
   }
 });
+
+test.each([
+  ['the home', 'eu'],
+  ['a copy', 'us'],
+])('a large import at %s keeps and names a temporary value in its last line', async (_place, region) => {
+  await raise();
+  const names = [...Array.from({ length: 300 }, (_, at) => `pay/many-${region}/${at}`), name];
+  const lines = names.map((each) => `${JSON.stringify({ name: each, variables: { X: '40' } })}\n`).join('');
+  expect(await say(`import ${file('jsonl', lines)} --create --no-secret`, region)).toContain('X in E');
+  expect(await isTemporary()).toBe(true);
+});

@@ -1,4 +1,12 @@
-import { create, toBinary, toJson, type DescMessage, type DescMethod, type MessageShape } from '@bufbuild/protobuf';
+import {
+  create,
+  toBinary,
+  toJson,
+  type DescMessage,
+  type DescMethod,
+  type DescService,
+  type MessageShape,
+} from '@bufbuild/protobuf';
 import { anyPack, durationFromMs } from '@bufbuild/protobuf/wkt';
 import {
   Access,
@@ -75,9 +83,13 @@ export class FakeMember {
     this.handlers = { 'Sessions.Open': () => ({}), 'Sessions.Close': () => ({}), ...handlers };
   }
 
-  static async start(handlers: Record<string, (request: any) => FakeResponse>): Promise<FakeMember> {
+  /** A call of a service that the fake does not have fails as at an earlier version, and is not recorded. */
+  static async start(
+    handlers: Record<string, (request: any) => FakeResponse>,
+    furtherServices: readonly DescService[] = [],
+  ): Promise<FakeMember> {
     const fakeMember = new FakeMember(handlers);
-    for (const service of [Environments, Sessions, Mirrors, Clouds, Cluster, Access]) {
+    for (const service of [Environments, Sessions, Mirrors, Clouds, Cluster, Access, ...furtherServices]) {
       const unary = Object.fromEntries(service.methods.map((method) => [method.name, fakeMember.#unary(method)]));
       for (const method of service.methods)
         if (method.methodKind === 'server_streaming') unary[method.name] = fakeMember.#serverStream(method) as never;

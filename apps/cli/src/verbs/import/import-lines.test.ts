@@ -4,6 +4,7 @@ import { createServer, type AddressInfo, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
+import { ChangeRequests, Regions } from '@env-cli/wire';
 import { afterAll, beforeAll, beforeEach, expect, test } from '@jest/globals';
 
 import { FakeMember, FakeRefusal } from '../../testing/fake-member.ts';
@@ -123,9 +124,10 @@ test('an interrupted import names the last written line', async () => {
   const file = join(folder, 'many.jsonl');
   await writeFile(file, Array.from({ length: 50_000 }, (_, i) => lineOf(`e${i}`)).join(''));
   const { exitCode, stderr } = await importLines([file], { interrupted: interruption.signal });
-  expect(exitCode).toBe(1);
+  expect({ exitCode, stderr }).toEqual({ exitCode: 1, stderr: expect.stringContaining('interrupted after line') });
   const line = Number(/interrupted after line (\d+)\. All lines up to this one were written\./.exec(stderr)?.[1]);
-  expect(writes().flat()).toEqual(Array.from({ length: line }, (_, i) => `e${i}`));
+  // Writes to different environments can overtake each other.
+  expect(writes().flat().toSorted()).toEqual(Array.from({ length: line }, (_, i) => `e${i}`).toSorted());
 });
 
 test('a signal during the last writes does not turn a complete import into an interrupted one', async () => {
@@ -233,4 +235,24 @@ test('an import of JSON Lines draws a progress bar on a terminal, and removes it
   const [lastBar, summary] = stderr.split('\r\u001B[2K').slice(-2);
   expect(lastBar).toContain(`${'█'.repeat(30)} 100 %  2 environments`);
   expect(summary).toContain('Imported 2 environments');
+});
+
+test('a large import needs far fewer lists of temporary values than it has environments', async () => {
+  const member = await FakeMember.start(
+    {
+      'Environments.Write': () => ({ revision: 9n, changed: true }),
+      'ChangeRequests.List': () => ({}),
+      'Regions.List': () => ({}),
+    },
+    [ChangeRequests, Regions],
+  );
+  try {
+    const stdin = Array.from({ length: 2_000 }, (_, at) => lineOf(`many/${at}`)).join('');
+    expect(await run(['import', '-', '--format', 'jsonl', '-e', member.address], { stdin })).toMatchObject({ exitCode: 0 });
+    const lists = member.calls.filter(({ method }) => method === 'ChangeRequests.List');
+    expect(lists.length).toBeGreaterThan(0);
+    expect(lists.length).toBeLessThanOrEqual(300);
+  } finally {
+    member.stop();
+  }
 });

@@ -1,9 +1,10 @@
 import type { Client, Operation } from '@env-cli/client';
 import { expect, test } from '@jest/globals';
 
+import { MirrorWait } from '../environments/mirror-wait.ts';
 import { LineWriter, lineWriterLimits } from './line-writer.ts';
 
-const { writeEnvironmentsMax, writesInFlightMax, inFlightCharactersMax } = lineWriterLimits;
+const { writeEnvironmentsMax, writesInFlightMax, inFlightCharactersMax, readingWritesMax } = lineWriterLimits;
 
 /** A cluster that finishes each write when the test says so. Records the names of the environments of each write. */
 class SlowCluster {
@@ -14,7 +15,7 @@ class SlowCluster {
       write: async ({ operations }: { readonly operations: readonly Operation[] }) => {
         this.writes.push(operations.map(({ environment }) => environment));
         await new Promise<void>((resolve) => this.#finish.push(resolve));
-        return { changed: true };
+        return { changed: true, mirrorsStuck: [] };
       },
     },
   } as unknown as Client;
@@ -103,4 +104,29 @@ test('the length of the lines in flight is limited, and a longer line is written
     cluster.finishAll();
   }
   await all;
+});
+
+test('the number of writes that look for temporary values at the same time is limited', async () => {
+  const cluster = new SlowCluster();
+  const names = Array.from({ length: 2 * readingWritesMax * writeEnvironmentsMax }, (_, at) => `e${at}`);
+  const client = Object.assign(cluster.client, {
+    requests: { temporaryValues: () => names.map((name) => ({ environment: name })) },
+    regions: { list: () => Promise.resolve({ regions: [] }) },
+  });
+  const writer = new LineWriter(client, {
+    replace: false,
+    createIfAbsent: true,
+    write: {},
+    wait: new MirrorWait({}),
+    onWritten: () => undefined,
+  });
+  for (const [at, name] of names.entries()) await writer.add(at, environment(name), 10);
+  const ended = writer.end();
+  for (const count of [readingWritesMax, 2 * readingWritesMax]) {
+    await settled();
+    expect(cluster.writes).toHaveLength(count);
+    cluster.finishAll();
+  }
+  await ended;
+  expect(writer).toMatchObject({ written: names.length, failed: null });
 });

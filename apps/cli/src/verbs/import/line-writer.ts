@@ -4,6 +4,7 @@ import { CliError } from '../../errors/cli-error.ts';
 import type { EnvironmentLine } from '../../formats/environment-line.ts';
 import type { MirrorWait } from '../environments/mirror-wait.ts';
 import { type EmptyFlags, keptValuesOf, lossError, needsGuard, nothingKept, readIfAllowed, withoutKept } from './kept-values.ts';
+import { TemporaryNames } from './temporary-names.ts';
 import { untilUnchanged } from './value-guard.ts';
 
 export const lineWriterLimits = {
@@ -15,6 +16,10 @@ export const lineWriterLimits = {
   writesInFlightMax: 256,
   /** Maximum length of the lines in all writes without a response, in characters. It limits the memory. A longer line is written alone. */
   inFlightCharactersMax: 16 * 1024 * 1024,
+  /** Number of writes that look for temporary values by themselves. Later writes do so only if a list of the namespace suggests it. */
+  unlistedWritesMax: 10,
+  /** Maximum number of writes that look for temporary values at the same time. Each makes one call for each of its environments. */
+  readingWritesMax: 32,
 } as const;
 
 export interface LineWriterOptions extends EmptyFlags {
@@ -50,6 +55,10 @@ interface Entry {
 export class LineWriter {
   readonly #client: Client;
   readonly #options: LineWriterOptions;
+  readonly #temporaryNames: TemporaryNames;
+  /** The last write in each of the `readingWritesMax` queues. */
+  readonly #readingWrites: Promise<WriteAnswer>[] = [];
+  #callCount = 0;
   #next: Entry[] = [];
   #nextCharacters = 0;
   #inFlightCharacters = 0;
@@ -69,6 +78,7 @@ export class LineWriter {
   constructor(client: Client, options: LineWriterOptions) {
     this.#client = client;
     this.#options = options;
+    this.#temporaryNames = new TemporaryNames(client);
   }
 
   /** Adds an environment. Waits while too many writes are in flight, or while an earlier line of the same environment is. */
@@ -175,10 +185,20 @@ export class LineWriter {
     return response;
   }
 
-  #call(write: Parameters<Client['environments']['write']>[0], home?: string): Promise<WriteAnswer> {
-    const send = (wait: WriteOptions): Promise<WriteAnswer> =>
-      this.#client.environments.write(write, { ...this.#options.write, ...wait, ...(home !== undefined && { home }) });
-    return this.#options.wait?.write(send) ?? send({});
+  async #call(write: Parameters<Client['environments']['write']>[0], home?: string): Promise<WriteAnswer> {
+    const send = (options: WriteOptions): Promise<WriteAnswer> =>
+      this.#client.environments.write(write, { ...this.#options.write, ...options, ...(home !== undefined && { home }) });
+    const { wait } = this.#options;
+    if (wait === undefined) return await send({});
+    const { unlistedWritesMax, readingWritesMax } = lineWriterLimits;
+    const index = this.#callCount++;
+    const names = write.operations.map(({ environment }) => environment);
+    if (index >= unlistedWritesMax && !(await this.#temporaryNames.mayInclude(names)))
+      return await wait.write(({ returns: _returns, ...options }) => send(options));
+    const queue = index % readingWritesMax;
+    const response = Promise.allSettled([this.#readingWrites[queue]]).then(() => wait.write(send));
+    this.#readingWrites[queue] = response;
+    return await response;
   }
 
   #hasFailedBefore(line: number): boolean {
