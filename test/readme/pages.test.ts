@@ -28,30 +28,40 @@ test('the README links every group of the manual', () => {
   expect(linked).toEqual(groups.map((group) => `[${group}](docs/README.md#${group.toLowerCase()})`));
 });
 
-test('the figures in the README are those of docs/performance.md', () => {
-  const figuresOf = (heading: string, operation: string): Record<'ours' | 'peer' | 'ratio', string> => {
-    const [, , ours, peer, ratio] = rowsOf(sectionOf('docs/performance.md', heading)).find((row) => row[1] === operation)!;
-    return { ours: ours!, peer: peer!, ratio: ratio!.replaceAll('*', '') };
-  };
-  const [changes, writes, reads, connections, exports, runs] = [
-    'changes of one secret, 128 at the same time',
-    'writes of all secrets, 128 at the same time',
-    'strong reads, 128 at the same time',
-    'the same, all to the leader',
-    '`env-cli export` and `vault kv get`',
-    '`env-cli run … -- env` and `vault kv get`',
-  ].map((operation) => figuresOf('Environments of 50 secrets', operation));
-  const failover = figuresOf('Watches and failover', 'time without writes after a killed leader');
-  const headline = sectionOf('README.md', 'Performance');
-  expect(headline).toContain(`reads ${reads!.ratio} times as fast as Vault`);
-  expect(headline).toContain(`one secret ${changes!.ratio} times as fast, and writes all of them ${writes!.ratio} times`);
-  expect(headline).toContain(`one member (${connections!.ratio} times the rate)`);
-  expect(headline).toContain(`(${exports!.ratio} for \`export\`, ${runs!.ratio} for \`run\`)`);
-  const single = figuresOf('Environments of one secret', 'strong reads, one at a time');
-  expect(headline).toContain(`also slower (${single.ratio} times the rate)`);
-  expect(headline).toContain(`continue in ${failover.ours}, and those of etcd in ${failover.peer}`);
-  expect(headline).toContain(`${figuresOf('Single gRPC calls', 'strong reads, 128 at the same time').ratio} times its rate`);
-  for (const { ours, peer, ratio } of [changes!, writes!, reads!, figuresOf('The pipeline of the SDK', 'encrypted writes')])
+/** The rate of env-cli, the rate of the other system and their ratio, from a row of docs/performance.md. */
+function figuresOf(heading: string, operation: string): string[] {
+  return rowsOf(sectionOf('docs/performance.md', heading))
+    .find((row) => row[1] === operation)!
+    .slice(2);
+}
+
+const fiftySecrets = 'Environments of 50 secrets';
+
+test('the ratios in the README are those of docs/performance.md, and bold if env-cli is slower', () => {
+  const ratios = rowsOf(sectionOf('README.md', 'Performance')).map(([, , ratio]) => ratio!);
+  const measured = [
+    figuresOf(fiftySecrets, 'changes of one secret, 128 at the same time'),
+    figuresOf(fiftySecrets, 'strong reads, 128 at the same time'),
+    figuresOf(fiftySecrets, 'the same over HTTP'),
+    figuresOf('Environments of one secret', 'strong reads, one at a time'),
+    figuresOf(fiftySecrets, 'the same, all to the leader'),
+    figuresOf(fiftySecrets, '`env-cli run … -- env` and `vault kv get`'),
+    figuresOf(fiftySecrets, '`env-cli-run … -- env` and `vault kv get`'),
+    figuresOf('Single gRPC calls', 'writes, 128 at the same time'),
+    figuresOf('Single gRPC calls', 'strong reads, 128 at the same time'),
+  ];
+  expect(ratios).toEqual(measured.map(([, , ratio]) => ratio));
+  for (const ratio of ratios) expect(ratio.startsWith('**')).toBe(Number(ratio.replaceAll('*', '')) < 1);
+});
+
+test('the first picture of docs/performance.md shows the figures of its tables', () => {
+  const shown = [
+    figuresOf(fiftySecrets, 'changes of one secret, 128 at the same time'),
+    figuresOf(fiftySecrets, 'writes of all secrets, 128 at the same time'),
+    figuresOf(fiftySecrets, 'strong reads, 128 at the same time'),
+    figuresOf('The pipeline of the SDK', 'encrypted writes'),
+  ];
+  for (const [ours, peer, ratio] of shown)
     for (const figure of [ours, peer, `${ratio} ×`]) expect(read('docs/images/headline.svg')).toContain(`>${figure}<`);
 });
 
@@ -59,7 +69,7 @@ test('the README states that no cloud target was tested in its cloud, as docs/co
   const clouds = rowsOf(read('docs/conformance.md')).filter(([provider]) => /^`(aws|azure|gcp)-/.test(provider!));
   expect(clouds.length).toBeGreaterThan(0);
   expect(clouds.filter(([, testedAgainst]) => !/emulator|fake/.test(testedAgainst!))).toEqual([]);
-  expect(read('README.md')).toContain('No target of AWS, Azure or Google Cloud has run against the real cloud.');
+  expect(read('README.md')).toContain('No mirror to AWS, Azure or Google Cloud has run against the real cloud.');
 });
 
 test('no page gives the date of a measurement, because pages describe the present state', () => {
