@@ -18,7 +18,8 @@ import { commandsIn, withOwnPackage } from './manual-commands.ts';
 
 jest.setTimeout(600_000);
 
-const page = readFileSync('docs/first-cluster.md', 'utf8');
+/** Without the blocks that show output. */
+const page = readFileSync('docs/first-cluster.md', 'utf8').replaceAll(/```text\n.*?```/gs, '');
 const [steps = [], [joinCommand = '', ...ciCommands] = []] = page.split('## Use the cluster').map(commandsIn);
 const secret = 'sk_planted_4711';
 

@@ -10,9 +10,9 @@ import { describeWhere } from '../support/capability.ts';
 import { billedForNpm, componentsOf, installedBelow } from './bill-of-materials.ts';
 import { installMsMax, sh, StartedCluster, userEnv } from './installation.ts';
 import { allocatedBytes, excessBytes } from './package-size.ts';
+import { commandsOf, sessionOf } from './page-session.ts';
 
-const firstSteps = readFileSync('docs/first-steps.md', 'utf8');
-const tour = /## Tour[\s\S]*?```sh\n([\s\S]*?)```/.exec(firstSteps)?.[1]?.trimEnd().split('\n') ?? [];
+const tour = commandsOf(sessionOf('docs/first-steps.md'));
 
 /** For some commands, a pattern that the output must match and one that it must not match. */
 const shows: readonly (readonly [start: string, shown: RegExp, hidden: RegExp])[] = [

@@ -1,0 +1,33 @@
+import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+
+import { expect, jest, test } from '@jest/globals';
+
+import { sh, StartedCluster, userEnv } from './installation.ts';
+import { commandsOf, sessionOf } from './page-session.ts';
+
+jest.setTimeout(180_000);
+
+/** Their output has times, ports, paths or the result of an election, which differ in each run. */
+const varyingOutput = /^(\$ env-cli (?:history|mirror list|cluster status).*\n)(?:(?!\$ ).*\n)*/gm;
+
+test.each(['first-steps', 'consuming', 'mirrors'])('docs/%s.md shows the real output of a new trial cluster', async (page) => {
+  const user = realpathSync(mkdtempSync(join(tmpdir(), 'env-cli-page-')));
+  mkdirSync(join(user, 'bin'));
+  symlinkSync(resolve('apps/cli/bin/env-cli.js'), join(user, 'bin', 'env-cli'));
+  const base = userEnv(process.execPath);
+  const env = { ...base, PATH: `${join(user, 'bin')}:${base['PATH']}`, XDG_CONFIG_HOME: user };
+  const shown = sessionOf(`docs/${page}.md`).replaceAll('/tmp/', `${user}/`);
+  const cluster = await StartedCluster.start(user, env, ['env-cli']);
+  try {
+    await cluster.ready();
+    // Some examples show a refusal.
+    const real = commandsOf(shown).map((line) => `$ ${line}\n${sh(`exec 2>&1; ${line} || true`, user, cluster.clientEnv)}`);
+    expect(real.length).toBeGreaterThan(8);
+    expect(real.join('').replaceAll(varyingOutput, '$1')).toBe(shown.replaceAll(varyingOutput, '$1'));
+  } finally {
+    await cluster.stop();
+    rmSync(user, { recursive: true, force: true });
+  }
+});
