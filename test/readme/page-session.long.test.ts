@@ -9,8 +9,8 @@ import { commandsOf, sessionOf } from './page-session.ts';
 
 jest.setTimeout(180_000);
 
-/** Their output has times, ports, paths or the result of an election, which differ in each run. */
-const varyingOutput = /^(\$ env-cli (?:history|mirror list|cluster status).*\n)(?:(?!\$ ).*\n)*/gm;
+/** Their output has times, ports or paths, or depends on timing: a slow count of objects is cut short, and a scan can repair drift first. */
+const varyingOutput = /^(\$ env-cli (?:history|cluster status|mirror list|mirror create|cloud sync push).*\n)(?:(?!\$ ).*\n)*/gm;
 
 test.each(['first-steps', 'consuming', 'mirrors'])('docs/%s.md shows the real output of a new trial cluster', async (page) => {
   const user = realpathSync(mkdtempSync(join(tmpdir(), 'env-cli-page-')));
