@@ -1,4 +1,4 @@
-import { mkdirSync, readFileSync } from 'node:fs';
+import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 
 import type { ChangeRequest } from '@env-cli/client';
@@ -6,6 +6,7 @@ import { until } from '@env-cli/support/testing';
 import { describe, expect, test } from '@jest/globals';
 
 import { isFullRun } from '../support/full-run.ts';
+import { blocksOf, comparable } from '../support/page-blocks.ts';
 import {
   attempt,
   cluster,
@@ -21,15 +22,16 @@ import {
 
 useApprovalCluster(isFullRun ? 3 : 1);
 
-test('the commands of docs/approvals.md work in their order', async () => {
-  const blocks = [...readFileSync('docs/approvals.md', 'utf8').matchAll(/^```sh\n([^`]*)^```/gm)].map(([, block]) =>
-    block!.trim().split('\n'),
-  );
+test('the commands of docs/approvals.md work in their order, and print what the page shows', async () => {
+  const blocks = blocksOf('docs/approvals.md').filter((block) => block.output !== '');
   const terminal = { stdin: 'y\n', stdinIsTerminal: true, stderrIsTerminal: true, env: { NO_COLOR: '1' } };
   const outputs: string[] = [];
-  for (const [at, user] of ['root', 'dev', 'lea', 'dev'].entries())
-    for (const command of blocks[at]!) outputs.push(await output(user, command, terminal));
-  expect(blocks).toHaveLength(4);
+  for (const [at, user] of ['root', 'dev', 'lea', 'dev', 'dev'].entries())
+    for (const command of blocks[at]!.input.trim().split('\n')) outputs.push(await output(user, command, terminal));
+  expect(blocks).toHaveLength(5);
+  // Only a real terminal echoes the reply.
+  const shown = blocks.map((block) => block.output.replace('[y/N] y', '[y/N]'));
+  expect(comparable(outputs.join(''))).toBe(comparable(shown.join('')));
   expect(outputs).toEqual([
     'A change of payments/prod now needs a request with 1 approval.\n',
     "request 1\nRequest 1 needs 1 approval from lea, leo. An approver can run 'env-cli request approve 1'.\n",

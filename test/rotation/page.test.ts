@@ -14,8 +14,9 @@ import { GlobalPrefix } from '../readme/global-prefix.ts';
 import { installMsMax, userEnv } from '../readme/installation.ts';
 import { describeWhere } from '../support/capability.ts';
 import { type PackageKind, packedFile } from '../support/packed.ts';
+import { comparable } from '../support/page-blocks.ts';
 import { postgresMissing, PostgresServer } from '../support/postgres-server.ts';
-import { blockWith } from './page.ts';
+import { blockWith, outputOfBlockWith } from './page.ts';
 import { generatedPassword } from './rotation.ts';
 
 describeWhere('docs/rotation.md', postgresMissing(15), () => {
@@ -72,9 +73,10 @@ describeWhere('docs/rotation.md', postgresMissing(15), () => {
     'the example works with the installed %s package, TLS and access control',
     async (name) => {
       const { home, shell } = await setUp(name);
-      const first = await shell(blockWith('session_user'));
+      const first = await shell(`exec 2>&1; ${blockWith('session_user')}`);
       expect(first).toMatch(/session_user\s+-+\s+payments_a\b[^]*idle, generation 1, user payments_a\nNext rotation/);
-      const leak = await shell(blockWith('--now'));
+      const leak = await shell(`exec 2>&1; ${blockWith('--now')}`);
+      expect([first, leak].map(comparable)).toEqual(['session_user', '--now'].map(outputOfBlockWith));
       expect(leak).toContain('Disabled the login of payments_a, and ended its connections.');
       expect(await shell(blockWith('session_user'))).toMatch(/session_user\s+-+\s+payments_b\b/);
       const logs = first + leak + server.log + world.cluster.member(1).log;

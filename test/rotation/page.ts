@@ -1,8 +1,14 @@
-import { readFileSync } from 'node:fs';
+import { blocksOf, comparable, type PageBlock } from '../support/page-blocks.ts';
 
-const blocks = [...readFileSync('docs/rotation.md', 'utf8').matchAll(/```\w+\n([^`]+)/g)].map(([, lines]) => lines!);
+const blocks = blocksOf('docs/rotation.md');
+const firstWith = (words: string): PageBlock => blocks.find(({ input }) => input.includes(words))!;
 
-/** The first code block of docs/rotation.md that contains these words. */
+/** The first code block of docs/rotation.md that contains these words, without its output. */
 export function blockWith(words: string): string {
-  return blocks.find((block) => block.includes(words))!;
+  return firstWith(words).input;
+}
+
+/** The output that this block shows, in the form of {@link comparable}. */
+export function outputOfBlockWith(words: string): string {
+  return comparable(firstWith(words).output);
 }

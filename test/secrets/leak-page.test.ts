@@ -1,7 +1,8 @@
 import { execFile } from 'node:child_process';
-import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { stripVTControlCharacters } from 'node:util';
 
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 
@@ -12,9 +13,10 @@ import { installMsMax, userEnv } from '../readme/installation.ts';
 import { blockWith } from '../rotation/page.ts';
 import { describeWhere } from '../support/capability.ts';
 import { packedFile } from '../support/packed.ts';
+import { blocksOf, comparable } from '../support/page-blocks.ts';
 import { postgresMissing, PostgresServer } from '../support/postgres-server.ts';
 
-const blocks = [...readFileSync('docs/leak.md', 'utf8').matchAll(/```sh\n([^`]+)/g)].map(([, lines]) => lines!);
+const blocks = blocksOf('docs/leak.md');
 const asBob = '--cert certs/user-bob.pem --key certs/user-bob-key.pem';
 
 describeWhere('docs/leak.md', postgresMissing(15), () => {
@@ -81,9 +83,9 @@ describeWhere('docs/leak.md', postgresMissing(15), () => {
     await environments.create('payments/prod', { variables: { STRIPE_KEY: { value: 'sk_first', secret: true } } });
     await shell(`env-cli certs user bob --directory certs; env-cli access grant bob developer payments/
       env-cli export payments/db --reveal ${asBob} >/dev/null; env-cli export payments/prod --reveal ${asBob} >/dev/null`);
-    const [find, close, rotate, replace, relink, prove, redact, ...others] = blocks;
+    const [find, close, rotate, replace, relink, prove, redact, redactCopies, ...others] = blocks.map(({ input }) => input);
     expect(others).toEqual([]);
-    const login = prove!.replace('--revision 7', `--revision ${environment.modifyRevision}`);
+    const login = prove!.replace(/--revision \d+/, `--revision ${environment.modifyRevision}`);
     expect(await shell(login)).toContain('(1 row)');
 
     const outputs = [await shell(find!), await shell(close!)];
@@ -112,8 +114,10 @@ describeWhere('docs/leak.md', postgresMissing(15), () => {
     };
     expect(await revealing()).toEqual(pastReads);
     await expect(shell(redact!)).rejects.toThrow('there is no terminal for a confirmation');
-    for (const line of redact!.trim().split('\n')) outputs.push(await onTerminal(line, /\[y\/N\]/, 'y'));
+    for (const line of (redact! + redactCopies!).trim().split('\n')) outputs.push(await onTerminal(line, /\[y\/N\]/, 'y'));
     expect(outputs.at(-3)).toMatch(/present value of DB_PASSWORD[^]*Redact them\?[^]*are redacted[^]*earlier backups/);
+    const shown = blocks.find(({ input }) => input === redact)!.output;
+    expect(comparable(stripVTControlCharacters(outputs.at(-3)!))).toBe(comparable(shown));
     expect(await revealing()).toEqual([]);
     expect(await shell('env-cli audit search --verb operate --environment payments/db')).toContain('redact DB_PASSWORD');
     expect([...outputs, server.log, world.cluster.member(1).log].some((text) => text.includes(leaked))).toBe(false);
