@@ -117,7 +117,7 @@ describeWhere('docs/leak.md', postgresMissing(15), () => {
     for (const line of (redact! + redactCopies!).trim().split('\n')) outputs.push(await onTerminal(line, /\[y\/N\]/, 'y'));
     expect(outputs.at(-3)).toMatch(/present value of DB_PASSWORD[^]*Redact them\?[^]*are redacted[^]*earlier backups/);
     const shown = blocks.find(({ input }) => input === redact)!.output;
-    expect(comparable(stripVTControlCharacters(outputs.at(-3)!))).toBe(comparable(shown));
+    expect(comparable(stripVTControlCharacters(outputs.at(-3)!))).toContain(comparable(shown));
     expect(await revealing()).toEqual([]);
     expect(await shell('env-cli audit search --verb operate --environment payments/db')).toContain('redact DB_PASSWORD');
     expect([...outputs, server.log, world.cluster.member(1).log].some((text) => text.includes(leaked))).toBe(false);

@@ -18,10 +18,11 @@ export function blocksOf(path: string): PageBlock[] {
   });
 }
 
-/** Removes what differs between two runs of a command: times, revisions, and the spaces that align them. */
+/** Removes what differs between two runs of a command: times (also in the local zone), revisions, and the spaces that align them. */
 export function comparable(output: string): string {
   return output
-    .replaceAll(/\d{4}-\d\d-\d\d \d\d:\d\d:\d\dZ/g, 'TIME')
+    .replaceAll(/\d{4}-\d\d-\d\d \d\d:\d\d:\d\dZ(?: \([-+:\d ]+\))?/g, 'TIME')
+    .replaceAll(/\d+ \w+ ago|\bin \d+ \w+/g, 'TIME')
     .replaceAll(/revision \d+/g, 'revision N')
     .replaceAll(/\s+/g, ' ')
     .trim();
