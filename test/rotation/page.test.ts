@@ -75,8 +75,8 @@ describeWhere('docs/rotation.md', postgresMissing(15), () => {
       const { home, shell } = await setUp(name);
       const first = await shell(`exec 2>&1; ${blockWith('session_user')}`);
       expect(first).toMatch(/session_user\s+-+\s+payments_a\b[^]*idle, generation 1, user payments_a\nNext rotation/);
-      const leak = await shell(`exec 2>&1; ${blockWith('--now')}`);
-      expect([first, leak].map(comparable)).toEqual(['session_user', '--now'].map(outputOfBlockWith));
+      const leak = await shell(`exec 2>&1; ${blockWith('rotation.yaml --now')}`);
+      expect([first, leak].map(comparable)).toEqual(['session_user', 'rotation.yaml --now'].map(outputOfBlockWith));
       expect(leak).toContain('Disabled the login of payments_a, and ended its connections.');
       expect(await shell(blockWith('session_user'))).toMatch(/session_user\s+-+\s+payments_b\b/);
       const logs = first + leak + server.log + world.cluster.member(1).log;
