@@ -279,3 +279,11 @@ test('the decoders of the SDK treat a new field in any part of a message like ge
   // Only the decoder of this message skips other fields, instead of passing them to generated code.
   expect(wire.PipelineResultSchema.fields.map(({ name }) => name)).toEqual(['id', 'get', 'batch_get', 'write', 'error']);
 });
+
+test('the list of instances has no field that its encoder in instances.controller.ts does not know', () => {
+  const fields = [wire.InstancesResponseSchema, wire.InstanceSchema].map((schema) => schema.fields.map(({ name }) => name));
+  expect(fields).toEqual([
+    ['header', 'revision', 'instances', 'incomplete', 'region', 'member_report', 'other_regions'],
+    ['principal', 'host', 'revision', 'subscribed', 'read_time', 'partial'],
+  ]);
+});

@@ -102,3 +102,13 @@ describe('sessions that do not count', () => {
     expect(open(member, 6, 'alice')).toEqual(refusal);
   });
 });
+
+test('a session survives a wall clock that jumps a year ahead, and expires when its time has really passed', () => {
+  const member = raised();
+  open(member, 1, 'alice');
+  member.stampMs += 365 * 86_400_000;
+  member.entry([], 500);
+  expect(open(member, 1, 'alice').kind).toBe('unchanged');
+  member.entry([], 2_000);
+  expect(open(member, 1, 'alice').kind).toBe('applied');
+});

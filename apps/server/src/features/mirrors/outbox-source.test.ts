@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { encodeProgress, metaKeys, readProgress, toRevision } from '@env-cli/keyspace';
 import { statusOfAll, synced } from '@env-cli/mirroring';
 import { ByteWriter, decodeUtf8 } from '@env-cli/support';
-import { Cluster, DriftPolicy, Environments, Mirrors } from '@env-cli/wire';
+import { Cluster, DriftPolicy, Environments, Mirrors, VariableChoice } from '@env-cli/wire';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
 
 import { plainSecrets } from '../../calls/secrets/secrets.ts';
@@ -116,4 +116,21 @@ test('a variable that is newer than a delivery does not count as removed', async
   const { revision } = await write('shop', { A: '2' });
   await write('shop', { LATER: '1' });
   expect(await source.recentNames(1, 'shop', Number(revision))).toEqual(['A']);
+});
+
+test.each([
+  ['PLAIN', 'SECRET'],
+  ['SECRET', 'PLAIN'],
+] as const)('the worker of a mirror for %s variables gets no %s value, also from an earlier revision', async (chosen, other) => {
+  const target = { provider: { case: 'file', value: { directory: '/tmp/chosen' } } } as const;
+  await client.call(Mirrors, 'create', { mirror: { name: 'chosen', prefix: 'shop', target, variables: VariableChoice[chosen] } });
+  const variables = [chosen, other].map((name) => ({ name, value: '1', secret: name === 'SECRET' }));
+  const { revision } = await client.call(Environments, 'write', {
+    operations: [{ environment: 'shop', action: { case: 'set', value: { variables, createIfAbsent: true } } }],
+  });
+  await write('shop', { [chosen]: '2' });
+  expect(await source.snapshots(3, ['shop'])).toMatchObject([
+    { content: { variables: [{ name: chosen }], unselected: [other] } },
+  ]);
+  expect(await source.earlier(3, 'shop', Number(revision))).toMatchObject([{ name: chosen }]);
 });
