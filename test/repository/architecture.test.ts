@@ -39,6 +39,18 @@ test('the diagram of the layers shows every layer and every feature of the serve
   const diagram = /```mermaid\nblock-beta\n[\s\S]*?```/.exec(architecture)?.[0] ?? '';
   const folders = globSync('apps/server/src/{*,features/*}', { withFileTypes: true }).filter((entry) => entry.isDirectory());
   const shown = [...diagram.matchAll(/^ +(\w+)\["\1"\]/gm)].map(([, layer]) => layer!);
-  shown.push(...(/"features"\] (.+)/.exec(diagram)?.[1]?.split(' ') ?? []));
+  shown.push(
+    ...(/"features"\] (.+)/
+      .exec(diagram)?.[1]
+      ?.replace(/\w+\["(.+?)"\]/g, '$1')
+      .split(/ (?:space )?/) ?? []),
+  );
   expect([...shown, 'testing'].toSorted()).toEqual(folders.map(({ name }) => name).toSorted());
+});
+
+test('each invariant in docs/ARCHITECTURE.md links to a test', () => {
+  const section = architecture.split('\n## Invariants\n')[1]!.split('\n## ')[0]!;
+  const invariants = section.match(/^- .*(?:\n {2}.*)*/gm) ?? [];
+  expect(invariants.length).toBeGreaterThan(0);
+  expect(invariants.filter((invariant) => !/\]\(\.\.\/[^)]+\.test\.ts\)/.test(invariant))).toEqual([]);
 });
