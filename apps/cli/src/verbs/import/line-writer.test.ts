@@ -9,16 +9,23 @@ const { writeEnvironmentsMax, writesInFlightMax, inFlightCharactersMax, readingW
 /** A cluster that finishes each write when the test says so. Records the names of the environments of each write. */
 class SlowCluster {
   readonly writes: (readonly string[])[] = [];
+  /** The error of the writes that finish from now on. */
+  error: Error | null = null;
   readonly #finish: (() => void)[] = [];
   readonly client = {
     environments: {
       write: async ({ operations }: { readonly operations: readonly Operation[] }) => {
         this.writes.push(operations.map(({ environment }) => environment));
         await new Promise<void>((resolve) => this.#finish.push(resolve));
+        if (this.error !== null) throw this.error;
         return { changed: true, mirrorsStuck: [] };
       },
     },
   } as unknown as Client;
+
+  finishFirst(): void {
+    this.#finish.shift()!();
+  }
 
   finishAll(): void {
     for (const finish of this.#finish.splice(0)) finish();
@@ -106,8 +113,8 @@ test('the length of the lines in flight is limited, and a longer line is written
   await all;
 });
 
-test('the number of writes that look for temporary values at the same time is limited', async () => {
-  const cluster = new SlowCluster();
+/** A writer with twice as many writes as can look for temporary values at once. Each environment has such a value. */
+async function queuedWriter(cluster: SlowCluster): Promise<LineWriter> {
   const names = Array.from({ length: 2 * readingWritesMax * writeEnvironmentsMax }, (_, at) => `e${at}`);
   const client = Object.assign(cluster.client, {
     requests: { temporaryValues: () => names.map((name) => ({ environment: name })) },
@@ -121,6 +128,12 @@ test('the number of writes that look for temporary values at the same time is li
     onWritten: () => undefined,
   });
   for (const [at, name] of names.entries()) await writer.add(at, environment(name), 10);
+  return writer;
+}
+
+test('the number of writes that look for temporary values at the same time is limited', async () => {
+  const cluster = new SlowCluster();
+  const writer = await queuedWriter(cluster);
   const ended = writer.end();
   for (const count of [readingWritesMax, 2 * readingWritesMax]) {
     await settled();
@@ -128,5 +141,20 @@ test('the number of writes that look for temporary values at the same time is li
     cluster.finishAll();
   }
   await ended;
-  expect(writer).toMatchObject({ written: names.length, failed: null });
+  expect(writer).toMatchObject({ written: 2 * readingWritesMax * writeEnvironmentsMax, failed: null });
+});
+
+test('a queued write does not start after an earlier line has failed', async () => {
+  const cluster = new SlowCluster();
+  const writer = await queuedWriter(cluster);
+  const ended = writer.end();
+  await settled();
+  cluster.error = new Error('no response');
+  cluster.finishFirst();
+  await settled();
+  cluster.finishAll();
+  await settled();
+  expect(cluster.writes).toHaveLength(readingWritesMax);
+  await ended;
+  expect(writer).toMatchObject({ written: 0, failed: { line: 0, error: cluster.error } });
 });

@@ -66,7 +66,7 @@ export class LineWriter {
   readonly #writes = new Set<Promise<void>>();
   /** The write in flight of each environment. */
   readonly #writeOf = new Map<string, Promise<void>>();
-  /** The first line that was not written. No write starts after it is set. */
+  /** The first line that was not written. No write of a later line starts after it is set. */
   failed: FailedLine | null = null;
   /** Number of written environments. */
   written = 0;
@@ -139,7 +139,9 @@ export class LineWriter {
     try {
       const isGuarded = entries.some(({ environment }) => needsGuard(environment, this.#options));
       const operations = entries.flatMap(({ environment }) => this.#operationsOf(environment));
-      const response = await (isGuarded ? untilUnchanged(() => this.#writeGuarded(entries)) : this.#call({ operations }));
+      const response = await (isGuarded
+        ? untilUnchanged(() => this.#writeGuarded(entries))
+        : this.#call(first!.line, { operations }));
       if (this.#options.onResponse) await this.#options.onResponse(response);
       this.changed ||= response.changed;
       this.written += entries.length;
@@ -172,6 +174,7 @@ export class LineWriter {
       }),
     );
     const response = await this.#call(
+      entries[0]!.line,
       {
         operations: parts.flatMap(({ line }) => this.#operationsOf(line)),
         conditions: parts.flatMap(({ kept }) => kept.conditions),
@@ -185,7 +188,7 @@ export class LineWriter {
     return response;
   }
 
-  async #call(write: Parameters<Client['environments']['write']>[0], home?: string): Promise<WriteAnswer> {
+  async #call(firstLine: number, write: Parameters<Client['environments']['write']>[0], home?: string): Promise<WriteAnswer> {
     const send = (options: WriteOptions): Promise<WriteAnswer> =>
       this.#client.environments.write(write, { ...this.#options.write, ...options, ...(home !== undefined && { home }) });
     const { wait } = this.#options;
@@ -193,10 +196,15 @@ export class LineWriter {
     const { unlistedWritesMax, readingWritesMax } = lineWriterLimits;
     const index = this.#callCount++;
     const names = write.operations.map(({ environment }) => environment);
-    if (index >= unlistedWritesMax && !(await this.#temporaryNames.mayInclude(names)))
+    const skipsReads = index >= unlistedWritesMax && !(await this.#temporaryNames.mayInclude(names));
+    if (skipsReads && !this.#hasFailedBefore(firstLine))
       return await wait.write(({ returns: _returns, ...options }) => send(options));
     const queue = index % readingWritesMax;
-    const response = Promise.allSettled([this.#readingWrites[queue]]).then(() => wait.write(send));
+    const response = Promise.allSettled([this.#readingWrites[queue]]).then(() => {
+      // In an outage, each write of the queue would otherwise wait for its own timeout.
+      if (this.#hasFailedBefore(firstLine)) throw this.failed!.error;
+      return wait.write(send);
+    });
     this.#readingWrites[queue] = response;
     return await response;
   }
