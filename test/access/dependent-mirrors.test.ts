@@ -1,3 +1,4 @@
+import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { beforeAll, expect, jest, test } from '@jest/globals';
@@ -59,4 +60,44 @@ test('a mark says that further variables can move if the user cannot see a depen
   expect(text).toContain(further);
   expect(text).not.toContain('other/app');
   expect(await output('lea', 'set payments/base E=zebra --secret')).not.toContain('mirror');
+});
+
+/** In the commands, APP is a mirrored environment with a plain variable K, and SOURCE has a secret K. */
+test.each<[string, readonly string[], string, string]>([
+  ['edit', [], 'edit APP --format yaml', 'secrets'],
+  ['promote', [], 'promote SOURCE APP K', 'secrets'],
+  ['copy', [], 'copy SOURCE APP --replace', 'secrets'],
+  ['rollback', ['mark APP K --secret'], 'rollback APP FIRST', 'plain'],
+  ['rollback-of-a-variable', ['mark APP K --secret', 'mark APP K --no-secret'], 'rollback APP SECOND K', 'secrets'],
+  ['unset', ['link parents APP SOURCE', 'mark APP K --no-secret'], 'unset APP K', 'secrets'],
+  [
+    'link-parents',
+    ['copy APP SOURCE-plain', 'link grant SOURCE-plain APP', 'link parents APP SOURCE-plain', 'unset APP K'],
+    'link parents APP SOURCE',
+    'secrets',
+  ],
+  ['import-of-a-folder', [], 'import FILES payments/live/ --secret', 'secrets'],
+])('%s names a variable that moves between mirrors, like its dry run', async (name, steps, command, kind) => {
+  const [app, source] = [`payments/live/${name}`, `payments/${name}`];
+  mkdirSync(join(folder, name));
+  file(`${name}/${name}.env`, 'K=tiger\n');
+  const env = { PATH: process.env['PATH']!, EDITOR: `cp ${file('edited.yaml', 'variables: { K: { secret: true } }')}` };
+  await output('root', `create ${source} K=tiger --secret`);
+  await output('root', `link grant ${source} ${app}`);
+  const { revision } = JSON.parse(await output('root', `create ${app} K=1 -o json`)) as { revision: number };
+  const words: Record<string, string | number> = {
+    APP: app,
+    SOURCE: source,
+    FIRST: revision,
+    SECOND: revision + 1,
+    FILES: join(folder, name),
+  };
+  const cli = (line: string): Promise<string> =>
+    output(
+      'root',
+      line.replaceAll(/[A-Z]{3,}/g, (word) => String(words[word])),
+      { env },
+    );
+  for (const step of steps) await cli(step);
+  for (const flag of [' --dry-run', '']) expect(movesIn(await cli(command + flag))).toEqual([`${app} become ${kind}: K.`]);
 });

@@ -213,7 +213,7 @@ test('a state that was followed or cached equals a read, with its links and expi
 test('uses --copies finds a pasted secret', async () => {
   await ok('create paste/a --secret KEY=unique');
   await ok('create paste/b --secret OTHER=unique');
-  expect(await ok('uses paste/a KEY --copies')).toMatch(/paste\/b +OTHER +copy/);
+  expect(await ok('uses paste/a KEY --copies')).toMatch(/paste\/b +OTHER +copy.*finds no copy in base64/s);
 });
 
 test('an expiry survives copies, and is a warning before it is a problem', async () => {

@@ -45,6 +45,28 @@ test('two users alternate, and the old one is retired after the drain, when the 
   expect((await admin.environments.get(rotation.state)).environment.variables.map(({ name }) => name)).toEqual(['STATE']);
 });
 
+test('--retire warns of a program that has only the old password, and not of one that has read the new one', async () => {
+  const rotation = await started('early');
+  await rotation.read(admin);
+  await rotation.due();
+  expect((await rotation.run('--retire')).stderr).toMatch(/Warning: the old login may still be in use: admin at .*--unretire/);
+  rotation.set({ drain: '1h' });
+  await rotation.due();
+  await rotation.read(admin);
+  await rotation.step();
+  expect((await rotation.run('--retire')).stderr).toBe('Disabled the login of b.\n');
+});
+
+test('redact of a rotated password proposes the redaction of its copies in the state', async () => {
+  const rotation = await started('redacted');
+  await rotation.step('--now');
+  const redact = async (...words: string[]): Promise<string> =>
+    (await run(['redact', ...words, '--yes'], { env: envOf('admin') })).stderr;
+  expect(await redact(rotation.environment, 'DB_PASSWORD')).toContain(`'env-cli redact ${rotation.state} NEXT_PASSWORD'`);
+  expect(await redact(rotation.state, 'NEXT_PASSWORD')).toContain('are redacted');
+  expect(await redact(rotation.environment, 'DB_USER')).not.toContain('NEXT_PASSWORD');
+});
+
 test('--now replaces the password during a drain, ends the connections of both users, and cannot be undone', async () => {
   const rotation = await started('leak');
   await rotation.due();

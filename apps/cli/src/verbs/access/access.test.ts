@@ -24,6 +24,9 @@ const denial = {
   granted: false,
 };
 
+const notEnforced = (subject: string): string =>
+  `Access control is not on, so ${subject} can still do everything. To enforce the grants, run 'env-cli access on'.\n`;
+
 let folder: string;
 let member: FakeMember;
 let rules: { mode: AccessMode; grants: readonly object[] };
@@ -219,7 +222,7 @@ describe('revoke', () => {
     rules = { ...rules, grants: [editor, other, admin] };
     expect((await cli('revoke alice')).stderr).toBe(
       'alice no longer has the role editor for payments/ in namespace prod.\n' +
-        'alice no longer has the role viewer for all environments in namespace prod.\n',
+        'alice no longer has the role viewer for all environments in namespace prod.\n' + notEnforced('alice'),
     );
     await cli('revoke alice viewer -n prod');
     expect(changes()).toMatchObject([{ edits: [{ revoke: {} }, { revoke: {} }] }, { edits: [{ revoke: { role: 'viewer' } }] }]);
@@ -260,7 +263,7 @@ describe('revoke --and-made', () => {
     expect(changes()).toEqual([]);
     expect((await cli('revoke mia --and-made --yes')).stderr).toBe(
       'mia no longer has the role maintainer for shop/ in namespace default.\n' +
-        'eve no longer has the role viewer for shop/a in namespace default.\n',
+        'eve no longer has the role viewer for shop/a in namespace default.\n' + notEnforced('mia'),
     );
     expect(changes()).toMatchObject([{ version: '7', edits: [{ revoke: {} }, { revoke: {} }] }]);
   });

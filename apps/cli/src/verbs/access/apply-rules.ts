@@ -13,6 +13,7 @@ import { changeInSteps } from './change-in-steps.ts';
 import { currentRules } from './current-rules.ts';
 import { parseRules, rulesDocument } from './rules-file.ts';
 import { formatGrant } from './scope.ts';
+import { formatStoppedMirror } from './stopped-mirror.ts';
 
 export interface ApplyFlags {
   /** Revoke the grants that the file does not contain. */
@@ -43,11 +44,9 @@ export async function applyRules(invocation: Invocation, file: string, flags: Ap
   const { edits, warnings } = await withClient(invocation, async (client) => {
     const { grants, version } = await currentRules(client);
     const changes = changesBetween(grants, lasting, prune);
-    if (!dryRun) await changeInSteps(invocation, client, changes, { reason, version, extendTokens });
-    return {
-      edits: changes,
-      warnings: !dryRun && changes.some((edit) => 'revoke' in edit) ? await protectionWarnings(client) : [],
-    };
+    const stopped = dryRun ? [] : await changeInSteps(invocation, client, changes, { reason, version, extendTokens });
+    const problems = !dryRun && changes.some((edit) => 'revoke' in edit) ? await protectionWarnings(client) : [];
+    return { edits: changes, warnings: [...stopped.map(formatStoppedMirror), ...problems] };
   });
   if (await printAsData(invocation, { edits, dryRun })) return await printWarnings(invocation.io, warnings);
   for (const edit of edits) await printData(invocation.io, formatEdit(edit));

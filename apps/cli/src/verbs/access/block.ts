@@ -7,6 +7,7 @@ import { oneLine } from '../../output/text.ts';
 import { consequencesFor, pendingChangesOf, printConsequences } from '../requests/pending-changes.ts';
 import { printWarnings, protectionWarnings } from '../requests/protection-problems.ts';
 import { requireOneIdentity } from './one-identity.ts';
+import { regionWarnings } from './remaining-access.ts';
 
 /** `env-cli access block SUBJECT` and `env-cli access unblock SUBJECT`. */
 export async function block(invocation: Invocation, subject: string, blocked: boolean, reason = ''): Promise<void> {
@@ -15,7 +16,7 @@ export async function block(invocation: Invocation, subject: string, blocked: bo
   const { consequences, changed, warnings } = await withClient(invocation, async (client) => ({
     consequences: blocked ? consequencesFor(await pendingChangesOf(client), { isPrincipal: (each) => each === subject }) : [],
     changed: await setBlocked(client, subject, blocked, reason),
-    warnings: blocked ? await protectionWarnings(client) : [],
+    warnings: blocked ? [...(await regionWarnings(client, subject)), ...(await protectionWarnings(client))] : [],
   }));
   const who = oneLine(subject);
   const done = blocked

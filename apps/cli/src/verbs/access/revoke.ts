@@ -15,9 +15,11 @@ import { groupsNote } from './groups-note.ts';
 import { grantsMadeBy } from './made-grants.ts';
 import { linkGrantsMadeBy, type MadeLinkGrant, printLinkGrants } from './made-link-grants.ts';
 import { formatToken, tokensMadeBy, visibleTokens } from './made-tokens.ts';
+import { modeWarnings, regionWarnings } from './remaining-access.ts';
 import { isClusterRole } from './roles.ts';
 import { formatGrant, type ScopeFlags, scopeOf } from './scope.ts';
 import { similarWord } from './similar-word.ts';
+import { formatStoppedMirror } from './stopped-mirror.ts';
 
 const everywhere = { namespace: '*', environments: '' } as const;
 const unchecked = 'A dry run does not check your right to revoke, whether an administrator remains, or which mirrors stop.';
@@ -70,7 +72,7 @@ export async function revoke(invocation: Invocation, selection: Selection, flags
       client,
       selected.map((grant) => ({ revoke: grant })),
     );
-    return { revoked: selected, stoppedMirrors: stopped, tokens: made, warnings: await protectionWarnings(client) };
+    return { revoked: selected, stoppedMirrors: stopped, tokens: made, warnings: await warningsOf(client, subject) };
   });
   if (flags.dryRun === true)
     return await printMessage(invocation.io, `${await printPlan(invocation, { revoked, stoppedMirrors })} ${unchecked}`);
@@ -119,7 +121,7 @@ async function revokeWithMade(invocation: Invocation, subject: string, flags: Co
     const edits = revoked.map((grant) => ({ revoke: grant }));
     const stoppedMirrors = await changeInSteps(invocation, client, edits, { version });
     for (const { id } of deletedTokens) await client.identities.deleteToken(id);
-    warnings = await protectionWarnings(client);
+    warnings = await warningsOf(client, subject);
     return await withLinkGrants(stoppedMirrors);
   });
   if (confirmed) {
@@ -159,10 +161,11 @@ async function printRevoked(invocation: Invocation, result: Revoked): Promise<vo
     await printMessage(invocation.io, `${oneLine(grant.subject)} no longer has the role ${formatGrant(grant)}.`);
   for (const token of deletedTokens) await printMessage(invocation.io, `The ${formatToken(token)} was deleted.`);
   await printLinkGrants(invocation, result.linkGrants);
-  for (const mirror of stoppedMirrors) {
-    const next = 'To continue, another user can run env-cli mirror update NAME --own';
-    await printMessage(invocation.io, `Mirror ${mirror} delivers nothing, because its owner lacks a right. ${next}.`);
-  }
+  for (const mirror of stoppedMirrors) await printMessage(invocation.io, formatStoppedMirror(mirror));
+}
+
+async function warningsOf(client: Client, subject: string): Promise<readonly string[]> {
+  return (await Promise.all([modeWarnings(client, subject), regionWarnings(client, subject), protectionWarnings(client)])).flat();
 }
 
 async function grantsOf({ access }: Client, subject: string): Promise<readonly Grant[]> {

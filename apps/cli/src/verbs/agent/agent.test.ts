@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { afterAll, expect, test } from '@jest/globals';
 
 import { agentOptionsOf, type AgentFlags } from './agent-options.ts';
+import { listenerWarning } from './listener-warning.ts';
 import { replyTo, type Site } from './routes.ts';
 import { waiting } from './served.ts';
 import { LongPolls, pollsMax } from './long-polls.ts';
@@ -181,4 +182,19 @@ test('a long poll ends with new content, a new password or its client, and not w
   shop.password = 'next';
   shop.polls.wake();
   expect((await polls[1]!).status).toBe(403);
+});
+
+test('the agent warns only of a listener without a password, or without TLS beyond this machine', () => {
+  const passwordFile = join(folder, 'listener-password');
+  writeFileSync(passwordFile, '0123456789abcdef');
+  const remote = { listen: '0.0.0.0:7370', passwordFile };
+  const cases: readonly (readonly [AgentFlags, unknown])[] = [
+    [{}, expect.stringMatching(/^every local process.*--password-file$/)],
+    [{ file: ['x.env'] }, expect.stringContaining('or --no-listen')],
+    [{ file: ['x.env'], listen: false }, null],
+    [{ passwordFile }, null],
+    [remote, expect.stringContaining('as plain text')],
+    [{ ...remote, listenCert: 'cert.pem', listenKey: 'key.pem' }, null],
+  ];
+  expect(cases.map(([flags]) => [flags, listenerWarning(agentOptionsOf(['a'], flags))])).toEqual(cases);
 });

@@ -9,6 +9,7 @@ import { withInterruption } from '../backup/interruption.ts';
 import { agentOptionsOf, readPassword, type AgentFlags, type AgentOptions } from './agent-options.ts';
 import { FileRemover } from './file-remover.ts';
 import { FollowedEnvironment } from './followed-environment.ts';
+import { listenerWarning } from './listener-warning.ts';
 import { listen, type Listener } from './listener.ts';
 import { originsOf, OutputFile } from './output-file.ts';
 import { Outputs } from './outputs.ts';
@@ -117,6 +118,8 @@ async function serve(
       listeners.push(listener);
       log(`listening ${served === null ? 'for probes ' : ''}on ${listener.url}`);
     }
+    const warning = listenerWarning(options);
+    if (warning !== null) log(warning);
     const onChange = (names: readonly string[]): void => {
       polls.wake(names);
       outputs.notify();

@@ -52,3 +52,14 @@ test('the agent neither overwrites a template nor guesses its environment', asyn
   await expect(fill('${A}', `a=${source}:${source}`)).rejects.toThrow('named twice');
   await expect(fill('${A}', `${source}:out`)).rejects.toThrow('A needs an environment');
 });
+
+test.each([
+  ['level = ${A}', true],
+  ['level = ${A|url}', false],
+  ['${A}\n${A}\r\n${A}', false],
+])('a value with a line break gets a warning in the template %j: %s', async (text, isWarned) => {
+  writeFileSync(source, text);
+  const { files } = agentOptionsOf(['a'], { template: [`${source}:out`] });
+  const { warnings } = await contentOf(files[0]!, new Map([['a', [{ name: 'A', value: 'one\ntwo' }]]]), {});
+  expect(warnings).toEqual(isWarned ? [expect.stringContaining('the value of A has a line break')] : []);
+});

@@ -136,7 +136,7 @@ describe('audit verify', () => {
     expect(await audit('verify', ...files())).toEqual({
       exitCode: 0,
       stdout: 'member 1: records 1 to 2 are complete and unchanged\n',
-      stderr: '',
+      stderr: expect.stringMatching(/^This check cannot detect .* add --anchors\.\n$/),
     });
     expect(JSON.parse((await audit('verify', '-o', 'json', ...files())).stdout)).toEqual({
       members: [{ clusterId: 'c', member: 1, first: 1, last: 2 }],

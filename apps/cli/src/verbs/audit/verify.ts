@@ -66,4 +66,9 @@ export async function verify(invocation: Invocation, paths: readonly string[], {
     ({ member, first, last }) => `member ${member}: records ${first} to ${last} are complete and unchanged\n`,
   );
   await printData(invocation.io, lines.join(''));
+  if (!anchors)
+    await printMessage(
+      invocation.io,
+      'This check cannot detect files that were rewritten with new hashes. To compare them with the cluster, add --anchors.',
+    );
 }

@@ -70,3 +70,9 @@ test('through a forwarded port, cluster status calls only those members unreache
   expect([exitCode, roles]).toEqual([0, ['follower', 'leader', 'unreached']]);
   expect(stderr).toContain('Member 2 is connected to the cluster');
 });
+
+test('cluster rotate-data-key says what earlier keys still decrypt, and that sealed values need a new backup', async () => {
+  member.handlers['Cluster.RotateDataKey'] = () => ({ dataKeyId: 2 });
+  const { stderr } = await run(['cluster', 'rotate-data-key', '-e', member.address]);
+  expect(stderr).toMatch(/^Data key 2 .*still decrypt older backups, the history.*If you seal values/s);
+});

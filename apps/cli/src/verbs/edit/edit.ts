@@ -4,6 +4,8 @@ import { ProtectedError, refusedError } from '../../errors/cli-error.ts';
 import { writtenRevision } from '../../output/written-revision.ts';
 import { printDryRun } from '../environments/dry-run.ts';
 import type { EmptyFlags } from '../environments/empty-values.ts';
+import { printMirrorMoves } from '../environments/mirror-moves.ts';
+import { SecretMarksHint } from '../environments/secret-marks-hint.ts';
 import { formatLosses, guardOf } from '../import/value-guard.ts';
 import { afterEdit, mergeEdit, type EditConflict, type MergedEdit } from './edit-merge.ts';
 import {
@@ -160,10 +162,12 @@ async function write({ invocation, environment, flags, before: first }: EditSess
       const conditions = [{ kind: 'at-revision', environment, revision }] as const;
       const home = before?.home === undefined ? {} : { home: before.home };
       try {
-        return {
-          response: await client.environments.write({ operations, conditions }, { ...options, ...home }),
-          merged: merges > 0,
-        };
+        const response = await client.environments.write({ operations, conditions }, { ...options, ...home });
+        await printMirrorMoves(invocation.io, client, environment, response);
+        const hint = new SecretMarksHint(invocation);
+        if (flags.dryRun !== true && !submits(flags)) hint.addOperations(operations);
+        await hint.print(client);
+        return { response, merged: merges > 0 };
       } catch (error) {
         // The environment can have changed its region while the editor was open.
         const { reason, outcomeUnknown, offeredHome } = error as EnvCliError;

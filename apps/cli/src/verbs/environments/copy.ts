@@ -9,6 +9,7 @@ import { writtenRevision } from '../../output/written-revision.ts';
 import { oneLine } from '../../output/text.ts';
 import { submits } from '../requests/submission.ts';
 import { temporaryNamesOf } from '../requests/temporary-values.ts';
+import { printMirrorMoves } from './mirror-moves.ts';
 import { writeModeOf } from './mirror-wait.ts';
 import { confirm, type WriteFlags } from './write.ts';
 
@@ -40,13 +41,15 @@ export async function copy(invocation: Invocation, source: string, target: strin
     const origin = `copy of ${source} at revision ${sourceEnvironment.modifyRevision}`;
     // A review hides the copied secrets from a reader that may not reveal this origin.
     const reason = submits(flags) && flags.reason !== undefined ? `${origin}: ${flags.reason}` : (flags.reason ?? origin);
-    return await client.environments.write(
+    const written = await client.environments.write(
       {
         operations: copyOperations(target, flags.flatten ? flattened(sourceEnvironment) : sourceEnvironment, before),
         conditions,
       },
       { reason, ...writeModeOf(flags), ...(ifRevision === undefined && before?.home !== undefined && { home: before.home }) },
     );
+    if (before !== null) await printMirrorMoves(invocation.io, client, target, written);
+    return written;
   });
   if (temporary.length > 0)
     await printMessage(invocation.io, `Temporary in ${source}, but without a return in ${target}: ${temporary.join(', ')}.`);

@@ -5,6 +5,7 @@ import { withClient, type Invocation } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { printMessage } from '../../output/io.ts';
 import { writtenRevision } from '../../output/written-revision.ts';
+import { warnOfFrozenPlainValues } from '../links/frozen-plain-values.ts';
 import { printSubmission, submits } from '../requests/submission.ts';
 import { printDryRun } from './dry-run.ts';
 import { printMirrorMoves } from './mirror-moves.ts';
@@ -35,6 +36,7 @@ export async function mark(
     if (secret === undefined) return result;
     const assumed = names.map((name) => ({ name, before: { secret: !secret }, after: { secret } }));
     await printMirrorMoves(invocation.io, client, environment, result, assumed);
+    if (secret && flags.dryRun !== true && !submits(flags)) await warnOfFrozenPlainValues(invocation, client, environment, names);
     return result;
   });
   if (response.preview !== undefined) return await printDryRun(invocation, response, flags);

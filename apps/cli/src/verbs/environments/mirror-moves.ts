@@ -28,6 +28,12 @@ export async function mirrorMovesOf(client: Client, changes: ChangeSource): Prom
   return (await notesOf(client, changes).catch(nullIfRefused)) ?? [];
 }
 
+/** Whether a mirror delivers only secrets or only plain variables. If not, a verb with many writes can skip their notes. */
+export async function hasChoosingMirror(client: Client): Promise<boolean> {
+  const list = await client.mirrors.list({ timeoutMs }).catch(nullIfRefused);
+  return list?.mirrors.some(({ variables }) => variables !== undefined) ?? false;
+}
+
 /** Prints the notes for a write to one environment and its dependents, or for its dry run. `assumed` applies if this region has no revision of it yet. */
 export async function printMirrorMoves(
   io: Io,
@@ -66,8 +72,9 @@ async function changesOfDependents(
   for await (const page of client.links.uses(source, { pageSize: 1_000, timeoutMs }).pages()) {
     const mirrored = page.items.filter(({ environment }) => environment !== source && isMirrored(environment));
     const changes = await Promise.all(
-      mirrored.slice(0, dependentsMax).map(async ({ environment, state }) => {
-        if (state === 'pending') return 'unknown';
+      mirrored.slice(0, dependentsMax).map(async ({ environment, state, variables }) => {
+        // A dependent that the caller cannot read has no variables here. Its comparison would be recorded as a denial.
+        if (state === 'pending' || variables.length === 0) return 'unknown';
         const difference = await client.environments
           .diff(environment, { revision: revision - 1, timeoutMs })
           .catch(nullIfRefused);

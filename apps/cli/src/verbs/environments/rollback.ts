@@ -1,4 +1,4 @@
-import type { DiffAnswer, EnvCliError, Environment, Environments, LinkGrant, WriteAnswer } from '@env-cli/client';
+import type { Client, DiffAnswer, EnvCliError, Environment, Environments, LinkGrant, WriteAnswer } from '@env-cli/client';
 import { rotatedNotice, type RotatedVariable } from '@env-cli/editing';
 
 import { CliError, exitCodes } from '../../errors/cli-error.ts';
@@ -15,6 +15,7 @@ import { printReturnNotes } from '../requests/return-notes.ts';
 import { printSubmission, submits } from '../requests/submission.ts';
 import { printDiff } from './diff.ts';
 import { printDryRun } from './dry-run.ts';
+import { printMirrorMoves } from './mirror-moves.ts';
 import { endWrite, type WaitFlags, writeModeOf } from './mirror-wait.ts';
 import { markAdvice } from './secret-marks-hint.ts';
 import { revisionConditions } from './write.ts';
@@ -31,7 +32,7 @@ interface Rollback {
   readonly rotated: readonly RotatedVariable[];
 }
 
-type Write = (environments: Environments, rotated: readonly RotatedVariable[]) => Promise<WriteAnswer>;
+type Write = (client: Client, rotated: readonly RotatedVariable[]) => Promise<WriteAnswer>;
 
 /** `env-cli rollback ENVIRONMENT REVISION [--dry-run]`. */
 export async function rollback(
@@ -47,46 +48,47 @@ export async function rollback(
     if (rotated.length > 0) await printMessage(invocation.io, rotatedNotice(rotated, revision));
     return rotated;
   };
-  const write: Write = async (environments, rotated) => {
+  const write: Write = async (client, rotated) => {
+    const { environments } = client;
     const kept = await keepRotated(environments, environment, rotated);
-    return await environments.write(
+    const response = await environments.write(
       {
         operations: [{ kind: 'restore', environment, revision }, ...kept.operations],
         conditions: [...revisionConditions(environment, flags), ...kept.conditions],
       },
       { reason, ...writeModeOf(flags) },
     );
+    await printMirrorMoves(invocation.io, client, environment, response);
+    return response;
   };
   if (dryRun)
-    return await withClient(invocation, async ({ environments }) =>
-      showRollback(invocation, environments, { environment, revision, flags, rotated: await findRotated(environments) }, write),
+    return await withClient(invocation, async (client) =>
+      showRollback(invocation, client, { environment, revision, flags, rotated: await findRotated(client.environments) }, write),
     );
   if (submits(flags))
     return await printSubmission(
       invocation,
-      await withClient(invocation, async ({ environments }) => write(environments, await findRotated(environments))),
+      await withClient(invocation, async (client) => write(client, await findRotated(client.environments))),
     );
-  const { response, unmarked, differing, past, present, keepsRotated } = await withClient(
-    invocation,
-    async ({ environments }) => {
-      const rotated = await findRotated(environments);
-      const written = await write(environments, rotated);
-      // The rollback is done, so an error in the hint does not matter.
-      const read = (at: number): Promise<Environment | null> =>
-        environments.get(environment, { revision: at }).then(
-          (found) => found.environment,
-          () => null,
-        );
-      return {
-        past: await read(revision),
-        present: await read(0),
-        response: written,
-        keepsRotated: rotated.length > 0,
-        differing: await environments.diff(environment, { otherRevision: revision }).then(derivedNamesOf, () => []),
-        unmarked: written.changed ? await unmarkedBy(environments, environment, written.revision).catch(() => []) : [],
-      };
-    },
-  );
+  const { response, unmarked, differing, past, present, keepsRotated } = await withClient(invocation, async (client) => {
+    const { environments } = client;
+    const rotated = await findRotated(environments);
+    const written = await write(client, rotated);
+    // The rollback is done, so an error in the hint does not matter.
+    const read = (at: number): Promise<Environment | null> =>
+      environments.get(environment, { revision: at }).then(
+        (found) => found.environment,
+        () => null,
+      );
+    return {
+      past: await read(revision),
+      present: await read(0),
+      response: written,
+      keepsRotated: rotated.length > 0,
+      differing: await environments.diff(environment, { otherRevision: revision }).then(derivedNamesOf, () => []),
+      unmarked: written.changed ? await unmarkedBy(environments, environment, written.revision).catch(() => []) : [],
+    };
+  });
   const lost = present === null ? [] : (past?.links?.grants ?? []).filter((grant) => !hasGrant(present, grant));
   const restored = differing.length === 0 && lost.length === 0 ? 'state' : 'definition';
   const exception = keepsRotated ? ', except for the rotated variables' : '';
@@ -122,10 +124,11 @@ export async function rollback(
 /** Prints a comparison, which also works for a viewer and at an earlier member. With links, only the preview shows the real effect. */
 async function showRollback(
   invocation: Invocation,
-  environments: Environments,
+  client: Client,
   { environment, revision, flags, rotated }: Rollback,
   preview: Write,
 ): Promise<void> {
+  const { environments } = client;
   const { ifRevision } = flags;
   const sides = { name: environment, revision: 0, otherName: environment, otherRevision: revision };
   const view = invocation.settings.reveal ? 'full' : 'masked';
@@ -135,7 +138,7 @@ async function showRollback(
     variables: compared.variables.filter(({ name }) => !rotated.some((each) => each.name === name)),
   };
   const tried = difference.rightExists
-    ? await preview(environments, rotated).catch((error: EnvCliError) => skipPreview(invocation, error))
+    ? await preview(client, rotated).catch((error: EnvCliError) => skipPreview(invocation, error))
     : null;
   if (tried === null && ifRevision !== undefined) {
     const present = difference.leftExists ? (await environments.get(environment, { home: false })).environment.modifyRevision : 0;

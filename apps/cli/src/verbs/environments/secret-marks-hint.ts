@@ -1,4 +1,4 @@
-import type { Client, Environment, Updates } from '@env-cli/client';
+import type { Client, Environment, Operation, Updates } from '@env-cli/client';
 import { looksLikeSecret } from '@env-cli/editing';
 import { type ResolvedVariable, withContainers } from '@env-cli/formats';
 
@@ -31,14 +31,16 @@ interface Written {
 export class SecretMarksHint {
   readonly #invocation: Invocation;
   readonly #comparesFolder: boolean;
+  readonly #advice: string;
   readonly #written: Written[] = [];
   #examined = 0;
   #hasMore = false;
 
-  /** `comparesFolder`: also name variables that are secrets in another environment of the same folder. */
-  constructor(invocation: Invocation, { comparesFolder = false } = {}) {
+  /** `comparesFolder`: also name variables that are secrets in another environment of the same folder. `advice` replaces the proposal of `mark`. */
+  constructor(invocation: Invocation, { comparesFolder = false, advice = '' } = {}) {
     this.#invocation = invocation;
     this.#comparesFolder = comparesFolder;
+    this.#advice = advice;
   }
 
   add(environment: string, variables: Updates, resolved: readonly ResolvedVariable[] = []): void {
@@ -55,6 +57,12 @@ export class SecretMarksHint {
     if ((this.#comparesFolder ? undeclared.length : suspects.size) === 0) return;
     if (this.#written.length === hintsMax) this.#hasMore = true;
     else this.#written.push({ environment, names: new Set(undeclared.map(({ name }) => name)), suspects });
+  }
+
+  /** Adds the variables that the operations of a write set. */
+  addOperations(operations: readonly Operation[]): void {
+    for (const operation of operations)
+      if (operation.kind === 'set' || operation.kind === 'create') this.add(operation.environment, operation.variables ?? {});
   }
 
   /** Call it after the writes. Errors of the cluster are ignored, because the writes have succeeded. */
@@ -82,7 +90,7 @@ export class SecretMarksHint {
     if (others.length > 0) {
       const [look, them] = others.length === 1 ? ['looks like a secret', 'it'] : ['look like secrets', 'them'];
       hints.push(
-        `${others.join(', ')} ${look}, but every viewer of ${environment} can read ${them}. ${markAdvice(this.#invocation, environment, others)}`,
+        `${others.join(', ')} ${look}, but every viewer of ${environment} can read ${them}. ${this.#advice || markAdvice(this.#invocation, environment, others)}`,
       );
     }
     return hints;

@@ -118,7 +118,12 @@ export async function unset(
 ): Promise<void> {
   assertOnlyNames('unset', names);
   invocation.attempt = { environment, ifRevision: flags.ifRevision, variables: names };
-  const response = await withClient(invocation, (client) => client.environments.unset(environment, names, setOptions(flags)));
+  const response = await withClient(invocation, async (client) => {
+    const result = await client.environments.unset(environment, names, setOptions(flags));
+    // An inherited variable with another mark can take the place of a removed one.
+    await printMirrorMoves(invocation.io, client, environment, result);
+    return result;
+  });
   await confirm(invocation, response, flags, `${environment} is at revision ${writtenRevision(response)}`);
 }
 

@@ -118,6 +118,15 @@ describe('issuer create', () => {
   });
 
   test.each([
+    ['https://login.microsoftonline.com/1/v2.0 --subject {email}', true],
+    ['https://login.microsoftonline.com/1/v2.0 --subject {oid}', false],
+    ['https://login.example.com --subject {email}', false],
+  ])('the issuer %s gets a warning about unconfirmed e-mail addresses: %s', async (words, isWarned) => {
+    const { exitCode, stderr } = await cli(`issuer create corp --audience a --url ${words}`);
+    expect([exitCode, stderr.includes('does not confirm e-mail addresses')]).toEqual([0, isWarned]);
+  });
+
+  test.each([
     ['issuer create corp', 2, 'Set --url'],
     ['issuer create corp --url https://a --token-age-max 25h', 2, 'from 1m to 24h'],
     ['issuer create corp --url https://a --require team', 2, 'CLAIM=VALUE'],

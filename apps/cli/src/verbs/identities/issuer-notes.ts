@@ -8,6 +8,9 @@ import { printMessage } from '../../output/io.ts';
 /** Host names that usually exist only within a Kubernetes cluster or a private network. */
 const privateHostPattern = /^[^.]+$|^kubernetes\.default$|\.(svc|local|internal)$/;
 
+/** The issuers of Microsoft Entra, whose tokens have no claim `email_verified`. */
+const entraHosts: ReadonlySet<string> = new Set(['login.microsoftonline.com', 'sts.windows.net']);
+
 /** Says that no client can use a token yet. Never throws, because the change before it has succeeded. */
 export async function noteIfCertificateRequired(invocation: Invocation): Promise<void> {
   // A caller without a certificate shows that members accept tokens.
@@ -21,7 +24,7 @@ export async function noteIfCertificateRequired(invocation: Invocation): Promise
 }
 
 /** Warnings about settings that work at first and fail later. */
-export function issuerNotes({ url, keys, clientId, subjects, scopes }: IssuerDefinition): readonly string[] {
+export function issuerNotes({ url, keys, clientId, subjects, scopes, requiredClaims }: IssuerDefinition): readonly string[] {
   const host = URL.canParse(url) ? new URL(url).hostname : '';
   const isPublic = isIP(host) === 0 && !privateHostPattern.test(host);
   const usesEmail = subjects.some((template) => template.includes('{email}'));
@@ -30,5 +33,9 @@ export function issuerNotes({ url, keys, clientId, subjects, scopes }: IssuerDef
       isPublic &&
       `The cluster never updates the keys of --keys, and refuses all tokens when the issuer changes its key, as EKS does every seven days. If the members can reach ${host}, omit --keys.`,
     clientId !== '' && usesEmail && !scopes.includes('email') && 'Most issuers send the claim email only with --scope email.',
+    usesEmail &&
+      entraHosts.has(host) &&
+      !requiredClaims.some(({ claim }) => claim === 'email_verified') &&
+      "Microsoft Entra does not confirm e-mail addresses, so a user who can choose an address gets its grants. Prefer --subject '{oid}'.",
   ].filter((note) => note !== false);
 }

@@ -13,7 +13,7 @@ import { Progress } from '../../output/progress.ts';
 import { formatCount } from '../../output/text.ts';
 import { writtenRevision } from '../../output/written-revision.ts';
 import { endDryRuns, printPreview } from '../environments/dry-run.ts';
-import { printMirrorMoves } from '../environments/mirror-moves.ts';
+import { hasChoosingMirror, printMirrorMoves } from '../environments/mirror-moves.ts';
 import { MirrorWait, writeModeOf } from '../environments/mirror-wait.ts';
 import { SecretMarksHint } from '../environments/secret-marks-hint.ts';
 import { confirm, mayChangeMarks, setOptions } from '../environments/write.ts';
@@ -247,13 +247,16 @@ async function writeAll(
   client: Client,
   { imports, flags, written, progress, wait }: Writing,
 ): Promise<void> {
+  const mayMove = imports.some(({ variables }) => mayChangeMarks(variables)) && (await hasChoosingMirror(client));
   const rest = imports.values();
   let failed = false;
   const worker = async (): Promise<void> => {
     for (const each of rest) {
       if (failed) return;
       try {
-        written.push(await wait.write((options) => write(invocation, client, each, flags, options)));
+        const response = await wait.write((options) => write(invocation, client, each, flags, options));
+        written.push(response);
+        if (mayMove && mayChangeMarks(each.variables)) await printMirrorMoves(invocation.io, client, each.environment, response);
         progress.add(1);
       } catch (error) {
         if (!failed)

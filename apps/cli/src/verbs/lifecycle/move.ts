@@ -12,6 +12,7 @@ import { expiryWarnings } from './expiry.ts';
 import { LinkedReader } from './linked-reader.ts';
 import { assertNoTemporaryValue, confirmWithNotes, writeWithNotes } from './linked-write.ts';
 import { assertKeepsStores, notesOfMove } from './name-notes.ts';
+import { notesOfRunningPrograms } from './running-programs.ts';
 
 /** `env-cli move OLD NEW`. */
 export async function move(
@@ -49,11 +50,12 @@ export async function move(
     invocation.attempt = { ...invocation.attempt, environment: to };
     const read = [moved, ...dependents, ...grantors];
     const write = { operations, read, origin: `moved from ${from}`, mayHaveDependents };
+    const running = await notesOfRunningPrograms(client, [from], { from, to });
     const { response, notes } = await writeWithNotes(client, write, flags, async () => [
       ...(await notesOfMove(invocation, client, moved, to)),
       ...kept,
     ]);
-    notes.push(...expiryWarnings(invocation, to, moved.labels));
+    notes.push(...running, ...expiryWarnings(invocation, to, moved.labels));
     const others = [...new Set(operations.map((each) => each.environment))].filter((name) => name !== from && name !== to);
     if (response.changed && response.preview === undefined) notes.unshift(...listNote('Also updated', others));
     await confirmWithNotes(invocation, response, flags, `${from} is now ${to}, at revision ${writtenRevision(response)}`, notes);

@@ -11,6 +11,7 @@ import { assertOnlyNames, type WriteFlags } from '../environments/write.ts';
 import { LinkedReader } from './linked-reader.ts';
 import { assertNoTemporaryValue, confirmWithNotes, writeWithNotes } from './linked-write.ts';
 import { notesOfRename } from './name-notes.ts';
+import { notesOfRunningPrograms } from './running-programs.ts';
 
 interface Rename {
   readonly environment: string;
@@ -46,9 +47,16 @@ export async function rename(invocation: Invocation, names: Rename, flags: Write
     await assertNoTemporaryValue(invocation, client, read);
     const operations = planRename(planned, read);
     const write = { operations, read, origin: `renamed from ${from}`, mayHaveDependents: isGranted };
-    const { response, notes } = await writeWithNotes(client, write, flags, () =>
-      notesOfRename(client, names, familyOf(planned.roots, read), found.uses),
+    const family = familyOf(planned.roots, read);
+    const running = await notesOfRunningPrograms(
+      client,
+      family.map(({ name }) => name),
+      names,
     );
+    const { response, notes } = await writeWithNotes(client, write, flags, () =>
+      notesOfRename(client, names, family, found.uses),
+    );
+    notes.push(...running);
     const others = [...new Set(operations.map((each) => each.environment))].filter((name) => name !== environment);
     if (response.changed && response.preview === undefined) {
       notes.unshift(...listNote('Also updated', others));

@@ -4,6 +4,7 @@ import { planVariableRollback, rotatedProblem } from '@env-cli/editing';
 import { CliError, exitCodes, refusedError } from '../../errors/cli-error.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
 import { writtenRevision } from '../../output/written-revision.ts';
+import { printMirrorMoves } from '../environments/mirror-moves.ts';
 import { writeModeOf } from '../environments/mirror-wait.ts';
 import { assertOnlyNames, revisionConditions, type WriteFlags } from '../environments/write.ts';
 import { confirmWithNotes } from './linked-write.ts';
@@ -19,7 +20,8 @@ export async function rollbackVariables(
 ): Promise<void> {
   assertOnlyNames('rollback', given);
   const names = [...new Set(given)];
-  await withClient(invocation, async ({ environments }) => {
+  await withClient(invocation, async (client) => {
+    const { environments } = client;
     // Other variables of that revision can be redacted, and are no concern of this write.
     const read = async (at: number, view: View = 'masked', variables = names): Promise<Environment> => {
       invocation.attempt = { environment, atRevision: at, variables };
@@ -52,6 +54,7 @@ export async function rollbackVariables(
       },
       { reason: flags.reason ?? `rollback to revision ${revision}`, ...writeModeOf({ ...flags, returns: 'restore' }) },
     );
+    await printMirrorMoves(invocation.io, client, environment, response);
     const notes = [
       ...revealed
         .filter(({ valueHash }) => valueHash === '')

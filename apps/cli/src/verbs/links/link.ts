@@ -8,8 +8,11 @@ import { formatLinkGrant, formatLinkScope } from '../../output/link-text.ts';
 import { cell, formatTable } from '../../output/table.ts';
 import { oneLine } from '../../output/text.ts';
 import { writtenRevision } from '../../output/written-revision.ts';
+import { printMirrorMoves } from '../environments/mirror-moves.ts';
 import { assertOnlyNames, confirm, setOptions, type WriteFlags } from '../environments/write.ts';
+import { hintReader } from './hint-reader.ts';
 import { warnOfLostOverrides } from './lost-overrides.ts';
+import { notesOfRevocation } from './revocation-notes.ts';
 import { warnOfUngrantedParts } from './ungranted-parts.ts';
 
 export interface GrantFlags extends WriteFlags {
@@ -51,13 +54,19 @@ export async function grant(invocation: Invocation, source: string, scope: strin
 /** `env-cli link revoke SOURCE SCOPE`. A mistyped scope must not look like a success. */
 export async function revoke(invocation: Invocation, source: string, scope: string, flags: WriteFlags): Promise<void> {
   invocation.attempt = { environment: source, ifRevision: flags.ifRevision, fields: { link_grants: `'${scope}'` } };
-  const response = await withClient(invocation, ({ links }) => links.revoke(source, scope, setOptions(flags)));
+  const { before, response } = await withClient(invocation, async (client) => ({
+    before: await hintReader(client)(source),
+    response: await client.links.revoke(source, scope, setOptions(flags)),
+  }));
   const named = `link grant with the scope ${oneLine(formatLinkScope(scope))}`;
   if (!response.changed && response.request === undefined) {
     const command = proposedCommand(invocation.settings.namespace, 'link', 'show', source);
     throw new CliError(exitCodes.notFound, `${source} has no ${named}. To list its link grants, run ${command}.`);
   }
-  await confirm(invocation, response, flags, `The ${named} was removed from ${source} at revision ${writtenRevision(response)}`);
+  const sentence = `The ${named} was removed from ${source} at revision ${writtenRevision(response)}`;
+  await confirm(invocation, response, flags, sentence, async () => {
+    for (const note of before === null ? [] : notesOfRevocation(before, scope)) await printMessage(invocation.io, note);
+  });
 }
 
 /** `env-cli link parents ENVIRONMENT PARENT…`. */
@@ -72,6 +81,7 @@ export async function setParents(
   const names = parents.flatMap((each) => each.split(','));
   await withClient(invocation, async (client) => {
     const response = await client.links.setParents(environment, names, setOptions(flags));
+    await printMirrorMoves(invocation.io, client, environment, response);
     await confirm(invocation, response, flags, `${environment} is at revision ${writtenRevision(response)}`, () =>
       warnOfLostOverrides(invocation, client, environment, names),
     );

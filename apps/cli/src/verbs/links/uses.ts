@@ -51,6 +51,11 @@ export async function uses(invocation: Invocation, source: string, selection: Se
       exitCodes.notFound,
       `${variable === '' ? source : `${variable} in ${source}`} does not exist. Check the name.`,
     );
+  if (copies)
+    await printMessage(
+      invocation.io,
+      'The search covers only the environments of this namespace whose secrets you may read, and finds no copy in base64.',
+    );
 }
 
 async function* pagesOf(

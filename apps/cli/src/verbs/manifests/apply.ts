@@ -1,6 +1,7 @@
 import type { Client } from '@env-cli/client';
 
 import { CliError, exitCodes, refusedError, usageError } from '../../errors/cli-error.ts';
+import { proposedCommand } from '../../errors/link-advice.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { printData, printMessage } from '../../output/io.ts';
@@ -9,6 +10,7 @@ import { cell, type Column, formatTable } from '../../output/table.ts';
 import { formatCount } from '../../output/text.ts';
 import { skippedField } from '../import/kept-values.ts';
 import { mirrorMovesOf } from '../environments/mirror-moves.ts';
+import { SecretMarksHint } from '../environments/secret-marks-hint.ts';
 import { warnOfLostOverrides } from '../links/lost-overrides.ts';
 import { emptyScopeWarnings } from '../schemas/scope-warnings.ts';
 import { keepCommand } from '../requests/return-notes.ts';
@@ -38,6 +40,7 @@ const columns: readonly Column[] = [
   { title: 'NOTE', optional: true, wraps: true },
 ];
 
+const secretAdvice = "Add 'secret: true' in the manifest. Unless the file is encrypted, also seal the value with 'env-cli seal'.";
 const noDifference = 'The cluster already matches the files.';
 
 /** `env-cli apply -f PATH`. */
@@ -94,6 +97,16 @@ export async function apply(invocation: Invocation, flags: ApplyFlags): Promise<
     if (invocation.output === 'table') await printMessage(io, [...notes, outcome].join('\n'));
     for (const { manifest } of dryRun ? [] : plan.environments)
       if (manifest) await warnOfLostOverrides(invocation, client, manifest.name, manifest.parents ?? []);
+    const hint = new SecretMarksHint(invocation, { advice: secretAdvice });
+    if (!dryRun) hint.addOperations(plan.environments.flatMap(({ operations }) => operations));
+    await hint.print(client);
+    if (flags.wait === 'mirrored' && writer.mirrors.length > 0) {
+      const command = proposedCommand(invocation.settings.namespace, 'mirror', 'wait', ...writer.mirrors);
+      await printMessage(
+        io,
+        `Warning: --wait mirrored does not cover the mirrors that this run has created or changed. To wait for them, run ${command}.`,
+      );
+    }
     writer.wait.assertMirrored(invocation.settings.namespace);
     await writer.wait.warn(invocation.io);
   });

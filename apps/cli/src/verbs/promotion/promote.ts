@@ -11,6 +11,7 @@ import { writtenRevision } from '../../output/written-revision.ts';
 import { variableLine } from '../environments/change-lines.ts';
 import { haveSameParents, readTarget } from '../environments/copy.ts';
 import { endDryRun, printPreview } from '../environments/dry-run.ts';
+import { printMirrorMoves } from '../environments/mirror-moves.ts';
 import { endWrite, writeModeOf } from '../environments/mirror-wait.ts';
 import { assertOnlyNames, type WriteFlags } from '../environments/write.ts';
 import { printSubmission, submits } from '../requests/submission.ts';
@@ -72,6 +73,7 @@ export async function promote(invocation: Invocation, promotion: Promotion, flag
         ...(to?.home !== undefined && { home: to.home }),
       },
     );
+    await printMirrorMoves(invocation.io, client, target, response);
     if (submits(flags)) {
       // Standard output has only the request.
       if (invocation.output === 'table')

@@ -7,7 +7,9 @@ import { printAsData } from '../../output/data-output.ts';
 import { printMessage } from '../../output/io.ts';
 import { oneLine } from '../../output/text.ts';
 import { assertOnlyNames } from '../environments/write.ts';
+import { preparedVariable } from '../rotate/stored.ts';
 import { earlierPlacesOf } from './earlier-places.ts';
+import { rotationStatesOf } from './rotation-states.ts';
 
 const remains = `The bytes remain in these places:
 - the state of each member, encrypted like any value, until a compaction passes this revision;
@@ -52,6 +54,13 @@ export async function redact(
     for (const place of earlierPlaces) {
       const command = proposedCommand(settings.namespace, 'redact', place.environment, place.variable);
       await printMessage(io, `The history of an earlier name has values too. To hide them, run ${command}.`);
+    }
+    for (const state of await rotationStatesOf(client, environment, variables)) {
+      const command = proposedCommand(settings.namespace, 'redact', state, preparedVariable);
+      await printMessage(
+        io,
+        `The rotation has also stored each password in the history of ${state}. To hide them, run ${command}.`,
+      );
     }
     if (otherRegions.length > 0)
       await printMessage(io, oneLine(`Each region has its own history. Run the command in ${otherRegions.join(', ')} too.`));

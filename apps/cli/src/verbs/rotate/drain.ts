@@ -1,7 +1,8 @@
 import type { RotationState } from '@env-cli/editing';
 
 import { formatCount, formatTime } from '../../output/text.ts';
-import { type Facts, otherUser, type Plan, type Step, type Wait } from './plan.ts';
+import { summarizeNames } from '../import/name-list.ts';
+import { type ActionStep, type Facts, otherUser, type Plan, type Step, type Wait } from './plan.ts';
 import { connectedReader, readersOf, remembered, unknownReader, unlistedReader } from './readers.ts';
 
 /** The drain begins again after each of these. The other reasons to wait show no use, or have an end of their own. */
@@ -38,7 +39,20 @@ export function drain(plan: Plan, before: RotationState, { nowMs, target, eviden
   return waits.length > 0 ? { kind: 'wait', state, waits } : retire(state);
 }
 
-export function retire(state: RotationState): Step {
+/** `--retire`. It warns of the open connections of the old login, and of the readers that the last run has noted. */
+export function retireEarly(plan: Plan, state: RotationState, { target }: Facts): Step {
+  if (state.phase !== 'draining' || state.mode === 'urgent') return retire(state);
+  const connections = target.connections.get(otherUser(plan, state.user)) ?? 0;
+  const uses = [
+    ...(connections > 0 ? [formatCount(connections, 'open connection')] : []),
+    ...(state.readers ?? []).filter((name) => name !== connectedReader),
+  ];
+  if (uses.length === 0) return retire(state);
+  const advice = 'Restart the programs that still have the old password, or enable the login again with --unretire';
+  return { ...retire(state), warnings: [`the old login may still be in use: ${summarizeNames(uses)}. ${advice}`] };
+}
+
+function retire(state: RotationState): ActionStep {
   return { kind: 'retire', state: { ...state, phase: 'idle', readers: [] } };
 }
 

@@ -4,7 +4,7 @@ import type { RotationState, StopCause } from '@env-cli/editing';
 import { durationUnitsMs } from '@env-cli/support';
 
 import { formatCount, formatTime } from '../../output/text.ts';
-import { drain, retire } from './drain.ts';
+import { drain, retireEarly } from './drain.ts';
 import { effectOf, nextUser, repairChoice } from './next-user.ts';
 import { type Facts, otherUser, type Plan, type Request, type Step } from './plan.ts';
 import { remembered, unknownReader, withHolders, withLists } from './readers.ts';
@@ -34,7 +34,7 @@ export function nextStep(plan: Plan, request: Request, facts: Facts): Step {
   if (request.kind === 'start' && request.isRepair) return prepare(plan, { ...facts, state }, request);
   if (doubt !== null) return stop(doubt, doubt === 'login-failed' ? loginProblems.published! : '');
   if (request.kind === 'start') return prepare(plan, { ...facts, state }, request);
-  if (request.kind === 'retire' || request.kind === 'unretire') return byHand(request.kind, state, facts);
+  if (request.kind === 'retire' || request.kind === 'unretire') return byHand(plan, request.kind, state, facts);
   if (state === null || state.phase === 'idle') {
     if (target.enabled.includes(nextUser(plan, facts))) return stop('other-enabled');
     const isDue = request.kind === 'schedule' && (state === null || nowMs >= state.sinceMs + plan.everyMs);
@@ -136,10 +136,10 @@ function publish(plan: Plan, state: RotationState, facts: Facts): Step {
   return { kind: 'publish', state: { ...state, ...next, isRepair: false, digest, sinceMs: nowMs }, warnings: problems };
 }
 
-function byHand(kind: 'retire' | 'unretire', state: RotationState | null, facts: Facts): Step {
+function byHand(plan: Plan, kind: 'retire' | 'unretire', state: RotationState | null, facts: Facts): Step {
   const refuse = (problem: string): Step => ({ kind: 'refuse', state: facts.state, problem });
   if (state === null || state.phase === 'prepared') return refuse(`there is no old login. Run the command without --${kind}`);
-  if (kind === 'retire') return retire(state);
+  if (kind === 'retire') return retireEarly(plan, state, facts);
   if (state.mode === 'urgent')
     return refuse('the old password was replaced with --now, so it counts as leaked and stays disabled');
   return { kind, state: { ...state, phase: 'draining', mode: 'held' } };

@@ -16,7 +16,7 @@ import { oneLine } from '../../output/text.ts';
 import type { RotationFile } from './rotation-file.ts';
 import type { Stored, Update } from './rotator.ts';
 
-const preparedVariable = 'NEXT_PASSWORD';
+export const preparedVariable = 'NEXT_PASSWORD';
 
 /** Reads the state and the published variables. With `isRepair`, a damaged state counts as none. */
 export async function readStored(client: Client, file: RotationFile, isRepair: boolean): Promise<Stored> {

@@ -1,0 +1,145 @@
+import { join } from 'node:path';
+
+import { until } from '@env-cli/support/testing';
+import { expect, test } from '@jest/globals';
+
+import { attempt, file, folder, output, secret, useApprovalCluster } from './approval-cluster.ts';
+
+useApprovalCluster(1);
+
+async function given(...commands: readonly string[]): Promise<void> {
+  for (const command of commands) await output('root', command);
+}
+
+function manifest(kind: string, spec: object): { readonly stdin: string } {
+  return {
+    stdin: JSON.stringify({
+      apiVersion: 'env-cli.io/v1',
+      kind,
+      metadata: { name: 'web', ...(kind === 'Environment' && { namespace: 'payments' }) },
+      spec,
+    }),
+  };
+}
+
+test('mark --secret names the frozen dependents in which viewers can still read the value', async () => {
+  await given(
+    'create payments/base A=1 B=2 UNUSED=3',
+    'link grant payments/base /',
+    'create payments/cold --template URL=db://${payments/base:A} --template OTHER=${payments/base:B}',
+    'create hidden/cold --template URL=db://${payments/base:A}',
+  );
+  expect(await output('lea', 'mark payments/base B --secret')).not.toContain('frozen');
+  await given('link revoke payments/base /');
+  expect(await output('lea', 'mark payments/base B UNUSED --secret')).not.toContain('frozen');
+  expect(await output('lea', 'mark payments/base A --secret')).toContain('viewers can still read A in payments/cold.');
+  expect(await output('dev', 'mark payments/base A --secret')).toContain(
+    'viewers can still read A in hidden/cold, payments/cold.',
+  );
+});
+
+test('link revoke names a wider link grant that still applies, and the secrets that dependents keep', async () => {
+  await given(
+    'create payments/db HOST=db --generate PASSWORD',
+    'link grant payments/db shop/ --only HOST',
+    'link grant payments/db shop/web',
+    'link grant payments/db shop/api --only PASSWORD',
+  );
+  expect(await output('dev', 'link revoke payments/db shop/web')).toMatch(
+    /can still use payments\/db .* shop\/ \(HOST\).*replace PASSWORD\./s,
+  );
+  expect(await output('dev', 'link revoke payments/db shop/api')).not.toContain('can still use');
+  expect(await output('dev', 'link revoke payments/db shop/')).toMatch(/^The link grant .* was removed .*\n$/);
+});
+
+test('edit and apply name a plain value that looks like a secret, unless the file declares its mark', async () => {
+  const env = { PATH: process.env['PATH']!, EDITOR: `cp ${file('edited.env', `PORT=1\nDB_PASSWORD=${secret}\n`)}` };
+  const variables = [
+    { name: 'DB_PASSWORD', value: secret },
+    { name: 'MARKED_PASSWORD', value: secret, secret: true },
+    { name: 'PUBLIC_PASSWORD', value: secret, secret: false },
+  ];
+  const apply = (): Promise<string> => output('lea', 'apply -f -', manifest('Environment', { variables }));
+  const texts = [await output('lea', 'edit payments/edited --create', { env }), await apply()];
+  expect(texts).toEqual([expect.stringContaining('env-cli mark'), expect.stringContaining("Add 'secret: true' in the manifest")]);
+  for (const text of texts) {
+    expect(text).toMatch(/^DB_PASSWORD looks like a secret, but every viewer/m);
+    expect(text).not.toContain(secret);
+  }
+  expect(await apply()).toBe('The cluster already matches the files.\n');
+});
+
+test('apply --wait mirrored says that it has not waited for a mirror that it creates', async () => {
+  const mirror = manifest('Mirror', {
+    prefix: 'payments/dev',
+    target: { provider: 'file', directory: join(folder, 'web'), format: 'dotenv' },
+  });
+  expect(await output('root', 'apply -f - --wait mirrored', mirror)).toContain(
+    "To wait for them, run 'env-cli mirror wait web'.",
+  );
+  await given('mirror wait web');
+  expect(await output('root', 'apply -f - --wait mirrored', mirror)).not.toContain('Warning');
+});
+
+test('rename and move name the running programs that lose the old name, but not those that have read once', async () => {
+  await given('create payments/served A=1', 'export payments/served --reveal');
+  expect(await output('lea', 'rename payments/served A B')).not.toContain('Warning');
+  const stop = new AbortController();
+  const agent = attempt('robot', 'agent payments/served --listen 127.0.0.1:0', { interrupted: stop.signal });
+  try {
+    await until(async () => /robot.* yes/.test((await attempt('root', 'instances payments/served')).stdout));
+    for (const command of ['rename payments/served B C', 'move payments/served payments/moved'])
+      for (const flag of [' --dry-run', ''])
+        expect(await output('lea', command + flag)).toMatch(/running programs lose \S+ with this change: robot at 127.0.0.1\. /);
+  } finally {
+    stop.abort();
+  }
+  expect((await agent).stderr).toContain('every local process that reaches this port can read the secrets');
+});
+
+test('the reads for warnings record no denial for an editor, or for a maintainer who cannot read a dependent', async () => {
+  await given(
+    'access grant leo editor team/',
+    'access grant dev maintainer team/',
+    'create team/a A=1 B=2',
+    'create team/base A=1 B=2 C=3',
+    'link grant team/base other/',
+    'create other/app --parents team/base',
+    `mirror create plain --file ${join(folder, 'plain')} --variables plain`,
+  );
+  for (const command of [
+    'unset team/a B',
+    'rename team/a A C',
+    'move team/a team/b',
+    'promote team/base team/b',
+    'mark team/base A --secret',
+  ])
+    await output('leo', command);
+  for (const command of [
+    'unset team/base B',
+    'link revoke team/base other/',
+    'mark team/base C --secret',
+    'access revoke leo editor team/',
+  ])
+    await output('dev', command);
+  expect(JSON.parse(await output('root', 'access denials -o json'))).toMatchObject({ denials: [] });
+});
+
+test('access apply --prune names a mirror that stops because its owner loses a right', async () => {
+  const rules = file('rules.yaml', (await attempt('root', 'access export')).stdout);
+  await given('access grant leo admin');
+  await output('leo', `mirror create owned --file ${join(folder, 'owned')} --prefix payments/dev`);
+  expect(await output('root', `access apply ${rules} --prune`)).toContain('Mirror default/owned delivers nothing');
+});
+
+test('access revoke warns that a certificate keeps all rights while access control is not on', async () => {
+  const revoke = async (subject: string): Promise<string> => {
+    await given(`access grant ${subject} viewer`);
+    return await output('root', `access revoke ${subject}`);
+  };
+  expect(await revoke('zoe')).not.toContain('not on');
+  await given('access off');
+  expect(await revoke('zoe')).toContain('Access control is not on, so zoe can still do everything.');
+  expect(await revoke('service:default/ci')).not.toContain('not on');
+  await given('access on --force');
+});
