@@ -11,6 +11,9 @@ import { dayMs, generatedPassword } from './rotation.ts';
 
 useRotationCluster();
 
+const redact = async (...words: string[]): Promise<string> =>
+  (await run(['redact', ...words, '--yes'], { env: envOf('admin') })).stderr;
+
 test('two users alternate, and the old one is retired after the drain, when the consumer has the new password', async () => {
   const rotation = await create('cycle');
   rotation.set({ drain: undefined });
@@ -60,8 +63,6 @@ test('--retire warns of a program that has only the old password, and not of one
 test('redact of a rotated password proposes the redaction of its copies in the state', async () => {
   const rotation = await started('redacted');
   await rotation.step('--now');
-  const redact = async (...words: string[]): Promise<string> =>
-    (await run(['redact', ...words, '--yes'], { env: envOf('admin') })).stderr;
   expect(await redact(rotation.environment, 'DB_PASSWORD')).toContain(`'env-cli redact ${rotation.state} NEXT_PASSWORD'`);
   expect(await redact(rotation.state, 'NEXT_PASSWORD')).toContain('are redacted');
   expect(await redact(rotation.environment, 'DB_USER')).not.toContain('NEXT_PASSWORD');

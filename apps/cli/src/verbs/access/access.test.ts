@@ -222,7 +222,8 @@ describe('revoke', () => {
     rules = { ...rules, grants: [editor, other, admin] };
     expect((await cli('revoke alice')).stderr).toBe(
       'alice no longer has the role editor for payments/ in namespace prod.\n' +
-        'alice no longer has the role viewer for all environments in namespace prod.\n' + notEnforced('alice'),
+        'alice no longer has the role viewer for all environments in namespace prod.\n' +
+        notEnforced('alice'),
     );
     await cli('revoke alice viewer -n prod');
     expect(changes()).toMatchObject([{ edits: [{ revoke: {} }, { revoke: {} }] }, { edits: [{ revoke: { role: 'viewer' } }] }]);
@@ -263,7 +264,8 @@ describe('revoke --and-made', () => {
     expect(changes()).toEqual([]);
     expect((await cli('revoke mia --and-made --yes')).stderr).toBe(
       'mia no longer has the role maintainer for shop/ in namespace default.\n' +
-        'eve no longer has the role viewer for shop/a in namespace default.\n' + notEnforced('mia'),
+        'eve no longer has the role viewer for shop/a in namespace default.\n' +
+        notEnforced('mia'),
     );
     expect(changes()).toMatchObject([{ version: '7', edits: [{ revoke: {} }, { revoke: {} }] }]);
   });

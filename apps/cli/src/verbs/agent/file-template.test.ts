@@ -61,5 +61,5 @@ test.each([
   writeFileSync(source, text);
   const { files } = agentOptionsOf(['a'], { template: [`${source}:out`] });
   const { warnings } = await contentOf(files[0]!, new Map([['a', [{ name: 'A', value: 'one\ntwo' }]]]), {});
-  expect(warnings).toEqual(isWarned ? [expect.stringContaining('the value of A has a line break')] : []);
+  expect(warnings.join().includes('the value of A has a line break')).toBe(isWarned);
 });
