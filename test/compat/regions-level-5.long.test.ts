@@ -1,0 +1,11 @@
+import { describe } from '@jest/globals';
+
+import { regionsUpgradeTests } from './regions-upgrade.ts';
+
+describe('an upgrade of two regions under load from 0.5.0', () => {
+  regionsUpgradeTests({
+    build: 'level-5-5b21c1f',
+    newerProtection: { selfApproval: true, emergency: ['oncall'] },
+    refusesDrills: false,
+  });
+});
