@@ -173,3 +173,32 @@ test('a manifest sets the adoption of a mirror, and one without the field keeps 
     encrypt: true,
   });
 });
+
+test('an import warns if it undoes changes that the mirror has not delivered, and not if it takes drift', async () => {
+  await cli('set late PORT=80 HOST=db --create');
+  await cli(`mirror create late --file ${path('late')} --format json --drift report --prefix late`);
+  await cli('mirror wait late');
+  change('late/late.json');
+  await cli('cloud sync push --mirrors late', 1);
+  expect(await cli('cloud sync pull --mirrors late')).not.toContain('Warning');
+  await cli('cloud sync push --mirrors late --overwrite');
+  await cli('mirror pause late');
+  await cli('set late PORT=81');
+  for (const preview of ['cloud sync pull --mirrors late', 'cloud import late --mirror late'])
+    expect(await cli(preview)).toContain("an import can undo them. First run 'env-cli cloud sync push late --mirrors late'");
+  expect(await cli('cloud sync pull --mirrors late --overwrite --yes')).toContain('the import may have undone them');
+});
+
+test('the plan of a manifest has the warnings of mirror create', async () => {
+  await cli('set exposed KEY=example --secret --create');
+  writeFileSync(
+    path('exposed.json'),
+    JSON.stringify({
+      apiVersion: 'env-cli.io/v1',
+      kind: 'Mirror',
+      metadata: { name: 'exposed' },
+      spec: { target: { provider: 'consul-kv' } },
+    }),
+  );
+  expect(await cli(`apply -f ${path('exposed.json')} --dry-run`)).toContain('Consul does not encrypt them');
+});

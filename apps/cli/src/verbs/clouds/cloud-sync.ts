@@ -9,8 +9,10 @@ import { RateProgress } from '../../output/progress.ts';
 import type { Style } from '../../output/style.ts';
 import { cell, formatTable, type Column } from '../../output/table.ts';
 import { formatCount } from '../../output/text.ts';
+import { printWarnings } from '../../output/warnings.ts';
 import { hasTarget, type TargetFlags } from '../mirrors/target-options.ts';
 import { targetWithDefault } from '../mirrors/default-provider.ts';
+import { readUndelivered, undeliveredWarnings } from './undelivered-changes.ts';
 
 export interface SyncFlags extends TargetFlags, ConfirmFlags {
   readonly mirrors?: readonly string[];
@@ -52,8 +54,9 @@ export async function sync(
     progress.reached(total, 0);
   };
   const notes: string[] = [];
-  const { items } = await withClient(invocation, (client) =>
-    client.clouds.sync(strategy, {
+  const { items, undelivered } = await withClient(invocation, async (client) => ({
+    undelivered: await readUndelivered(invocation, client, strategy === 'pull' ? places : []),
+    ...(await client.clouds.sync(strategy, {
       ...(places.length === 0 ? {} : { places }),
       ...(environments.length === 0 ? {} : { environments }),
       ...(strategy === 'pull' ? { apply, overwrite, allowEmpty, skipUnfit, ...(reason === undefined ? {} : { reason }) } : {}),
@@ -62,8 +65,8 @@ export async function sync(
         const keys = objects.map(({ key }) => `\n  ${cell(key)}`).join('');
         notes.push(`Left out ${formatCount(count, 'object')} without an environment${keys === '' ? '.' : `:${keys}`}`);
       },
-    }),
-  ).finally(() => progress.end());
+    })),
+  })).finally(() => progress.end());
   const isData = await printAsData(invocation, { strategy, items });
   if (!isData && items.length > 0) {
     const rows = items.map((item) => [
@@ -77,6 +80,7 @@ export async function sync(
   if (items.some((item) => item.reason === 'STORED_ENVIRONMENT_UNFIT'))
     notes.push('To import the other objects of these environments, add --skip-unfit.');
   for (const note of notes) await printMessage(invocation.io, note);
+  for (const item of items) await printWarnings(invocation.io, undeliveredWarnings(undelivered, item));
   const failure = failureOf(strategy, items);
   if (failure !== null) throw failure;
   if (!isData) await printMessage(invocation.io, summaryOf(items, flags, strategy));

@@ -13,6 +13,7 @@ import { mirrorMovesOf } from '../environments/mirror-moves.ts';
 import { SecretMarksHint } from '../environments/secret-marks-hint.ts';
 import { warnOfLostOverrides } from '../links/lost-overrides.ts';
 import { emptyScopeWarnings } from '../schemas/scope-warnings.ts';
+import { definitionWarnings } from '../mirrors/mirror-warnings.ts';
 import { keepCommand } from '../requests/return-notes.ts';
 import { printRequests, submits } from '../requests/submission.ts';
 import { withNothingWritten } from './located-error.ts';
@@ -132,12 +133,21 @@ export async function diffManifests(invocation: Invocation, flags: ManifestFlags
   return items.length === 0 ? exitCodes.ok : exitCodes.refused;
 }
 
-async function planAndWarn({ io }: Invocation, client: Client, manifests: readonly Manifest[], flags: PlanFlags): Promise<Plan> {
+async function planAndWarn(
+  invocation: Invocation,
+  client: Client,
+  manifests: readonly Manifest[],
+  flags: PlanFlags,
+): Promise<Plan> {
+  const { io } = invocation;
   const plan = await makePlan(client, manifests, flags, io.now());
   const schemas = manifests.filter((each) => each.kind === 'Schema').map(({ schema }) => schema);
   const declared = plan.environments.flatMap(({ manifest }) => manifest?.name ?? []);
   for (const warning of [...plan.warnings, ...(await emptyScopeWarnings(client, schemas, declared))])
     await printMessage(io, warning).catch(ignoreClosedPipe);
+  for (const { manifest, current } of plan.mirrors)
+    for (const warning of await definitionWarnings(invocation, client, { definition: manifest.definition, current }))
+      await printMessage(io, warning).catch(ignoreClosedPipe);
   return plan;
 }
 

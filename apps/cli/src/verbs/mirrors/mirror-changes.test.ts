@@ -116,3 +116,81 @@ test('cloud cost shows the other mirrors if one cannot be read, and then fails',
     failed: [{ mirror: 'm' }],
   });
 });
+
+function selectVariable(secret: boolean): void {
+  member.handlers['Environments.List'] = () => ({ environments: [{ name: 'shop', variables: [{ name: 'KEY', secret }] }] });
+}
+
+function storeMirror(provider: string, value: object, fields: object = {}): void {
+  const mirror = { name: 'm', target: { provider: { case: provider, value } }, ...fields };
+  member.handlers['Mirrors.List'] = () => ({ mirrors: [mirror] });
+}
+
+test.each([
+  ['--aws-lambda', true],
+  ['--aws-ecs --dry-run', true],
+  ['--gcp-cloud-run --location l -o json', true],
+  ['--gcp-functions --location l', true],
+  ['--azure-container-instances --resource-group g --plain-values', true],
+  ['--consul', true],
+  ['--azure-container-instances --resource-group g', false],
+  ['--aws-lambda --secrets-from other', false],
+  ['--consul --variables plain', false],
+  ['--aws-ssm', false],
+])('mirror create %s warns that its target shows secrets, if it selects one: %s', async (flags, shows) => {
+  for (const secret of [true, false]) {
+    selectVariable(secret);
+    const { exitCode, stderr } = await cli(`mirror create m ${flags}`);
+    expect([exitCode, stderr.includes('writes secrets as ordinary values')]).toEqual([0, shows && secret]);
+  }
+});
+
+test('mirror create succeeds, and warns of shown secrets, if it cannot list the environments', async () => {
+  member.handlers['Environments.List'] = () => new FakeRefusal('PERMISSION_DENIED', 'ACCESS_DENIED', 'no right');
+  expect(await cli('mirror create m --aws-lambda')).toMatchObject({
+    exitCode: 0,
+    stderr: expect.stringContaining('--secrets-from'),
+  });
+});
+
+test.each([
+  ['awsLambda', '--prefix other/', 'writes secrets as ordinary values'],
+  ['awsLambda', '--existing-variables replace', 'No rollback or withdrawal restores'],
+  ['awsSsm', '--encrypt-adopted', 'stay readable as plain text'],
+  ['awsSsm', '--prefix other/', 'also deletes its adopted objects'],
+  ['awsSsm', '--downgrade-tier --dry-run', 'resource shares are lost'],
+  ['awsSsm', '--variables plain -o json', 'A store can keep earlier versions'],
+])('an update of a mirror to %s with %s says "%s", and an ordinary update has no warning', async (provider, flags, warning) => {
+  selectVariable(true);
+  storeMirror(provider, {});
+  expect((await cli(`mirror update m ${flags}`)).stderr).toContain(warning);
+  expect((await cli('mirror update m --drift report')).stderr).not.toContain('Warning');
+});
+
+test.each([
+  ['has no open delivery', 0n, [], /^Mirror m was changed/],
+  ['finishes', 1n, [{ behind: ['m'] }, {}], /Do not pause or delete.*has delivered all parameters/s],
+  ['is stuck', 1n, [{ behind: ['m'], stuck: [{ mirror: 'm' }] }], /Do not pause or delete.*has not finished/s],
+])(
+  '--no-downgrade-tier waits for deleted parameters as long as needed if the mirror %s',
+  async (_case, pendingCount, waits, text) => {
+    const remaining: object[] = [...waits];
+    storeMirror('awsSsm', { downgradeTier: true }, { pendingCount });
+    member.handlers['Mirrors.Wait'] = () => remaining.shift()!;
+    expect(await cli('mirror update m --no-downgrade-tier')).toMatchObject({ exitCode: 0, stderr: expect.stringMatching(text) });
+    expect(remaining).toEqual([]);
+  },
+);
+
+test.each([
+  ['90d', true],
+  ['0s', false],
+])('the pause of a mirror to Key Vault with the validity %s warns that secrets expire: %s', async (validity, warns) => {
+  member.handlers['Mirrors.Create'] = ({ mirror }) => {
+    member.handlers['Mirrors.Pause'] = () => ({ mirror });
+    return { mirror };
+  };
+  await cli(`mirror create m --azure-key-vault --vault shop --version-validity ${validity}`);
+  const { exitCode, stderr } = await cli('mirror pause m');
+  expect([exitCode, stderr.includes('does not renew')]).toEqual([0, warns]);
+});

@@ -1,6 +1,7 @@
 import type {
   Client,
   DriftPolicy,
+  EnvCliError,
   Mirror,
   MirrorChange,
   MirrorDefinition,
@@ -16,8 +17,11 @@ import { CliError, exitCodes, usageError } from '../../errors/cli-error.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { printMessage } from '../../output/io.ts';
+import { printWarnings, readForWarning } from '../../output/warnings.ts';
 import { targetWithDefault } from './default-provider.ts';
 import { formatForecast, readForecast } from './forecast.ts';
+import { changesSelection, definitionWarnings, interruptsDowngrade, type Redefinition } from './mirror-warnings.ts';
+import { awaitPendingWork } from './pending-work.ts';
 import { changesTarget, formatTarget, type TargetFlags, updatedTargetOf } from './target-options.ts';
 
 export interface MirrorFlags extends TargetFlags, ConfirmFlags {
@@ -41,13 +45,16 @@ export interface MirrorFlags extends TargetFlags, ConfirmFlags {
 }
 
 /** `effect` says what another choice of variables does, as a phrase after the mirror. */
-type DefinitionChange = Exclude<MirrorChange, { readonly kind: 'delete' }> & { readonly effect?: string | null };
+type DefinitionChange = Exclude<MirrorChange, { readonly kind: 'delete' }> & Redefinition & { readonly effect?: string | null };
+
+/** A deleted parameter returns after 30 s, and a new leader first waits for 15 s. */
+const parameterReturnMsMax = 60_000;
 
 /** `env-cli mirror create NAME` with `--file DIRECTORY`, `--aws-ssm` or `--aws-secrets-manager`. */
 export async function create(invocation: Invocation, name: string, flags: MirrorFlags): Promise<void> {
   const changes = changesOf(flags);
   const target = await targetWithDefault(invocation, flags);
-  const change = { kind: 'create', definition: { ...changes, name, target } } as const;
+  const change = { kind: 'create', definition: { ...changes, name, target }, current: null } as const;
   await withClient(invocation, (client) => (flags.dryRun ? preview : store)(invocation, client, () => Promise.resolve(change)));
 }
 
@@ -72,7 +79,7 @@ export async function update(invocation: Invocation, name: string, flags: Mirror
       flags['downgradeTier'] === true && downgradeEffect,
       keptVersionsOf(definition) < keptVersionsOf(found) && versionsEffect,
     ];
-    return { kind: 'update', definition, effect: effects.filter(Boolean).join(', and ') || null };
+    return { kind: 'update', definition, current: found, effect: effects.filter(Boolean).join(', and ') || null };
   };
   await withClient(invocation, async (client) => {
     if (flags.dryRun) return await preview(invocation, client, () => changeOf(client));
@@ -121,10 +128,11 @@ async function store(
   changeOf: () => Promise<DefinitionChange>,
   canAsk = false,
 ): Promise<void> {
-  const { effect, ...planned } = await changeOf();
+  const { effect, current, ...planned } = await changeOf();
   const asks = canAsk && effect != null;
   const { forecast, error } = await readForecast(invocation, client, planned, asks ? 'question' : 'change');
   const remains = effect ? remainingSecretsOf(planned.definition, forecast) : '';
+  const warnings = await warningsOf(invocation, client, { ...planned, current }, error);
   if (asks) {
     // The update would be refused too.
     if (error?.code === 'INVALID_ARGUMENT' || error?.code === 'PERMISSION_DENIED') throw error;
@@ -133,13 +141,18 @@ async function store(
       invocation.io,
       `After this change, the mirror ${subject} ${effect}.\n${formatForecast(forecast)}${remains}`,
     );
+    await printWarnings(invocation.io, warnings);
     await confirm(invocation.io, 'Continue?');
   }
   // An update replaces the whole definition, which another client can have changed during the forecast.
   const change = await changeOf();
-  await warnOfDowngrade(invocation, change);
   const response = await client.mirrors[change.kind](change.definition);
-  if (await printAsData(invocation, { ...response, forecast })) return;
+  if (!asks) await printWarnings(invocation.io, warnings);
+  if (interruptsDowngrade(change)) await awaitParameters(invocation, client, change.definition.name);
+  if (await printAsData(invocation, { ...response, forecast })) {
+    if (effect && !asks) await printMessage(invocation.io, `From now on, the mirror ${effect}.${remains}`);
+    return;
+  }
   const { mirror } = response;
   const { name } = change.definition;
   const isNew = change.kind === 'create';
@@ -155,13 +168,14 @@ async function store(
 }
 
 async function preview(invocation: Invocation, client: Client, changeOf: () => Promise<DefinitionChange>): Promise<void> {
-  const { effect, ...change } = await changeOf();
+  const { effect, current: listed, ...change } = await changeOf();
   const { forecast, error } = await readForecast(invocation, client, change, 'dry-run');
   if (error !== null && error.code !== 'UNIMPLEMENTED') throw error;
   const { mirror, current } = await client.mirrors.preview(change.definition);
   // Members without forecasts have not checked this.
   if (change.kind === 'create' && current !== null)
     throw new CliError(exitCodes.conflict, `mirror ${mirror.name} already exists.`);
+  await printWarnings(invocation.io, await warningsOf(invocation, client, { ...change, current: listed }, error));
   if (await printAsData(invocation, { dryRun: true, mirror, forecast })) return;
   const remains = effect ? remainingSecretsOf(change.definition, forecast) : '';
   const subject = `This would ${change.kind} the mirror ${mirror.name}, which writes to ${formatTarget(mirror)}.`;
@@ -171,13 +185,32 @@ async function preview(invocation: Invocation, client: Client, changeOf: () => P
   );
 }
 
-async function warnOfDowngrade({ io }: Invocation, { definition: { name, target } }: DefinitionChange): Promise<void> {
-  if (target.provider !== 'aws-ssm' || target.downgradeTier !== true) return;
+/** `forecastError` shows whether the leader runs an earlier version. */
+async function warningsOf(
+  invocation: Invocation,
+  client: Client,
+  change: Redefinition,
+  forecastError: EnvCliError | null,
+): Promise<readonly string[]> {
+  const warnings = await definitionWarnings(invocation, client, change);
+  if (forecastError?.code === 'UNIMPLEMENTED' && changesSelection(change) && change.definition.withdrawal !== 'leave')
+    warnings.push(
+      'Warning: if an environment is no longer selected, a leader before 0.6.0 also deletes its adopted objects. Upgrade all members before you narrow a mirror.',
+    );
+  return warnings;
+}
+
+/** A script that pauses the mirror in its next line would otherwise leave only the copies of the deleted parameters. */
+async function awaitParameters(invocation: Invocation, client: Client, name: string): Promise<void> {
+  const { io, settings } = invocation;
+  const totalMsMax = settings.origins.timeout.from === 'default' ? parameterReturnMsMax : settings.timeoutMs;
+  await printMessage(io, `Waiting up to ${totalMsMax / 1000} s for these parameters.`);
+  const look = await readForWarning(invocation, () => awaitPendingWork(io, client, name, { totalMsMax }));
   await printMessage(
     io,
-    `Warning: the mirror deletes each advanced parameter that fits the standard tier, and creates it again.
-Programs cannot read it for 30 s or more. Its old versions, labels and resource shares are lost.
-Later writes start no such change. To stop it, or before you repeat it, run 'env-cli mirror update ${shellWord(name)} --no-downgrade-tier'.`,
+    look !== null && look.behind.length + look.stuck.length === 0
+      ? 'The mirror has delivered all parameters.'
+      : `The mirror has not finished. To see the reason, run 'env-cli mirror status ${shellWord(name)}'.`,
   );
 }
 

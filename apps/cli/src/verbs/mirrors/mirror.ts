@@ -8,6 +8,8 @@ import { printData, printMessage } from '../../output/io.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { cell, formatTable, type Column } from '../../output/table.ts';
 import { formatCount } from '../../output/text.ts';
+import { printWarnings } from '../../output/warnings.ts';
+import { pauseWarnings } from './mirror-warnings.ts';
 import { formatTarget } from './target-options.ts';
 import { formatStuckMirrors } from './stuck-mirrors.ts';
 import type { Style } from '../../output/style.ts';
@@ -71,6 +73,7 @@ export async function pause(invocation: Invocation, name: string): Promise<void>
     response,
     `Mirror ${name} is paused. New changes are delivered after 'env-cli mirror resume ${shellWord(name)}'.`,
   );
+  await printWarnings(invocation.io, pauseWarnings(response.mirror));
 }
 
 /** `env-cli mirror resume NAME`. */
