@@ -39,6 +39,10 @@ test('a forced move shows the copies and the silence, and records its reason at 
   );
 });
 
+test('a forced move warns that the old home can still accept writes', () => {
+  expect(forcedMove).toMatch(/Cut it off from its clients.*apply your schemas again/s);
+});
+
 test('the region that had the lost writes lists them, and the others name it', async () => {
   expect(await cli.run('eu', 'conflicts list')).toMatch(/pay\/deleted@9 deletion eu .*\npay\/new@8 write eu/);
   expect(await cli.run('ap', 'conflicts list')).toContain('There are conflicts in eu.');

@@ -1,7 +1,7 @@
 import type { FederationStatus } from '@env-cli/client';
 import { until } from '@env-cli/support/testing';
 
-import { run, type RunResult } from '../../../apps/cli/src/testing/run-program.ts';
+import { run, type RunOptions, type RunResult } from '../../../apps/cli/src/testing/run-program.ts';
 import { type Figures, Services } from '../../../apps/server/src/base/services.ts';
 import type { TestRegions } from '../../../apps/server/src/testing/test-regions.ts';
 
@@ -14,9 +14,9 @@ export class OperatedRegions {
   }
 
   /** Single quotes in `command` work as in a shell. */
-  attempt(region: string, command: string): Promise<RunResult> {
+  attempt(region: string, command: string, options: RunOptions = {}): Promise<RunResult> {
     const words = command.match(/'[^']*'|\S+/g)!.map((word) => word.replaceAll("'", ''));
-    return run(['-e', this.regions.get(region).server.address, ...words], { now: () => new Date() });
+    return run(['-e', this.regions.get(region).server.address, ...words], { now: () => new Date(), ...options });
   }
 
   /** Runs a command that must succeed. Returns its data and its messages, with single spaces between columns. */

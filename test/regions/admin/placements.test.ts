@@ -101,10 +101,35 @@ test('a wanted delay is no lag, and catch-up ends it once', async () => {
   expect(await cli.run('ap', 'placement move payments/ --to ap')).toContain('The home of payments/ is ap');
 });
 
+test('a compaction warns while a copy is delayed or its region is silent', async () => {
+  const preview = (age: string): Promise<string> => cli.run('eu', `cluster compact --older-than ${age} --dry-run`);
+  await cli.run('eu', 'placement set delayed/ --follow-after us=10m');
+  expect(await preview('1h')).not.toContain('Warning');
+  expect(await preview('1m')).toContain('the delayed copies of delayed/ get compacted changes at once');
+  regions.cut('us');
+  expect(await preview('1h')).toContain('Warning: there is no response from us.');
+  regions.heal();
+  await cli.run('eu', 'placement wait delayed/');
+  await cli.run('eu', 'placement remove delayed/');
+});
+
+test('a recall asks on a terminal before it deletes the history of other regions, and a new placement does not', async () => {
+  const no = { stdinIsTerminal: true, stderrIsTerminal: true, stdin: 'n\n' };
+  expect(await cli.attempt('eu', 'placement set asked/ --stay eu,us', no)).toMatchObject({ exitCode: 0 });
+  expect(await cli.attempt('eu', 'placement set asked/ --stay eu', no)).toMatchObject({
+    exitCode: 1,
+    stderr: expect.stringContaining('This deletes the whole history in us, also'),
+  });
+  expect(await cli.run('eu', 'placement list')).toContain('asked/ eu us');
+  for (const flags of ['--stay eu --yes', '--stay eu'])
+    expect(await cli.attempt('eu', `placement set asked/ ${flags}`, no)).toMatchObject({ exitCode: 0 });
+  await cli.run('eu', 'placement remove asked/');
+});
+
 test('a recall is pending until each excluded region has proved it', async () => {
   await cli.run('eu', 'placement set customers/');
   regions.cut('ap');
-  await cli.run('eu', 'placement set customers/ --stay eu --no-wait');
+  expect(await cli.run('eu', 'placement set customers/ --stay eu --no-wait')).toContain('deletes the whole history in ap, us');
   const waitAgain = await cli.commandOfAlarm('eu', 'recall-pending', 'ap has not proved');
   regions.heal();
   expect(await cli.run('eu', waitAgain)).toMatch(
@@ -143,7 +168,7 @@ test('a stopped copy and a removed region raise alarms', async () => {
   const metrics = await cli.metrics('ch');
   expect(metrics['region_alarms{kind="copy-stopped"}']).toBeGreaterThan(0);
   expect(metrics['alarm_subjects{kind="copy-stopped",subject="region ch"}']).toBe(1);
-  await cli.run('eu', 'region remove ch');
+  expect(await cli.run('eu', 'region remove ch')).toContain('If it has mirrors, check their targets');
   expect(await cli.commandOfAlarm('ch', 'removed')).toBe('region add ch HOST:PORT');
 });
 

@@ -50,3 +50,9 @@ test('after an interrupted rejoin, writes and the alarm propose the rejoin, whic
   await operated.run('eu', 'region rejoin');
   expect(await regions.value('eu', 'p/a')).toBe('2');
 }, 60_000);
+
+test('a rejoin with --alone names the regions whose newer writes become conflicts', async () => {
+  await regions.all.restore('eu', regions.all.get('eu').member.tables.clone());
+  regions.all.cut('us');
+  expect(await operated.run('eu', 'region rejoin --alone')).toContain('Warning: us did not respond, and can have newer writes');
+}, 60_000);

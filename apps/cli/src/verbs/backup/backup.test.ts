@@ -59,6 +59,18 @@ describe('backup', () => {
     });
   });
 
+  test.each([
+    ['has no master key', true, new FakeRefusal('FAILED_PRECONDITION', 'NOTHING_SEALED', 'no key')],
+    ['does not show its keys', false, new FakeRefusal('PERMISSION_DENIED', 'ACCESS_DENIED', 'no right')],
+    ['has a master key', false, {}],
+  ])('the backup of a member that %s warns that its values are readable: %s', async (_case, warns, keys) => {
+    respondWith(whole);
+    fakeMember.handlers['Cluster.Keys'] = () => keys;
+    const { exitCode, stderr } = await backup(file);
+    delete fakeMember.handlers['Cluster.Keys'];
+    expect([exitCode, stderr.includes('can read all its values')]).toEqual([0, warns]);
+  });
+
   test('backup replaces an existing file only with --force', async () => {
     writeFileSync(file, 'mine');
     respondWith(whole);

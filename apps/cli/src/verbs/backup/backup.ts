@@ -1,4 +1,4 @@
-import type { Backup } from '@env-cli/client';
+import { type Backup, type Client, EnvCliError } from '@env-cli/client';
 import { shellWord } from '@env-cli/support';
 
 import { usageError } from '../../errors/cli-error.ts';
@@ -11,6 +11,7 @@ import { storeNow } from './store-now.ts';
 import { byteProgress } from './byte-progress.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { formatSize } from '../../output/text.ts';
+import { readForWarning } from '../../output/warnings.ts';
 
 export interface BackupFlags {
   readonly force?: boolean;
@@ -55,6 +56,7 @@ async function writeFile(invocation: Invocation, file: string, { force = false, 
       };
       if (toStandardOutput) await copy((bytes) => printBytes(invocation.io, bytes));
       else await createFile(file, { replace: force }, copy);
+      await warnOfMissingKey(invocation, client);
       return source!;
     }),
   );
@@ -65,6 +67,20 @@ async function writeFile(invocation: Invocation, file: string, { force = false, 
     invocation.io,
     `${file} contains the cluster at revision ${revision} (${formatSize(sizeBytes)}). To check it, run 'env-cli backup verify ${shellWord(file)}'.`,
   );
+}
+
+async function warnOfMissingKey(invocation: Invocation, { cluster }: Client): Promise<void> {
+  const lacksKey = await readForWarning(invocation, (options) =>
+    cluster.keys(options).then(
+      () => false,
+      (error: unknown) => error instanceof EnvCliError && error.reason === 'NOTHING_SEALED',
+    ),
+  );
+  if (lacksKey)
+    await printMessage(
+      invocation.io,
+      'Warning: this member runs without a master key. Unless the other members have one, anyone with the backup can read all its values. Keep it private.',
+    );
 }
 
 async function copyAll(invocation: Invocation, from: Backup, append: (bytes: Uint8Array) => Promise<void>): Promise<void> {

@@ -76,3 +76,12 @@ test('cluster rotate-data-key says what earlier keys still decrypt, and that sea
   const { stderr } = await run(['cluster', 'rotate-data-key', '-e', member.address]);
   expect(stderr).toMatch(/^Data key 2 .*still decrypt older backups, the history.*If you seal values/s);
 });
+
+test.each([
+  [99n, false],
+  [100n, true],
+])('with a state of %s bytes, a new quota of 100 bytes warns that writes are refused: %s', async (stateBytes, warns) => {
+  member.handlers['Cluster.SetQuota'] = () => ({ stateBytes, quotaBytes: 100n });
+  const { exitCode, stderr } = await run(['cluster', 'quota', '100', '-e', member.address]);
+  expect([exitCode, stderr.includes('refuses writes')]).toEqual([0, warns]);
+});

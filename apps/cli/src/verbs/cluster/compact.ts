@@ -3,11 +3,15 @@ import { refusedError } from '../../errors/cli-error.ts';
 import { withClient, type Invocation } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { printMessage } from '../../output/io.ts';
+import { printWarnings } from '../../output/warnings.ts';
+import { compactionWarnings } from '../regions/history-losses.ts';
 
 type Limit = { readonly revision: number } | { readonly ageMs: number };
 
 /** `env-cli cluster compact REVISION` and `env-cli cluster compact --older-than AGE`. */
 export async function compact(invocation: Invocation, limit: Limit, flags: ConfirmFlags): Promise<void> {
+  const keptMs = 'ageMs' in limit ? limit.ageMs : null;
+  await printWarnings(invocation.io, await withClient(invocation, (client) => compactionWarnings(invocation, client, keptMs)));
   if (flags.dryRun === true) return await preview(invocation, limit);
   await confirmDeletion(invocation, flags, `${lossOf(invocation, limit)}. You cannot undo it`);
   const response = await withClient(invocation, ({ cluster }) =>

@@ -30,6 +30,7 @@ export async function level(invocation: Invocation, change: LevelChange): Promis
   ]);
   if (change === null) await printData(invocation.io, formatTable(columns, rows, invocation));
   for (const line of levelLines(response)) await printMessage(invocation.io, line);
+  if (change === 'raise') await printMessage(invocation.io, 'No member can return to a version that lacks this level.');
 }
 
 function levelLines({ level: now, levelMax, readyLevel, held, raisesInMs, missing }: LevelAnswer): string[] {

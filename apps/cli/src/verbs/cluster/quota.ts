@@ -13,6 +13,11 @@ export async function quota(invocation: Invocation, quotaBytes: number | null): 
     return { header, quotaBytes: now, stateBytes };
   });
   if (!(await printAsData(invocation, response))) await printMessage(invocation.io, formatQuota(response));
+  if (quotaBytes !== null && response.stateBytes >= response.quotaBytes)
+    await printMessage(
+      invocation.io,
+      "Warning: this quota is already full, so the cluster refuses writes of values. Raise it, or run 'env-cli cluster compact'.",
+    );
 }
 
 export function formatQuota({ stateBytes, quotaBytes }: Pick<ClusterStatus, 'stateBytes' | 'quotaBytes'>): string {

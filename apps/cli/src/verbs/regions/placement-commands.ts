@@ -97,7 +97,7 @@ function defineSet(set: Command, state: ProgramState): void {
     .option('--force', 'create it although a region does not respond, or has environments with the prefix')
     .option('--no-wait', 'return when the settings are stored');
   addExamples(
-    set,
+    addYesOption(set),
     [
       'env-cli placement set payments/ --home eu --copies all',
       'env-cli placement set payments/ --failover automatic',

@@ -8,6 +8,7 @@ import {
 } from '@env-cli/client';
 import { formatDuration } from '@env-cli/support';
 
+import { confirmDeletion, type ConfirmFlags } from '../../arguments/confirm.ts';
 import { requireFilled } from '../../arguments/filled-argument.ts';
 import { CliError, exitCodes, usageError } from '../../errors/cli-error.ts';
 import { withClient, type Invocation } from '../../invocation.ts';
@@ -18,10 +19,11 @@ import { formatTime, oneLine } from '../../output/text.ts';
 import { formatStoppedMirrors } from '../mirrors/stuck-mirrors.ts';
 import { failoverWarnings, withFailoverStatus } from './failover.ts';
 import { changeOptions, placementWords, printChange } from './federation-change.ts';
+import { recalledRegions } from './history-losses.ts';
 import { waitForPlacement } from './placement-wait.ts';
 import { copiesMessage, formatSilence } from './status-tables.ts';
 
-export interface SetFlags {
+export interface SetFlags extends ConfirmFlags {
   readonly home?: string;
   readonly copies?: readonly string[];
   readonly slots?: number;
@@ -58,6 +60,11 @@ const columns: readonly Column[] = [
   { title: 'FOLLOW AFTER', optional: true, wraps: true },
 ];
 const attempt = { checkCommand: 'env-cli region status', fields: { force_reason: '--reason' } } as const;
+
+const forcedMoveWarning = [
+  'Warning: if the old home still runs, it serves old values and accepts writes until it learns of the move. Cut it off from its clients, and keep its disks.',
+  'Its last changes of schemas can be lost without a conflict, so apply your schemas again. Of its mirrors, only those with --follow-home continue.',
+].join('\n');
 
 /** `env-cli placement list`. */
 export async function list(invocation: Invocation): Promise<void> {
@@ -97,8 +104,17 @@ export async function list(invocation: Invocation): Promise<void> {
 export async function set(invocation: Invocation, prefix: string, flags: SetFlags): Promise<void> {
   const options = { ...changeOptions(invocation), ...settingsOf(flags) };
   invocation.attempt = attempt;
-  await withClient(invocation, async ({ regions }) => {
+  await withClient(invocation, async (client) => {
+    const { regions } = client;
+    const recalledNames = flags.stay ? await recalledRegions(invocation, client, prefix, flags.stay) : [];
+    const loss = oneLine(
+      `the whole history in ${recalledNames.join(', ')}, also that of environments outside of ${prefix}, with the writes that 'env-cli audit search' finds in it`,
+    );
+    if (recalledNames.length > 0)
+      await confirmDeletion(invocation, flags, `${loss}. To keep a record, first run 'env-cli audit export' there`);
     const response = await regions.setPlacement(prefix, options);
+    if (recalledNames.length > 0)
+      await printMessage(invocation.io, `Warning: the recall deletes ${loss}. Earlier backups still have it.`);
     const { placement } = response;
     if (flags.wait)
       return printSettled(
@@ -238,6 +254,7 @@ export async function move(invocation: Invocation, prefix: string, flags: MoveFl
         ? 'If the old home returns, its writes are merged.'
         : `If the old home returns, 'env-cli conflicts list ${placementWords(response.placement)}' there shows the writes that did not leave it.`;
     await printChange(invocation, response, `${described(response.placement)}\n${next}`);
+    if (response.placement.merge === null) await printMessage(invocation.io, forcedMoveWarning);
     for (const gap of response.gaps ?? []) await printMessage(invocation.io, `The copy was incomplete: ${oneLine(gap)}.`);
     for (const warning of failoverWarnings(await withFailoverStatus(regions, [response.placement])))
       await printMessage(invocation.io, warning);

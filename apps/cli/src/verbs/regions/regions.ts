@@ -51,7 +51,7 @@ export async function remove(invocation: Invocation, name: string): Promise<void
   await printChange(
     invocation,
     response,
-    `${name} was removed. It deletes its copies when it learns of this. Its history and its backups keep them.`,
+    `${name} was removed. It deletes its copies when it learns of this. Its history and its backups keep them.\nIf it has mirrors, check their targets: --wait mirrored no longer notices old values there.`,
   );
 }
 
@@ -69,5 +69,11 @@ export async function rejoin(invocation: Invocation, alone: boolean): Promise<vo
       response,
       `${oneLine(before.region)} has rejoined, with the newest state that it could reach. Check '${checkCommand}'.`,
     );
+    const silent = oneLine(before.regions.flatMap(({ name, reached }) => (reached ? [] : name)).join(', '));
+    if (alone && silent !== '')
+      await printMessage(
+        invocation.io,
+        `Warning: ${silent} did not respond, and can have newer writes. They become conflicts there, so run 'env-cli conflicts list' there later.`,
+      );
   });
 }
