@@ -2,6 +2,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
+import { until } from '@env-cli/support/testing';
 import { afterEach, expect, test } from '@jest/globals';
 
 import { describeWhere, linuxMissing } from '../support/capability.ts';
@@ -30,6 +31,7 @@ describeWhere('the process of a member', linuxMissing, () => {
     await cluster!.end(1, 'SIGTERM');
     expect(cluster!.member(1).log).toContain('the member has stopped');
     expect(cluster!.member(1).log).not.toContain('Warning');
+    expect(cluster!.member(1).log).not.toContain('could not apply its memory settings');
   });
 
   test.each([
@@ -38,6 +40,7 @@ describeWhere('the process of a member', linuxMissing, () => {
     ['an open file', 'file=$(mktemp); exec 9<"$file"; rm "$file"; ENV_CLI_CONFIG=/dev/fd/9 exec "$@"'],
   ])('a member starts with a configuration from %s, which a new program could not read again', async (_source, script) => {
     expect((await start(startedBy(script))).includes('--max-semi-space-size=32')).toBe(false);
+    await until(() => cluster!.member(1).log.includes('could not apply its memory settings'));
   });
 
   test('the variables of --env-file do not appear in the list of processes', async () => {

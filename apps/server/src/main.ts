@@ -7,7 +7,7 @@ import { exitCodes, type ExitReason, StartRefused } from './base/options/exit-co
 import { helpText, printedConfig } from './base/options/manual.ts';
 import { derivedOrigin, type Options, readOptions } from './base/options/read.ts';
 import { repeatedListWarnings } from './base/options/repeated-lists.ts';
-import { restartWithMemberSettings, setEngineFlags } from './base/process-settings.ts';
+import { logMissingSettings, restartWithMemberSettings, setEngineFlags } from './base/process-settings.ts';
 import { softwareVersion } from './base/version.ts';
 import { framesOf } from './calls/errors/faults.ts';
 import { checkOptions } from './lifecycle/check-options.ts';
@@ -89,6 +89,7 @@ async function run({ values, origins }: Options): Promise<void> {
   const { MemberServer } = await import('./lifecycle/member-server.ts');
   // Not earlier, because V8 does not use the compiled code of Node.js after a change of its flags.
   setEngineFlags();
+  logMissingSettings(log, process);
   const server = new MemberServer(values, log);
   const stopSignal = waitForStopSignal(log);
   process.on('SIGHUP', () => server.reloadCertificates());

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 
-import { withMemberSettings } from './process-settings.ts';
+import { logMissingSettings, withMemberSettings } from './process-settings.ts';
 
 test.each([
   [[], undefined, ['--max-semi-space-size=32']],
@@ -14,4 +14,18 @@ test.each([
 test('a member keeps a variable for glibc that the operator has set, and gets the others', () => {
   const { env } = withMemberSettings({ execArgv: [], env: { MALLOC_ARENA_MAX: '8' } });
   expect(env).toMatchObject({ MALLOC_ARENA_MAX: '8', MALLOC_TRIM_THRESHOLD_: expect.any(String) });
+});
+
+const bare = { execArgv: [], env: {} };
+
+test.each([
+  ['all settings', withMemberSettings(bare), 'linux', '13.6.1', /^$/],
+  ['no settings', bare, 'linux', '13.6.1', /--max-semi-space-size=32.* MALLOC_ARENA_MAX=2 /],
+  ['no settings on Windows', bare, 'win32', '13.6.1', /^(?!.*MALLOC).*--max-semi-space-size=32/],
+  ['another version of V8', withMemberSettings(bare), 'linux', '12.4.1', /^this member keeps the default flags of V8 12.4.1/],
+])('a member with %s logs what it lacks', (_case, start, platform, v8, expected) => {
+  const lines: unknown[] = [];
+  const write = (line: unknown): void => void lines.push(line);
+  logMissingSettings({ info: write, warn: write }, { ...start, platform, versions: { v8 } });
+  expect(lines.join('\n')).toMatch(expected);
 });

@@ -2,6 +2,8 @@
 import { inspect } from 'node:util';
 import { setFlagsFromString } from 'node:v8';
 
+import type { Log } from './observability/log.ts';
+
 /** Limits the memory for new objects in the API thread. With half of it, large writes and deliveries of mirrors reach the old generation. */
 const semiSpace = { option: '--max-semi-space-size', mib: 32 } as const;
 
@@ -63,4 +65,25 @@ export function setEngineFlags(): void {
   // The consensus and apply threads have a smaller limit in their `resourceLimits`, which this option of the process would replace.
   if (process.execArgv.includes(`${semiSpace.option}=${semiSpace.mib}`)) setFlagsFromString(`${semiSpace.option}=0`);
   if (process.versions.v8.startsWith(testedVersion)) for (const flag of engineFlags) setFlagsFromString(flag);
+}
+
+/** Logs the settings that a running member lacks. Only the operator can add them, at the next start. */
+export function logMissingSettings(
+  log: Pick<Log, 'info' | 'warn'>,
+  running: Start & { readonly platform: string; readonly versions: { readonly v8: string } },
+): void {
+  const { execArgv, env, platform, versions } = running;
+  const variables = platform === 'linux' ? Object.entries(mallocVariables).filter(([name]) => !(name in env)) : [];
+  const missing = [
+    ...(withMemberSettings(running).execArgv === execArgv ? [] : [`'node ${semiSpace.option}=${semiSpace.mib}'`]),
+    ...(variables.length === 0 ? [] : [`the variables ${variables.map((pair) => pair.join('=')).join(' ')}`]),
+  ];
+  if (missing.length > 0)
+    log.warn(
+      `this member could not apply its memory settings, and can need more memory under load. Start it with ${missing.join(' and ')}`,
+    );
+  if (!versions.v8.startsWith(testedVersion))
+    log.info(
+      `this member keeps the default flags of V8 ${versions.v8}, so its speed and memory can differ from the manual. Its own flags need Node.js 24`,
+    );
 }

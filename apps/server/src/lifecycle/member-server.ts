@@ -33,6 +33,7 @@ import { ensureHomeDirectory } from './home-directory.ts';
 import { apiListenerService, httpService } from './listeners.ts';
 import { memberService } from './member-service.ts';
 import { ServerModule } from './server.module.ts';
+import { startWarnings } from './start-warnings.ts';
 import { checkMapSize, checkRunsAlone, recommendClusterId } from './state-checks.ts';
 
 /** One member of a cluster: all its services, from the certificate to the API. */
@@ -105,6 +106,7 @@ export class MemberServer {
     const member = await services.start(memberService(options, log, services.stopping, times));
     this.#watchForFailure(member);
     if (member.isDrill) log.warn(drillProblem);
+    for (const warning of startWarnings(options, process.env, member.isDrill)) log.warn(warning);
     recommendClusterId(member, options, log);
     await refuseMemberWithAlarm(member, readRepaired(dataDir));
     await checkRunsAlone(member, options);

@@ -17,7 +17,8 @@ export async function runRecover(dataDir: string, to: string, options: OptionVal
       `${to} contains the data of member ${memberId} in cluster ${backup.clusterId}: ${backup.environments} environment${backup.environments === 1 ? '' : 's'}, revision ${backup.revision}, ` +
         `the log up to index ${last.index} of term ${last.term} (${replayed} entries after its checkpoint). ` +
         'If you have other data directories, recover them too. Use the backup with the highest term, and among these the one with the highest index. ' +
-        `Then restore a new cluster from it: run 'env-cli-server restore --from ${shellWord(to)}' on each machine, with new data directories.\n`,
+        `Then restore a new cluster from it: run 'env-cli-server restore --from ${shellWord(to)}' on each machine, with new data directories.\n` +
+        'Writes that only the lost members had are lost. Make sure that these members cannot start again.\n',
     );
   } catch (error) {
     if (error instanceof StoreFailed)

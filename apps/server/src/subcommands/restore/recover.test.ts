@@ -82,6 +82,7 @@ describe('recovery after the loss of a majority', () => {
       const program = recover(dirOf(at), backup(name));
       expect({ code: await program.exited, said: program.output }).toMatchObject({ code: 0 });
       expect(program.output).toContain(`member ${at + 1} in cluster`);
+      expect(program.output).toContain('Writes that only the lost members had are lost');
       made.push(last.exec(program.output)?.[0]);
       expect(await checkBackup(backup(name))).toMatchObject({ epoch: 1, revision: 2, environments: 2, memberId: at + 1 });
     }

@@ -247,7 +247,9 @@ async function run(given: readonly string[]): Promise<{ readonly code: number | 
 test('the restore command reports its result and exit code', async () => {
   expect(await run(args(backup))).toMatchObject({
     code: 0,
-    said: expect.stringMatching(/member 1 is restored in .* revision 20, 7 environments\. .* Start it now\./),
+    said: expect.stringMatching(
+      /member 1 is restored in .* revision 20, 7 environments\. .* Start it now\.[^]*stop all members of the old cluster/,
+    ),
   });
   expect(await run(args(backup))).toMatchObject({
     code: 4,

@@ -91,7 +91,7 @@ async function restoreFile(
       `member ${memberId} is restored in ${dataDir}: cluster ${backup.clusterId} at revision ${backup.revision}, ` +
         `${backup.environments} environment${backup.environments === 1 ? '' : 's'}. It continues at revision ${revision} with a new epoch. ${rest}\n`,
     );
-    output.write(aboutKeys + (isDrill ? aboutDrill : aboutTargets(mirrors)));
+    output.write(aboutKeys + (isDrill ? aboutDrill : aboutOldCluster + aboutTargets(mirrors)));
     const rejoin = isDrill ? "'env-cli region rejoin --alone' in this drill of" : "'env-cli region rejoin' in";
     if (region !== null) output.write(`Then run ${rejoin} the region ${region}. Until then, it is the home of no placement.\n`);
     if (!isDrill) output.write(`${aboutRequests(droppedRequests)}${notesAfterRestore(rotations).join('\n')}\n`);
@@ -104,6 +104,7 @@ async function restoreFile(
   }
 }
 
+const aboutOldCluster = 'Before the start, stop all members of the old cluster. Otherwise clients can continue to write to it.\n';
 const aboutDrill =
   'This is a drill: the cluster never calls a mirror target, a region, a backup directory or an audit receiver.\n';
 

@@ -20,7 +20,7 @@ import {
 } from './settings.ts';
 import { serveControl } from './trial-control.ts';
 import { NoTrial, type PlannedCluster, type TrialPlan } from './trial-plan.ts';
-import { dataDirFlag, endpointLine } from './welcome.ts';
+import { dataDirFlag, endpointLine, openAccess } from './welcome.ts';
 
 const certificateDays = 3_650;
 const joinMsMax = 120_000;
@@ -139,6 +139,7 @@ function welcome(settings: TrialSettings, pids: Parameters<TrialPlan['complete']
 env-cli: a federation of ${regions.length} regions is ready. They are ${delayMs} ms apart in each direction.
 ${rows.join('\n')}
   Each region has its data, keys and mirror in ${regionsDirectory(dataDir)}
+  Without TLS, ${openAccess}
 
 Open the console of a region:
 ${regions.map((name) => `  ${name.padEnd(width)}  ${consoleUrl(settingsOfRegion(settings, name))}`).join('\n')}

@@ -15,11 +15,14 @@ import {
   type TrialSettings,
 } from './settings.ts';
 
+export const openAccess = 'every user of this machine can read and change everything, so store no real secrets';
+
 export function addressLines(settings: TrialSettings, pids: readonly (number | undefined)[]): string {
   return `  API      ${apiAddresses(settings).join(', ')}
   HTTP     ${httpAddresses(settings).join(', ')}
   metrics  ${metricsAddresses(settings).join(', ')}
-  process  ${pids.join(', ')}`;
+  process  ${pids.join(', ')}
+  access   ${openAccess}`;
 }
 
 export function consoleLines(settings: TrialSettings): string {
