@@ -89,6 +89,23 @@ describeKubernetes('a release of the chart', {}, () => {
     testMsMax,
   );
 
+  test.each(['helm3', 'helm4'] as const)(
+    'the notes of %s warn of a new store.name, of the restart of an only voter, and of a restore',
+    async (helm) => {
+      const warnings = ['set store.name=main', 'the only voter', 'repeat later revocations', 'backup of any cluster'];
+      const warningsOf = async (store: object): Promise<string[]> => {
+        const notes = await installRelease(cluster, { store }, helm);
+        return warnings.filter((warning) => notes.includes(warning));
+      };
+      expect(await warningsOf({ replicationFactor: 1 })).toEqual([]);
+      expect(await warningsOf({ replicationFactor: 3 })).toEqual([]);
+      expect(await warningsOf({ name: 'other', replicationFactor: 1, restoreFrom: { file: 'latest' } })).toEqual(warnings);
+      await cluster.run(helm, ['uninstall', 'env-cli', '--namespace=env-cli']);
+      await cluster.run('kubectl', ['delete', 'crd', ...definitions]);
+    },
+    testMsMax,
+  );
+
   test(
     'with controller.namespaces, the operator loses its rights in all other namespaces',
     async () => {

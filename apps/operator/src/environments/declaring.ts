@@ -20,6 +20,7 @@ import {
 import { KubeError } from '../kube/kube-error.ts';
 import type { Kube } from '../kube/kube.ts';
 import { keyOf } from '../kube/resource.ts';
+import type { Log } from '../running/log.ts';
 import type { Actor } from './actor.ts';
 import { operationsOf } from './declaration-write.ts';
 import { declaredValuesOf } from './declared-values.ts';
@@ -27,11 +28,12 @@ import { type EnvironmentObject, environments } from './environment-object.ts';
 import type { Installation } from './installation.ts';
 import { declarationFindingOf } from './obstacle.ts';
 import { withOwnVersion } from './own-version.ts';
-import { refuseLosses } from './secret-losses.ts';
+import { refuseLosses, unmarkedSecrets } from './secret-losses.ts';
 
 interface Declaring {
   readonly kube: Kube;
   readonly installation: Installation;
+  readonly log: Log;
   readonly actor: Actor;
   readonly object: EnvironmentObject;
   readonly target: Target;
@@ -149,7 +151,11 @@ async function withEqualSecrets(
 }
 
 /** Returns the revision of the write. */
-async function write({ kube, actor, object }: Declaring, plan: DeclarationWrite, before: Environment | null): Promise<number> {
+async function write(
+  { kube, log, actor, object }: Declaring,
+  plan: DeclarationWrite,
+  before: Environment | null,
+): Promise<number> {
   const { metadata } = object;
   refuseLosses(plan.set, before);
   // A second leader can have written a newer generation before this process read the environment.
@@ -160,5 +166,17 @@ async function write({ kube, actor, object }: Declaring, plan: DeclarationWrite,
   const conditions = [{ kind: 'at-revision', environment, revision: before?.modifyRevision ?? 0 }] as const;
   // As with `env-cli link revoke`, a dependent cannot prevent the loss of its grant.
   const options = { reason: `kubernetes ${keyOf(metadata)}`, ...(plan.links.narrows && { freezeDependents: true }) };
-  return (await client.environments.write({ operations, conditions }, options)).revision;
+  const { revision, dependents } = await client.environments.write({ operations, conditions }, options);
+  const variables = unmarkedSecrets(plan.set, before);
+  if (variables.length > 0)
+    log.warn(
+      { object: keyOf(metadata), environment, variables },
+      'secrets became plain variables, which all readers of the environment see. To keep them secret, declare them with valueFrom or as sealed values',
+    );
+  if (dependents?.frozen)
+    log.warn(
+      { object: keyOf(metadata), environment, frozenCount: dependents.frozen },
+      "the declaration froze dependents, whose Secrets keep their earlier content. Run 'env-cli check', and repair their links",
+    );
+  return revision;
 }

@@ -16,14 +16,19 @@ const before = { name: 'shop/web', labels: {}, description: '', version: 1, vari
 const from = (key: string): Pick<Declared, 'valueFrom'> => ({ valueFrom: { secretKeyRef: { name: 'source', key } } });
 
 /** The message of the condition, and the number of writes. */
-async function outcomeOf(variable: Declared): Promise<readonly [string | undefined, number]> {
+async function outcomeOf(
+  variable: Declared,
+  warnings: object[] = [],
+  frozen = 0,
+): Promise<readonly [string | undefined, number]> {
   let writes = 0;
   const data = { empty: '', masked: btoa('[SENSITIVE]'), real: btoa('other') };
   const declaring = {
     kube: { get: () => Promise.resolve({ metadata, data }) },
     installation: { clusterUid: () => Promise.resolve('here') },
+    log: { warn: (fields: object) => warnings.push(fields) },
     actor: {
-      client: { environments: { write: () => Promise.resolve({ revision: ++writes }) } },
+      client: { environments: { write: () => Promise.resolve({ revision: ++writes, dependents: { frozen } }) } },
       environment: before.name,
       principal: null,
       read: () => Promise.resolve(before),
@@ -51,4 +56,20 @@ test.each<Declared>([
   { name: 'PORT', value: '' },
 ])('the declaration %j loses no secret, and is written', async (variable) => {
   expect(await outcomeOf(variable)).toEqual(['The cluster has accepted the declaration.', 1]);
+});
+
+test.each<[Declared, readonly object[]]>([
+  [{ name: 'KEY', value: 'visible' }, [{ object: 'shop/web', environment: 'shop/web', variables: ['KEY'] }]],
+  [{ name: 'KEY', ...from('real') }, []],
+  [{ name: 'PORT', value: '81' }, []],
+])('the declaration %j logs the secrets that it makes plain', async (variable, expected) => {
+  const warnings: object[] = [];
+  await outcomeOf(variable, warnings);
+  expect(warnings).toEqual(expected);
+});
+
+test('a declaration that freezes dependents logs their number', async () => {
+  const warnings: object[] = [];
+  await outcomeOf({ name: 'PORT', value: '81' }, warnings, 2);
+  expect(warnings).toMatchObject([{ frozenCount: 2 }]);
 });

@@ -77,14 +77,14 @@ export class Turn {
   }
 
   async #synchronize(store: OpenStore): Promise<Outcome> {
-    const { kube, installation } = this.#context;
+    const { kube, installation, log } = this.#context;
     // The Secret is read before the environment, and its version is the condition of the write. So old content never replaces newer.
     const secret = await kube.get(secrets, this.#references.target);
     if (secret !== null) this.versions.push(secret.metadata.resourceVersion);
     const target = targetOf(secret, { name: this.#references.target.name, owner: this.#object.metadata.name });
     const actor = await actorFor(store, this.#references);
     const { environment, ...declared } = await declare(
-      { kube, installation, actor, object: this.#object, target },
+      { kube, installation, log, actor, object: this.#object, target },
       await actor.read(),
     );
     const replication = environment && { replicationStatus: replicationStatusOf(store.replication, environment.name) };

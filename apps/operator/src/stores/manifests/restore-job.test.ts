@@ -1,4 +1,4 @@
-import { spawnSync } from 'node:child_process';
+import { spawnSync, type SpawnSyncReturns } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -11,21 +11,37 @@ import { restoreJob } from './restore-job.ts';
 const folder = mkdtempSync(join(tmpdir(), 'env-cli-restore-job-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
+/** Runs the script of the Job on a volume with these files. The server is a script that fails. */
+function runJob(file: string, files: readonly string[]): SpawnSyncReturns<string> {
+  const source = mkdtempSync(join(folder, 'source-'));
+  mkdirSync(join(source, 'lost+found'));
+  for (const name of files) writeFileSync(join(source, name), '');
+  writeFileSync(join(folder, 'env-cli-server'), '#!/bin/sh\nexit 4\n', { mode: 0o700 });
+  const store = exampleStore({ restoreFrom: { file } });
+  const { template } = restoreJob(store, 4, store)['spec'] as { template: { spec: { containers: { command: string[] }[] } } };
+  const [program, ...args] = template.spec.containers[0]!.command;
+  const env = { PATH: `${folder}:${process.env['PATH']}`, STORE: 'main', FILE: file, SOURCE: source, DATA: join(folder, 'data') };
+  return spawnSync(program!, args, { env, encoding: 'utf8' });
+}
+
 test.each([
   ['latest', ['monday.backup'], 'main.*.backup', 'monday.backup'],
   ['latest', [], 'main.*.backup', 'no files'],
   ['tuesday.backup', ['monday.backup'], 'tuesday.backup', 'monday.backup'],
 ])('a restore of %s from a volume with %j says that no file matches, and lists the files', (file, files, pattern, list) => {
-  const source = mkdtempSync(join(folder, 'source-'));
-  mkdirSync(join(source, 'lost+found'));
-  for (const name of files) writeFileSync(join(source, name), '');
-  const store = exampleStore({ restoreFrom: { file } });
-  const { template } = restoreJob(store, 4, store)['spec'] as { template: { spec: { containers: { command: string[] }[] } } };
-  const [program, ...args] = template.spec.containers[0]!.command;
-  const env = { PATH: process.env['PATH'], STORE: 'main', FILE: file, SOURCE: source, DATA: join(folder, 'data') };
-  const { status, stderr } = spawnSync(program!, args, { env, encoding: 'utf8' });
+  const { status, stderr } = runJob(file, files);
   expect([status, stderr.trim()]).toEqual([
     1,
     `No file matches ${pattern}. Set restoreFrom.file to the name of a backup. The volume contains: ${list}`,
   ]);
+});
+
+test.each([
+  ['latest', 'aa', /^$/],
+  ['latest', 'bb', /several clusters.*restoreFrom.file: main.2.aa.backup\n$/],
+  ['main.3.bb.backup', 'bb', /^$/],
+])('a restore of %s, whose newest file is of the cluster %s, warns only if it chooses between clusters', (file, id, warning) => {
+  const newest = `main.3.${id}.backup`;
+  const { status, stdout, stderr } = runJob(file, ['main.1.aa.backup', 'main.2.aa.backup', newest]);
+  expect([status, stdout, stderr]).toEqual([4, `Restoring ${newest}\n`, expect.stringMatching(warning)]);
 });

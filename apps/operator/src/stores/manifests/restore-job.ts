@@ -13,7 +13,14 @@ const keepSeconds = 86_400;
 
 const fromFile = [
   'cd "$SOURCE"',
-  'if [ "$FILE" = latest ]; then for FILE in "$STORE".*.backup; do :; done; fi',
+  'if [ "$FILE" = latest ]; then',
+  '  for FILE in "$STORE".*.backup; do :; done',
+  // A name is STORE.TIME.CLUSTER_ID.backup.
+  '  other=$(ls "$STORE".*.backup 2>/dev/null | grep -vF ".${FILE#"$STORE".*.}" | tail -n 1) || :',
+  '  if [ -n "$other" ]; then',
+  '    echo "Warning: the volume has backups of several clusters. If the newest is of an empty one, restore again with restoreFrom.file: $other" >&2',
+  '  fi',
+  'fi',
   'if [ ! -e "$FILE" ]; then',
   // The status of the Store shows only the start of this line, so the newest files come first.
   `  files=$(ls -tp | grep -v / | tr '\\n' ' ')`,
