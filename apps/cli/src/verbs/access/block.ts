@@ -4,8 +4,9 @@ import { type Invocation, withClient } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { printData, printMessage } from '../../output/io.ts';
 import { oneLine } from '../../output/text.ts';
+import { printWarnings } from '../../output/warnings.ts';
 import { consequencesFor, pendingChangesOf, printConsequences } from '../requests/pending-changes.ts';
-import { printWarnings, protectionWarnings } from '../requests/protection-problems.ts';
+import { protectionWarnings } from '../requests/protection-problems.ts';
 import { requireOneIdentity } from './one-identity.ts';
 import { regionWarnings } from './remaining-access.ts';
 

@@ -8,7 +8,8 @@ import { printData, printMessage } from '../../output/io.ts';
 import { formatLinkScope } from '../../output/link-text.ts';
 import { cell, type Column, formatTable } from '../../output/table.ts';
 import { formatCount, oneLine } from '../../output/text.ts';
-import { printWarnings, protectionWarnings } from './protection-problems.ts';
+import { printWarnings } from '../../output/warnings.ts';
+import { protectionWarnings } from './protection-problems.ts';
 
 export type ProtectFlags = Omit<Protection, 'scope'>;
 

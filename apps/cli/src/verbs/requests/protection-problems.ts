@@ -1,6 +1,5 @@
 import type { Client, ProtectionProblem } from '@env-cli/client';
 
-import { type Io, printMessage } from '../../output/io.ts';
 import { formatLinkScope } from '../../output/link-text.ts';
 import { oneLine } from '../../output/text.ts';
 
@@ -25,8 +24,4 @@ export async function protectionWarnings({ protections }: Client, without = ''):
       ? []
       : ["The protections were not checked. Run 'env-cli doctor'."];
   }
-}
-
-export async function printWarnings(io: Io, warnings: readonly string[]): Promise<void> {
-  for (const warning of warnings) await printMessage(io, warning);
 }
