@@ -25,6 +25,8 @@ export async function move(
   if (!isEnvironmentName(to)) throw refusedError(`'${oneLine(to)}' is not the name of an environment, such as payments/prod.`);
   invocation.attempt = { environment: from, ifRevision: flags.ifRevision };
   await withClient(invocation, async (client) => {
+    // This can be slow, so it must not come between the reads and the write that depends on them.
+    const running = await notesOfRunningPrograms(client, [from], { from, to });
     const reader = new LinkedReader(client);
     const root = await reader.read(from);
     const mayHaveDependents = (root.links?.grants.length ?? 0) > 0;
@@ -50,7 +52,6 @@ export async function move(
     invocation.attempt = { ...invocation.attempt, environment: to };
     const read = [moved, ...dependents, ...grantors];
     const write = { operations, read, origin: `moved from ${from}`, mayHaveDependents };
-    const running = await notesOfRunningPrograms(client, [from], { from, to });
     const { response, notes } = await writeWithNotes(client, write, flags, async () => [
       ...(await notesOfMove(invocation, client, moved, to)),
       ...kept,

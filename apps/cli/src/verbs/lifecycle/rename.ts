@@ -48,13 +48,13 @@ export async function rename(invocation: Invocation, names: Rename, flags: Write
     const operations = planRename(planned, read);
     const write = { operations, read, origin: `renamed from ${from}`, mayHaveDependents: isGranted };
     const family = familyOf(planned.roots, read);
+    const { response, notes } = await writeWithNotes(client, write, flags, () =>
+      notesOfRename(client, names, family, found.uses),
+    );
     const running = await notesOfRunningPrograms(
       client,
       family.map(({ name }) => name),
       names,
-    );
-    const { response, notes } = await writeWithNotes(client, write, flags, () =>
-      notesOfRename(client, names, family, found.uses),
     );
     notes.push(...running);
     const others = [...new Set(operations.map((each) => each.environment))].filter((name) => name !== environment);

@@ -15,6 +15,9 @@ import { warnOfLostOverrides } from './lost-overrides.ts';
 import { notesOfRevocation } from './revocation-notes.ts';
 import { warnOfUngrantedParts } from './ungranted-parts.ts';
 
+/** The read for the notes must not hold up a revocation. */
+const hintTimeoutMs = 2_000;
+
 export interface GrantFlags extends WriteFlags {
   readonly only?: readonly string[];
   readonly replace?: boolean;
@@ -55,7 +58,7 @@ export async function grant(invocation: Invocation, source: string, scope: strin
 export async function revoke(invocation: Invocation, source: string, scope: string, flags: WriteFlags): Promise<void> {
   invocation.attempt = { environment: source, ifRevision: flags.ifRevision, fields: { link_grants: `'${scope}'` } };
   const { before, response } = await withClient(invocation, async (client) => ({
-    before: await hintReader(client)(source),
+    before: await hintReader(client, { timeoutMs: hintTimeoutMs })(source),
     response: await client.links.revoke(source, scope, setOptions(flags)),
   }));
   const named = `link grant with the scope ${oneLine(formatLinkScope(scope))}`;
