@@ -16,7 +16,7 @@ interface Job {
   readonly 'timeout-minutes'?: number;
 }
 
-const paths = globSync('.github/workflows/*.yml');
+const paths = globSync('.github/workflows/*.yml').toSorted();
 const workflows = paths.map((path) => parse(readFileSync(path, 'utf8')) as { permissions: object; jobs: Record<string, Job> });
 const jobs = workflows.flatMap((workflow) => Object.values(workflow.jobs));
 const commands = jobs.flatMap(({ steps = [] }) => steps.flatMap(({ run }) => run ?? []));
@@ -36,7 +36,7 @@ test('every script that a workflow calls exists', () => {
   const called = namedBy(/^npm run (\S+)/).map((name) => [name, name in scripts]);
   const files = namedBy(/^(?:node )?(\S+\/\S+)/).map((path) => [path, existsSync(path)]);
   expect([...called, ...files]).toEqual(
-    ['pack', 'release', 'test:all', '.ci/run', 'test/windows/smoke.ts'].map((name) => [name, true]),
+    ['docs:site', 'pack', 'release', 'test:all', 'verify:site', '.ci/run', 'test/windows/smoke.ts'].map((name) => [name, true]),
   );
 });
 
@@ -84,10 +84,11 @@ test('the workflows install every program and Debian package that a suite names 
   expect([...required].filter((name) => !installed.includes(name))).toEqual([]);
 });
 
-test('only one job of the workflows can write, and it does not check out the repository', () => {
+test('only the jobs that publish a release or the site can write, and they do not check out the repository', () => {
   for (const { permissions } of workflows) expect(permissions).toEqual({ contents: 'read' });
-  expect(jobs.filter(({ permissions }) => permissions !== undefined)).toMatchObject([
+  expect(jobs.filter(({ permissions = {} }) => JSON.stringify(permissions).includes('write'))).toMatchObject([
     { steps: [{ uses: expect.stringMatching(/^actions\/download-artifact@/) }, { run: expect.stringMatching(/^gh release /) }] },
+    { permissions: { pages: 'write' }, steps: [{ uses: expect.stringMatching(/^actions\/deploy-pages@/) }] },
   ]);
 });
 

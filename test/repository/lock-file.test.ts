@@ -8,10 +8,12 @@ interface LockEntry {
   readonly link?: boolean;
   readonly optionalDependencies?: Readonly<Record<string, string>>;
 }
-const lock = JSON.parse(readFileSync('package-lock.json', 'utf8')) as { readonly packages: Readonly<Record<string, LockEntry>> };
+interface Lock {
+  readonly packages: Readonly<Record<string, LockEntry>>;
+}
 
 /** Searches like Node.js: next to the dependent package, then in each parent directory. */
-function isHeld(name: string, dependent: string): boolean {
+function isHeld(lock: Lock, name: string, dependent: string): boolean {
   for (let folder = dependent; ; folder = folder.slice(0, Math.max(0, folder.lastIndexOf('node_modules/') - 1))) {
     if (`${folder === '' ? '' : `${folder}/`}node_modules/${name}` in lock.packages) return true;
     if (folder === '') return false;
@@ -19,7 +21,9 @@ function isHeld(name: string, dependent: string): boolean {
   }
 }
 
-describe('the lock file installs on every machine', () => {
+describe.each(['package-lock.json', 'tools/site/package-lock.json'])('%s installs on every machine', (file) => {
+  const lock = JSON.parse(readFileSync(file, 'utf8')) as Lock;
+
   test('the lock file contains no download addresses', () => {
     const addressed = Object.entries(lock.packages).filter(([, entry]) => entry.resolved?.includes('://') === true);
     expect(addressed.map(([path]) => path)).toEqual([]);
@@ -28,7 +32,7 @@ describe('the lock file installs on every machine', () => {
   test('the lock file contains the packages of all platforms, as npm ci requires (to fix it, run node tools/setup/complete-lock.mjs)', () => {
     const missing = Object.entries(lock.packages).flatMap(([path, entry]) =>
       Object.keys(entry.optionalDependencies ?? {})
-        .filter((name) => !isHeld(name, path))
+        .filter((name) => !isHeld(lock, name, path))
         .map((name) => `${name} of ${path || 'the root'}`),
     );
     expect(missing).toEqual([]);
