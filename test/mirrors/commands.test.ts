@@ -185,7 +185,7 @@ test('an import warns if it undoes changes that the mirror has not delivered, an
   await cli('mirror pause late');
   await cli('set late PORT=81');
   for (const preview of ['cloud sync pull --mirrors late', 'cloud import late --mirror late'])
-    expect(await cli(preview)).toContain("an import can undo them. First run 'env-cli cloud sync push late --mirrors late'");
+    expect(await cli(preview)).toContain("an import can undo them. First check 'env-cli history late'");
   expect(await cli('cloud sync pull --mirrors late --overwrite --yes')).toContain('the import may have undone them');
 });
 

@@ -39,10 +39,10 @@ export function undeliveredWarnings(
 ): string[] {
   if (place === null || !('mirror' in place) || !undelivered.get(place.mirror)?.has(environment)) return [];
   if (!variables.some(({ difference }) => difference === 'changed' || difference === 'only-in-store')) return [];
-  const [mirror, name] = [place.mirror, environment].map((word) => shellWord(word));
+  const name = shellWord(environment);
   return [
     outcome === 'imported'
       ? `Warning: the mirror ${place.mirror} had not delivered all changes of ${environment}, so the import may have undone them. Check 'env-cli history ${name}'.`
-      : `Warning: the mirror ${place.mirror} has not delivered all changes of ${environment}, so an import can undo them. First run 'env-cli cloud sync push ${name} --mirrors ${mirror}'.`,
+      : `Warning: the mirror ${place.mirror} has not delivered all changes of ${environment}, so an import can undo them. First check 'env-cli history ${name}'.`,
   ];
 }
