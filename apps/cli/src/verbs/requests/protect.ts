@@ -107,7 +107,7 @@ type Lists = Pick<Required<Protection>, 'pipelines' | 'emergency'>;
 function acceptedBy({ pipelines, emergency }: Lists): string[] {
   const lines = pipelines.map(
     (name) =>
-      `A request of ${name} needs no further approval. You accept that an approver who ${name.startsWith('service:') ? 'can read its token, or change the job that has it,' : 'can change this job, or use its credentials,'} can submit a change through it and approve that change.${name.startsWith('service:') ? ' Only administrators can now create its tokens.' : ''}`,
+      `A request of ${name} needs only the usual number of approvals. You accept that an approver who ${name.startsWith('service:') ? 'can read its token, or change the job that has it,' : 'can change this job, or use its credentials,'} can submit a change through it and approve that change.${name.startsWith('service:') ? ' Only administrators can now create its tokens.' : ''}`,
   );
   if (emergency.length > 0)
     lines.push(
