@@ -1,4 +1,5 @@
 export { assignmentCommand, privateCommand, randomFileCommand } from './commands.ts';
+export { contextsPath } from './contexts-path.ts';
 export { inheritOwner, makeHomeFolder } from './home-folder.ts';
 export { isKeyFilePrivate } from './key-file.ts';
 export { renameOver, renameOverSync } from './rename-over.ts';

@@ -1,12 +1,14 @@
 import { statSync } from 'node:fs';
-import { join } from 'node:path';
 
 import { shellWord } from '@env-cli/support';
+import { contextsPath } from '@env-cli/system';
 
 import { CliError, exitCodes, refusedError } from '../errors/cli-error.ts';
 import { inputLimits, readFileWithin } from '../formats/bounded-input.ts';
 import { contextOptionNames, globalOptions, type OptionName } from './global-options.ts';
 import { writeSettingsFile } from './private-file.ts';
+
+export { contextsPath };
 
 /** The options of one context, in the form of the file. */
 export type Context = Readonly<Partial<Record<OptionName, string>>>;
@@ -23,17 +25,6 @@ type Env = Readonly<Record<string, string | undefined>>;
 const noContexts: Contexts = { current: null, contexts: {} };
 
 const namePattern = /^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/;
-
-/** Path of the contexts file below XDG_CONFIG_HOME, or below `.config` in the home directory. Null if neither is known. */
-export function contextsPath(env: Env): string | null {
-  const home = nonEmpty(env['HOME']) ?? nonEmpty(env['USERPROFILE']);
-  const folder = nonEmpty(env['XDG_CONFIG_HOME']) ?? (home === undefined ? undefined : join(home, '.config'));
-  return folder === undefined ? null : join(folder, 'env-cli', 'contexts.json');
-}
-
-function nonEmpty(text: string | undefined): string | undefined {
-  return text === '' ? undefined : text;
-}
 
 /** Reads the contexts. Rejects a file that is invalid, or that other users can write. */
 export function readContexts(env: Env): Contexts {

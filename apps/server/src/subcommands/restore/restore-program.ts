@@ -85,7 +85,7 @@ async function restoreFile(
     const others = members.filter((member) => member.memberId !== memberId).map((member) => member.memberId);
     const rest =
       others.length === 0
-        ? 'Start it now.'
+        ? 'Read the notes below, and then start it.'
         : `Restore member${others.length === 1 ? '' : 's'} ${others.join(', ')} from the same file with the same --members${isDrill ? ' and --drill' : ''}, and start all members.`;
     output.write(
       `member ${memberId} is restored in ${dataDir}: cluster ${backup.clusterId} at revision ${backup.revision}, ` +

@@ -1,9 +1,11 @@
 /** The parts of the instructions that several kinds of trials print. */
+import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 
 import { shellWord } from '@env-cli/support';
-import { assignmentCommand } from '@env-cli/system';
+import { assignmentCommand, contextsPath } from '@env-cli/system';
 
+import { ownCommand } from './own-command.ts';
 import {
   apiAddresses,
   consoleUrl,
@@ -29,10 +31,32 @@ export function consoleLines(settings: TrialSettings): string {
   return `Open the console: ${consoleUrl(settings)}${settings.hasClouds ? 'mirrors' : ''}\n${exampleHint(settings)}`;
 }
 
-/** Empty with the default ports, except with clouds: by a context of the user, the commands could reach real stores. */
-export function endpointLine(settings: TrialSettings): string {
-  const isDefault = settings.apiPort === defaultApiPort && !settings.hasClouds;
-  return isDefault ? '' : `  ${assignmentCommand('ENV_CLI_ENDPOINT', apiAddresses(settings).join())}\n`;
+const trialContext = 'env-cli-trial';
+
+/**
+ * The lines that make the next commands reach the trial. Without them, a saved connection would send the examples to production.
+ * With clouds, the endpoint is always set, because the commands could otherwise reach real stores.
+ */
+export function endpointLine(settings: TrialSettings, env: NodeJS.ProcessEnv = process.env): string {
+  const addresses = apiAddresses(settings).join();
+  const isDefault = settings.apiPort === defaultApiPort && !settings.hasClouds && !env['ENV_CLI_ENDPOINT'];
+  const endpoint = isDefault ? '' : `  ${assignmentCommand('ENV_CLI_ENDPOINT', addresses)}\n`;
+  if (!env['ENV_CLI_CONTEXT'] && !hasDefaultContext(env)) return endpoint;
+  // An endpoint alone would keep the certificates of the other context.
+  return `Warning: you have a saved connection, so your commands can go to another cluster. The first lines select this trial instead.
+  ${ownCommand()} context set ${trialContext} --endpoint ${shellWord(addresses)}
+  ${assignmentCommand('ENV_CLI_CONTEXT', trialContext)}
+${endpoint}`;
+}
+
+function hasDefaultContext(env: NodeJS.ProcessEnv): boolean {
+  const path = contextsPath(env);
+  try {
+    return path !== null && typeof (JSON.parse(readFileSync(path, 'utf8')) as { current?: unknown }).current === 'string';
+  } catch {
+    // The file is missing, or the command line refuses it too.
+    return false;
+  }
 }
 
 /** The end of a command of `env-cli trial`. */
