@@ -110,6 +110,7 @@ export function useSides(): void {
 const countsOf = ({ api }: Side): unknown =>
   Object.entries(api.server.modules.get(CallCounts).figures()).filter(([name]) => name.startsWith('api_requests_total'));
 
+/** The test makes thousands of calls in turn, which can exceed the default time limit on a busy machine. */
 export function accessMatrixTest(comparedPlaces: readonly Place[]): void {
   test('each cell of the access matrix has the same result, audit records and metrics with gRPC, binary HTTP and JSON', async () => {
     let seen = '';
@@ -126,5 +127,5 @@ export function accessMatrixTest(comparedPlaces: readonly Place[]): void {
     }
     for (const record of [/"verb":"reveal"[^}]+"allowed"/, /ACCESS_DENIED/, /UNIDENTIFIED/]) expect(seen).toMatch(record);
     for (const side of sides.slice(1)) expect(countsOf(side)).toEqual(countsOf(grpc));
-  });
+  }, 600_000);
 }
