@@ -202,3 +202,16 @@ test('the plan of a manifest has the warnings of mirror create', async () => {
   );
   expect(await cli(`apply -f ${path('exposed.json')} --dry-run`)).toContain('Consul does not encrypt them');
 });
+
+test('a reformatted file stays unsynced after a pull, and status and wait name the push that ends this state', async () => {
+  await client.environments.create('pulled', { variables: { HOST: 'db', PORT: '80' } });
+  await mirror('pull', 'report');
+  change('pull/pulled.json');
+  await cli('cloud sync pull pulled --mirrors pull --overwrite --yes');
+  const advice = /stays unsynced after the import.*push it with --overwrite/;
+  expect(await cli('mirror wait pull', 1)).toMatch(advice);
+  expect(await cli('mirror status pull')).toMatch(advice);
+  await cli('cloud sync push pulled --mirrors pull --overwrite');
+  await cli('mirror wait pull');
+  expect(portIn('pull/pulled.json')).toBe('by-hand');
+});

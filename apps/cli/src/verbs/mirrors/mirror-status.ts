@@ -7,6 +7,7 @@ import { PagedData } from '../../output/paged-data.ts';
 import type { Style } from '../../output/style.ts';
 import { cell, TableWriter, type Column } from '../../output/table.ts';
 import { formatCount, formatTime } from '../../output/text.ts';
+import { afterImportAdvice } from './stuck-mirrors.ts';
 
 const statusColumns: readonly Column[] = [
   { title: 'ENVIRONMENT' },
@@ -60,7 +61,7 @@ export async function status(
     await printMessage(
       invocation.io,
       `Another program has changed ${formatCount(drifted, 'environment')} at the target. To undo that, run '${push}'.\n` +
-        `To review an import instead, run 'env-cli cloud sync pull --mirrors ${shellWord(name)}'.`,
+        `To review an import instead, run 'env-cli cloud sync pull --mirrors ${shellWord(name)}'.\n${afterImportAdvice}`,
     );
   }
   if (failedCount > drifted) {

@@ -49,7 +49,11 @@ function formatStuckMirror({ mirror, reason, environment, state, error }: StuckM
   }
 }
 
+/** An import neither writes to the target nor removes variables, so it does not end every drift. */
+export const afterImportAdvice =
+  'If an environment stays unsynced after the import, for example because its formatting differs, push it with --overwrite.';
+
 function driftAdvice(mirror: string, environment: string): string {
   const words = `${shellWord(environment)} --mirrors ${shellWord(mirror)} --overwrite`;
-  return `To undo that change, run 'env-cli cloud sync push ${words}'. To review its import, run 'env-cli cloud sync pull ${words}'.`;
+  return `To undo that change, run 'env-cli cloud sync push ${words}'. To review its import, run 'env-cli cloud sync pull ${words}'. ${afterImportAdvice}`;
 }
