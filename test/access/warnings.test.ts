@@ -52,6 +52,16 @@ test('link revoke names a wider link grant that still applies, and the secrets t
   expect(await output('dev', 'link revoke payments/db shop/')).toMatch(/^The link grant .* was removed .*\n$/);
 });
 
+test('link revoke and its dry run name a narrower link grant, through which a replaced secret would still arrive', async () => {
+  await given(
+    'create payments/queue --generate PASSWORD',
+    'link grant payments/queue shop/',
+    'link grant payments/queue shop/web',
+  );
+  for (const flag of [' --dry-run', ''])
+    expect(await output('dev', `link revoke payments/queue shop/${flag}`)).toContain('shop/web can still use payments/queue');
+});
+
 test('edit and apply name a plain value that looks like a secret, unless the file declares its mark', async () => {
   const env = { PATH: process.env['PATH']!, EDITOR: `cp ${file('edited.env', `PORT=1\nDB_PASSWORD=${secret}\n`)}` };
   const variables = [
@@ -59,7 +69,8 @@ test('edit and apply name a plain value that looks like a secret, unless the fil
     { name: 'MARKED_PASSWORD', value: secret, secret: true },
     { name: 'PUBLIC_PASSWORD', value: secret, secret: false },
   ];
-  const apply = (): Promise<string> => output('lea', 'apply -f -', manifest('Environment', { variables }));
+  const apply = (flag = ''): Promise<string> => output('lea', `apply -f -${flag}`, manifest('Environment', { variables }));
+  expect(await apply(' --dry-run')).toMatch(/^DB_PASSWORD looks like a secret, but every viewer of payments\/web could read it/m);
   const texts = [await output('lea', 'edit payments/edited --create', { env }), await apply()];
   expect(texts).toEqual([expect.stringContaining('env-cli mark'), expect.stringContaining("Add 'secret: true' in the manifest")]);
   for (const text of texts) {
@@ -142,4 +153,18 @@ test('access revoke warns that a certificate keeps all rights while access contr
   expect(await revoke('zoe')).toContain('Access control is not on, so zoe can still do everything.');
   expect(await revoke('service:default/ci')).not.toContain('not on');
   await given('access on --force');
+});
+
+test('a healthy cluster without regions gives no note about a failed check', async () => {
+  await given('create checked/a A=1', 'access grant leo viewer checked/');
+  for (const command of [
+    'mark checked/a A --secret',
+    'rename checked/a A B',
+    'set checked/a B=2',
+    'redact checked/a B --dry-run',
+    'access revoke leo viewer checked/',
+    'cluster compact 1 --dry-run',
+    `backup ${join(folder, 'checked.backup')}`,
+  ])
+    expect(await output('root', command)).not.toContain('Could not check');
 });

@@ -836,7 +836,7 @@ export const clusterReasons = {
     code: 'RESOURCE_EXHAUSTED',
     remedy: 'never',
     meaning: 'The state has reached its quota. The cluster accepts only requests that need no space.',
-    next: "Compact the history ('env-cli cluster compact'), delete data, or raise the quota ('env-cli cluster quota').",
+    next: "Compact the history ('env-cli cluster compact --older-than AGE'), delete data, or raise the quota ('env-cli cluster quota').",
   },
   TOO_MANY_DATA_KEYS: {
     code: 'RESOURCE_EXHAUSTED',

@@ -1,29 +1,34 @@
 import type { Client } from '@env-cli/client';
 
 import { oneLine } from '../../output/text.ts';
+import { notesOfFailedCheck } from '../../output/warnings.ts';
 import { otherRegionsOf } from '../regions/other-regions.ts';
 
-// These functions never throw, because a failed read must not prevent a revocation.
+// A failed read gives a note instead of an error, because it must not prevent a revocation.
 
 /** Warns that a change of the rules applies only to this region. */
 export async function regionWarnings(client: Client, subject: string): Promise<string[]> {
-  const others = await otherRegionsOf(client).catch(() => []);
-  if (others.length === 0) return [];
-  return [
-    oneLine(
-      `Each region has its own access rules. If ${subject} also has access in ${others.join(', ')}, repeat the command there.`,
-    ),
-  ];
+  try {
+    const others = await otherRegionsOf(client);
+    if (others.length === 0) return [];
+    return [
+      oneLine(
+        `Each region has its own access rules. If ${subject} also has access in ${others.join(', ')}, repeat the command there.`,
+      ),
+    ];
+  } catch (error) {
+    return notesOfFailedCheck('whether other regions need the same command', error);
+  }
 }
 
 /** Warns that a revocation has no effect on a certificate while access control is not on. Other identities always need grants. */
 export async function modeWarnings({ access }: Client, subject: string): Promise<string[]> {
   if (subject.includes(':')) return [];
-  const mode = await access.whoAmI().then(
-    (identity) => identity.mode,
-    () => 'on',
-  );
-  if (mode === 'on') return [];
+  try {
+    if ((await access.whoAmI()).mode === 'on') return [];
+  } catch (error) {
+    return notesOfFailedCheck('whether access control is on', error);
+  }
   return [
     oneLine(`Access control is not on, so ${subject} can still do everything. To enforce the grants, run 'env-cli access on'.`),
   ];

@@ -70,10 +70,13 @@ async function writeFile(invocation: Invocation, file: string, { force = false, 
 }
 
 async function warnOfMissingKey(invocation: Invocation, { cluster }: Client): Promise<void> {
-  const lacksKey = await readForWarning(invocation, (options) =>
+  const lacksKey = await readForWarning(invocation, 'whether the backup is encrypted', (options) =>
     cluster.keys(options).then(
       () => false,
-      (error: unknown) => error instanceof EnvCliError && error.reason === 'NOTHING_SEALED',
+      (error: unknown) => {
+        if (error instanceof EnvCliError && error.reason === 'NOTHING_SEALED') return true;
+        throw error;
+      },
     ),
   );
   if (lacksKey)

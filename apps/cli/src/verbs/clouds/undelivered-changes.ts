@@ -19,7 +19,7 @@ export async function readUndelivered(
   const undelivered = new Map<string, Set<string>>();
   const names = places.flatMap((place) => ('mirror' in place ? place.mirror : []));
   if (names.length === 0) return undelivered;
-  await readForWarning(invocation, async (options) => {
+  await readForWarning(invocation, 'whether the import undoes undelivered changes', async (options) => {
     for (const { name, selector, pendingCount, failedCount } of (await client.mirrors.list(options)).mirrors) {
       // The members skip undelivered values for a mirror that selects by the label of `cloud adopt`.
       const skipsThem = selector.split(/[,=! ]/).includes(`mirror/${name}`);

@@ -83,5 +83,5 @@ test.each([
 ])('with a state of %s bytes, a new quota of 100 bytes warns that writes are refused: %s', async (stateBytes, warns) => {
   member.handlers['Cluster.SetQuota'] = () => ({ stateBytes, quotaBytes: 100n });
   const { exitCode, stderr } = await run(['cluster', 'quota', '100', '-e', member.address]);
-  expect([exitCode, stderr.includes('refuses writes')]).toEqual([0, warns]);
+  expect([exitCode, /refuses writes.*compact --older-than AGE/.test(stderr)]).toEqual([0, warns]);
 });

@@ -16,7 +16,7 @@ export async function quota(invocation: Invocation, quotaBytes: number | null): 
   if (quotaBytes !== null && response.stateBytes >= response.quotaBytes)
     await printMessage(
       invocation.io,
-      "Warning: this quota is already full, so the cluster refuses writes of values. Raise it, or run 'env-cli cluster compact'.",
+      "Warning: this quota is already full, so the cluster refuses writes of values. Raise it, or run 'env-cli cluster compact --older-than AGE'.",
     );
 }
 

@@ -2,6 +2,7 @@ import { type Client, EnvCliError, type WriteAnswer } from '@env-cli/client';
 import { type MarkedVariable, notesOfChoices } from '@env-cli/editing';
 
 import { type Io, printMessage } from '../../output/io.ts';
+import { notesOfFailedCheck, printWarnings } from '../../output/warnings.ts';
 
 /** Time limit of the first two requests, in milliseconds. */
 const timeoutMs = 5_000;
@@ -22,15 +23,18 @@ type ChangeSource = (isMirrored: (environment: string) => boolean) => Promise<re
 
 /**
  * Notes about the mirrors that lose and gain variables, because these become secrets, or plain. It reads the changes only if a mirror
- * has a choice of variables. Errors of the cluster are ignored, because the write does not depend on the notes.
+ * has a choice of variables. An error of the cluster becomes a note, because the write does not depend on this check.
  */
 export async function mirrorMovesOf(client: Client, changes: ChangeSource): Promise<readonly string[]> {
-  return (await notesOf(client, changes).catch(nullIfRefused)) ?? [];
+  return await notesOf(client, changes).catch(notesOfFailure);
 }
 
 /** Whether a mirror delivers only secrets or only plain variables. If not, a verb with many writes can skip their notes. */
-export async function hasChoosingMirror(client: Client): Promise<boolean> {
-  const list = await client.mirrors.list({ timeoutMs }).catch(nullIfRefused);
+export async function hasChoosingMirror(io: Io, client: Client): Promise<boolean> {
+  const list = await client.mirrors.list({ timeoutMs }).catch(async (error: EnvCliError) => {
+    await printWarnings(io, notesOfFailure(error));
+    return null;
+  });
   return list?.mirrors.some(({ variables }) => variables !== undefined) ?? false;
 }
 
@@ -85,6 +89,11 @@ async function changesOfDependents(
     return isComplete ? changes : [...changes, 'unknown'];
   }
   return [];
+}
+
+/** A writer that may not list mirrors gets no note, because it would follow each write. */
+function notesOfFailure(error: EnvCliError): string[] {
+  return error.code === 'PERMISSION_DENIED' ? [] : notesOfFailedCheck('whether variables move between mirrors', error);
 }
 
 function nullIfRefused(error: unknown): null {

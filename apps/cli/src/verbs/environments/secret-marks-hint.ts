@@ -1,4 +1,4 @@
-import type { Client, Environment, Operation, Updates } from '@env-cli/client';
+import type { Change, Client, Environment, Operation, Updates } from '@env-cli/client';
 import { looksLikeSecret } from '@env-cli/editing';
 import { type ResolvedVariable, withContainers } from '@env-cli/formats';
 
@@ -65,17 +65,26 @@ export class SecretMarksHint {
       if (operation.kind === 'set' || operation.kind === 'create') this.add(operation.environment, operation.variables ?? {});
   }
 
-  /** Call it after the writes. Errors of the cluster are ignored, because the writes have succeeded. */
-  async print(client: Client): Promise<void> {
-    const hints = (await Promise.all(this.#written.map((each) => this.#hintsOf(client, each)))).flat();
+  /** Call it after the writes, or with the changes of their preview. Errors of the cluster are ignored, because the writes have succeeded. */
+  async print(client: Client, previewed: readonly Change[] | null = null): Promise<void> {
+    const hints = (await Promise.all(this.#written.map((each) => this.#hintsOf(client, each, previewed)))).flat();
     if (hints.length > 0 && this.#hasMore) hints.push('More environments have values that look like secrets.');
     for (const hint of hints) await printMessage(this.#invocation.io, oneLine(hint));
   }
 
-  async #hintsOf({ environments }: Client, { environment, names, suspects }: Written): Promise<readonly string[]> {
+  async #hintsOf(
+    { environments }: Client,
+    { environment, names, suspects }: Written,
+    previewed: readonly Change[] | null,
+  ): Promise<readonly string[]> {
     // A variable that was a secret before the write is still one.
-    const stored = await environments.get(environment, { timeoutMs }).catch(() => null);
-    const unmarked = (stored?.environment.variables ?? [])
+    const variables =
+      previewed === null
+        ? (await environments.get(environment, { timeoutMs }).catch(() => null))?.environment.variables
+        : previewed
+            .find((change) => change.environment === environment)
+            ?.variables.flatMap(({ name, after }) => (after === null ? [] : { ...after, name }));
+    const unmarked = (variables ?? [])
       .filter(({ name, secret, origin }) => !secret && origin === undefined && names.has(name))
       .map(({ name }) => name);
     if (unmarked.length === 0) return [];
@@ -90,7 +99,7 @@ export class SecretMarksHint {
     if (others.length > 0) {
       const [look, them] = others.length === 1 ? ['looks like a secret', 'it'] : ['look like secrets', 'them'];
       hints.push(
-        `${others.join(', ')} ${look}, but every viewer of ${environment} can read ${them}. ${this.#advice || markAdvice(this.#invocation, environment, others)}`,
+        `${others.join(', ')} ${look}, but every viewer of ${environment} ${previewed === null ? 'can' : 'could'} read ${them}. ${this.#advice || markAdvice(this.#invocation, environment, others)}`,
       );
     }
     return hints;

@@ -247,7 +247,7 @@ async function writeAll(
   client: Client,
   { imports, flags, written, progress, wait }: Writing,
 ): Promise<void> {
-  const mayMove = imports.some(({ variables }) => mayChangeMarks(variables)) && (await hasChoosingMirror(client));
+  const mayMove = imports.some(({ variables }) => mayChangeMarks(variables)) && (await hasChoosingMirror(invocation.io, client));
   const rest = imports.values();
   let failed = false;
   const worker = async (): Promise<void> => {

@@ -7,9 +7,11 @@ import { printData, printMessage } from '../../output/io.ts';
 import { formatLinkGrant, formatLinkScope } from '../../output/link-text.ts';
 import { cell, formatTable } from '../../output/table.ts';
 import { oneLine } from '../../output/text.ts';
+import { printWarnings } from '../../output/warnings.ts';
 import { writtenRevision } from '../../output/written-revision.ts';
 import { printMirrorMoves } from '../environments/mirror-moves.ts';
 import { assertOnlyNames, confirm, setOptions, type WriteFlags } from '../environments/write.ts';
+import { submits } from '../requests/submission.ts';
 import { hintReader } from './hint-reader.ts';
 import { warnOfLostOverrides } from './lost-overrides.ts';
 import { notesOfRevocation } from './revocation-notes.ts';
@@ -67,9 +69,10 @@ export async function revoke(invocation: Invocation, source: string, scope: stri
     throw new CliError(exitCodes.notFound, `${source} has no ${named}. To list its link grants, run ${command}.`);
   }
   const sentence = `The ${named} was removed from ${source} at revision ${writtenRevision(response)}`;
-  await confirm(invocation, response, flags, sentence, async () => {
-    for (const note of before === null ? [] : notesOfRevocation(before, scope)) await printMessage(invocation.io, note);
-  });
+  const printNotes = (): Promise<void> => printWarnings(invocation.io, before === null ? [] : notesOfRevocation(before, scope));
+  // `confirm` prints notes only after a write.
+  if (response.preview !== undefined || submits(flags)) await printNotes();
+  await confirm(invocation, response, flags, sentence, printNotes);
 }
 
 /** `env-cli link parents ENVIRONMENT PARENT…`. */

@@ -12,13 +12,11 @@ export function notesOfRevocation({ namespace, name: source, variables, links }:
   if (revoked === undefined) return [];
   const granted = variables.filter(({ name }) => includes(revoked, name));
   const notes = grants
-    .filter(
-      (other) =>
-        other.scope !== scope && coversName(other.scope, scope) && granted.some(({ name }) => includes(other.variables, name)),
-    )
+    .filter((other) => other.scope !== scope && (coversName(other.scope, scope) || coversName(scope, other.scope)))
+    .filter((other) => granted.some(({ name }) => includes(other.variables, name)))
     .map(
       (other) =>
-        `Warning: ${scope} can still use ${source} through the link grant for ${formatLinkGrant(other)}. ` +
+        `Warning: ${coversName(scope, other.scope) ? other.scope : scope} can still use ${source} through the link grant for ${formatLinkGrant(other)}. ` +
         `To review the link grants, run ${proposedCommand(namespace, 'link', 'show', source)}.`,
     );
   const secrets = granted.filter(({ secret }) => secret).map(({ name }) => name);

@@ -8,12 +8,14 @@ import { printData, printMessage } from '../../output/io.ts';
 import { formatDependents } from '../../output/link-text.ts';
 import { cell, type Column, formatTable } from '../../output/table.ts';
 import { formatCount } from '../../output/text.ts';
+import { printWarnings } from '../../output/warnings.ts';
 import { skippedField } from '../import/kept-values.ts';
 import { mirrorMovesOf } from '../environments/mirror-moves.ts';
 import { SecretMarksHint } from '../environments/secret-marks-hint.ts';
 import { warnOfLostOverrides } from '../links/lost-overrides.ts';
 import { emptyScopeWarnings } from '../schemas/scope-warnings.ts';
-import { definitionWarnings } from '../mirrors/mirror-warnings.ts';
+import { readForecast } from '../mirrors/forecast.ts';
+import { definitionWarnings, earlierLeaderWarnings, withdrawsObjects } from '../mirrors/mirror-warnings.ts';
 import { keepCommand } from '../requests/return-notes.ts';
 import { printRequests, submits } from '../requests/submission.ts';
 import { withNothingWritten } from './located-error.ts';
@@ -99,8 +101,8 @@ export async function apply(invocation: Invocation, flags: ApplyFlags): Promise<
     for (const { manifest } of dryRun ? [] : plan.environments)
       if (manifest) await warnOfLostOverrides(invocation, client, manifest.name, manifest.parents ?? []);
     const hint = new SecretMarksHint(invocation, { advice: secretAdvice });
-    if (!dryRun) hint.addOperations(plan.environments.flatMap(({ operations }) => operations));
-    await hint.print(client);
+    hint.addOperations(plan.environments.flatMap(({ operations }) => operations));
+    await hint.print(client, dryRun ? await changes() : null);
     if (flags.wait === 'mirrored' && writer.mirrors.length > 0) {
       const command = proposedCommand(invocation.settings.namespace, 'mirror', 'wait', ...writer.mirrors);
       await printMessage(
@@ -145,9 +147,16 @@ async function planAndWarn(
   const declared = plan.environments.flatMap(({ manifest }) => manifest?.name ?? []);
   for (const warning of [...plan.warnings, ...(await emptyScopeWarnings(client, schemas, declared))])
     await printMessage(io, warning).catch(ignoreClosedPipe);
-  for (const { manifest, current } of plan.mirrors)
-    for (const warning of await definitionWarnings(invocation, client, { definition: manifest.definition, current }))
-      await printMessage(io, warning).catch(ignoreClosedPipe);
+  for (const { manifest, current } of plan.mirrors) {
+    const { definition } = manifest;
+    const change = { definition, current };
+    const warnings = await definitionWarnings(invocation, client, change);
+    if (withdrawsObjects(change)) {
+      const { error } = await readForecast(invocation, client, { kind: 'update', definition }, 'change');
+      warnings.push(...earlierLeaderWarnings(change, error));
+    }
+    await printWarnings(io, warnings).catch(ignoreClosedPipe);
+  }
   return plan;
 }
 

@@ -8,6 +8,7 @@ import { run, type RunOptions } from '../../testing/run-program.ts';
 const target = { provider: { case: 'awsSsm', value: { highThroughput: true } } };
 const stored = { name: 'm', target, adoption: { managed: true, spellings: ['Billing/Prod'] } };
 const counted = { environmentCount: 9n, releaseCount: 3n, deleteCount: 2n };
+const terminal = { stdinIsTerminal: true, stderrIsTerminal: true };
 let member: FakeMember;
 
 beforeEach(async () => {
@@ -51,7 +52,6 @@ test('a dry run ends when the target has not responded for the time of the timeo
 
 test('the question of mirror delete has the numbers, and a no deletes nothing', async () => {
   member.handlers['Mirrors.Forecast'] = () => ({ ...counted, run: { done: true, comparedCount: 9n } });
-  const terminal = { stdinIsTerminal: true, stderrIsTerminal: true };
   const { exitCode, stderr } = await cli('mirror delete m', { ...terminal, stdin: 'n\n' });
   expect([exitCode, methods()]).toEqual([1, ['Mirrors.List', 'Mirrors.Forecast']]);
   expect(stderr).toMatch(/3 to release, 2 to delete.*This deletes the mirror m, and its data.*\[y\/N\]/s);
@@ -193,4 +193,34 @@ test.each([
   await cli(`mirror create m --azure-key-vault --vault shop --version-validity ${validity}`);
   const { exitCode, stderr } = await cli('mirror pause m');
   expect([exitCode, stderr.includes('does not renew')]).toEqual([0, warns]);
+});
+
+test.each([
+  ['--prefix shop/web/', true],
+  ['--selector tier=prod', true],
+  ['--no-prefix', false],
+])('with an earlier leader, mirror update %s asks before it can lose adopted objects: %s', async (flags, asks) => {
+  storeMirror('awsSsm', {}, { prefix: 'shop/' });
+  const { stderr } = await cli(`mirror update m ${flags}`, { ...terminal, stdin: 'n\n' });
+  expect([/deletes its adopted objects.*\[y\/N\]/s.test(stderr), methods().includes('Mirrors.Update')]).toEqual([asks, !asks]);
+});
+
+test('the plan of a manifest that narrows a mirror warns only if the leader runs an earlier version', async () => {
+  member.handlers['Mirrors.Preview'] = ({ mirror }) => ({ mirror, current: { ...mirror, prefix: '' } });
+  const spec = { prefix: 'shop/', target: { provider: 'aws-ssm' } };
+  const stdin = JSON.stringify({ apiVersion: 'env-cli.io/v1', kind: 'Mirror', metadata: { name: 'm' }, spec });
+  expect((await cli('apply -f - --dry-run', { stdin })).stderr).toContain('also deletes its adopted objects');
+  member.handlers['Mirrors.Forecast'] = () => ({ run: { done: true } });
+  expect(await cli('apply -f - --dry-run', { stdin })).toMatchObject({
+    exitCode: 0,
+    stderr: expect.not.stringContaining('Warning'),
+  });
+});
+
+test('mirror update has warned of a downgrade if the outcome of its write is unknown', async () => {
+  member.handlers['Mirrors.Update'] = () => new FakeRefusal('UNAVAILABLE', 'OUTCOME_UNKNOWN', 'no leader');
+  expect(await cli('mirror update m --downgrade-tier')).toMatchObject({
+    exitCode: 5,
+    stderr: expect.stringContaining('--no-downgrade-tier'),
+  });
 });

@@ -1,7 +1,6 @@
 import type {
   Client,
   DriftPolicy,
-  EnvCliError,
   Mirror,
   MirrorChange,
   MirrorDefinition,
@@ -20,7 +19,7 @@ import { printMessage } from '../../output/io.ts';
 import { printWarnings, readForWarning } from '../../output/warnings.ts';
 import { targetWithDefault } from './default-provider.ts';
 import { formatForecast, readForecast } from './forecast.ts';
-import { changesSelection, definitionWarnings, interruptsDowngrade, type Redefinition } from './mirror-warnings.ts';
+import { definitionWarnings, earlierLeaderWarnings, interruptsDowngrade, type Redefinition } from './mirror-warnings.ts';
 import { awaitPendingWork } from './pending-work.ts';
 import { changesTarget, formatTarget, type TargetFlags, updatedTargetOf } from './target-options.ts';
 
@@ -129,25 +128,26 @@ async function store(
   canAsk = false,
 ): Promise<void> {
   const { effect, current, ...planned } = await changeOf();
-  const asks = canAsk && effect != null;
-  const { forecast, error } = await readForecast(invocation, client, planned, asks ? 'question' : 'change');
+  const { forecast, error } = await readForecast(invocation, client, planned, canAsk && effect ? 'question' : 'change');
   const remains = effect ? remainingSecretsOf(planned.definition, forecast) : '';
-  const warnings = await warningsOf(invocation, client, { ...planned, current }, error);
+  const losses = earlierLeaderWarnings({ ...planned, current }, error);
+  const warnings = [...(await definitionWarnings(invocation, client, { ...planned, current })), ...losses];
+  const asks = canAsk && (effect != null || losses.length > 0);
   if (asks) {
     // The update would be refused too.
     if (error?.code === 'INVALID_ARGUMENT' || error?.code === 'PERMISSION_DENIED') throw error;
     const subject = withNamespace(invocation, planned.definition.name);
     await printMessage(
       invocation.io,
-      `After this change, the mirror ${subject} ${effect}.\n${formatForecast(forecast)}${remains}`,
+      `After this change, the mirror ${subject} ${effect ?? 'can select fewer environments'}.\n${formatForecast(forecast)}${remains}`,
     );
-    await printWarnings(invocation.io, warnings);
-    await confirm(invocation.io, 'Continue?');
   }
+  // The warnings come before the write, which can take effect although its response is lost.
+  await printWarnings(invocation.io, warnings);
+  if (asks) await confirm(invocation.io, 'Continue?');
   // An update replaces the whole definition, which another client can have changed during the forecast.
   const change = await changeOf();
   const response = await client.mirrors[change.kind](change.definition);
-  if (!asks) await printWarnings(invocation.io, warnings);
   if (interruptsDowngrade(change)) await awaitParameters(invocation, client, change.definition.name);
   if (await printAsData(invocation, { ...response, forecast })) {
     if (effect && !asks) await printMessage(invocation.io, `From now on, the mirror ${effect}.${remains}`);
@@ -175,7 +175,11 @@ async function preview(invocation: Invocation, client: Client, changeOf: () => P
   // Members without forecasts have not checked this.
   if (change.kind === 'create' && current !== null)
     throw new CliError(exitCodes.conflict, `mirror ${mirror.name} already exists.`);
-  await printWarnings(invocation.io, await warningsOf(invocation, client, { ...change, current: listed }, error));
+  const redefinition = { ...change, current: listed };
+  await printWarnings(invocation.io, [
+    ...(await definitionWarnings(invocation, client, redefinition)),
+    ...earlierLeaderWarnings(redefinition, error),
+  ]);
   if (await printAsData(invocation, { dryRun: true, mirror, forecast })) return;
   const remains = effect ? remainingSecretsOf(change.definition, forecast) : '';
   const subject = `This would ${change.kind} the mirror ${mirror.name}, which writes to ${formatTarget(mirror)}.`;
@@ -185,27 +189,14 @@ async function preview(invocation: Invocation, client: Client, changeOf: () => P
   );
 }
 
-/** `forecastError` shows whether the leader runs an earlier version. */
-async function warningsOf(
-  invocation: Invocation,
-  client: Client,
-  change: Redefinition,
-  forecastError: EnvCliError | null,
-): Promise<readonly string[]> {
-  const warnings = await definitionWarnings(invocation, client, change);
-  if (forecastError?.code === 'UNIMPLEMENTED' && changesSelection(change) && change.definition.withdrawal !== 'leave')
-    warnings.push(
-      'Warning: if an environment is no longer selected, a leader before 0.6.0 also deletes its adopted objects. Upgrade all members before you narrow a mirror.',
-    );
-  return warnings;
-}
-
 /** A script that pauses the mirror in its next line would otherwise leave only the copies of the deleted parameters. */
 async function awaitParameters(invocation: Invocation, client: Client, name: string): Promise<void> {
   const { io, settings } = invocation;
   const totalMsMax = settings.origins.timeout.from === 'default' ? parameterReturnMsMax : settings.timeoutMs;
   await printMessage(io, `Waiting up to ${totalMsMax / 1000} s for these parameters.`);
-  const look = await readForWarning(invocation, () => awaitPendingWork(io, client, name, { totalMsMax }));
+  const look = await readForWarning(invocation, 'the progress of the mirror', () =>
+    awaitPendingWork(io, client, name, { totalMsMax }),
+  );
   await printMessage(
     io,
     look !== null && look.behind.length + look.stuck.length === 0

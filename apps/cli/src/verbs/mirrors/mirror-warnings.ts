@@ -1,4 +1,4 @@
-import type { Client, Mirror, MirrorDefinition } from '@env-cli/client';
+import type { Client, EnvCliError, Mirror, MirrorDefinition } from '@env-cli/client';
 import { shellWord } from '@env-cli/support';
 
 import type { Invocation } from '../../invocation.ts';
@@ -52,7 +52,22 @@ export function pauseWarnings({ target }: Mirror): string[] {
     : [];
 }
 
-export function changesSelection({ definition: { prefix = '', selector = '' }, current }: Redefinition): boolean {
+/** Whether an environment can leave the selection, so that the mirror withdraws its objects. */
+export function withdrawsObjects({ definition: { prefix = '', selector = '', withdrawal }, current }: Redefinition): boolean {
+  if (current === null || withdrawal === 'leave') return false;
+  return !current.prefix.startsWith(prefix) || (selector !== '' && selector !== current.selector);
+}
+
+/** `forecastError` shows whether the leader runs an earlier version. */
+export function earlierLeaderWarnings(change: Redefinition, forecastError: EnvCliError | null): string[] {
+  if (forecastError?.code !== 'UNIMPLEMENTED' || !withdrawsObjects(change)) return [];
+  return [
+    `Warning: if the mirror ${change.definition.name} no longer selects an environment, a leader before 0.6.0 also deletes its adopted objects. ` +
+      'They stay only if all members were upgraded before this change.',
+  ];
+}
+
+function changesSelection({ definition: { prefix = '', selector = '' }, current }: Redefinition): boolean {
   return current !== null && (prefix !== current.prefix || selector !== current.selector);
 }
 
@@ -95,7 +110,7 @@ async function maySelectSecrets(
   { environments }: Client,
   { prefix = '', selector = '' }: MirrorDefinition,
 ): Promise<boolean> {
-  const found = await readForWarning(invocation, async (options) => {
+  const found = await readForWarning(invocation, 'whether the mirror selects secrets', async (options) => {
     for await (const { items, nextPageToken } of environments.list({ ...options, prefix, selector, view: 'masked' }).pages())
       return nextPageToken !== '' || items.some(({ variables }) => variables.some(({ secret }) => secret));
     return false;

@@ -55,7 +55,7 @@ export async function redact(
       const command = proposedCommand(settings.namespace, 'redact', place.environment, place.variable);
       await printMessage(io, `The history of an earlier name has values too. To hide them, run ${command}.`);
     }
-    for (const state of await rotationStatesOf(client, environment, variables)) {
+    for (const state of await rotationStatesOf(invocation, client, environment, variables)) {
       const command = proposedCommand(settings.namespace, 'redact', state, preparedVariable);
       await printMessage(
         io,

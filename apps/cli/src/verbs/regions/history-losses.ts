@@ -11,7 +11,7 @@ export async function recalledRegions(
   prefix: string,
   stay: readonly string[],
 ): Promise<readonly string[]> {
-  const recalled = await readForWarning(invocation, async (options) => {
+  const recalled = await readForWarning(invocation, 'whether a region loses its history', async (options) => {
     const { placement, copies } = (await regions.status({ ...options, prefix })).placements[0]!;
     const excluded = (await regions.list(options)).regions
       .filter(({ jurisdictions }) => isInside(jurisdictions, placement.stay) && !isInside(jurisdictions, stay))
@@ -30,7 +30,9 @@ function isInside(jurisdictions: readonly string[], stay: readonly string[]): bo
 
 /** Says what a compaction does to the copies of this region's placements. `keptMs` is null if the compaction names a revision. */
 export async function compactionWarnings(invocation: Invocation, { regions }: Client, keptMs: number | null): Promise<string[]> {
-  const status = await readForWarning(invocation, (options) => regions.status(options));
+  const status = await readForWarning(invocation, 'whether other regions still need this history', (options) =>
+    regions.status(options),
+  );
   if (status === null) return [];
   const own = status.placements
     .map(({ placement }) => placement)

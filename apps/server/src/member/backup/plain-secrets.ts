@@ -6,7 +6,7 @@ import { storedVariablesOf } from './stored-variables.ts';
 
 const problems = {
   present: "some secrets are not encrypted yet. See the progress with 'env-cli cluster keys'",
-  history: "the history contains secrets that are not encrypted. Remove it with 'env-cli cluster compact'",
+  history: "the history contains secrets that are not encrypted. Remove it with 'env-cli cluster compact REVISION'",
   conflicts: "a conflict contains secrets that are not encrypted. Resolve those in 'env-cli conflicts list'",
   requests:
     "a change request or a temporary value contains secrets that are not encrypted yet. See the progress with 'env-cli cluster keys'",

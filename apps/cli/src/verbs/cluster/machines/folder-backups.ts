@@ -38,7 +38,7 @@ export class FolderBackups {
     if (typeof url === 'string' && url !== '') return url;
     const file = this.#folder.pathOf(`${this.#member}/member.toml`);
     throw usageError(
-      `${file} does not set backup.url. Name a backup, a URL or a directory; a drill and a restore take it in --from`,
+      `${file} does not set backup.url. Name a backup, a URL or a directory. For a drill or a restore, use --from`,
     );
   }
 
