@@ -19,7 +19,7 @@ import { longestFailure, longestGap, type Stretch, type StrongRead } from './str
 import { exitOfRemoved, Swap } from './swap.ts';
 import { electionMs, Trial } from './trial.ts';
 
-/** Duration of the faults in one trial. Each trial starts with a new cluster. */
+/** Minimum duration of the faults in one trial. Each trial starts with a new cluster. */
 const trialMs = 60_000;
 
 /**
