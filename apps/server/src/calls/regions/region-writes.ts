@@ -59,7 +59,10 @@ export class RegionWrites extends Writes {
     // A follower can lack a placement that excludes this region.
     known.newest(context.deadline).then(
       () => this.#startAll(context, requests, callbacks),
-      (error: unknown) => requests.forEach((_request, at) => callbacks.failed(at, error)),
+      (error: unknown) => {
+        requests.forEach((_request, at) => callbacks.failed(at, error));
+        callbacks.started?.();
+      },
     );
   }
 
@@ -78,10 +81,11 @@ export class RegionWrites extends Writes {
       if (isHere && request.home === undefined) own.push(at);
       else route(at);
     }
-    if (own.length === 0) return;
+    if (own.length === 0) return callbacks.started?.();
     super.writeAll(context, own.length === requests.length ? requests : own.map((at) => requests[at]!), {
       done: (at, result) => callbacks.done(own[at]!, result),
       failed: (at, error) => (hasMoved(error) ? route(own[at]!) : callbacks.failed(own[at]!, error)),
+      started: callbacks.started,
     });
   }
 

@@ -64,6 +64,8 @@ export interface CommandMetadata {
 export interface WriteCallbacks {
   readonly done: (at: number, done: ProposalResult) => void;
   readonly failed: (at: number, error: unknown) => void;
+  /** Called once, when each write has started or failed. */
+  readonly started?: (() => void) | undefined;
 }
 
 /** Proposes commands and returns their results. */
@@ -104,6 +106,7 @@ export class Writes {
       () => this.#startAll(context, requests, callbacks),
       (error: unknown) => {
         for (let at = 0; at < requests.length; at++) callbacks.failed(at, error);
+        callbacks.started?.();
       },
     );
   }
@@ -117,6 +120,7 @@ export class Writes {
     ) {
       const inputs = new UndeclaredInputs(noVariables, knownSettings.hashKey);
       for (let at = 0; at < requests.length; at++) this.#start(context, requests[at]!, inputs, knownSettings, callbacks, at);
+      callbacks.started?.();
       return;
     }
     let started = 0;
@@ -132,9 +136,11 @@ export class Writes {
           if (dependsOnState(request)) this.#startOnState(context, request, inputs, settings, callbacks, started, tables);
           else this.#start(context, request, inputs, settings, callbacks, started);
         }
+        callbacks.started?.();
       })
       .catch((error: unknown) => {
         for (let at = started; at < requests.length; at++) callbacks.failed(at, error);
+        callbacks.started?.();
       });
   }
 

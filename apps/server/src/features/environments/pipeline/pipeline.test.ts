@@ -7,6 +7,7 @@ import { Environments, type PipelineCallSchema, type PipelineResponse, type Pipe
 import { FakeMember } from '../../../testing/fake-member.ts';
 import { setOperation } from '../../../testing/operations.ts';
 import { infoOf, TestServer, TestClient, type CallFailed, type TestStream } from '../../../testing/test-server.ts';
+import { sliceValuesMax } from './write-slices.ts';
 
 type PipelineStream = TestStream<typeof Environments.method.pipeline.input, typeof Environments.method.pipeline.output>;
 
@@ -67,6 +68,39 @@ test('writes in one message are applied in their order', async () => {
   expect(results.map(({ result }) => (result.case === 'write' ? Number(result.value.revision) : 0))).toEqual(
     Array.from({ length: 50 }, (_, at) => at + 1),
   );
+});
+
+/** Writes that fill four slices. */
+function manySecrets(): CallInit[] {
+  const values = Object.fromEntries(Array.from({ length: sliceValuesMax / 16 }, (_, at) => [`V${at}`, 'x']));
+  return Array.from({ length: 64 }, (_, at) => ({
+    id: BigInt(at + 1),
+    call: { case: 'write', value: { operations: [setOperation(`e/${at}`, values, true)] } },
+  }));
+}
+
+test('a message with very many secrets lets other work run, and no later write overtakes its writes', async () => {
+  let proposedCount = 0;
+  const inFirstTurn = Promise.withResolvers<number>();
+  member.tamper = (proposal) => {
+    if (proposedCount++ === 0) setImmediate(() => inFirstTurn.resolve(proposedCount));
+    return proposal;
+  };
+  pipeline.send({ calls: manySecrets() });
+  pipeline.send({ calls: [setCall(65, 'last', 'x')] });
+  const { results } = await receiveResults(65);
+  expect(await inFirstTurn.promise).toBe(16);
+  expect(results.map(({ result }) => result.case === 'write' && result.value.revision)).toEqual(results.map(({ id }) => id));
+});
+
+test('a stream continues after all slices of a message have failed', async () => {
+  member.leaderless = true;
+  pipeline.send({ calls: manySecrets() });
+  const { results } = await receiveResults(64);
+  expect(new Set(results.flatMap(({ id, result }) => (result.case === 'error' ? id : []))).size).toBe(64);
+  member.leaderless = false;
+  pipeline.send({ calls: [setCall(65, 'last', 'x')] });
+  expect((await receiveResults(1)).results[0]!.result.case).toBe('write');
 });
 
 test('reads in one message use the same state', async () => {

@@ -38,6 +38,7 @@ import { selectionOfBatch, selectionOfOne } from '../read-selections.ts';
 import { respondToBatchGet, responseBytesMax, respondToGet } from '../responses.ts';
 import { resultOfWrite, resultOfFailure, bytesOf, type CallResult, pipelineResponse } from './call-result.ts';
 import { type CallObserver, PendingCalls } from './pending-calls.ts';
+import { writeInSlices } from './write-slices.ts';
 
 /** Number of calls of a stream without a response. At this limit, the member stops reading from the stream. */
 const pendingCallsMax = 16_384;
@@ -147,7 +148,8 @@ export class Pipeline {
         }
         const message = await this.#inbox.next();
         if (message === null) break;
-        if (!this.#readerDone) this.#take(message);
+        const starting = this.#readerDone ? null : this.#take(message);
+        if (starting !== null) await starting;
       }
     } catch (error) {
       this.#failure = error;
@@ -158,7 +160,8 @@ export class Pipeline {
     }
   }
 
-  #take(request: PipelineRequest): void {
+  /** Returns a promise if the next message must wait until the writes of this one have started. */
+  #take(request: PipelineRequest): Promise<void> | null {
     const { calls } = request;
     const startMs = performance.now();
     // Unknown fields inside a call reject only that call.
@@ -192,8 +195,9 @@ export class Pipeline {
         this.#fail(id, error);
       }
     }
-    if (writes.length > 0) this.#write(context, writeIds, writes);
+    const starting = writes.length > 0 ? this.#write(context, writeIds, writes) : null;
     for (const group of groupsOf(reads)) void this.#readGroup(context, group);
+    return starting;
   }
 
   #getCall(id: bigint, request: GetRequest): ReadCall {
@@ -227,8 +231,8 @@ export class Pipeline {
     };
   }
 
-  #write(context: CallContext, ids: readonly bigint[], requests: readonly WriteRequest[]): void {
-    this.#services.writes.writeAll(context, requests, {
+  #write(context: CallContext, ids: readonly bigint[], requests: readonly WriteRequest[]): Promise<void> | null {
+    return writeInSlices(this.#services.writes, context, requests, {
       done: (at, done) => {
         this.#pending.traceOf(ids[at]!)?.written(requests[at]!, done);
         if (requests[at]!.awaitMirrors === undefined) this.#finish(resultOfWrite(ids[at]!, done));
@@ -241,7 +245,7 @@ export class Pipeline {
   async #writeSealed(context: CallContext, id: bigint, request: WriteRequest): Promise<void> {
     try {
       await this.#services.openSealed(context, request);
-      this.#write(context, [id], [request]);
+      await this.#write(context, [id], [request]);
     } catch (error) {
       this.#fail(id, error);
     }
