@@ -64,6 +64,16 @@ export function plaintextOf(environment: string, variable: VariableContent): Uin
   return filledTemplate({ literal, references: template.references }, values);
 }
 
+/** The digest of a stored variable, in the notation of the model. */
+export function digestOf(environment: string, variable: VariableContent): string {
+  const [literal, template] = [opened(environment, variable), variable.details?.template];
+  if (!template) return `${variable.value.kind} ${decodeUtf8(literal)}`;
+  const { references, parts } = template;
+  const pieces = [{ at: 0 }, ...references].map(({ at }, index) => decodeUtf8(literal.subarray(at, references[index]?.at)));
+  const inserted = parts.map((part, index) => `(${digestOf(environment, part)})${references[index]!.isUrl ? '|url' : ''}`);
+  return `${variable.value.kind} ${pieces.join('\0')}${inserted.join('')}`;
+}
+
 function opened(environment: string, variable: VariableContent): Uint8Array {
   const { value } = variable;
   if (value.kind === 'plain') return value.bytes;

@@ -1,11 +1,13 @@
+import { linkLimits } from '@env-cli/environments';
 import { expect, test } from '@jest/globals';
 import * as fc from 'fast-check';
 
 import { isFullRun } from '../../../../test/support/full-run.ts';
 import { Random } from '../random.ts';
 import { populate, takeStep } from './steps.ts';
+import { readStoredLinks } from './stored-links.ts';
 import { readEnvironment, viewOfRow } from './views.ts';
-import { bases, grantOf, setOf, Workload, writeOf } from './workload.ts';
+import { bases, grantOf, setOf, unconstrained, Workload, writeOf } from './workload.ts';
 import { LinkWorld } from './world.ts';
 
 const children = ['app/0/x', 'app/1/y', 'app/1/z'];
@@ -38,6 +40,21 @@ test('random writes, schemas and faults have the results of a model that resolve
   fc.assert(property, { numRuns: isFullRun ? 1_000 : 20, seed: isFullRun ? Date.now() : 1 });
   expect(situations.filter((situation) => !(situation in counts))).toEqual([]);
 }, 900_000);
+
+test('a dependent that still waits for the encrypted form of a value is checked against a later schema', () => {
+  const world = new LinkWorld({});
+  // These children fill the first command, so base/b waits.
+  populate(
+    world,
+    Array.from({ length: linkLimits.dependentsMax }, (_, at) => `app/${at}`),
+  );
+  world.submit(world.proposalOf(writeOf(setOf('base/a', 'A', '1', { secret: null }))));
+  const variables = [{ ...unconstrained, name: 'A', required: false, secret: true, pattern: '' }];
+  const policy = { kind: 'schema', name: 'late', scope: '', partial: [], closed: false, variables } as const;
+  world.submit({ body: { kind: 'set-policy', name: 'late', policy, scopeBefore: null } });
+  world.settle();
+  expect([...readStoredLinks(world.tables).frozen]).toEqual(['base/b', 'base/c']);
+});
 
 test('a value that is not declared as a template returns unchanged, also if it is inherited or inserted', () => {
   const piece = fc.oneof(fc.constantFrom('${A}', '${base:A|url}', '$${', '${', '$&', '\ufeff'), fc.string({ unit: 'grapheme' }));

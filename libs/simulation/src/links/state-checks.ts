@@ -5,7 +5,7 @@ import { Violation } from '../checks.ts';
 import { type Definitions, isLinked, type ModelResolution } from './model-resolution.ts';
 import type { Model, ModelEnvironment, Verdict } from './model.ts';
 import { hasFrozenAlarm, indexRule, readStoredLinks, type StoredLinks } from './stored-links.ts';
-import { readEnvironment, requireEqual, viewOfContent, viewOfLinks, viewOfProperties, viewOfRow } from './views.ts';
+import { readEnvironment, requireEqual, storedViewOfContent, storedViewOfRow, viewOfLinks, viewOfProperties } from './views.ts';
 
 /** The state after a command that was not refused. */
 interface Step {
@@ -64,16 +64,16 @@ export class StateChecks {
     if (kept !== null) this.#count('written while frozen');
     const { content, sources } = isFrozen ? { ...before!, ...(kept && { content: kept.content }) } : attempt;
     requireEqual('readers see that an environment is frozen', name, isMarkedFrozen(row!.properties), links.frozen.has(name));
-    const found = { view: viewOfRow(row!), isFrozen: links.frozen.has(name), indexed: links.sources.get(name) ?? [] };
+    const found = { view: storedViewOfRow(row!), isFrozen: links.frozen.has(name), indexed: links.sources.get(name) ?? [] };
     const expected = { definition, content, sources, isFrozen, indexed: indexOf(found.indexed, attempt, before) };
     const isAt = (state: ModelEnvironment): boolean =>
       found.isFrozen === state.isFrozen &&
       found.indexed.join() === state.indexed.join() &&
-      found.view === viewOfContent(state.content);
+      found.view === storedViewOfContent(state.content);
     if (!isAt(expected)) {
       if (!draft && isAt(before!) && this.#waitsFor(name, step)) return { ...before!, definition };
       requireEqual('exactly the unresolvable environments are frozen', name, found.isFrozen, isFrozen);
-      requireEqual('an environment is the resolution of the definitions', name, found.view, viewOfContent(content));
+      requireEqual('an environment is the resolution of the definitions', name, found.view, storedViewOfContent(content));
       requireEqual(indexRule, name, found.indexed, expected.indexed);
     }
     this.#waits.delete(name);

@@ -11,7 +11,7 @@ import {
 import { decodeUtf8 } from '@env-cli/support';
 
 import { Violation } from '../checks.ts';
-import { plaintextOf } from './keys.ts';
+import { digestOf, plaintextOf } from './keys.ts';
 import type { Content, Definition, Value } from './model-resolution.ts';
 
 export const namespace = 'default';
@@ -45,6 +45,18 @@ export function viewOfRow(reader: EnvironmentReader): string {
 
 export function viewOfContent(content: Content): string {
   return viewOfLines([...content].map(([name, value]) => lineOf(name, value)));
+}
+
+/** Adds what only a schema notices: a value can keep its text while it gets encrypted, or gets other parts. */
+export function storedViewOfRow(reader: EnvironmentReader): string {
+  const lines: string[] = [];
+  for (const cursor = reader.variables(); cursor.next();)
+    lines.push(`${lineOfCursor(reader.name, cursor)} ${digestOf(reader.name, cursor.variable())}`);
+  return viewOfLines(lines);
+}
+
+export function storedViewOfContent(content: Content): string {
+  return viewOfLines([...content].map(([name, value]) => `${lineOf(name, value)} ${value.digest}`));
 }
 
 export function viewOfLinks({ parents, grants }: Omit<Definition, 'own'>): string {

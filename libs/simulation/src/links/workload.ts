@@ -126,7 +126,7 @@ export class Workload {
   }
 }
 
-const unconstrained = { type: null, min: '', max: '', allowed: [], local: false, maxAgeMs: 0, description: '' } as const;
+export const unconstrained = { type: null, min: '', max: '', allowed: [], local: false, maxAgeMs: 0, description: '' } as const;
 
 export function writeOf(...edits: readonly Edit[]): Write {
   return { edits, freezes: false, isAtomic: false };
