@@ -6,6 +6,7 @@ import { proposedCommand } from '../../errors/link-advice.ts';
 import type { Invocation } from '../../invocation.ts';
 import { printMessage } from '../../output/io.ts';
 import { oneLine } from '../../output/text.ts';
+import { readForWarning } from '../../output/warnings.ts';
 
 /** Number of environments to search, in one page. */
 const environmentsMax = 100;
@@ -65,7 +66,7 @@ export class SecretMarksHint {
       if (operation.kind === 'set' || operation.kind === 'create') this.add(operation.environment, operation.variables ?? {});
   }
 
-  /** Call it after the writes, or with the changes of their preview. Errors of the cluster are ignored, because the writes have succeeded. */
+  /** Call it after the writes, or with the changes of their preview. A failed read does not fail the verb, because the writes have succeeded. */
   async print(client: Client, previewed: readonly Change[] | null = null): Promise<void> {
     const hints = (await Promise.all(this.#written.map((each) => this.#hintsOf(client, each, previewed)))).flat();
     if (hints.length > 0 && this.#hasMore) hints.push('More environments have values that look like secrets.');
@@ -77,10 +78,12 @@ export class SecretMarksHint {
     { environment, names, suspects }: Written,
     previewed: readonly Change[] | null,
   ): Promise<readonly string[]> {
+    const read = (): Promise<{ readonly environment: Environment }> => environments.get(environment, { timeoutMs });
     // A variable that was a secret before the write is still one.
     const variables =
       previewed === null
-        ? (await environments.get(environment, { timeoutMs }).catch(() => null))?.environment.variables
+        ? (await readForWarning(this.#invocation, `whether a secret in ${environment} lacks its mark`, read))?.environment
+            .variables
         : previewed
             .find((change) => change.environment === environment)
             ?.variables.flatMap(({ name, after }) => (after === null ? [] : { ...after, name }));

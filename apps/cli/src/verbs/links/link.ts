@@ -7,12 +7,11 @@ import { printData, printMessage } from '../../output/io.ts';
 import { formatLinkGrant, formatLinkScope } from '../../output/link-text.ts';
 import { cell, formatTable } from '../../output/table.ts';
 import { oneLine } from '../../output/text.ts';
-import { printWarnings } from '../../output/warnings.ts';
+import { printWarnings, readForWarning } from '../../output/warnings.ts';
 import { writtenRevision } from '../../output/written-revision.ts';
 import { printMirrorMoves } from '../environments/mirror-moves.ts';
 import { assertOnlyNames, confirm, setOptions, type WriteFlags } from '../environments/write.ts';
 import { submits } from '../requests/submission.ts';
-import { hintReader } from './hint-reader.ts';
 import { warnOfLostOverrides } from './lost-overrides.ts';
 import { notesOfRevocation } from './revocation-notes.ts';
 import { warnOfUngrantedParts } from './ungranted-parts.ts';
@@ -60,7 +59,11 @@ export async function grant(invocation: Invocation, source: string, scope: strin
 export async function revoke(invocation: Invocation, source: string, scope: string, flags: WriteFlags): Promise<void> {
   invocation.attempt = { environment: source, ifRevision: flags.ifRevision, fields: { link_grants: `'${scope}'` } };
   const { before, response } = await withClient(invocation, async (client) => ({
-    before: await hintReader(client, { timeoutMs: hintTimeoutMs })(source),
+    before: await readForWarning(
+      invocation,
+      'what the dependents keep, and whether other link grants cover them',
+      async () => (await client.environments.get(source, { timeoutMs: hintTimeoutMs })).environment,
+    ),
     response: await client.links.revoke(source, scope, setOptions(flags)),
   }));
   const named = `link grant with the scope ${oneLine(formatLinkScope(scope))}`;
