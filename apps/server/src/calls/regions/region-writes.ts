@@ -61,7 +61,7 @@ export class RegionWrites extends Writes {
       () => this.#startAll(context, requests, callbacks),
       (error: unknown) => {
         requests.forEach((_request, at) => callbacks.failed(at, error));
-        callbacks.started?.();
+        callbacks.started?.({ error });
       },
     );
   }

@@ -64,8 +64,8 @@ export interface CommandMetadata {
 export interface WriteCallbacks {
   readonly done: (at: number, done: ProposalResult) => void;
   readonly failed: (at: number, error: unknown) => void;
-  /** Called once, when each write has started or failed. */
-  readonly started?: (() => void) | undefined;
+  /** Called once, when each write has started or failed. `failure` is set if the state or the keys that they share were not available. */
+  readonly started?: ((failure?: { readonly error: unknown }) => void) | undefined;
 }
 
 /** Proposes commands and returns their results. */
@@ -106,7 +106,7 @@ export class Writes {
       () => this.#startAll(context, requests, callbacks),
       (error: unknown) => {
         for (let at = 0; at < requests.length; at++) callbacks.failed(at, error);
-        callbacks.started?.();
+        callbacks.started?.({ error });
       },
     );
   }
@@ -140,7 +140,7 @@ export class Writes {
       })
       .catch((error: unknown) => {
         for (let at = started; at < requests.length; at++) callbacks.failed(at, error);
-        callbacks.started?.();
+        callbacks.started?.({ error });
       });
   }
 

@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 
-import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
+import { afterEach, beforeEach, describe, expect, jest, test } from '@jest/globals';
 import type { MessageInitShape } from '@bufbuild/protobuf';
 import { Environments, type PipelineCallSchema, type PipelineResponse, type PipelineResult, Sessions } from '@env-cli/wire';
 
+import { MemberUnavailable } from '../../../member/member.ts';
 import { FakeMember } from '../../../testing/fake-member.ts';
 import { setOperation } from '../../../testing/operations.ts';
 import { infoOf, TestServer, TestClient, type CallFailed, type TestStream } from '../../../testing/test-server.ts';
@@ -101,6 +102,14 @@ test('a stream continues after all slices of a message have failed', async () =>
   member.leaderless = false;
   pipeline.send({ calls: [setCall(65, 'last', 'x')] });
   expect((await receiveResults(1)).results[0]!.result.case).toBe('write');
+});
+
+test('the slices of a message fail together if the first one gets no state', async () => {
+  const read = jest.spyOn(member, 'read').mockRejectedValue(new MemberUnavailable('no-leader', 'there is no leader.'));
+  pipeline.send({ calls: manySecrets() });
+  const { results } = await receiveResults(64);
+  expect(new Set(results.flatMap(({ id, result }) => (result.case === 'error' ? id : []))).size).toBe(64);
+  expect(read).toHaveBeenCalledTimes(1);
 });
 
 test('reads in one message use the same state', async () => {

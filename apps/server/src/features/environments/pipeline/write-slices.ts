@@ -35,13 +35,15 @@ export function writeInSlices(
       const first = end;
       for (let count = 0; count < sliceValuesMax && end < requests.length; end++) count += sealedValuesMax([requests[end]!]);
       // A slice can wait for the state or for a key, and the next one must not overtake it.
-      const { promise, resolve } = Promise.withResolvers<void>();
+      const { promise, resolve } = Promise.withResolvers<{ readonly error: unknown } | undefined>();
       writes.writeAll(context, requests.slice(first, end), {
         done: (at, done) => callbacks.done(first + at, done),
         failed: (at, error) => callbacks.failed(first + at, error),
         started: resolve,
       });
-      await promise;
+      const failure = await promise;
+      // Without a leader, each further slice would wait just as long, and hold up the later calls of the stream.
+      if (failure !== undefined) for (; end < requests.length; end++) callbacks.failed(end, failure.error);
       await nextTurn();
     }
   };
