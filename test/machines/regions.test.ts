@@ -26,6 +26,8 @@ describeWhere('the regions of docs/regions.md', labMissing(), () => {
 
   beforeAll(async () => {
     lab = await Lab.start(7);
+    // Seven machines share the processors, so a TLS connection can need more than the default of 3 s.
+    lab.env['ENV_CLI_TIMEOUT'] = '20s';
     for (const line of await withOwnPackage(lab, steps)) await lab.sh(line);
   });
   afterAll(() => lab.close());

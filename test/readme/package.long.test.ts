@@ -4,7 +4,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { afterAll, beforeAll, describe, expect, jest, test } from '@jest/globals';
 
 import { oldestNode } from '../client/oldest-node.ts';
 import { pathOf } from '../clients/tools.ts';
@@ -15,6 +15,9 @@ import { installMsMax, type StartedCluster, userEnv, version } from './installat
 import { describeOutsideCalls } from './outside-tests.ts';
 import { filesBelow } from './package-size.ts';
 import { replayTranscript, transcript } from './transcript.ts';
+
+// Several tests install a package or Node.js.
+jest.setTimeout(installMsMax);
 
 const fullFile = `env-cli-${version}.tgz`;
 let folder: string;
@@ -28,7 +31,7 @@ beforeAll(async () => {
   [full, slim] = [new GlobalPrefix(folder, env), new GlobalPrefix(folder, env)];
   full.install(await packedFile('full'));
   slim.install(await packedFile('slim'), '--offline');
-}, installMsMax);
+});
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 test('a global installation has exactly the versions of the bill of materials', () => {
