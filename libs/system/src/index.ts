@@ -2,5 +2,6 @@ export { assignmentCommand, privateCommand, randomFileCommand } from './commands
 export { contextsPath } from './contexts-path.ts';
 export { inheritOwner, makeHomeFolder } from './home-folder.ts';
 export { isKeyFilePrivate } from './key-file.ts';
+export { isOtherProcess } from './other-process.ts';
 export { renameOver, renameOverSync } from './rename-over.ts';
 export { syncDirectory, syncDirectoryAsync, syncDirectoryIfSupported } from './sync-directory.ts';

@@ -1,7 +1,7 @@
-import { chmodSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
-import { dirname } from 'node:path';
+import { chmodSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { basename, dirname } from 'node:path';
 
-import { inheritOwner, makeHomeFolder, renameOverSync } from '@env-cli/system';
+import { inheritOwner, isOtherProcess, makeHomeFolder, renameOverSync } from '@env-cli/system';
 
 import { refusedError } from '../errors/cli-error.ts';
 
@@ -12,7 +12,7 @@ export function writeSettingsFile(path: string, content: string): void {
 
 /** Replaces a file atomically. Only its owner can read it. */
 export function writePrivateFile(path: string, content: string | Buffer, { isInHome = false } = {}): void {
-  const temporaryPath = `${path}.${process.pid}`;
+  const temporaryPath = temporaryPathOf(path, process.pid);
   try {
     if (isInHome) makeHomeFolder(dirname(path));
     else mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
@@ -24,5 +24,27 @@ export function writePrivateFile(path: string, content: string | Buffer, { isInH
   } catch (error) {
     rmSync(temporaryPath, { force: true });
     throw refusedError(`cannot write ${path}: ${(error as Error).message}`);
+  }
+  removeLeftovers(path);
+}
+
+/**
+ * The name differs from those that users give to their own copies, such as `master.key.2026`.
+ * It ends with the number, because jobs send no such file to a machine.
+ */
+export function temporaryPathOf(path: string, pid: number): string {
+  return `${path}.env-cli-tmp.${pid}`;
+}
+
+/** The temporary file of a killed write can contain a key or a token, which would remain after its replacement. */
+function removeLeftovers(path: string): void {
+  try {
+    for (const name of readdirSync(dirname(path))) {
+      const pid = Number(name.split('.').at(-1));
+      const leftover = temporaryPathOf(path, pid);
+      if (name === basename(leftover) && !isOtherProcess(pid)) rmSync(leftover, { force: true });
+    }
+  } catch {
+    // The write has succeeded, also in a directory that this user cannot list.
   }
 }

@@ -1,6 +1,8 @@
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
+import { isOtherProcess } from '@env-cli/system';
+
 import { cloudsDirectory, cloudsMark } from './settings.ts';
 import { isControlOpen } from './trial-control.ts';
 import { NoTrial } from './trial-plan.ts';
@@ -34,13 +36,5 @@ export async function newCloudFolder(dataDir: string): Promise<string> {
     if (error instanceof NoTrial) throw error;
     const { code } = error as NodeJS.ErrnoException;
     throw new NoTrial(`${directory} cannot be used (${code}). Choose another directory with --data-dir`);
-  }
-}
-
-function isOtherProcess(pid: number): boolean {
-  try {
-    return pid !== process.pid && process.kill(pid, 0);
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code === 'EPERM';
   }
 }

@@ -6,6 +6,7 @@ import { hostsOf } from '@env-cli/certificates';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
 
 import { readContexts } from '../../../settings/contexts.ts';
+import { temporaryPathOf } from '../../../settings/private-file.ts';
 import { run, type RunResult } from '../../../testing/run-program.ts';
 import { parseConfiguration } from '../machines/member-configuration.ts';
 import { neededSite } from './locations.ts';
@@ -85,7 +86,7 @@ test('a second run with the same context or the same folder changes nothing', as
 });
 
 test('no key stays if the context cannot be stored', async () => {
-  mkdirSync(join(home, `.config/env-cli/contexts.json.${process.pid}`), { recursive: true });
+  mkdirSync(temporaryPathOf(join(home, '.config/env-cli/contexts.json'), process.pid), { recursive: true });
   expect(await init('prod --machines a')).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('cannot write') });
   expect(files()).toEqual([]);
 });
