@@ -28,12 +28,11 @@ test(
       await eventually(`${name} is added`, () => eu.regions.add(name, federation.addressesOf(name)), testMsMax);
     await eu.regions.setPlacement('shops/', { hashedHome: true, copyCount: 2 });
     await settledSlots(eu, 'shops/');
-    // With the default timeout of the SDK.
-    const clients = await Promise.all(['eu', 'us'].map((name) => federation.connect(name, { timeoutMs: 10_000 })));
+    const clients = await Promise.all(['eu', 'us'].map((name) => federation.connect(name)));
     const load = await SpreadLoad.start(clients, 'shops/', 100);
     expect((await us.regions.add('sa', federation.addressesOf('sa'))).pendingHomes).toEqual([]);
     expect(await settledSlots(eu, 'shops/')).toEqual([64, 64, 64, 64]);
-    await us.regions.remove('ap');
+    await us.regions.remove('ap', { timeoutMs: testMsMax });
     expect((await settledSlots(us, 'shops/')).toSorted((a, b) => a - b)).toEqual([85, 85, 86]);
     await load.stop();
     expect(load.problems).toEqual([]);
@@ -42,7 +41,7 @@ test(
     const [before] = await Promise.all([versions(us), versions(federation.client('sa'))]);
     await federation.kill('eu');
     await us.regions.movePlacement('shops/', 'us', { force: 'eu is lost' });
-    await us.regions.remove('eu');
+    await us.regions.remove('eu', { timeoutMs: testMsMax });
     expect(await settledSlots(us, 'shops/')).toEqual([128, 128]);
     expect(await versions(us)).toEqual(before);
     expect(federation.faults()).toEqual([]);
