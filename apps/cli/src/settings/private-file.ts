@@ -30,7 +30,7 @@ export function writePrivateFile(path: string, content: string | Buffer, { isInH
 
 /**
  * The name differs from those that users give to their own copies, such as `master.key.2026`.
- * It ends with the number, because jobs send no such file to a machine.
+ * The process id comes last, so that `unsentNames` matches the file and no job sends it to a machine.
  */
 export function temporaryPathOf(path: string, pid: number): string {
   return `${path}.env-cli-tmp.${pid}`;
