@@ -4,7 +4,7 @@ import { Violation } from '../checks.ts';
 import type { Applied } from './cluster.ts';
 import { namespace } from './commands.ts';
 import type { Scheduler } from './scheduler.ts';
-import { conflictsOf, type Step, type Write, type WriteRecord } from './write-record.ts';
+import { conflictsOf, hasSeen, type Step, type WriteRecord } from './write-record.ts';
 
 /** Checks which replaced states a region lists. */
 export class ConflictChecks {
@@ -48,9 +48,4 @@ export class ConflictChecks {
       }
     }
   }
-}
-
-function hasSeen(later: Write | null, earlier: Write | null): boolean {
-  for (let write = later; write !== null; write = write.replaced) if (write === earlier) return true;
-  return false;
 }

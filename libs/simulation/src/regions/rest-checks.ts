@@ -9,7 +9,7 @@ import { Violation } from '../checks.ts';
 import type { Cluster } from './cluster.ts';
 import { isAllowed, isWithin } from './residency-checks.ts';
 import { imbalanceOf } from './spread/slot-checks.ts';
-import { conflictsOf, contentOf, liveIn, type WriteRecord } from './write-record.ts';
+import { conflictsOf, contentOf, hasSeen, liveIn, type Write, type WriteRecord } from './write-record.ts';
 
 /** What the running regions of the federation still have to do. Null if they are at rest. */
 export function unrestOf(all: readonly Cluster[], record: WriteRecord, problemIn: typeof problemOf = problemOf): string | null {
@@ -30,11 +30,22 @@ export function unrestOf(all: readonly Cluster[], record: WriteRecord, problemIn
 /** Throws if an acknowledged write is neither a value nor a conflict, and no later write has seen it. */
 export function checkNoLoss(clusters: readonly Cluster[], record: WriteRecord): void {
   const kept = new Set(clusters.flatMap((cluster) => record.keptIn(cluster)).map(({ name, content }) => name + content));
-  for (const write of record.writes.values()) {
-    const isDestroyed = write.destroyed === 'all' || (write.destroyed === 'some' && write.isDropped);
-    if (write.definition === null && !write.isSeen && !kept.has(write.name + write.content) && !isDestroyed)
+  for (const write of record.writes.values())
+    if (write.definition === null && isLost(write, kept))
       throw new Violation('no write is lost silently', `${write.name} by ${write.principal}`);
+}
+
+/** A write that was replaced by an equal one is lost only together with that one. */
+function isLost(write: Write, kept: ReadonlySet<string>): boolean {
+  const equals = new Set([write]);
+  for (const each of equals) {
+    const isDestroyed = each.destroyed === 'all' || (each.destroyed === 'some' && each.isDropped);
+    // If the write went back to an earlier state, its own history has replaced that state once.
+    const ownCount = hasSeen(write.replaced, each) ? 1 : 0;
+    if (each.seenCount > ownCount || kept.has(each.name + each.content) || isDestroyed) return false;
+    if (each.equal !== null) equals.add(each.equal);
   }
+  return true;
 }
 
 function regionsOf({ federation }: Cluster): string {

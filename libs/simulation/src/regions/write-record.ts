@@ -28,8 +28,10 @@ export interface Write {
   /** With the version and the decrypted values. */
   readonly content: string;
   readonly replaced: Write | null;
-  /** A later write or deletion has replaced it at a home. */
-  isSeen: boolean;
+  /** The number of later writes and deletions that have replaced it at a home. */
+  seenCount: number;
+  /** Another write with the same result, which has replaced it in a copy. */
+  equal: Write | null;
   /** `some` or `all` regions that had it lost their disks. */
   destroyed: 'none' | 'some' | 'all';
   /** A region deleted it with its copy, and relied on the home. */
@@ -101,18 +103,20 @@ export class WriteRecord {
         const state = stateAt(cluster, name, revision);
         const isDefined = named.includes(name);
         const definition = before?.definition ?? before;
-        if (isDefined && definition !== null) definition.isSeen = true;
+        if (isDefined && definition !== null) definition.seenCount++;
         if (isOwn && state !== null) {
           const content = contentOf(cluster, state);
           // A resolution has no principal of its own, and neither has the write of a principal that a protection lists.
           const isFirst = isDefined && (this.writes.get(`${name} ${principal}`)?.content ?? content) === content;
           const key = isFirst ? `${name} ${principal}` : `${name} ${principal} ${content}`;
-          const fate = { isSeen: false, destroyed: 'none', isDropped: false } as const;
+          const fate = { seenCount: 0, equal: null, destroyed: 'none', isDropped: false } as const;
           const origin = { id: this.writes.size, command: body, replaced: before, definition: isDefined ? null : definition };
           if (!this.writes.has(key)) this.writes.set(key, { name, principal, content, ...origin, ...fate });
         }
         const write =
           state && (this.damaged.has(cluster) ? this.#find(state, contentOf(cluster, state)) : this.writeOf(cluster, state));
+        if (!isOwn && before !== null && write !== null && write !== before && hasSameResult(before, write))
+          before.equal = write.definition ?? write;
         const step = { name, revision, write, before, isOwn, wallMs: cluster.progress.peopleTimeMs };
         history.steps.set(name, [...(history.steps.get(name) ?? []), step]);
         return step;
@@ -141,6 +145,16 @@ export class WriteRecord {
   #find({ name, modifiedBy }: EnvironmentReader, content: string): Write | null {
     return this.writes.get(`${name} ${modifiedBy} ${content}`) ?? this.writes.get(`${name} ${modifiedBy}`) ?? null;
   }
+}
+
+export function hasSeen(later: Write | null, earlier: Write | null): boolean {
+  for (let write = later; write !== null; write = write.replaced) if (write === earlier) return true;
+  return false;
+}
+
+/** Compares all but the version, which two homes count independently. It is the first part of the content. */
+function hasSameResult(a: Write, b: Write): boolean {
+  return a.content.slice(a.content.indexOf(',')) === b.content.slice(b.content.indexOf(','));
 }
 
 /** The environments whose definitions a command can change. */
