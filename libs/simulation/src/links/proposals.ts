@@ -1,4 +1,12 @@
-import { checkValue, type CommandBody, commandLevel, encodeCommand, type Operation, previewCommand } from '@env-cli/environments';
+import {
+  checkValue,
+  type CommandBody,
+  commandLevel,
+  encodeCommand,
+  type Operation,
+  previewCommand,
+  type ValueCheck,
+} from '@env-cli/environments';
 import { nonceBytes, type ReadTables, secretHashBytes, sessionIdBytes } from '@env-cli/keyspace';
 
 import { plaintextOf, type Sealer } from './keys.ts';
@@ -45,7 +53,7 @@ export function encodeProposal({ body, sequence }: Proposal): Uint8Array {
   });
 }
 
-/** Adds the value checks that a preview on this state finds. */
+/** Adds the value checks that previews on this state find. As in a member, only a failed check leads to another preview. */
 export function previewed(proposal: Proposal, tables: ReadTables): Proposal {
   const { body } = proposal;
   const { missingChecks } = previewCommand(tables, encodeProposal({ body }), { stampMs, isAtCopy: false });
@@ -53,6 +61,12 @@ export function previewed(proposal: Proposal, tables: ReadTables): Proposal {
     id,
     result: checkValue(rule, plaintextOf(environment, variable), matches),
   }));
+  const checked = withChecks(proposal, added);
+  return added.every(({ result }) => result === 'passed') ? checked : previewed(checked, tables);
+}
+
+function withChecks(proposal: Proposal, added: readonly ValueCheck[]): Proposal {
+  const { body } = proposal;
   if (body.kind === 'resolve') return { body: { ...body, checks: [...body.checks, ...added] } };
   if (body.kind !== 'write' || added.length === 0) return proposal;
   const options = body.options ?? { freezes: false, isAtomic: false, checks: [] };

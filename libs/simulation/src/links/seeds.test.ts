@@ -28,6 +28,10 @@ test('simulated propagations break no rule, and reach the expected situations', 
   );
 }, 900_000);
 
+test('a second preview finds the value checks of a dependent that the first one did not reach (seed 1059)', async () => {
+  expect((await runLinkSeeds(1059, (runs) => runs < 1)).failed).toBeNull();
+});
+
 test('docs/simulator.md lists all planted bugs of links', () => {
   expect(documentedBugs.map(({ name }) => name)).toEqual(linkMutants.map(({ name }) => name));
 });

@@ -73,7 +73,7 @@ export class LinkWorld {
     const first = this.#commit(proposal, crowd);
     if (first !== 'check-missing' && first !== 'entry-full') return first;
     const second = this.#commit(previewed(proposal, this.tables), 0);
-    if (second === 'check-missing') throw new Violation('one preview finds all value checks', proposal.body.kind);
+    if (second === 'check-missing') throw new Violation('the second proposal has all value checks', proposal.body.kind);
     return second;
   }
 

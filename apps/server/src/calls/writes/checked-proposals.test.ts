@@ -1,5 +1,5 @@
 import { Environments, Sessions } from '@env-cli/wire';
-import { afterEach, beforeEach, expect, test } from '@jest/globals';
+import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
 
 import { outcomeOf } from '../../testing/guarded-api.ts';
 import { child, grant, LinkedApi, type Operation, set, unset } from '../../testing/linked-api.ts';
@@ -65,6 +65,30 @@ test('the schema of a dependent cannot prevent the replacement of a leaked passw
   ]);
   await root.write([set('base', { KEY: 'sk_3' })]);
   expect([(await root.values('app/prod'))['KEY'], root.frozen]).toEqual(['sk_3', []]);
+});
+
+// A violation of the first schema saves the work for the others, so each preview reaches only a few more dependents.
+describe('many dependents that violate the first of many schemas', () => {
+  const dependents = Array.from({ length: 40 }, (_, at) => `many/${at}`).toSorted();
+  const operations = [set('numbers', { A: { value: 'x'.repeat(16 * 1024), secret: false } })];
+
+  beforeEach(async () => {
+    await root.write([set('numbers', { A: { value: '1', secret: false } }), grant('numbers')]);
+    for (const [at, name] of dependents.entries()) await root.write([set(name, { T: { template: `\${numbers:A}${at}` } })]);
+    for (let at = 0; at < 80; at++) await root.schema({ T: { type: 'number' } }, { name: `rules-${at}`, scope: 'many/' });
+  });
+
+  test('do not prevent a write that may freeze them, or its propagation', async () => {
+    await root.write(operations, { freezeDependents: true });
+    await root.resolve();
+    expect(root.frozen).toEqual(dependents);
+  });
+
+  test('do not prevent the preview of such a write', async () => {
+    const write = { operations, freezeDependents: true };
+    const { changes } = await root.api.calls.call(Environments.method.preview, { write }, 'root');
+    expect(changes.map(({ environment }) => environment)).toContain('numbers');
+  });
 });
 
 test('a value check does not count for a rule that changed after the preview', async () => {

@@ -20,6 +20,12 @@ import { matchesPattern } from './patterns.ts';
 /** Value checks let other calls run after this time. */
 const turnMsMax = 4;
 
+/**
+ * Previews to find the value checks of one command. A preview treats a missing check as passed. If the check then fails, the command can
+ * take less work, and reach dependents that need further checks. The limit allows one preview for each dependent, and some more.
+ */
+export const previewsMax = linkLimits.dependentsMax + 8;
+
 export interface CheckServices {
   readonly member: Member;
   readonly secrets: Secrets;
@@ -37,8 +43,16 @@ export async function withMissingChecks(
   deadline: number,
 ): Promise<Proposal> {
   const need = { freshness: { kind: 'any' }, appliedIndex, deadline } as const;
-  const { missingChecks } = await member.read(need, (tables) => previewOf(tables, proposal, { isAtCopy: false }));
-  return withChecks(proposal, await checksOf(missingChecks, { secrets, namespace: proposal.namespace, deadline }));
+  let checked = proposal;
+  const preview = (tables: ReadTables): Preview => previewOf(tables, checked, { isAtCopy: false });
+  for (let previews = 0; previews < previewsMax; previews++) {
+    const { missingChecks } = await member.read(need, preview);
+    const added = await checksOf(missingChecks, { secrets, namespace: proposal.namespace, deadline });
+    checked = withChecks(checked, added);
+    if (added.every(({ result }) => result === 'passed')) break;
+    await letOtherCallsRun(deadline);
+  }
+  return checked;
 }
 
 export function previewOf(
@@ -59,14 +73,19 @@ export async function checksOf(
   let turnEndMs = performance.now() + turnMsMax;
   for (const { id, rule, environment, variable } of missing) {
     if (performance.now() > turnEndMs) {
-      await setImmediate();
+      await letOtherCallsRun(deadline);
       turnEndMs = performance.now() + turnMsMax;
-      if (turnEndMs > deadline)
-        throw new MemberUnavailable('deadline-exceeded', 'the deadline passed while values were checked against their schemas');
     }
     checks.push({ id, result: checkValue(rule, resolvedTextOf(secrets, { namespace, environment }, variable), matchesPattern) });
   }
   return checks;
+}
+
+/** Rejects if no further turn fits before the deadline. */
+export async function letOtherCallsRun(deadline: number): Promise<void> {
+  await setImmediate();
+  if (performance.now() + turnMsMax > deadline)
+    throw new MemberUnavailable('deadline-exceeded', 'the deadline passed while values were checked against their schemas');
 }
 
 export function withChecks(proposal: Proposal, added: readonly ValueCheck[]): Proposal {

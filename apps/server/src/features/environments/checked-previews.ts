@@ -8,13 +8,10 @@ import type { Snapshot } from '../../calls/reads/snapshot.ts';
 import { namespaceOf } from '../../calls/requests/requested-names.ts';
 import { SealedValues } from '../../calls/secrets/sealed-values.ts';
 import { SECRETS, type Secrets } from '../../calls/secrets/secrets.ts';
-import { checksOf } from '../../calls/writes/checked-proposals.ts';
+import { checksOf, letOtherCallsRun, previewsMax } from '../../calls/writes/checked-proposals.ts';
 import { hasSealedUpdates, openSealedUpdates } from '../../calls/writes/sealed-updates.ts';
 import { sealedValuesMax } from '../../calls/writes/write-body.ts';
 import { Writes } from '../../calls/writes/writes.ts';
-
-/** Attempts for a preview whose values or schemas change while its values are checked. */
-const attemptsMax = 8;
 
 type TryWrite = (snapshot: Snapshot, isAtCopy: boolean) => ReturnType<Writes['preview']>;
 
@@ -32,7 +29,7 @@ export class CheckedPreviews {
     const { secrets } = this;
     if (hasSealedUpdates(write)) await openSealedUpdates(write, this.sealedValues, context.deadline);
     const checks: ValueCheck[] = [];
-    for (let attempt = 1; attempt <= attemptsMax; attempt++) {
+    for (let previews = 0; previews < previewsMax; previews++) {
       await secrets.ensureSeals(sealedValuesMax([write]));
       let missing: readonly MissingCheck[] = [];
       const result = await read((snapshot, isAtCopy) => {
@@ -42,6 +39,7 @@ export class CheckedPreviews {
       });
       if (missing.length === 0) return result;
       checks.push(...(await checksOf(missing, { secrets, namespace: namespaceOf(write), deadline: context.deadline })));
+      await letOtherCallsRun(context.deadline);
     }
     throw new Refused({ code: 'check-missing' });
   }
