@@ -21,6 +21,10 @@ test('no schedule of kills, pauses, further rotators, restores, rollbacks and fo
   expect(publications).toBeGreaterThan(3 * seeds);
 }, 600_000);
 
+test('a reader keeps its login through the rotation after a repair that has kept the password (seed 8673)', async () => {
+  await expect(new World(8673).run()).resolves.toBeUndefined();
+});
+
 const bugs: readonly (readonly [name: string, broken: RegExp, bug: Bug])[] = [
   [
     'publish before install',

@@ -7,7 +7,7 @@ import { formatCount, formatTime } from '../../output/text.ts';
 import { drain, retireEarly } from './drain.ts';
 import { effectOf, nextUser, repairChoice } from './next-user.ts';
 import { type Facts, otherUser, type Plan, type Request, type Step } from './plan.ts';
-import { remembered, unknownReader, withHolders, withLists } from './readers.ts';
+import { remembered, unknownReader, unlistedReader, withHolders, withLists } from './readers.ts';
 import type { Credential } from './target.ts';
 
 /** Replicas that the file does not name get `drain`, but at most this time, to receive a password. */
@@ -133,7 +133,9 @@ function publish(plan: Plan, state: RotationState, facts: Facts): Step {
   const isDrained = !target.enabled.includes(otherUser(plan, state.user)) && state.mode !== 'urgent';
   const digest = isKept(facts) && !generatedPassword.test(published!.password) ? '' : digestOf(facts.prepared!);
   const next = isDrained ? ({ phase: 'idle', readers: [] } as const) : ({ phase: 'draining' } as const);
-  return { kind: 'publish', state: { ...state, ...next, isRepair: false, digest, sinceMs: nowMs }, warnings: problems };
+  // Programs already have a password that a repair has kept, and the members may have forgotten those reads.
+  const kept = isKept(facts) && { holders: [unlistedReader] };
+  return { kind: 'publish', state: { ...state, ...next, ...kept, isRepair: false, digest, sinceMs: nowMs }, warnings: problems };
 }
 
 function byHand(plan: Plan, kind: 'retire' | 'unretire', state: RotationState | null, facts: Facts): Step {
