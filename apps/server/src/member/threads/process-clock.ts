@@ -7,5 +7,12 @@ export function processMs(): number {
   return seconds * 1e3 + nanoseconds / 1e6;
 }
 
+const offsetSamples = 5;
+
+/** The difference between two clocks. A pause of the thread between the two readings makes it too small, so the largest sample counts. */
+export function offsetBetween(firstMs: () => number, secondMs: () => number): number {
+  return Math.max(...Array.from({ length: offsetSamples }, () => firstMs() - secondMs()));
+}
+
 /** The difference between {@link processMs} and `performance.now()` on this thread. */
-export const processMsOffset = processMs() - performance.now();
+export const processMsOffset = offsetBetween(processMs, () => performance.now());
