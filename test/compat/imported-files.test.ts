@@ -130,6 +130,14 @@ test.each<[string, string, fc.Arbitrary<string>, readonly string[], Partial<File
   },
 );
 
+test('a secret template that looks like an address in another store can be imported again, but replaces no other template', async () => {
+  const words = ['import', '-', 'address', '--create', '--secret', '--templates', '-e', cluster.addresses, '--timeout', '60s'];
+  const stdin = 'HOST=db\nKEY=op://a/${HOST}/c\nURL=pg://${HOST}';
+  expect(await run(words, { stdin })).toMatchObject({ exitCode: 0 });
+  expect(await run(words, { stdin })).toMatchObject({ exitCode: 0 });
+  expect((await run(words, { stdin: 'HOST=db\nURL=op://a/${HOST}/c' })).stderr).toContain('a placeholder would replace URL');
+});
+
 test('a member of 0.5.0 keeps a secret that a file has only as a placeholder', async () => {
   await client.environments.create('kept', { variables: { KEY: { value: 'real', secret: true }, OLD: '1' } });
   const words = ['import', '-', 'kept', '--replace', '-e', cluster.addresses, '--timeout', '60s'];

@@ -67,6 +67,15 @@ export async function guardOf(
           Object.fromEntries(candidates.map(({ name, value }) => [name, { value }])),
         );
   const matches = new Map(results.map(({ name, match }) => [name, match]));
+  // A comparison of secrets cannot show that a template stays the same, and a masked read hides its text.
+  const templates = replaced.filter(
+    ({ name, isConcealed }) => !isConcealed && stored.get(name)!.template?.text === null && isTemplate(variables[name]!),
+  );
+  if (templates.length > 0) {
+    const revealed = (await environments.get(environment, { view: 'full' })).environment.variables;
+    for (const { name, value } of templates)
+      if (revealed.find((each) => each.name === name)?.template?.text === value) matches.set(name, 'equal');
+  }
   const losses = replaced
     .filter(({ name }) => matches.get(name) !== 'equal')
     .map(({ name, value, mayBeEqual }) => ({
@@ -76,6 +85,10 @@ export async function guardOf(
       isCertain: !mayBeEqual || matches.get(name) === 'different' || placeholderOf(value) === 'hidden',
     }));
   return { losses, conditions: unchangedConditions(environment, present, [...placeholders.keys()]) };
+}
+
+function isTemplate(update: Updates[string]): boolean {
+  return typeof update !== 'string' && 'template' in update;
 }
 
 /** The conditions that these variables are as in `present`. */
