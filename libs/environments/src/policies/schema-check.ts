@@ -26,7 +26,7 @@ const writer = new ByteWriter();
 
 /** Refuses changes that add a violation of a schema. A violation that existed before does not block other changes. */
 export class SchemaCheck {
-  /** Set if the command lacks a value check. Such a check counts as passed, so that one preview finds all of them. */
+  /** Set if the command lacks a value check. Such a check counts as passed, so that a preview goes on and finds further ones. */
   refusal: Refusal | null = null;
   readonly #tables: ReadTables;
   readonly #settings: WriteSettings;
