@@ -110,6 +110,20 @@ describeWhere('the workflows of the manual in act', linuxMissing ?? missingOf('m
     return { hasPassed, log, variables };
   }
 
+  /**
+   * When a step fails, act closes the step's terminal without reading it to the end, so the last lines can be lost.
+   * Here the steps write their errors to a file instead, which is appended to the log without masking.
+   */
+  async function failingJob(workflow: string, environment: string) {
+    const [errorFile, startupFile] = [join(folder, 'errors.txt'), join(folder, 'redirect-errors.sh')];
+    writeFileSync(errorFile, '');
+    writeFileSync(startupFile, `exec 2>>'${errorFile}'\n`);
+    const result = await job(workflow, environment, `--env=BASH_ENV=${startupFile}`);
+    const errors = readFileSync(errorFile, 'utf8');
+    expect(errors).not.toContain(token);
+    return { ...result, log: result.log + errors };
+  }
+
   const exporting = (): string => replaced(exportWorkflow, { 'env.example.com:7371': cluster.addresses });
   const running = (): string => replaced(runWorkflow, { 'env.example.com:7391': `127.0.0.1:${httpPort}` });
 
@@ -172,12 +186,12 @@ describeWhere('the workflows of the manual in act', linuxMissing ?? missingOf('m
     ['env-cli-run', running],
   ])('with %s, a job of another environment of GitHub fails before it deploys', async (_program, workflow) => {
     const log = expect.stringContaining('github:5678/environment/staging');
-    expect(await job(workflow(), 'staging')).toEqual({ hasPassed: false, log, variables: null });
+    expect(await failingJob(workflow(), 'staging')).toEqual({ hasPassed: false, log, variables: null });
   });
 
   test('a job that redirects export to $GITHUB_ENV fails without a secret in its log', async () => {
     const workflow = replaced(exporting(), { '-o github-actions': '-o github-actions >> "$GITHUB_ENV"' });
-    const { hasPassed, log, variables } = await job(workflow, 'production');
+    const { hasPassed, log, variables } = await failingJob(workflow, 'production');
     expect([hasPassed, log, variables]).toEqual([false, expect.stringContaining('it writes to $GITHUB_ENV itself'), null]);
     expect(log).not.toContain('tiger');
   });
