@@ -138,6 +138,14 @@ test.each(Object.entries(commands))(
   },
 );
 
+test('the check of a template that looks like an address reveals no other secret to the user', async () => {
+  await output('root', `access grant lea developer ${name}`);
+  await client.environments.set(name, { ADDRESS: { template: 'op://shop/${PORT}/a', secret: true } });
+  const { stderr } = await attempt('lea', `set ${name} --secret --template ADDRESS=op://shop/\${PORT}/b`);
+  expect(stderr).toContain('a placeholder would replace ADDRESS');
+  expect(await output('root', 'access remove lea --dry-run')).toContain(`replace ${name}: ADDRESS;`);
+});
+
 test('a mask replaces no plain value either', async () => {
   expect((await attempt('dev', imports['JSON']!({ PORT: '********' }))).stderr).toContain('a placeholder would replace PORT');
 });

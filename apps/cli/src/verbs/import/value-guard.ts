@@ -72,7 +72,9 @@ export async function guardOf(
     ({ name, isConcealed }) => !isConcealed && stored.get(name)!.template?.text === null && isTemplate(variables[name]!),
   );
   if (templates.length > 0) {
-    const revealed = (await environments.get(environment, { view: 'full' })).environment.variables;
+    // The cluster records a full read as a reveal, so this one selects only the templates.
+    const selected = templates.map(({ name }) => name);
+    const revealed = (await environments.get(environment, { view: 'full', variables: selected })).environment.variables;
     for (const { name, value } of templates)
       if (revealed.find((each) => each.name === name)?.template?.text === value) matches.set(name, 'equal');
   }
