@@ -166,20 +166,22 @@ const rowOf = (visitor: Visitor, name: string) =>
 
     test('a failing store shows its error, and hides no other mirror', async () => {
       clouds.azure.fate = () => azureError(403, 'Forbidden', 'Caller is not authorized', 'ForbiddenByRbac');
-      await stage.admin.environments.set('shop/prod', { PORT: { value: '443', secret: false } });
+      // The new leader compares all three environments at some later time. They all change here, so that comparison adds no failure.
+      for (const name of ['shop/dev', 'shop/staging', 'shop/prod'])
+        await stage.admin.environments.set(name, { PORT: { value: '443', secret: false } });
       await stage.admin.mirrors.wait({ names: ['aws', 'google'], timeoutMs: waitMsMax });
-      await until(async () => (await overview()).mirrors[1]!.failedCount > 0, waitMsMax);
+      await until(async () => (await overview()).mirrors[1]!.failedCount === 3, waitMsMax);
       const { exitCode, stdout, stderr } = await cli('cloud list');
       expect(exitCode).toBe(0);
-      expect(stdout).toMatch(/^aws .* delivered .*\nazure .* 1 failed .*\ngoogle .* delivered /m);
-      expect((await cli('mirror list')).stdout).toMatch(/^azure .* 1 failed$/m);
+      expect(stdout).toMatch(/^aws .* delivered .*\nazure .* 3 failed .*\ngoogle .* delivered /m);
+      expect((await cli('mirror list')).stdout).toMatch(/^azure .* 3 failed$/m);
       expect(stderr).toMatch(/^Mirror azure: shop\/prod: .*ForbiddenByRbac/m);
       await succeeds(/run 'env-cli (mirror status .*)'/.exec(stderr)![1]!);
 
       const visitor = await stage.person('/mirrors');
       await visitor.sees('1 mirror needs attention');
       await visitor.sees('3 of 4 delivered');
-      await visitor.page.getByRole('row').nth(2).getByText('ForbiddenByRbac').waitFor();
+      await visitor.page.getByRole('row').nth(2).getByText('ForbiddenByRbac').first().waitFor();
       await visitor.inspect('clouds-failing');
     });
 
@@ -188,7 +190,7 @@ const rowOf = (visitor: Visitor, name: string) =>
       const viewed = await cli('cloud list', viewerEnv);
       expect(viewed.exitCode).toBe(0);
       expect(viewed.stdout).toMatch(
-        /^aws +AWS +hidden +eu-west-1 +unknown +delivered .* unknown\nazure .* 1 failed [^]*^total +unknown$/m,
+        /^aws +AWS +hidden +eu-west-1 +unknown +delivered .* unknown\nazure .* 3 failed [^]*^total +unknown$/m,
       );
       expect(viewed.stdout).not.toContain('params');
       expect(viewed.stderr).toContain('objects and cost of a mirror, you need the right "mirror"');
