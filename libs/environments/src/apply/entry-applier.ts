@@ -14,6 +14,7 @@ import type { CommandOutcome } from '../results/command-result.ts';
 import type { StateCaches } from './state-caches.ts';
 import { QuotaMonitor } from '../limits/state-quota.ts';
 import { WorkMeter } from '../limits/work-meter.ts';
+import { LateWrites } from '../secrets/late-writes.ts';
 import { SingleSetApplier } from '../writes/single-set-applier.ts';
 
 /** Applies log entries in order. Each entry advances the time, applies its commands, and does a part of the background work. */
@@ -26,6 +27,7 @@ export class EntryApplier {
   readonly #commands: CommandApplier;
   readonly #singleSets: SingleSetApplier | null;
   readonly #space: QuotaMonitor;
+  readonly #lateWrites: LateWrites;
   readonly #access: AccessCommands;
 
   constructor(transaction: StateTransaction, caches: StateCaches, hasDirectWrites: boolean) {
@@ -37,6 +39,7 @@ export class EntryApplier {
     this.#commands = new CommandApplier(transaction, this.#mirrors, gate, caches, this.#access);
     this.#singleSets = hasDirectWrites ? new SingleSetApplier(transaction, this.#mirrors, gate, caches) : null;
     this.#space = new QuotaMonitor(transaction, caches);
+    this.#lateWrites = new LateWrites(transaction, caches);
   }
 
   apply(entry: CommittedEntry): EntryOutcome {
@@ -63,10 +66,12 @@ export class EntryApplier {
         }
         marked ||= command.body.kind === 'mark-hashes';
         const result = this.#commands.apply(command, bytes.length, entry.term, work);
+        if (result.kind === 'applied') this.#lateWrites.noteCommand(command.body);
         outcomes.push({ requestId: command.requestId, result });
       }
     }
     sweepBackground(this.#transaction, this.#mirrors, this.#caches.limits);
+    this.#lateWrites.endEntry();
     this.#space.endEntry();
     this.#transaction.endEntry(entry.index, entry.term);
     if (!marked) return { outcomes, hashes: null };
@@ -88,6 +93,7 @@ export class EntryApplier {
     const result = set === null ? null : this.#singleSets!.apply(set, work);
     if (result === null) return null;
     this.directWrites++;
+    this.#lateWrites.noteValue(set!.input.value);
     return { requestId: set!.requestId, result };
   }
 }

@@ -9,6 +9,7 @@ import { isSpaceLow, readIntegrity } from '../integrity/integrity.ts';
 import { limitsOf } from '../limits/limits-codec.ts';
 import { PolicySet } from '../policies/policy-set.ts';
 import type { MissingChecks } from '../policies/value-check.ts';
+import { decodeKeyring } from '../secrets/keyring-row.ts';
 
 /** Data that the state machine keeps between transactions. The tables contain all of it too. */
 export interface StateCaches {
@@ -18,6 +19,8 @@ export interface StateCaches {
   limits: Limits;
   /** The cluster has encryption keys, and refuses secrets in plain text. */
   seals: boolean;
+  /** The id of the newest data key. 0 if the cluster has none. */
+  newestKeyId: number;
   /** The alarm `space-low` is active. */
   spaceLow: boolean;
   /** When the next grant of access ends, in milliseconds since 1970. 0 if all are permanent. */
@@ -33,12 +36,14 @@ export interface StateCaches {
 
 /** Reads the caches from the tables. */
 export function readCaches(tables: ReadTables): StateCaches {
+  const keyring = tables.get('meta', metaKeys.keyring);
   return {
     sessions: new Map(),
     mirrors: { rows: null },
     identity: readClusterIdentity(tables),
     limits: limitsOf(tables),
-    seals: tables.get('meta', metaKeys.keyring) !== undefined,
+    seals: keyring !== undefined,
+    newestKeyId: keyring === undefined ? 0 : decodeKeyring(keyring).dataKeys.at(-1)!.id,
     spaceLow: isSpaceLow(readIntegrity(tables)),
     grantEndsNextMs: readAccessHead(tables).endsNextMs,
     federation: new FederationReader().read(tables),

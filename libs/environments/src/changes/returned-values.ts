@@ -4,7 +4,7 @@ import { readKeyring, requireScan } from '../secrets/keyring-commands.ts';
 import { sealIdOf } from '../secrets/reseal.ts';
 import type { Write } from '../writes/write.ts';
 
-/** Whether a write can put stored values into the present state. All other values were sealed a moment ago. */
+/** Whether a write can put stored values into the present state. `LateWrites` checks the values that a command carries. */
 export function bringsStoredValues({ cause, body }: Write): boolean {
   if (cause === 'request' || cause === 'revert') return true;
   for (const { kind } of body.operations) if (kind === 'restore') return true;

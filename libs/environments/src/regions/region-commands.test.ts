@@ -14,9 +14,10 @@ import {
 import { decodeUtf8, encodeUtf8, hexOf } from '@env-cli/support';
 
 import type { CommandBody } from '../commands/command.ts';
-import { regionsLevel } from '../commands/feature-levels.ts';
+import { regionsLevel, returnsLevel } from '../commands/feature-levels.ts';
 import { getEnvironment } from '../reads/get-environment.ts';
-import { input, setOf, writeOf } from '../testing/commands.ts';
+import { readKeyring } from '../secrets/keyring-commands.ts';
+import { hashOf, input, setOf, writeOf } from '../testing/commands.ts';
 import { TestMember } from '../testing/test-member.ts';
 import type { TakeChangesBody, TakenChange } from './region-bodies.ts';
 
@@ -306,4 +307,17 @@ test('the rows of a federation and of a conflict keep their format', () => {
       tables.range(table, { limit: 9 }).map(({ key, value }) => `${hexOf(key)} ${hexOf(value)}`),
     ),
   ]).toMatchSnapshot();
+});
+
+test.each([1, 2])('a copied secret with data key %i of 2 keeps that key in use', (keyId) => {
+  const region = new CopyRegion();
+  const key = { wrapped: new Uint8Array(60), check: new Uint8Array(16) };
+  region.accept({ kind: 'raise-level', featureLevel: returnsLevel });
+  region.accept({ kind: 'found-keyring', masterKey: new Uint8Array(8), hashKey: key, dataKey: key });
+  region.accept({ kind: 'add-data-key', id: 2, key });
+  region.accept({ kind: 'mark-resealed', id: 2 });
+  const value = { kind: 'sealed', keyId, nonce: new Uint8Array(12), bytes: new Uint8Array(21), plainLengthBytes: 5 } as const;
+  const variables = [{ name: 'A', value, secret: true, hash: hashOf('x'), type: null, comment: none }];
+  region.accept(region.batch({ ...changeOf('shop/prod', 101, 90), variables }));
+  expect(readKeyring(region.member.tables)!.resealedId).toBe(keyId);
 });

@@ -45,6 +45,7 @@ export class KeyringCommands {
     if (after === null) return { kind: 'unchanged', revision };
     if ('code' in after) return { kind: 'refused', refusal: after };
     this.#caches.seals = true;
+    this.#caches.newestKeyId = after.dataKeys.at(-1)!.id;
     this.#transaction.putMeta('keyring', encodeKeyring(after));
     if (body.kind === 'hold-master-key') this.#putHolders(body.masterKey, body.holders);
     // A key of a file or a command has replaced the master key. Its holders have the former one.

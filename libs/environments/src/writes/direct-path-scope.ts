@@ -62,6 +62,7 @@ knows<
   | 'identity'
   | 'limits'
   | 'seals'
+  | 'newestKeyId'
   | 'spaceLow'
   | 'grantEndsNextMs'
   | 'policies'

@@ -280,6 +280,20 @@ test('an encrypted value that was moved or changed is reported and never returne
 });
 
 describe('data keys', () => {
+  test('a secret from a member that changes to the new data key after the scan is encrypted again', async () => {
+    const leader = await opened();
+    const late = await clientOf(await opened(member, { activationDelayMs: Number.MAX_SAFE_INTEGER }));
+    const resealer = new Resealer(member, leader, { log, intervalMs: 1 });
+    ends.push(() => resealer.stop());
+    const hasFinished = (): boolean => readKeyring(member.tables)!.resealedId === 2;
+    await leader.rotateDataKey();
+    await until(hasFinished);
+    await set(late, { KEY: secret });
+    await until(hasFinished);
+    expect(member.tables.range('environments', { limit: 10 }).flatMap(({ value }) => keyIdsIn(value))).toEqual([2]);
+    expect(resealer.resealed).toBe(1);
+  });
+
   test('a new data key is used for new secrets, and existing secrets are encrypted again in the background', async () => {
     const keyring = await opened();
     const client = await clientOf(keyring);

@@ -113,7 +113,7 @@ export class Resealer {
     }
   }
 
-  /** Only the leader does this work, and only after the members have changed to the newest key. */
+  /** Only the leader does this work, and only after it has changed to the newest key. */
   #shouldRun(): boolean {
     const { sealingId, newestId, resealedId } = this.#keyring;
     return !this.#stopped && this.#member.view().role === 'leader' && resealedId < newestId && sealingId === newestId;
