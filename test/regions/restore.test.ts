@@ -107,6 +107,7 @@ test('a home that is restored from an older backup rejoins with all writes that 
   eu = await federation.connect('eu');
   await set('local', 'accepted');
   await expect(set('shop/a', 'refused')).rejects.toThrow(/rejoin/);
+  await expect(eu.environments.get('shop/a', { consistency: 'strong' })).rejects.toThrow(/rejoin/);
   await until(() => existsSync(join(directory, 'local.json')), waitMs);
   expect(await eu.mirrors.wait({ timeoutMs: 1_000 })).toMatchObject({ behind: ['files'] });
   expect(atTarget()).toEqual(files);

@@ -56,6 +56,13 @@ describe('the quota', () => {
     expect(member.apply(set('c', '1')).kind).toBe('applied');
   });
 
+  test('members can be added and removed at the quota', () => {
+    const member = full();
+    const added = { memberId: 2, diskId: new Uint8Array(16).fill(102), address: 'b:7381' };
+    expect(member.apply({ kind: 'add-member', member: added }).kind).toBe('applied');
+    expect(member.apply({ kind: 'remove-member', memberId: 2 }).kind).toBe('applied');
+  });
+
   test('sessions and mirror reports are applied at the quota', () => {
     const member = TestMember.bootstrapped({ quotaBytes });
     member.apply({ kind: 'create-mirror', definition: mirrorOf('m') });

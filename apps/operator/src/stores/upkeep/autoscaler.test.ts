@@ -26,5 +26,7 @@ test.each<[readonly AlarmKind[], string, number]>([
   const members: readonly Pick<RollMember, 'alarms'>[] = [{ alarms: [] }, { alarms }];
   const turn = { kube, store, seen: { nowMs: Date.now(), plan: { members: planned }, cluster: { members } } } as Turn;
   expect(await new Autoscaler().run(turn, true)).toMatchObject({ reason });
-  expect(patches).toMatchObject(Array.from({ length: count }, () => ({ spec: { readers: { replicas: 2 } } })));
+  expect(patches).toEqual(
+    Array.from({ length: count }, () => ({ metadata: expect.anything(), spec: { readers: { replicas: 2 } } })),
+  );
 });

@@ -79,6 +79,14 @@ test.each([deploy, 'service:default/blog/*', 'service:*'])(
   },
 );
 
+test('a token keeps its rights after its creator has lost them', async () => {
+  const grant = grantOf('owner', 'consumer', 'hr/prod');
+  await store(grantOf(deploy, 'consumer', 'hr/prod'), grant);
+  const { token } = await createToken('owner');
+  await changeAccess(api.member, [{ kind: 'revoke', grant }]);
+  expect([await reveal('owner'), await reveal(token)]).toEqual(['access-denied', 'ok']);
+});
+
 test('a grant extends the token of an administrator', async () => {
   const { token } = await createToken('root');
   expect(await outcomeOf(give('hr', deploy, 'hr/prod'))).toBe('ok');
