@@ -9,8 +9,6 @@ import { steps } from './steps.ts';
 /** This many seeds also reach the rare situations. */
 const rareSeedsMin = 100;
 const seedCount = isFullRun ? rareSeedsMin : 1;
-/** A full run can take more than 15 minutes if it shares a slow core with other suites. */
-const seedsMsMax = isFullRun ? 2_700_000 : 900_000;
 const rare = [
   ...Object.keys(steps).map((step) => `${step} during a propagation`),
   'frozen by a propagation',
@@ -22,17 +20,13 @@ const rare = [
   'write: too-many-dependents',
 ];
 
-test(
-  'simulated propagations break no rule, and reach the expected situations',
-  async () => {
-    const { failed, counts } = await runLinkSeeds(1, (runs) => runs < seedCount);
-    expect(failed).toBeNull();
-    expect(
-      ['resolve: applied', ...(seedCount >= rareSeedsMin ? rare : [])].filter((situation) => !(situation in counts)),
-    ).toEqual([]);
-  },
-  seedsMsMax,
-);
+test('simulated propagations break no rule, and reach the expected situations', async () => {
+  const { failed, counts } = await runLinkSeeds(1, (runs) => runs < seedCount);
+  expect(failed).toBeNull();
+  expect(['resolve: applied', ...(seedCount >= rareSeedsMin ? rare : [])].filter((situation) => !(situation in counts))).toEqual(
+    [],
+  );
+}, 900_000);
 
 test('a second preview finds the value checks of a dependent that the first one did not reach (seed 1059)', async () => {
   expect((await runLinkSeeds(1059, (runs) => runs < 1)).failed).toBeNull();

@@ -9,8 +9,6 @@ import { runRegionSeeds } from './seeds.ts';
 /** This many seeds also reach the rare situations. */
 const rareSeedsMin = 300;
 const seedCount = isFullRun ? rareSeedsMin : 6;
-/** A full run can take more than 15 minutes if it shares a slow core with other suites. */
-const seedsMsMax = isFullRun ? 2_700_000 : 900_000;
 
 const frequent = [
   'move: done',
@@ -40,15 +38,11 @@ const rare = [
   'take-changes refused: regions-changed',
 ];
 
-test(
-  'simulated federations break no rule, and reach the expected situations',
-  async () => {
-    const { failed, counts } = await runRegionSeeds(1, (runs) => runs < seedCount);
-    expect(failed).toBeNull();
-    expect([...frequent, ...(seedCount >= rareSeedsMin ? rare : [])].filter((situation) => !(situation in counts))).toEqual([]);
-  },
-  seedsMsMax,
-);
+test('simulated federations break no rule, and reach the expected situations', async () => {
+  const { failed, counts } = await runRegionSeeds(1, (runs) => runs < seedCount);
+  expect(failed).toBeNull();
+  expect([...frequent, ...(seedCount >= rareSeedsMin ? rare : [])].filter((situation) => !(situation in counts))).toEqual([]);
+}, 900_000);
 
 test.each([2807, 3023])(
   'a delay counts from the write, also after a move of the home (seed %i)',

@@ -9,8 +9,6 @@ import { faultsOfRequests } from './protected-faults.ts';
 /** This many seeds also reach the rare situations. */
 const rareSeedsMin = 40;
 const seedCount = isFullRun ? rareSeedsMin : 1;
-/** A full run can take more than 15 minutes if it shares a slow core with other suites. */
-const seedsMsMax = isFullRun ? 2_700_000 : 900_000;
 
 const frequent = [
   'request applied',
@@ -43,15 +41,11 @@ const rare = [
   'force: done',
 ];
 
-test(
-  'simulated federations with protections break no rule, and reach the expected situations',
-  async () => {
-    const { failed, counts } = await runRequestSeeds(1, (runs) => runs < seedCount);
-    expect(failed).toBeNull();
-    expect([...frequent, ...(seedCount >= rareSeedsMin ? rare : [])].filter((situation) => !(situation in counts))).toEqual([]);
-  },
-  seedsMsMax,
-);
+test('simulated federations with protections break no rule, and reach the expected situations', async () => {
+  const { failed, counts } = await runRequestSeeds(1, (runs) => runs < seedCount);
+  expect(failed).toBeNull();
+  expect([...frequent, ...(seedCount >= rareSeedsMin ? rare : [])].filter((situation) => !(situation in counts))).toEqual([]);
+}, 900_000);
 
 test('every planted bug of protections, requests and temporary values has exactly one place in the sources', () => {
   for (const edit of requestMutants.flatMap(({ edits }) => edits)) expect(() => locateEdit(edit)).not.toThrow();
