@@ -10,6 +10,7 @@ import { storeSettingsOf } from '../../apps/cli/src/verbs/backup/store-settings.
 import { describeWhere } from '../support/capability.ts';
 import { Azurite, FakeGcs, Seaweed, type StoreServer } from '../support/object-stores.ts';
 import { cuttingProxy, responseLosingProxy } from './cutting-proxy.ts';
+import { onOldestNode } from './oldest-command-line.ts';
 
 const { signal } = new AbortController();
 const inSecondPartBytes = 9 * 2 ** 20;
@@ -75,6 +76,13 @@ export async function describeObjectStore(Kind: typeof Seaweed | typeof Azurite 
       const kept = [{ name: 'x', bytes: 5 }];
       expect(await Promise.all(stores.map((store) => store.list('', signal)))).toEqual([[], kept, kept]);
     });
+
+    test('the command line lists and downloads backups on Node.js 20', async () => {
+      const name = backupName('aaaaaaaa', 2_000, 1);
+      await open(server.url('oldest')).add(name, large, signal);
+      expect(await onOldestNode(['backup', 'list', server.url('oldest')], server.env)).toContain(name);
+      await expect(onOldestNode(['backup', 'verify', server.url('oldest')], server.env)).rejects.toThrow('not a backup');
+    }, 120_000);
 
     test('a prefix selects its newest backup, but never chooses between clusters', async () => {
       const store = open(server.url('newest'));

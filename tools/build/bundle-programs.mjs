@@ -27,11 +27,8 @@ const unreadProtoFolders = ['google-gax'];
 /** `fetch-blob` loads this package only if Node.js has no `ReadableStream`, which all supported versions have. */
 const unusedPolyfills = ['web-streams-polyfill/*'];
 
-/** Nest loads these packages in a way that esbuild does not see. */
-const hiddenImports = {
-  "createRequire(import.meta.url)('@grpc/grpc-js')": "import * as grpcOfBundle from '@grpc/grpc-js';",
-  'createRequire(import.meta.url)(protoLoader)': "import * as protoLoaderOfBundle from '@grpc/proto-loader';",
-};
+/** Nest loads `@grpc/proto-loader` in a way that esbuild does not see. */
+const hiddenImport = 'createRequire(import.meta.url)(protoLoader)';
 
 /** Changes the code of packages that expects to lie in `node_modules`. */
 const movedPackages = {
@@ -49,12 +46,10 @@ const movedPackages = {
       return { contents: readFileSync(path, 'utf8').replaceAll('__dirname', place), loader: 'js' };
     });
     onLoad({ filter: /microservices[/\\]server[/\\]server-grpc\.js$/ }, ({ path }) => {
-      let contents = readFileSync(path, 'utf8');
-      for (const [hidden, statement] of Object.entries(hiddenImports)) {
-        if (!contents.includes(hidden)) throw new Error(`${path} does not contain ${hidden}: look how it loads the package now`);
-        contents = `${statement}\n${contents.replace(hidden, / as (\w+)/.exec(statement)[1])}`;
-      }
-      return { contents, loader: 'js' };
+      const code = readFileSync(path, 'utf8');
+      if (!code.includes(hiddenImport))
+        throw new Error(`${path} does not contain ${hiddenImport}: look how it loads the package now`);
+      return { contents: code.replace(hiddenImport, "require('@grpc/proto-loader')"), loader: 'js' };
     });
   },
 };

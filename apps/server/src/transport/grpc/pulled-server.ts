@@ -59,9 +59,8 @@ export interface DirectMethod {
 /**
  * The gRPC transport of Nest with these differences:
  *
- * - A stream is an async iterable, which the server reads only as fast as the client does. Nest writes an observable into an
- *   unbounded array: for a client that had stopped reading it created 30,000 events (600 MiB), and this transport 35 (2 MiB), or
- *   65 in a two-way stream. The size of requests needs its own limit ({@link requestBytesMax}).
+ * - A stream is an async iterable, which the server reads only as fast as the client does. Nest cannot slow an observable down,
+ *   and queues its messages for a client that has stopped reading. The size of requests needs its own limit ({@link requestBytesMax}).
  * - Each call takes the {@link CallPath}, which also converts errors into statuses. The exception filters of Nest do not receive
  *   errors that are thrown while a stream is read.
  * - The port opens after all services are registered.
