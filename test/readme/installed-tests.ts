@@ -9,7 +9,7 @@ import { Visitor } from '../console/visitor.ts';
 import { describeWhere } from '../support/capability.ts';
 import { billedForNpm, componentsOf, installedBelow } from './bill-of-materials.ts';
 import { installMsMax, sh, StartedCluster, userEnv } from './installation.ts';
-import { allocatedBytes, excessBytes } from './package-size.ts';
+import { allocatedBytes, excessBytes, fileBytes, packageBytesMax } from './package-size.ts';
 import { commandsOf, sessionOf } from './page-session.ts';
 
 const tour = commandsOf(sessionOf('docs/first-steps.md'));
@@ -42,7 +42,7 @@ export function describeInstalledPackage(source: string, node: string, installed
     }, installMsMax);
     afterAll(() => cluster?.stop());
 
-    test('the package needs at most the disk space that the manual states', () => {
+    test('the programs and the manual of the package are within their size limits', () => {
       expect(excessBytes(join(user, 'node_modules'))).toEqual({ manual: 0, programs: 0 });
     });
 
@@ -116,8 +116,8 @@ export function describeInstalledPackage(source: string, node: string, installed
       });
     });
 
-    test('all files of the console together are smaller than 450 KB', () => {
-      expect(allocatedBytes(join(user, 'node_modules/env-cli/dist/console'))).toBeLessThan(450e3);
+    test('all files of the console together are within their size limit', () => {
+      expect(fileBytes(join(user, 'node_modules/env-cli/dist/console'))).toBeLessThan(packageBytesMax.console);
     });
 
     test.each(tour)('the command of the first steps works: %s', (line) => {

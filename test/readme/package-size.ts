@@ -1,9 +1,8 @@
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** docs/first-steps.md states the sum for the full package with its dependencies. */
-const programBytesMax = 40.6e6;
-const manualBytesMax = 3.4e6;
+/** These limits catch accidents, such as a tool in a bundle. Each is about a quarter above the size of its files. */
+export const packageBytesMax = { programs: 48.5e6, manual: 3.1e6, slim: 5.7e6, console: 505e3 } as const;
 
 export function filesBelow(root: string): string[] {
   if (statSync(root).isFile()) return [root];
@@ -11,6 +10,11 @@ export function filesBelow(root: string): string[] {
   return entries.filter((entry) => entry.isFile()).map(({ parentPath, name }) => join(parentPath, name));
 }
 
+export function fileBytes(root: string): number {
+  return filesBelow(root).reduce((sum, path) => sum + statSync(path).size, 0);
+}
+
+/** The disk space, which is less than {@link fileBytes} for sparse files. */
 export function allocatedBytes(root: string): number {
   return filesBelow(root).reduce((sum, path) => sum + statSync(path).blocks * 512, 0);
 }
@@ -25,7 +29,10 @@ export function excessBytes(modules: string): Record<'manual' | 'programs', numb
     'deploy/cloud-member.toml',
     'deploy/member.toml',
     'sdk/java',
-  ].reduce((bytes, path) => bytes + allocatedBytes(join(modules, 'env-cli', path)), 0);
-  const programBytes = allocatedBytes(modules) - manualBytes;
-  return { manual: Math.max(0, manualBytes - manualBytesMax), programs: Math.max(0, programBytes - programBytesMax) };
+  ].reduce((bytes, path) => bytes + fileBytes(join(modules, 'env-cli', path)), 0);
+  const programBytes = fileBytes(modules) - manualBytes;
+  return {
+    manual: Math.max(0, manualBytes - packageBytesMax.manual),
+    programs: Math.max(0, programBytes - packageBytesMax.programs),
+  };
 }

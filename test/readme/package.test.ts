@@ -14,9 +14,8 @@ import { GlobalPrefix } from './global-prefix.ts';
 import { install, installMsMax, StartedCluster, userEnv, version } from './installation.ts';
 import { describeInstalledPackage } from './installed-tests.ts';
 import { describeOutsideCalls } from './outside-tests.ts';
-import { allocatedBytes, filesBelow } from './package-size.ts';
+import { fileBytes, filesBelow, packageBytesMax } from './package-size.ts';
 
-const slimBytesMax = 5e6;
 const fullFile = `env-cli-${version}.tgz`;
 const node = pathOf(oldestNode());
 const env = userEnv(node ?? process.execPath);
@@ -67,8 +66,8 @@ describe('the slim package, installed globally', () => {
     slim.install(await packedFile('slim'), '--offline');
   }, installMsMax);
 
-  test('the slim package needs less than 5 MB, and has no native code, scripts or dependencies', () => {
-    expect(allocatedBytes(slim.folder)).toBeLessThan(slimBytesMax);
+  test('the slim package is within its size limit, and has no native code, scripts or dependencies', () => {
+    expect(fileBytes(slim.folder)).toBeLessThan(packageBytesMax.slim);
     expect(filesBelow(slim.folder).filter((path) => /\.(node|gyp|wasm)$/.test(path))).toEqual([]);
     const manifest = JSON.parse(readFileSync(join(slim.packageFolder, 'package.json'), 'utf8')) as object;
     expect(Object.keys(manifest).filter((key) => /scripts|dependencies/i.test(key))).toEqual([]);
