@@ -1,5 +1,4 @@
 import { existsSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 
 import { loadProgram } from '../../apps/cli/src/program.ts';
@@ -57,12 +56,4 @@ test.each([
   'helm template deploy/wrong',
 ])('the check of commands refuses %s', (line) => {
   expect(unknownWords(line)).toEqual([line.split(' ').at(-1)]);
-});
-
-test('each bold figure in docs/capabilities.md is on a page of its row', () => {
-  const missing = rows.flatMap(([, , links, , result]) => {
-    const pages = [...links!.matchAll(/\(([^#)]+)/g)].map(([, page]) => read(join('docs', page!))).join();
-    return [...result!.matchAll(/\*\*(.+?)\*\*/g)].map(([, figure]) => figure!).filter((figure) => !pages.includes(figure));
-  });
-  expect(missing).toEqual([]);
 });

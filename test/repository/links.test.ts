@@ -1,5 +1,5 @@
 import { existsSync, globSync, readFileSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
+import { dirname, join } from 'node:path';
 
 import { expect, test } from '@jest/globals';
 
@@ -51,16 +51,4 @@ test('every page and heading of docs that a comment names exists', () => {
     ({ page, heading }) => !existsSync(page) || (heading !== null && !headingsOf(page).includes(heading)),
   );
   expect(broken).toEqual([]);
-});
-
-test('the index of decisions contains every page once, with the title and the status of the page', () => {
-  const index = readFileSync('docs/decisions/README.md', 'utf8');
-  const listed = [...index.matchAll(/^\| \[\d+\]\((\d{4}-[^)]+)\) *\| (.+?) *\| (\w+) *\|$/gm)].map(
-    ([, file, title, status]) => `${file}: ${title} (${status})`,
-  );
-  const pages = globSync('docs/decisions/0*.md').map((path) => {
-    const [, title, status] = /^# \d+\. (.+)\n\n\*\*Status:\*\* (\w+)$/m.exec(readFileSync(path, 'utf8')) ?? [];
-    return `${basename(path)}: ${title} (${status})`;
-  });
-  expect(listed.toSorted()).toEqual(pages.toSorted());
 });

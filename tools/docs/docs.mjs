@@ -1,6 +1,6 @@
 /**
- * Generates docs/configuration.md, docs/errors.md, docs/metrics.md and docs/cli.md from the tables of the programs, the tables of docs/raft.md
- * from test titles, the tables of options in docs/mirrors*.md from the providers, and the dashboards from the metrics.
+ * Generates docs/configuration.md, docs/errors.md, docs/metrics.md and docs/cli.md from the tables of the programs,
+ * the tables of options in docs/mirrors*.md from the providers, and the dashboards from the metrics.
  * Tests check that the pages are current.
  */
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -12,7 +12,6 @@ import { errorsPage } from '../../apps/server/src/calls/errors/errors-page.ts';
 import { dashboardFiles } from '../../apps/server/src/base/observability/dashboards/dashboards.ts';
 import { metricsPage } from '../../apps/server/src/base/observability/metrics-page.ts';
 import { configurationPage } from '../../apps/server/src/base/options/manual.ts';
-import { writeRules } from '../../test/support/raft-rules.ts';
 
 for (const [name, text] of [
   ['configuration', configurationPage()],
@@ -22,7 +21,6 @@ for (const [name, text] of [
 ]) {
   writeFileSync(new URL(`../../docs/${name}.md`, import.meta.url), text);
 }
-writeRules();
 
 const dashboards = new URL('../../deploy/chart/files/dashboards/', import.meta.url);
 mkdirSync(dashboards, { recursive: true });

@@ -20,7 +20,7 @@ const usage = `Runs simulated clusters with faults, one per seed, and checks all
                                                        reduces the run, for example to replay a shrunk one
   npm run simulate -- --mutants [--name TEXT] [--within N] [--shrink] [--write]
                                                        plants each known bug and finds the first seed that breaks a rule; --write
-                                                       updates the table in docs/simulator.md
+                                                       records these seeds for the tests
   npm run simulate -- --standard [--from S]            runs the seeds of CI and prints the counts and the uncovered branches as JSON
   npm run simulate -- --regions --seeds N | --minutes M [--from S]
                       --regions --seed X [--trace]

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 
 import { linkMutants } from './links/mutants.ts';
-import { recordedIn, tableInPage, tableOf } from './mutant-table.ts';
+import { recordedIn } from './mutant-table.ts';
 import { mutants } from './mutants.ts';
 import { locateEdit } from './source-edit.ts';
 
@@ -9,10 +9,9 @@ test('every planted bug has exactly one place in the sources', () => {
   for (const edit of [...mutants, ...linkMutants].flatMap(({ edits }) => edits)) expect(() => locateEdit(edit)).not.toThrow();
 });
 
-test('docs/simulator.md lists all planted bugs with the seed that finds them', () => {
+test('every planted bug has a recorded seed, at which the search for it starts', () => {
   const recorded = recordedIn();
   expect(recorded.length).toBeGreaterThanOrEqual(25);
   expect(recorded.map(({ name }) => name)).toEqual(mutants.map(({ name }) => name));
   expect(recorded.filter(({ seed }) => seed === null)).toEqual([]);
-  expect(tableInPage()).toBe(tableOf(recorded).trim());
 });

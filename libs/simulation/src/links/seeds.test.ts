@@ -1,8 +1,6 @@
 import { expect, test } from '@jest/globals';
 
 import { isFullRun } from '../../../../test/support/full-run.ts';
-import { documentedBugs } from '../testing/documented-link-bugs.ts';
-import { linkMutants } from './mutants.ts';
 import { runLinkSeeds } from './seeds.ts';
 import { steps } from './steps.ts';
 
@@ -30,8 +28,4 @@ test('simulated propagations break no rule, and reach the expected situations', 
 
 test('a second preview finds the value checks of a dependent that the first one did not reach (seed 1059)', async () => {
   expect((await runLinkSeeds(1059, (runs) => runs < 1)).failed).toBeNull();
-});
-
-test('docs/simulator.md lists all planted bugs of links', () => {
-  expect(documentedBugs.map(({ name }) => name)).toEqual(linkMutants.map(({ name }) => name));
 });
