@@ -1,20 +1,22 @@
 import { expect, test } from '@jest/globals';
 
+import { readsPages } from '../../tools/tests/page-readers.ts';
 import { SampleProject } from './sample-project.ts';
 
 const passing = "test('a', () => {});";
 const failing = "test('a', () => expect(1).toBe(2));";
 
-test('a turn without time runs five suites from the place of its commit, names the others, and fails if it reaches a failure', () => {
+test('a turn runs exactly five suites from the place of its commit, and can be repeated although they have passed', () => {
   using project = new SampleProject({ a: passing, b: passing, c: passing, d: passing, e: passing, bad: failing });
-  const whole = project.run('--turn=0000000', '--minutes', '60');
-  expect([whole.status, whole.started.toSorted()]).toEqual([1, ['a', 'b', 'bad', 'c', 'd', 'e']]);
+  const failed = project.run('--turn=bad.test.ts', '--minutes', '60');
+  expect([failed.status, failed.started[0], failed.started.length]).toEqual([1, 'bad', 5]);
 
-  const first = whole.started.indexOf('bad') + 1;
-  const turn = project.run(`--turn=000000${first}abc`, '--minutes=0');
-  expect([turn.status, turn.started]).toEqual([0, [...whole.started, ...whole.started].slice(first, first + 5)]);
-  expect(turn.output).toContain('Suites that were not reached: 1\n  bad.test.ts\n');
-  expect(project.run(/--turn=\S+\.ts/.exec(turn.output)![0].replace('=', '=./'), '--minutes=0').started).toEqual(turn.started);
+  const first = project.run('--turn=0000000');
+  const second = project.run('--turn=0000001abc', '--continue');
+  expect(second.started.slice(0, -1)).toEqual(first.started.slice(1));
+  const repetition = /--turn=\S+\.ts/.exec(second.output)![0].replace('=', '=./');
+  expect(project.run(repetition, '--continue').started).toEqual(second.started);
+  expect(project.run(`--turn=${failed.started[1]}.test.ts`).status).toBe(0);
 });
 
 test('a run continues after its time limit or a kill with the suites that have not passed, until a source changes', () => {
@@ -30,8 +32,40 @@ test('a run continues after its time limit or a kill with the suites that have n
   project.write('kill.log', '');
   expect(project.run('--continue')).toMatchObject({ status: 1, started: ['skipping', 'bad', 'killing'] });
   expect(project.run('--continue', '--full', '--minutes=0').started).toEqual(['a']);
-  project.write('README.md', 'changed');
+  project.write('settings.yaml', 'changed');
   expect(project.run('--continue', '--minutes=0').started).toEqual(['a']);
+});
+
+test('after a change of only Markdown, a run repeats the suites that read, copy or pack pages, also through other files', () => {
+  const exec = "import { execSync } from 'node:child_process';";
+  const readers = {
+    direct: `${passing} fs.readFileSync('README.md');`,
+    helper: `${passing} import './outer.ts';`,
+    sharing: `${passing} await import('./inner.ts');`,
+    copying: `${passing} if (fs.existsSync('docs')) fs.cpSync('docs', '.cache/copy', { recursive: true });`,
+    cloning: `${passing} ${exec} execSync('git ls-files');`,
+    packing: `${passing} ${exec} execSync('sh archive.sh');`,
+  };
+  using project = new SampleProject({ plain: `${passing}\n// See README.md.`, ...readers });
+  project.write('outer.ts', "import './inner.ts';");
+  project.write('inner.ts', "import './outer.ts'; import fs from 'node:fs'; fs.readFileSync(`${'README'}.md`);");
+  project.write('archive.sh', 'tar cf archive.log *.md');
+  project.write('README.md', 'first');
+  expect(project.run('--continue').status).toBe(0);
+  project.write('README.md', 'second');
+  expect(project.run('--continue')).toMatchObject({ status: 0, started: Object.keys(readers) });
+  expect(project.run('--continue')).toMatchObject({ status: 0, started: [] });
+});
+
+test.each([
+  ['test/rotation/page', true],
+  ['test/deploy/git-url', true],
+  ['test/machines/renew', true],
+  ['libs/raft/src/writes', false],
+  ['test/cluster/leader-loss', false],
+  ['libs/simulation/src/standard-seeds.long', false],
+])('a change of a page repeats %s: %s', (suite, isRepeated) => {
+  expect(readsPages(`${suite}.test.ts`)).toBe(isRepeated);
 });
 
 test('a run that can be continued is not complete while a test is skipped', () => {

@@ -25,7 +25,8 @@ export const testOptions = {
   turn: values.turn?.toString(),
   minutes: Number(values.minutes ?? Infinity),
   minutesMax: Number(values['minutes-max'] ?? 24 * 60),
-  continues: values.continue === true,
+  /** A turn also runs the suites that have passed before. */
+  continues: values.continue === true && values.turn === undefined,
   jestArgs: args.filter((_, index) => !ownIndexes.includes(index)),
 };
 
