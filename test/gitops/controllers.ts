@@ -9,7 +9,8 @@ import type { Condition, Manifest } from '../kubernetes/support/objects.ts';
 import type { TestCluster } from '../kubernetes/support/test-cluster.ts';
 import { condaPrograms } from '../support/conda-programs.ts';
 import { replaced } from '../support/examples.ts';
-import { buildGo } from '../support/go-build.ts';
+import { buildGo, type GoModule } from '../support/go-build.ts';
+import { argocd, flux } from './controller-modules.ts';
 
 export interface Site {
   readonly kube: TestCluster;
@@ -25,9 +26,8 @@ const exampleRepository = 'https://git.example.com/shop/config.git';
 
 /** Starts the controllers of Flux for sources and for Kustomizations, with deploy/gitops/flux.yaml. */
 export async function startFlux({ kube, repository, run }: Site): Promise<Health> {
-  const modules = { source: 'github.com/fluxcd/source-controller', kustomize: 'github.com/fluxcd/kustomize-controller' };
-  const programs = await build('flux', modules);
-  for (const module of Object.values(modules))
+  const programs = await build(flux);
+  for (const module of Object.values(flux.packages))
     await applyDefinitions(kube, `${moduleFolder('flux', module)}/config/crd/bases/*.yaml`);
   for (const namespace of ['flux-system', 'shop']) await kube.createNamespace(namespace);
   await applyAll(
@@ -59,7 +59,7 @@ export async function startFlux({ kube, repository, run }: Site): Promise<Health
 
 /** Starts the controller and the repository server of Argo CD, with the two files of deploy/gitops. */
 export async function startArgo({ kube, repository, run }: Site): Promise<Health> {
-  const program = onLoopback((await build('argocd', { argocd: '.' })).argocd, kube.server.folder);
+  const program = onLoopback((await build(argocd)).argocd, kube.server.folder);
   const valkey = condaPrograms('valkey-server=9.1.0');
   if ('missing' in valkey) throw new Error(valkey.missing);
   await applyDefinitions(
@@ -116,8 +116,8 @@ function onLoopback(program: string, folder: string): string {
   return join(folder, 'argocd');
 }
 
-async function build<Name extends string>(name: string, packages: Record<Name, string>): Promise<Record<Name, string>> {
-  const built = await buildGo({ source: `test/gitops/${name}`, packages, unoptimized: true });
+async function build<Name extends string>(module: GoModule<Name>): Promise<Record<Name, string>> {
+  const built = await buildGo(module);
   if ('missing' in built) throw new Error(built.missing);
   return built;
 }

@@ -5,7 +5,7 @@ import { basename, join, relative } from 'node:path';
 import { promisify } from 'node:util';
 
 import { goEnv } from './go-checks.ts';
-import { cachedToolAsync } from './tool-cache.ts';
+import { cachedToolAsync, isToolCached } from './tool-cache.ts';
 
 const run = promisify(execFile);
 
@@ -29,29 +29,47 @@ export async function buildGo<Name extends string>(
   module: GoModule<Name>,
 ): Promise<Readonly<Record<Name, string>> | { readonly missing: string }> {
   const { source, packages, onBuild } = module;
-  const flags = module.unoptimized === true ? ['-gcflags=all=-N -l -dwarf=false'] : [];
-  const version = await run('go', ['version'], { timeout: 30_000 }).catch(() => null);
-  if (version === null) return { missing: 'Go is not installed (https://go.dev/dl)' };
+  const inputs = await inputsOf(module);
+  if (inputs === null) return { missing: 'Go is not installed (https://go.dev/dl)' };
   const names = Object.keys(packages) as Name[];
-  const inputs = [version.stdout, sourceHash(source), JSON.stringify(packages), ...flags];
   try {
     const home = await cachedToolAsync(basename(source), inputs, async (folder) => {
       const copy = join(folder, 'module');
       cpSync(source, copy, { recursive: true });
       for (const name of names) {
         onBuild?.(name);
-        await run('go', ['build', '-trimpath', ...flags, '-ldflags=-s -w', '-o', join(folder, 'bin', name), packages[name]], {
-          cwd: copy,
-          env: { ...process.env, ...goEnv, GOFLAGS: '-mod=mod -buildvcs=false' },
-          timeout: buildMsMax,
-          killSignal: 'SIGKILL',
-        });
+        await run(
+          'go',
+          ['build', '-trimpath', ...flagsOf(module), '-ldflags=-s -w', '-o', join(folder, 'bin', name), packages[name]],
+          {
+            cwd: copy,
+            env: { ...process.env, ...goEnv, GOFLAGS: '-mod=mod -buildvcs=false' },
+            timeout: buildMsMax,
+            killSignal: 'SIGKILL',
+          },
+        );
       }
     });
     return Object.fromEntries(names.map((name) => [name, join(home, 'bin', name)])) as Record<Name, string>;
   } catch (error) {
     return { missing: `${source} could not be built: ${(error as Error).message.trim().split('\n').slice(-3).join(' ')}` };
   }
+}
+
+/** Whether {@link buildGo} would return the programs without a build. */
+export async function isGoBuilt<Name extends string>(module: GoModule<Name>): Promise<boolean> {
+  const inputs = await inputsOf(module);
+  return inputs !== null && isToolCached(basename(module.source), inputs);
+}
+
+function flagsOf<Name extends string>(module: GoModule<Name>): string[] {
+  return module.unoptimized === true ? ['-gcflags=all=-N -l -dwarf=false'] : [];
+}
+
+/** Null if Go is not installed. */
+async function inputsOf<Name extends string>(module: GoModule<Name>): Promise<string[] | null> {
+  const version = await run('go', ['version'], { timeout: 30_000 }).catch(() => null);
+  return version && [version.stdout, sourceHash(module.source), JSON.stringify(module.packages), ...flagsOf(module)];
 }
 
 export function sourceHash(source: string): string {

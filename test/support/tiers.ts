@@ -85,7 +85,7 @@ const patterns = {
     'libs/environments/src/apply/{preview,state-machine}',
     'libs/outbox/src/outbox-worker',
     'test/cluster/!(leader-loss)',
-    'test/repository/{hand-written-codecs,runner,tiers,turns}',
+    'test/repository/{audit,ci-run,hand-written-codecs,runner,tiers,turns}',
     'libs/{log-file,peers-grpc,store-lmdb}/**',
     'test/vault/*',
     'libs/simulation/src/{{links,regions}/**,shrink,state-store}',

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 
 import { afterAll, expect, test } from '@jest/globals';
 
-import { cachedTool, cachedToolAsync } from './tool-cache.ts';
+import { cachedTool, cachedToolAsync, isToolCached } from './tool-cache.ts';
 
 const cache = realpathSync(mkdtempSync(join(tmpdir(), 'env-cli-tools-')));
 process.env['XDG_CACHE_HOME'] = cache;
@@ -26,6 +26,13 @@ async function installing(name: string): Promise<{ child: ChildProcessWithoutNul
   const child = spawn(process.execPath, ['--eval', script], { env: process.env });
   return { child, folder: String((await once(child.stdout, 'data'))[0]) };
 }
+
+test('a tool counts as cached only after a complete installation of the same version', () => {
+  expect(() => cachedTool('asked', ['1'], fail)).toThrow('has failed');
+  expect(isToolCached('asked', ['1'])).toBe(false);
+  cachedTool('asked', ['1'], () => undefined);
+  expect([isToolCached('asked', ['1']), isToolCached('asked', ['2'])]).toEqual([true, false]);
+});
 
 test('a tool is installed once for each version, at its final path below XDG_CACHE_HOME', () => {
   const filled: string[] = [];

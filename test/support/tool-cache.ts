@@ -50,6 +50,10 @@ export async function cachedToolAsync(
   return entry.folder;
 }
 
+export function isToolCached(name: string, inputs: readonly string[]): boolean {
+  return new CacheEntry(name, inputs).isReady;
+}
+
 /** A directory with the file `lock`, an installation, and the link `ready` to that installation once it is complete. */
 class CacheEntry {
   readonly #directory: string;
