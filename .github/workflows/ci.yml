@@ -8,6 +8,9 @@ permissions:
   contents: read
 jobs:
   linux:
+    strategy:
+      fail-fast: false
+      matrix: { part: [quick, checks, system, platforms, long] }
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     # The tests need Debian, and root for mounts and network namespaces. Their Docker engine needs the root of the
@@ -19,7 +22,13 @@ jobs:
       - uses: actions/checkout@v6
         with: { persist-credentials: false, fetch-depth: 0 }
       - uses: ./.github/actions/test-tools
-      - run: .ci/run
+      # These parts install the same tools, so they share one entry. A suite installs a version that the entry lacks.
+      - if: matrix.part != 'quick' && matrix.part != 'checks'
+        uses: actions/cache@v5
+        with:
+          path: ~/.cache/env-cli-tests
+          key: test-tools-${{ hashFiles('.github/workflows/ci.yml', 'test/support/*.ts', 'test/sdks/tools.ts', 'test/**/go.mod') }}
+      - run: .ci/run ${{ matrix.part }}
 
   macos:
     runs-on: macos-15

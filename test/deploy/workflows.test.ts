@@ -52,6 +52,13 @@ test.each(['.ci/run', 'npm run test:all'])(
   },
 );
 
+test('each part of .ci/run is a job of its own, which caches the tools of the tests', () => {
+  const { strategy, steps } = jobOf('.ci/run');
+  const parts = /^parts='(.+)'$/m.exec(readFileSync('.ci/run', 'utf8'))?.[1]?.split(' ');
+  expect(strategy).toEqual({ 'fail-fast': false, matrix: { part: parts } });
+  expect(steps!.slice(-2)).toMatchObject([{ with: { path: '~/.cache/env-cli-tests' } }, { run: '.ci/run ${{ matrix.part }}' }]);
+});
+
 test('the workflows exclude only the real node', () => {
   const excluded = namedBy(/--testPathIgnorePatterns=(.*)/).map((folder) => globSync(`${folder}/*.test.ts`).map(dirname));
   expect(excluded.map((folders) => [...new Set(folders)])).toEqual([['test/kubernetes/real-node']]);
