@@ -1,6 +1,6 @@
 /**
  * Reports known vulnerabilities of the packages that users get: `npm run audit`. Fails if one is high or critical. Some registries have no list of
- * vulnerabilities. The check is then skipped, and the output says so.
+ * vulnerabilities. The check is then skipped, and the output says so. On GitHub, whose runners use the public registry, it fails instead.
  */
 import { spawnSync } from 'node:child_process';
 
@@ -14,6 +14,7 @@ if (report?.vulnerabilities === undefined) {
   process.stdout.write(
     `Vulnerabilities were not checked, because the registry returned no list of them: ${cause || 'no reason given'}\n`,
   );
+  if (process.env.GITHUB_ACTIONS === 'true') process.exitCode = 1;
 } else {
   const found = Object.values(report.vulnerabilities);
   const lines = found.map(({ name, severity, range }) => `${severity}: ${name} ${range}\n`);
