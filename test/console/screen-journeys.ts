@@ -71,6 +71,8 @@ export function screenJourneys(stage: Stage): void {
     const visitor = await stage.person('/cluster');
     await visitor.page.getByRole('article', { name: 'reports' }).getByText('ledger/prod').first().waitFor();
     await visitor.sees('Member 3');
+    for (const text of [process.versions.node, process.versions.openssl])
+      await visitor.page.getByRole('article', { name: 'Member 1' }).getByText(text, { exact: true }).waitFor();
     await visitor.inspect('cluster');
     await visitor.visit('/mirrors');
     await visitor.sees('ledger/prod');

@@ -159,6 +159,8 @@ function MemberCard({
             <Light tone={lag === 0 ? 'good' : 'accent'}>{lag === 0 ? 'None' : counted(lag, 'entry', 'entries')}</Light>
           ),
           Version: status?.version,
+          'Node.js': status?.nodeVersion,
+          OpenSSL: status?.opensslVersion,
           Disk: status && formatBytes(status.storeBytes + status.logBytes),
         }}
       />

@@ -82,6 +82,10 @@ export interface ClusterStatus {
   readonly hashes: Readonly<Record<string, string>>;
   /** The version of the member. */
   readonly version: string;
+  /** The version of Node.js that runs the member. Absent from members of release 0.6.0 and earlier ones. */
+  readonly nodeVersion?: string;
+  /** The version of OpenSSL in that Node.js. Present together with `nodeVersion`. */
+  readonly opensslVersion?: string;
   /** Size of the state on disk. */
   readonly storeBytes: number;
   /** Size of the log on disk. */
@@ -622,6 +626,7 @@ function statusOf(response: ClusterStatusResponse): ClusterStatus {
     featureLevel: response.featureLevel,
     hashes: Object.fromEntries(response.hashes.map(({ table, hash }) => [table, hash])),
     version: response.version,
+    ...(response.nodeVersion !== '' && { nodeVersion: response.nodeVersion, opensslVersion: response.opensslVersion }),
     storeBytes: numberOf(response.storeBytes),
     logBytes: numberOf(response.logBytes),
     alarms: response.alarms.map(alarmOf),

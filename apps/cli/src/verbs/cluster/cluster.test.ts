@@ -71,6 +71,26 @@ test('through a forwarded port, cluster status calls only those members unreache
   expect(stderr).toContain('Member 2 is connected to the cluster');
 });
 
+const fixed = { nodeVersion: '24.2.0', opensslVersion: '3.5.2' };
+
+test.each([
+  [[fixed, fixed], ['Members 1, 2: Node.js 24.2.0, OpenSSL 3.5.2.']],
+  [
+    [fixed, { ...fixed, nodeVersion: '24.1.0' }, {}],
+    ['Member 1: Node.js 24.2.0, OpenSSL 3.5.2.', 'Member 2: Node.js 24.1.0, OpenSSL 3.5.2.', 'Member 3: Node.js not reported.'],
+  ],
+  [[{}, {}], null],
+])('cluster status groups the members %j by their Node.js, also through a forwarded port', async (runtimes, lines) => {
+  const members = runtimes.map((runtime, at) => ({
+    member: { memberId: BigInt(at + 1), apiAddress: '', connected: true },
+    status: { memberId: BigInt(at + 1), leaderId: 1n, quotaBytes: 1n, ...runtime },
+  }));
+  member.handlers['Cluster.Members'] = () => ({ members: members.map((each) => each.member) });
+  member.handlers['Cluster.Status'] = () => ({ ...members[0]!.status, members });
+  const { exitCode, stderr } = await run(['cluster', 'status', '-e', member.address]);
+  expect([exitCode, stderr.match(/.*Node\.js.*/g)]).toEqual([0, lines]);
+});
+
 test('cluster rotate-data-key says what earlier keys still decrypt, and that sealed values need a new backup', async () => {
   member.handlers['Cluster.RotateDataKey'] = () => ({ dataKeyId: 2 });
   const { stderr } = await run(['cluster', 'rotate-data-key', '-e', member.address]);

@@ -8,6 +8,7 @@ import { printAsData } from '../../output/data-output.ts';
 import { cell, formatTable, type Column } from '../../output/table.ts';
 import { formatSize, oneLine } from '../../output/text.ts';
 import { formatAlarm } from './alarms.ts';
+import { formatNodeVersions } from './node-versions.ts';
 import { formatQuota } from './quota.ts';
 import { formatSurvival } from './survival.ts';
 import { formatSizeAdvice } from './size-advice.ts';
@@ -80,7 +81,8 @@ export async function status(invocation: Invocation): Promise<number> {
         'This cluster is a restore drill. It calls no mirror target, region, backup directory or audit receiver.',
       );
     await printMessage(invocation.io, formatQuota(first));
-    for (const sentence of [...formatSurvival(statuses), ...formatSizeAdvice(statuses)])
+    const reported = [...all, ...(relayed?.members ?? [])].flatMap((each) => each.status ?? []);
+    for (const sentence of [...formatSurvival(statuses), ...formatSizeAdvice(statuses), ...formatNodeVersions(reported)])
       await printMessage(invocation.io, sentence);
     if (differing.level)
       await printMessage(

@@ -51,6 +51,8 @@ describe('the status of the cluster', () => {
       leaderId: 0n,
       revision: 1n,
       storeBytes: 1_000n,
+      nodeVersion: process.versions.node,
+      opensslVersion: process.versions.openssl,
     });
   });
 

@@ -112,6 +112,8 @@ export class ClusterController {
       featureLevel: position.featureLevel,
       hashes,
       version: softwareVersion,
+      nodeVersion: process.versions.node,
+      opensslVersion: process.versions.openssl,
       storeBytes: BigInt(storageBytes()),
       logBytes: BigInt(view.logBytes),
       alarms: [...integrity.alarms.map(wireAlarm), ...ofMirrors],
