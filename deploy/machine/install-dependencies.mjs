@@ -1,5 +1,5 @@
 // Installs Node.js and the dependencies into the unpacked package that contains this file. See docs/manual-cluster.md.
-import { existsSync, symlinkSync } from 'node:fs';
+import { chmodSync, existsSync, symlinkSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
@@ -7,6 +7,7 @@ import { addDependencies } from './dependencies.mjs';
 import { jsonOf } from './system.mjs';
 
 const root = resolve(fileURLToPath(import.meta.url), '../../..');
+const launcher = 'apps/server/bin/env-cli-server.sh';
 
 try {
   if (process.argv.length > 2) throw new Error(`this script takes no arguments. It installs into ${root}`);
@@ -14,9 +15,11 @@ try {
   // The member runs as another user.
   process.umask(0o022);
   await addDependencies(root);
-  // With this folder on the path, the programs run on their own Node.js.
-  for (const [name, path] of Object.entries(jsonOf(`${root}/package.json`).bin))
-    symlinkSync(`../../${path}`, `${root}/node_modules/.bin/${name}`);
+  // npm guarantees this mode only for the commands in package.json.
+  chmodSync(`${root}/${launcher}`, 0o755);
+  // With this folder on the path, the programs run on their own Node.js, and a member gets its memory settings.
+  const commands = { ...jsonOf(`${root}/package.json`).bin, 'env-cli-server': launcher };
+  for (const [name, path] of Object.entries(commands)) symlinkSync(`../../${path}`, `${root}/node_modules/.bin/${name}`);
   console.log(`${root}/node_modules has the locked packages.`);
 } catch (error) {
   console.error(`install-dependencies: ${/** @type {Error} */ (error).message}`);

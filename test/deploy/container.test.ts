@@ -104,6 +104,12 @@ describeWhere(
       for (const prefix of ['', 'PATH=/opt/env-cli/node_modules/.bin;']) expect(await inImage(prefix + command)).toContain(text);
     });
 
+    test('the image passes the memory settings to a member, and to none of its other programs', async () => {
+      const script = `echo 'console.log(...process.execArgv, process.env.MALLOC_ARENA_MAX); process.exit()' >/tmp/print.cjs
+        for name in env-cli-server env-cli env-cli-operator; do NODE_OPTIONS=--require=/tmp/print.cjs $name; done`;
+      expect(await inImage(script)).toMatch(/^--max-semi-space-size=\d+ \d+\nundefined\nundefined\n$/);
+    });
+
     test('three members of Compose accept calls of the command line', async () => {
       for (const text of ['revision 2', 'member-1:', 'member-2:', 'member-3:']) expect(output).toContain(text);
       expect(await sh(`${compose} run --rm cli create a`)).toContain('created');

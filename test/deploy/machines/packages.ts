@@ -33,7 +33,7 @@ export function npmCacheFor(roots: readonly string[], registry: string): Promise
     const copy = join(cache, 'package');
     for (const root of roots) {
       for (const path of manifests) cpSync(join(root, path), join(copy, path));
-      cpSync('deploy/machine', join(copy, 'deploy/machine'), { recursive: true });
+      for (const path of ['deploy/machine', 'apps/server/bin']) cpSync(path, join(copy, path), { recursive: true });
       const env = { ...userEnv(process.execPath), npm_config_cache: cache };
       await outputOf([process.execPath, join(copy, 'deploy/machine/install-dependencies.mjs')], { env });
       rmSync(copy, { recursive: true });

@@ -1,3 +1,5 @@
+import { execFileSync } from 'node:child_process';
+
 import { expect, test } from '@jest/globals';
 
 import { logMissingSettings, withMemberSettings } from './process-settings.ts';
@@ -14,6 +16,24 @@ test.each([
 test('a member keeps a variable for glibc that the operator has set, and gets the others', () => {
   const { env } = withMemberSettings({ execArgv: [], env: { MALLOC_ARENA_MAX: '8' } });
   expect(env).toMatchObject({ MALLOC_ARENA_MAX: '8', MALLOC_TRIM_THRESHOLD_: expect.any(String) });
+});
+
+/** The heap limit of a thread that starts after `setEngineFlags`, without its old generation. That is three semi-spaces. */
+const threadScript = `
+  require('./apps/server/src/base/process-settings.ts').setEngineFlags();
+  new worker_threads.Worker('console.log(require("v8").getHeapStatistics().heap_size_limit / 2 ** 20 - 100)', {
+    eval: true,
+    resourceLimits: { maxYoungGenerationSizeMb: 24, maxOldGenerationSizeMb: 100 },
+  });`;
+
+test.each([
+  [['--max-semi-space-size=32'], '', 8],
+  [[], '--max-semi-space-size=32 --no-deprecation', 8],
+  [[], '--max-semi-space-size=32 --max_semi_space_size=16', 16],
+  [['--max-semi-space-size=16'], '--max-semi-space-size=32', 16],
+])('with the options %j and NODE_OPTIONS=%s, further threads get a semi-space of %d MiB', (execArgv, nodeOptions, mib) => {
+  const output = execFileSync(process.execPath, [...execArgv, '--eval', threadScript], { env: { NODE_OPTIONS: nodeOptions } });
+  expect(Number(String(output))).toBe(3 * mib);
 });
 
 const bare = { execArgv: [], env: {} };

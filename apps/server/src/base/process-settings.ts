@@ -1,4 +1,7 @@
-/** The settings of V8 and glibc for the process of a member. docs/decisions/0156-fixed-settings.md has their measurements. */
+/**
+ * The settings of V8 and glibc for the process of a member. docs/decisions/0156-fixed-settings.md has their measurements.
+ * deploy/env-cli-server.service and apps/server/bin/env-cli-server.sh repeat those that a process needs at its start.
+ */
 import { inspect } from 'node:util';
 import { setFlagsFromString } from 'node:v8';
 
@@ -36,9 +39,15 @@ export interface Start {
   readonly env: NodeJS.ProcessEnv;
 }
 
+/** The option that applies: the last one, and the command line comes after NODE_OPTIONS. */
+function semiSpaceOptionOf({ execArgv, env }: Start): string | undefined {
+  const words = [env['NODE_OPTIONS'], ...execArgv].join(' ').split(' ');
+  return words.findLast((word) => word.replaceAll('_', '-').includes(semiSpace.option));
+}
+
 /** Adds the settings that a process can get only at its start. A setting of the operator keeps its value. */
 export function withMemberSettings({ execArgv, env }: Start): Start {
-  const isSet = [...execArgv, env['NODE_OPTIONS']].join(' ').replaceAll('_', '-').includes(semiSpace.option);
+  const isSet = semiSpaceOptionOf({ execArgv, env }) !== undefined;
   return {
     execArgv: isSet ? execArgv : [`${semiSpace.option}=${semiSpace.mib}`, ...execArgv],
     env: { ...mallocVariables, ...env },
@@ -63,7 +72,7 @@ export function restartWithMemberSettings(options: object): void {
 /** Call it once, before the first thread starts. Each flag changes only a decision that V8 makes again and again at run time. */
 export function setEngineFlags(): void {
   // The consensus and apply threads have a smaller limit in their `resourceLimits`, which this option of the process would replace.
-  if (process.execArgv.includes(`${semiSpace.option}=${semiSpace.mib}`)) setFlagsFromString(`${semiSpace.option}=0`);
+  if (semiSpaceOptionOf(process) === `${semiSpace.option}=${semiSpace.mib}`) setFlagsFromString(`${semiSpace.option}=0`);
   if (process.versions.v8.startsWith(testedVersion)) for (const flag of engineFlags) setFlagsFromString(flag);
 }
 
