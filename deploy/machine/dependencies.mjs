@@ -12,7 +12,7 @@ import { jsonOf, mustRun, remove, run } from './system.mjs';
  */
 
 /** The member gets its own Node.js, because that of a distribution is often too old. */
-const runtime = `node-${process.platform}-${process.arch}`;
+export const runtime = `node-${process.platform}-${process.arch}`;
 
 /**
  * Gives the package in `root` its folder `node_modules`. If one of the packages in `others` has the same dependencies, they are

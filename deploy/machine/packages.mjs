@@ -3,15 +3,15 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFile
 import { dirname } from 'node:path';
 import { gzipSync } from 'node:zlib';
 
-import { addDependencies } from './dependencies.mjs';
-import { hashOf, mustRun, opt, remove, textOf } from './system.mjs';
+import { addDependencies, runtime } from './dependencies.mjs';
+import { hashOf, jsonOf, mustRun, opt, remove, textOf } from './system.mjs';
 
 export const nextPackage = `${opt}.next`;
 export const previousPackage = `${opt}.previous`;
 const unfinished = `${opt}.new`;
 
 /**
- * The version, and the hashes of the program files by path. Null without a package.
+ * The version, the installed Node.js, and the hashes of the program files by path. Null without a package.
  * @param {string} root
  */
 export function packageIn(root) {
@@ -19,7 +19,8 @@ export function packageIn(root) {
   if (manifest === null) return null;
   const paths = existsSync(`${root}/dist`) ? pathsIn(root, 'dist/') : [];
   const hashes = Object.fromEntries(paths.map((path) => [path, hashOf(readFileSync(`${root}/${path}`))]));
-  return { version: JSON.parse(manifest).version, hashes };
+  const node = jsonOf(`${root}/node_modules/${runtime}/package.json`)?.version.replace(/^v/, '');
+  return { version: JSON.parse(manifest).version, nodeVersions: node === undefined ? {} : { [process.arch]: node }, hashes };
 }
 
 /**

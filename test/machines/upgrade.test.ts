@@ -56,7 +56,7 @@ describeWhere('cluster upgrade', labMissing(), () => {
     expect(await lab.machine(2).sh('systemctl cat env-cli-server')).toMatch(/member\.env.*LimitNOFILE=4096/s);
     const { stderr } = await lab.run(upgrade);
     expect(stderr).toMatch(
-      /already has version.*\nAll members.*\n.*--rollback' returns to 0.4.0 until the feature level rises.*--hold/,
+      /already has version.*\nAll members.*\n.*--rollback' returns to 0.4.0 with Node.js \S+ until the feature level rises.*--hold/,
     );
   });
 

@@ -18,6 +18,13 @@ export function labMissing(): string | null {
   return namespacesMissing() ?? (controlGroups() === undefined ? 'it needs control groups of version 2' : null);
 }
 
+interface LabOptions {
+  /** Adds a command such as `env-cli-0.4.0`. */
+  readonly release?: Release;
+  /** Further commands, each with the folder of its package. */
+  readonly builds?: Readonly<Record<string, string>>;
+}
+
 /** Empty machines in a private network, and the shell of their administrator. */
 export class Lab {
   /** The working directory of the administrator. Its contexts are in `config`. */
@@ -29,9 +36,8 @@ export class Lab {
   readonly env: NodeJS.ProcessEnv;
   readonly #network: Namespaces;
 
-  /** `release` adds a command such as `env-cli-0.4.0`. */
-  static async start(machineCount: number, { release }: { readonly release?: Release } = {}): Promise<Lab> {
-    const roots = { 'env-cli': resolve(), ...(release && { [`env-cli-${release}`]: await releasedPackage(release) }) };
+  static async start(machineCount: number, { release, builds }: LabOptions = {}): Promise<Lab> {
+    const roots = { 'env-cli': resolve(), ...builds, ...(release && { [`env-cli-${release}`]: await releasedPackage(release) }) };
     const ids = Array.from({ length: machineCount }, (_, at) => at + 1);
     const lab = new Lab(ids);
     try {

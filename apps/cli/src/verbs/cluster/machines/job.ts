@@ -15,6 +15,7 @@ import { JobConnections } from './job-connections.ts';
 import type { JobFlags } from './job-options.ts';
 import type { Machine } from './machine.ts';
 import { explainedLoss } from './majority.ts';
+import { buildNameOf } from './node-change.ts';
 import { type MachineState, type MemberPlan, type Plan, planLines, planMembers } from './plan.ts';
 import { filesInputOf, Restarts } from './restarts.ts';
 import {
@@ -161,7 +162,7 @@ export class Job extends JobConnections {
     const lacking = members.filter(lacksPackage);
     if (lacking.length === 0) return;
     const hosts = lacking.map(({ wanted }) => wanted.member.host).join(', ');
-    await this.step(`Sending version ${lacking[0]!.wanted.package.version} to ${hosts}.`);
+    await this.step(`Sending version ${buildNameOf(lacking[0]!.wanted.package)} to ${hosts}.`);
     await inParallel(lacking, async (each) => {
       const archive = gzipSync(JSON.stringify(encoded(each.wanted.package.files)), { level: 1 }).toString('base64');
       await this.#call(each, 'stagePackage', { archive });

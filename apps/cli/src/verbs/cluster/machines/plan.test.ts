@@ -7,7 +7,7 @@ import type { WantedState } from './wanted-state.ts';
 const toml = '[server]\ncluster_id = "c1"\nmember_id = 1\ndata_dir = "/data"\nlisten = "one:7371"\n';
 const hashes = { 'member.toml': 'a', 'member.pem': 'b' };
 const other = { ...hashes, 'member.toml': 'other' };
-const program = { version: '0.5.0', hashes: { 'main.js': 'c' }, files: {} };
+const program = { version: '0.5.0', nodeVersions: { x64: '24.10.0', arm64: '24.9.0' }, hashes: { 'main.js': 'c' }, files: {} };
 const empty = { configuration: null, hashes: {}, package: null, hasData: false, isRunning: false };
 const rules: PlanRules = { folderPath: 'prod', history: ['sent'], newMembers: [], overwrites: false, isUpgrade: false };
 
@@ -67,4 +67,17 @@ test('the plan and the error about a configuration show no value', () => {
     '  options: server.token',
   ]);
   expect(() => parseConfiguration(`${toml}token = planted`, 'file')).toThrow(/^file, line 6(?!.*planted)/s);
+});
+
+test.each([
+  [{ nodeVersions: { x64: '24.9.0' } }, ['  package: another build of 0.5.0', '  Node.js: 24.9.0 -> 24.10.0']],
+  [
+    { version: '0.4.0', nodeVersions: { arm64: '24.10.0' } },
+    ['  package: 0.4.0 -> 0.5.0', '  Node.js: 24.10.0 -> 24.9.0 (older, so it can lack security fixes)'],
+  ],
+  [{ version: '0.4.0', nodeVersions: {} }, ['  package: 0.4.0 -> 0.5.0']],
+  [{ nodeVersions: { arm64: '24.9.0' } }, []],
+])('the plan of an upgrade compares the Node.js for the architecture of a machine that has %j', (installed, lines) => {
+  const members = planMembers([compared({}, { package: { ...program, ...installed } })], { ...rules, isUpgrade: true });
+  expect(planLines({ members, omitted: [] }).slice(1)).toEqual(lines);
 });

@@ -3,6 +3,7 @@ import { shellWord } from '@env-cli/support';
 import { CliError, exitCodes, refusedError } from '../../../errors/cli-error.ts';
 import { oneLine } from '../../../output/text.ts';
 import { changedOptions, type MemberConfiguration, parseConfiguration } from './member-configuration.ts';
+import { buildNameOf, nodeChangeOf } from './node-change.ts';
 import { type Hashes, isSamePackage, type PackageFacts, unitName, type WantedState } from './wanted-state.ts';
 
 /** The result of deploy/machine/inspection.mjs. */
@@ -90,7 +91,9 @@ function changeOf(comparison: Comparison, rules: PlanRules): MemberPlan {
   const names = Object.keys({ ...wanted.hashes, ...found.record.hashes });
   const changed = names.filter((name) => found.hashes[name] !== wanted.hashes[name]);
   const edited = changed.filter((name) => name in found.hashes && found.hashes[name] !== found.record.hashes[name]);
-  const changesPackage = !isSamePackage(found.package, wanted.package);
+  // A package that was unpacked by hand can still have the earlier Node.js.
+  const changesNode = rules.isUpgrade && nodeChangeOf(found.package, wanted.package) !== null;
+  const changesPackage = changesNode || !isSamePackage(found.package, wanted.package);
   const differs = changed.length > 0 || changesPackage;
   const isOutdated = differs && found.record.digest !== null && !rules.history.includes(found.record.digest);
   if (isOutdated && !rules.overwrites)
@@ -148,19 +151,30 @@ function requireRepair({ wanted, found }: Comparison, { overwrites, folderPath }
   if (found.package === null) return;
   const isSameVersion = found.package.version === wanted.package.version;
   if (isSameVersion && overwrites) return;
-  const what = isSameVersion ? 'other programs' : `version ${oneLine(found.package.version)}`;
+  const what = isSameVersion
+    ? `another build (${oneLine(buildNameOf(found.package))})`
+    : `version ${oneLine(found.package.version)}`;
   throw new CliError(
     exitCodes.conflict,
-    `${wanted.member.host} has ${what} in /opt/env-cli, and the folder has ${wanted.package.version}. Run 'env-cli cluster upgrade ${shellWord(folderPath)}'${isSameVersion ? ', or add --overwrite' : ''}`,
+    `${wanted.member.host} has ${what} in /opt/env-cli, and the folder has ${buildNameOf(wanted.package)}. Run 'env-cli cluster upgrade ${shellWord(folderPath)}'${isSameVersion ? ', or add --overwrite' : ''}`,
   );
+}
+
+function packageDetails(installed: PackageFacts | null, wanted: PackageFacts): Record<string, string[]> {
+  if (installed === null) return { package: [wanted.version] };
+  const node = nodeChangeOf(installed, wanted);
+  return {
+    package: [`${installed.version === wanted.version ? 'another build of' : `${installed.version} ->`} ${wanted.version}`],
+    'Node.js':
+      node === null ? [] : [`${node.from} -> ${node.to}${node.isOlder ? ' (older, so it can lack security fixes)' : ''}`],
+  };
 }
 
 /** Names files and options, and never their contents. */
 export function planLines({ members, omitted }: Pick<Plan, 'members' | 'omitted'>): string[] {
   const lines = members.flatMap(({ wanted, found, action, sent, removed, kept, options, changesPackage }) => {
-    const before = found.package === null ? '' : `${found.package.version} -> `;
     const details = {
-      package: changesPackage ? [`${before}${wanted.package.version}`] : [],
+      ...(changesPackage && packageDetails(found.package, wanted.package)),
       send: sent,
       options,
       remove: removed,

@@ -13,6 +13,8 @@ export type Files = Readonly<Record<string, Buffer>>;
 
 export interface PackageFacts {
   readonly version: string;
+  /** By architecture, such as `x64`. A machine reports only the Node.js that it has installed. */
+  readonly nodeVersions: Readonly<Record<string, string>>;
   /** Of the programs. */
   readonly hashes: Hashes;
 }
@@ -55,6 +57,20 @@ export function decoded(files: Readonly<Record<string, string>>): Files {
   return Object.fromEntries(Object.entries(files).map(([name, text]) => [name, Buffer.from(text, 'base64')]));
 }
 
+function nodeVersionsIn(files: Files): PackageFacts['nodeVersions'] {
+  const { optionalDependencies = {}, lockedPackages = {} } = JSON.parse(String(files['dist/package.json'] ?? '{}')) as {
+    readonly optionalDependencies?: Record<string, string>;
+    readonly lockedPackages?: Record<string, { readonly version: string }>;
+  };
+  const prefix = 'node-linux-';
+  // Machines install the locked version. Packages up to version 0.5.0 have none.
+  return Object.fromEntries(
+    Object.entries(optionalDependencies)
+      .filter(([name]) => name.startsWith(prefix))
+      .map(([name, version]) => [name.slice(prefix.length), lockedPackages[name]?.version ?? version]),
+  );
+}
+
 export function readPackage(root: string): Package {
   const pathsIn = (prefix: string): string[] =>
     readdirSync(join(root, prefix), { withFileTypes: true })
@@ -65,7 +81,8 @@ export function readPackage(root: string): Package {
     const entries = [...paths].toSorted().map((path) => [path, readFileSync(join(root, path))] as const);
     const files = Object.fromEntries(entries);
     const { version } = JSON.parse(String(files['package.json'])) as PackageFacts;
-    return { version, files, hashes: hashesOf(entries.filter(([path]) => /^dist\/(lib\/|console\/|package\.json)/.test(path))) };
+    const hashes = hashesOf(entries.filter(([path]) => /^dist\/(lib\/|console\/|package\.json)/.test(path)));
+    return { version, nodeVersions: nodeVersionsIn(files), files, hashes };
   } catch (error) {
     throw refusedError(`cannot read the package in ${root} (${(error as Error).message}). Use a complete copy of the folder`);
   }

@@ -6,6 +6,7 @@ import { printMessage } from '../../../../output/io.ts';
 import { type ClusterFolder, type FolderEdits, markerEdit } from '../cluster-folder.ts';
 import type { JobFlags } from '../job-options.ts';
 import { type Job, runJob } from '../job.ts';
+import { buildNameOf, nodeChangeOf } from '../node-change.ts';
 import { omissionWarnings, type Plan } from '../plan.ts';
 import { isSamePackage, type Package, packagePathOf, readPackage } from '../wanted-state.ts';
 import { readOwnPackage, writeMemberPackages, writePackage } from './folder-packages.ts';
@@ -39,14 +40,15 @@ async function moveForward(job: Job, path: string): Promise<void> {
   const needsBackup = present !== null && changesInstalledPackage(plan);
   if (present !== null && !needsBackup && isSamePackage(present, own))
     await say(
-      `The cluster already has version ${own.version} of this program. For a newer one, first install it on this machine.`,
+      `The cluster already has version ${buildNameOf(own)}, as this program does. For a newer build, first install it on this machine.`,
     );
   if (needsBackup && plan.isOutage)
     throw new CliError(
       exitCodes.unavailable,
       `an upgrade begins with a backup, and the cluster does not run. First run 'env-cli cluster apply ${shellWord(path)}', or 'cluster renew' for expired certificates`,
     );
-  if (!(await job.confirm(plan, [...notes, ...(needsBackup ? ['A backup is written to the folder first.'] : [])]))) return;
+  const lines = [...notes, ...(needsBackup ? ['A backup is written to the folder first.'] : [])];
+  if (!(await job.confirm(plan, lines, olderNodeRefusal(plan)))) return;
   await job.sendPackages(plan);
   if (needsBackup) {
     await job.step('Taking a backup.');
@@ -54,7 +56,7 @@ async function moveForward(job: Job, path: string): Promise<void> {
   }
   if (present !== null && isSamePackage(present, own) && !needsBackup) await job.apply();
   else {
-    await job.step(`Writing version ${own.version} to the folder.`);
+    await job.step(`Writing version ${buildNameOf(own)} to the folder.`);
     if (present !== null && !isSamePackage(present, own)) writePackage(folder, previousDirectory, present);
     await changeTo(job, own, edits).catch((error: unknown) => {
       if (!(error instanceof CliError) || !folder.has(previousDirectory)) throw error;
@@ -63,9 +65,7 @@ async function moveForward(job: Job, path: string): Promise<void> {
   }
   await reportVersion(job, own, plan);
   if (folder.has(previousDirectory))
-    await say(
-      wayBackText(path, readPackage(folder.pathOf(previousDirectory)).version, await (await job.client()).cluster.level()),
-    );
+    await say(wayBackText(path, readPackage(folder.pathOf(previousDirectory)), await (await job.client()).cluster.level()));
 }
 
 async function rollBack(job: Job): Promise<void> {
@@ -84,14 +84,14 @@ async function rollBack(job: Job): Promise<void> {
   if (!(await job.confirm(plan, notes))) return;
   await job.sendPackages(plan);
   await checkLevel();
-  await job.step(`Writing version ${previous.version} to the folder.`);
+  await job.step(`Writing version ${buildNameOf(previous)} to the folder.`);
   await changeTo(job, previous, edits);
   await reportVersion(job, previous, plan);
 }
 
-async function reportVersion({ invocation }: Job, { version }: Package, plan: Plan): Promise<void> {
+async function reportVersion({ invocation }: Job, installed: Package, plan: Plan): Promise<void> {
   const members = plan.omitted.length === 0 ? 'All members' : 'The members of the folder';
-  for (const line of [`${members} run version ${version}, and are healthy.`, ...omissionWarnings(plan)])
+  for (const line of [`${members} run version ${buildNameOf(installed)}, and are healthy.`, ...omissionWarnings(plan)])
     await printMessage(invocation.io, line);
 }
 
@@ -114,6 +114,13 @@ function changesInstalledPackage({ members }: Plan): boolean {
 function editsFor(folder: ClusterFolder, wanted: Package, words: readonly string[]): { edits: FolderEdits; notes: string[] } {
   const { edits, notes } = unitEdits(folder, folder.marker?.data?.['unit'] ?? unitOf(presentPackage(folder)), wanted);
   return { edits: { ...markerEdit({ verb, words, data: { unit: unitOf(wanted) } }), ...edits }, notes };
+}
+
+/** Even a newer release can have an older Node.js than a build of the administrator. */
+function olderNodeRefusal({ members }: Plan): string | null {
+  const affected = members.find(({ found, wanted }) => nodeChangeOf(found.package, wanted.package)?.isOlder === true);
+  if (affected === undefined) return null;
+  return `this package has an older Node.js than ${affected.wanted.member.host}. Nothing was changed. Build it with a newer one as in docs/maintenance.md, or add --yes`;
 }
 
 function requireNoNewer(own: Package, versions: readonly string[]): void {

@@ -10,6 +10,8 @@ import { createFile } from '../../../backup/new-file.ts';
 import type { ClusterFolder } from '../cluster-folder.ts';
 import type { Job } from '../job.ts';
 import { masterKeysIn } from '../master-keys.ts';
+import { buildNameOf } from '../node-change.ts';
+import type { PackageFacts } from '../wanted-state.ts';
 
 const directory = 'backups';
 const namePrefix = 'before-upgrade-';
@@ -65,9 +67,10 @@ export function requireWayBack(folder: ClusterFolder, version: string, { level, 
     );
 }
 
-export function wayBackText(path: string, version: string, { level, levelMax, held, raisesInMs }: Level): string {
+export function wayBackText(path: string, previous: PackageFacts, { level, levelMax, held, raisesInMs }: Level): string {
+  const { version } = previous;
   if (level > levelOf(version)) return `The feature level is ${level}, so no member can return to ${version}.`;
-  const way = `'env-cli cluster upgrade ${shellWord(path)} --rollback' returns to ${version}`;
+  const way = `'env-cli cluster upgrade ${shellWord(path)} --rollback' returns to ${buildNameOf(previous)}`;
   if (levelMax <= levelOf(version)) return `${way}.`;
   if (held) return `${way} while the feature level is held. To use the new features, run 'env-cli cluster level --release'.`;
   const when = raisesInMs === null ? 'by default in 10 minutes' : `in ${Math.floor(raisesInMs / 1000)} s`;
