@@ -33,7 +33,7 @@ test('every image and package file in the examples has the current version', () 
 });
 
 test('the changelog and the table of feature levels name the current version', () => {
-  expect(/^## (\S+)/m.exec(read('CHANGELOG.md'))?.[1]).toBe(version);
+  expect(/^## (\d\S+)/m.exec(read('CHANGELOG.md'))?.[1]).toBe(version);
   expect(read('docs/upgrading.md')).toMatch(new RegExp(`^\\| ${featureLevelMax} +\\| \\d+\\.${featureLevelMax}\\.0 `, 'm'));
 });
 
