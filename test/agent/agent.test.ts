@@ -181,7 +181,7 @@ test('the agent serves during an outage up to --max-age, starts from its cache a
   const consumer = await world.consumerOf('api');
   const [first, strict] = await Promise.all([
     readyAgent(consumer),
-    readyAgent(await world.consumerOf('strict'), '--max-age=1ms'),
+    world.consumerOf('strict').then((other) => readyAgent(other, '--max-age=1ms')),
     world.spawn([process.execPath, cliProgram, 'agent', 'api', '--once', '--file=old.env'], consumer.env).exited,
   ]);
   await world.cluster.end(1);

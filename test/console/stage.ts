@@ -19,7 +19,8 @@ export class Stage {
   constructor(members = 3, appearances: Appearances = 'all', settingsOf?: () => Promise<MemberSettings>) {
     this.#appearances = appearances;
     beforeAll(async () => {
-      [this.site, this.#browser] = await Promise.all([startLoginCluster(members, await settingsOf?.()), launchChromium()]);
+      const settings = await settingsOf?.();
+      [this.site, this.#browser] = await Promise.all([startLoginCluster(members, settings), launchChromium()]);
       await this.admin.access.change([{ give: { subject: person, role: 'admin', namespace: '*', environments: '' } }]);
     });
     afterEach(() => this.#endVisits());
