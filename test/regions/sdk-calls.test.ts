@@ -2,7 +2,6 @@ import { afterAll, afterEach, beforeAll, expect, test } from '@jest/globals';
 import { type Client, connect, EnvCliError, seal } from '@env-cli/client';
 import { RegionError } from '@env-cli/federation';
 
-import { sliceValuesMax } from '../../apps/server/src/features/environments/pipeline/write-slices.ts';
 import { PlacedRegions } from '../../apps/server/src/testing/placed-regions.ts';
 
 const names = ['eu', 'us', 'ap'];
@@ -40,9 +39,7 @@ test('a copy opens a value that is sealed for its key, and forwards it as a secr
 
 test.each(['eu', 'us'])('%s executes all slices of a message with very many secrets, as the home or as a copy', async (name) => {
   const { environments } = clients[names.indexOf(name)]!;
-  const variables = Object.fromEntries(
-    Array.from({ length: sliceValuesMax / 16 }, (_, at) => [`V${at}`, { value: 'x', secret: true }]),
-  );
+  const variables = Object.fromEntries(Array.from({ length: 256 }, (_, at) => [`V${at}`, { value: 'x', secret: true }]));
   const writes = Array.from({ length: 64 }, (_, at) =>
     environments.create(`p/many-${name}-${at}`, { variables, timeoutMs: 60_000 }),
   );

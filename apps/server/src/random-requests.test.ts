@@ -15,7 +15,7 @@ import {
 import { status } from '@grpc/grpc-js';
 
 import { type FaultSink, statusOf } from './calls/errors/faults.ts';
-import { MalformedMessage } from './calls/requests/service-definition.ts';
+import { ReceivedRequest } from './calls/requests/service-definition.ts';
 import { FakeMember } from './testing/fake-member.ts';
 import { InProcessApi } from './testing/in-process-calls.ts';
 import { SeededRandom, RandomMessages } from './testing/random-message.ts';
@@ -53,10 +53,10 @@ function bytesOf(method: DescMethod): Buffer {
 }
 
 async function callOnce(): Promise<void> {
-  const { method, deserialize } = random.pick(unary);
-  const request: unknown = deserialize(bytesOf(method));
-  if (request instanceof MalformedMessage) return count(status.INVALID_ARGUMENT);
+  const method = random.pick(unary);
+  const received = new ReceivedRequest(method.input, bytesOf(method));
   try {
+    const request = received.decode();
     const response = fromBinary(method.output, await inProcess.callRaw(method, request));
     rememberTokens(response);
     count(status.OK);

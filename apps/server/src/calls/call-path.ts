@@ -4,6 +4,7 @@ import { status } from '@grpc/grpc-js';
 import type { CallCounts } from '../base/observability/call-counts.ts';
 import type { Member } from '../member/member.ts';
 import type { CallContext, CallMetadata, IncomingCall } from './admission/call-context.ts';
+import { inFirstTurn } from './admission/first-turn.ts';
 import type { Gate } from './admission/gate.ts';
 import type { Audit } from './audit/audit.ts';
 import { methodOf } from './audit/caller.ts';
@@ -13,7 +14,7 @@ import { type FaultSink, statusOf } from './errors/faults.ts';
 import { Refused } from './errors/refusal.ts';
 import { refusingHistory } from './errors/refusing-history.ts';
 import { codeIn, rpcStatusOf } from './errors/status.ts';
-import { type Encoded, MalformedMessage } from './requests/service-definition.ts';
+import type { Encoded, ReceivedRequest } from './requests/service-definition.ts';
 import { apiServices } from './rights/rules.ts';
 import type { Tracer } from './tracing/tracer.ts';
 import type { StreamingCall, UnaryCall } from './transport-calls.ts';
@@ -53,7 +54,7 @@ export interface OpenStream {
 /** The method of a controller for one request and a stream of responses. Most such methods need only `context`. */
 type StreamHandler<Request> = (request: Request, context: CallContext, stream: OpenStream) => Promise<AsyncIterable<Encoded>>;
 
-/** The path of every call, whichever transport received it: admit, audit, handle, count, trace. Its methods report errors to the call. */
+/** The path of every call, whichever transport received it: wait for a turn, admit, audit, handle, count, trace. Its methods report errors to the call. */
 export class CallPath {
   readonly #parts: CallPathParts;
 
@@ -62,7 +63,7 @@ export class CallPath {
   }
 
   /** Serves a call with one request and one response. */
-  async unary<Request>(call: UnaryCall, request: Request | MalformedMessage, handler: Handler<Request, Encoded>): Promise<void> {
+  async unary<Request>(call: UnaryCall, received: ReceivedRequest, handler: Handler<Request, Encoded>): Promise<void> {
     const startMs = performance.now();
     const { gate, audit, tracer } = this.#parts;
     const traceparent = tracer === null ? '' : String(call.metadata.get('traceparent')[0] ?? '');
@@ -70,13 +71,19 @@ export class CallPath {
     let admittedAs: CallContext | null = null;
     let code = status.OK;
     let error: unknown;
-    try {
-      if (request instanceof MalformedMessage) throw request.refused;
-      const admitted = gate.admit(call, request);
-      const context = admitted instanceof Promise ? await admitted : admitted;
+    let request: Request | undefined;
+    const handle = (context: CallContext): Promise<Encoded> => {
       context.trace = trace;
       admittedAs = context;
-      call.respond(await recorded(audit, context, request, () => handler(request, context)));
+      return recorded(audit, context, request, () => handler(request!, context));
+    };
+    try {
+      const response = inFirstTurn(gate.turnsOf(call), call, received.bytes.length, () => {
+        request = received.decode() as Request;
+        const admitted = gate.admit(call, request);
+        return admitted instanceof Promise ? admitted.then(handle) : handle(admitted);
+      });
+      call.respond(await response);
     } catch (thrown) {
       error = thrown;
       const failure = this.statusOf(error, call, request);
@@ -90,18 +97,22 @@ export class CallPath {
   }
 
   /** Serves a call with one request and a stream of responses. */
-  stream<Request>(call: StreamingCall, request: Request | MalformedMessage, handler: StreamHandler<Request>): Promise<void> {
+  stream<Request>(call: StreamingCall, received: ReceivedRequest, handler: StreamHandler<Request>): Promise<void> {
     const { gate, audit } = this.#parts;
-    return this.#send(call, async () => {
-      if (request instanceof MalformedMessage) throw request.refused;
-      const context = await gate.admit(call, request);
-      return recorded(audit, context, request, () => handler(request, context, this.#streamOf(call)));
-    });
+    return this.#send(call, async () =>
+      inFirstTurn(gate.turnsOf(call), call, received.bytes.length, async () => {
+        const request = received.decode() as Request;
+        const context = await gate.admit(call, request);
+        return recorded(audit, context, request, () => handler(request, context, this.#streamOf(call)));
+      }),
+    );
   }
 
   /** Serves a call with streams in both directions. */
   twoWayStream(call: StreamingCall, handler: (stream: OpenStream) => Promise<AsyncIterable<Encoded>>): Promise<void> {
-    return this.#send(call, async () => handler(await this.open(call)));
+    return this.#send(call, async () =>
+      inFirstTurn(this.#parts.gate.turnsOf(call), call, 0, async () => handler(await this.open(call))),
+    );
   }
 
   /** The first step of a two-way stream. Rejects with `Refused` if its access token is not accepted. */
@@ -127,14 +138,18 @@ export class CallPath {
   async #send(call: StreamingCall, start: () => Promise<AsyncIterable<Encoded>>): Promise<void> {
     const startMs = performance.now();
     // A stream without messages ends too when its access token ends or is deleted, or when its identity is blocked.
-    const timer = setInterval(() => {
+    const checkProof = (): void => {
       const refused = call.cancelled ? null : this.#parts.gate.refusalOfProof(call);
       if (refused === null) return;
       call.fail(this.statusOf(refused, call));
       call.cancel();
-    }, proofCheckMs);
+    };
+    let timer: NodeJS.Timeout | undefined;
     try {
-      await call.send(await start());
+      const messages = await start();
+      // Before its turn, the token of a stream can be valid but not verified yet.
+      timer = setInterval(checkProof, proofCheckMs);
+      await call.send(messages);
       this.#count(call, call.cancelled ? status.CANCELLED : status.OK, startMs);
     } catch (error) {
       const failure = this.statusOf(error, call);

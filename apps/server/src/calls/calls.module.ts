@@ -12,6 +12,7 @@ import { ForwardProofs } from './admission/forward-proof.ts';
 import { Gate } from './admission/gate.ts';
 import { AUDIT } from './audit/audit.ts';
 import { CallPath } from './call-path.ts';
+import { Callers } from './callers/callers.ts';
 import { FAULTS, statusOf } from './errors/faults.ts';
 import { LeaderCalls } from './leader-calls.ts';
 import { Reads } from './reads/reads.ts';
@@ -67,15 +68,17 @@ const providers = [
     start: () => new LeaderCalls(member, proofs, tls ?? undefined, (identity) => access.rules.namedGroupsOf(identity)),
     stop: (leader) => leader.close(),
   })),
+  factory(Callers, [], () => new Callers()),
   factory(
     Gate,
-    [OPTIONS, ForwardProofs, AccessControl, TokenProofs],
-    (options, proofs, access, tokens) =>
+    [OPTIONS, ForwardProofs, AccessControl, TokenProofs, Callers],
+    (options, proofs, access, tokens, callers) =>
       new Gate({
         defaultDeadlineMs: options['server.default_deadline'],
         proofs,
         access,
         tokens,
+        callers,
         regionPrincipals: options['distributed.region_principals'],
       }),
   ),

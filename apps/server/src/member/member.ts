@@ -41,6 +41,15 @@ export interface ReadNeed {
    * With `strong`: the read waits until that transaction ends by itself.
    */
   readonly skipsStaged?: boolean;
+  /** Decides when the read runs once its state is ready. `deadline` does not limit that wait. Without it, the read runs at once. */
+  readonly turns?: ReadTurns | undefined;
+}
+
+/** The turns of the caller of a read. */
+export interface ReadTurns {
+  mustWait(kind: 'read'): boolean;
+  /** Runs `job` at once, unless it must wait. */
+  run(kind: 'read', job: () => void): unknown;
 }
 
 /** Why a member could not execute a request. The API maps each code to a status and a reason in one table. */

@@ -196,7 +196,7 @@ export class ThreadedMember implements Member {
     if (!skipsStaged) this.#staged.requestNewest();
     const appliedIndex = skipsStaged ? need.appliedIndex : Math.max(need.appliedIndex, this.#staged.appliedIndex);
     return this.#pendingReads.read(
-      { freshness: need.freshness, appliedIndex, deadline: need.deadline, skipsStaged },
+      { freshness: need.freshness, appliedIndex, deadline: need.deadline, skipsStaged, turns: need.turns },
       need.deadline + processMsOffset,
       work,
     );

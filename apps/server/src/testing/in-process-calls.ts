@@ -9,7 +9,7 @@ import { type CertificateIdentity, noCertificate } from '../base/tls/certificate
 import { Gate } from '../calls/admission/gate.ts';
 import { CallPath } from '../calls/call-path.ts';
 import type { FaultSink } from '../calls/errors/faults.ts';
-import { type Encoded, serviceDefinition } from '../calls/requests/service-definition.ts';
+import type { Encoded } from '../calls/requests/service-definition.ts';
 import { apiServices } from '../calls/rights/rules.ts';
 import type { Member } from '../member/member.ts';
 import { GrpcInbox } from '../transport/grpc/streams.ts';
@@ -29,12 +29,7 @@ type ControllerMethod = (...args: unknown[]) => unknown;
 export class InProcessApi {
   readonly modules: TestModules;
   /** All unary methods. */
-  readonly unary = apiServices.flatMap((service) => {
-    const definition = serviceDefinition(service);
-    return service.methods
-      .filter((method) => method.methodKind === 'unary')
-      .map((method) => ({ method, deserialize: definition[method.name]!.requestDeserialize as (bytes: Buffer) => unknown }));
-  });
+  readonly unary = apiServices.flatMap(({ methods }) => methods.filter((method) => method.methodKind === 'unary'));
   readonly #handlers: ReadonlyMap<string, ControllerMethod>;
   readonly #deadlineMs: number;
   readonly #hasTls: boolean;
@@ -154,7 +149,7 @@ export class InProcessCall extends EventEmitter {
   }
 
   send(message: unknown): void {
-    this.#inbox.push(message);
+    this.#inbox.push({ decode: () => message });
     this.emit('readable');
   }
 

@@ -3,6 +3,7 @@ import { Server, ServerCredentials, type ServerDuplexStream, type UntypedHandleC
 
 import { ForwardProofs } from '../calls/admission/forward-proof.ts';
 import { Gate } from '../calls/admission/gate.ts';
+import { Callers } from '../calls/callers/callers.ts';
 import { noAudit } from '../calls/audit/audit.ts';
 import { statusOf } from '../calls/errors/faults.ts';
 import { LeaderCalls } from '../calls/leader-calls.ts';
@@ -44,7 +45,7 @@ const faults = {
 const access = new AccessControl(member);
 const proofs = new ForwardProofs(member);
 const tokens = { known: () => null, prove: () => Promise.reject(new Error('no tokens')) };
-const gate = new Gate({ defaultDeadlineMs: 10_000, proofs, access, tokens });
+const gate = new Gate({ defaultDeadlineMs: 10_000, proofs, access, tokens, callers: new Callers() });
 const reads = new Reads({
   member,
   leader: new LeaderCalls(member, proofs),

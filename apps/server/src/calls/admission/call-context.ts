@@ -2,6 +2,7 @@ import type { Identity } from '@env-cli/access';
 
 import type { CertificateIdentity } from '../../base/tls/certificate-identity.ts';
 import type { Applied, MonotonicMs } from '../../member/member.ts';
+import type { Turns } from '../callers/turns.ts';
 import type { Refused } from '../errors/refusal.ts';
 import type { Demands } from '../rights/demand.ts';
 import type { CallTrace } from '../tracing/tracer.ts';
@@ -34,6 +35,8 @@ export interface IncomingCall {
   clientAddress(): string;
   /** What the certificate of the connection proves. Null without TLS. */
   certificate(): CertificateIdentity | null;
+  /** Receives the user of the connection with each call and message: a principal, `address HOST`, or `member:ID` for a forwarded call. */
+  noteCaller?(name: string, isProven: boolean): void;
   once(event: 'cancelled', listener: () => void): unknown;
   off(event: 'cancelled', listener: () => void): unknown;
 }
@@ -51,6 +54,8 @@ export interface CallContext {
   readonly proof: string;
   /** The principal with its groups. */
   readonly identity: Identity;
+  /** Runs the work of the call. A forwarded call uses the turns of its original caller. */
+  readonly turns: Turns;
   /** The rights that the request needs. Null for a message of a stream, whose parts are checked one by one. */
   readonly demands: Demands | null;
   /** The version of the access rules by which the gate checked `demands`. */

@@ -6,6 +6,7 @@ import { Metadata } from '@grpc/grpc-js';
 import { type CertificateIdentity, noCertificate } from '../../base/tls/certificate-identity.ts';
 import { changeAccess } from '../../testing/access-rules.ts';
 import { FakeMember } from '../../testing/fake-member.ts';
+import { Callers } from '../callers/callers.ts';
 import { AccessControl } from '../rights/access-control.ts';
 import { apiServices, ruleOf } from '../rights/rules.ts';
 import type { ForwardProofs } from './forward-proof.ts';
@@ -37,6 +38,7 @@ const gateOf = (access: AccessControl): Gate =>
     defaultDeadlineMs: 1_000,
     proofs,
     access,
+    callers: new Callers(),
     tokens,
   });
 const gate = gateOf(new AccessControl(FakeMember.alone()));
@@ -52,6 +54,7 @@ test('a member without TLS refuses access tokens, even if it knows them', async 
   const plain = new Gate({
     defaultDeadlineMs: 1_000,
     proofs,
+    callers: new Callers(),
     access: new AccessControl(FakeMember.alone()),
     tokens: { known: () => proof, prove: () => Promise.resolve(proof) },
   });

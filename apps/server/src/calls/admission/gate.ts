@@ -1,5 +1,7 @@
 import { unauthenticatedPrincipal } from '@env-cli/environments';
 
+import type { Callers } from '../callers/callers.ts';
+import type { Turns } from '../callers/turns.ts';
 import { Refused } from '../errors/refusal.ts';
 import type { AccessControl } from '../rights/access-control.ts';
 import type { Demands } from '../rights/demand.ts';
@@ -13,7 +15,7 @@ import {
   forwardProofKey,
   type IncomingCall,
 } from './call-context.ts';
-import { hostOf } from './client-address.ts';
+import { addressCaller, hostOf } from './client-address.ts';
 import type { ForwardProofs } from './forward-proof.ts';
 import { clientPrincipal } from './identity.ts';
 import { acceptedIdentity, recordedVia, type RegionClaim, splitVia } from './via-region.ts';
@@ -31,6 +33,7 @@ export interface GateOptions {
   readonly defaultDeadlineMs: number;
   readonly proofs: ForwardProofs;
   readonly access: AccessControl;
+  readonly callers: Callers;
   readonly tokens: Pick<TokenProofs, 'known' | 'prove'>;
   /** By region: the principals and groups that it can forward. Defaults to none. */
   readonly regionPrincipals?: ReadonlyMap<string, readonly string[]>;
@@ -120,20 +123,35 @@ export class Gate {
     return this.#contextOf(call, caller, null, 0);
   }
 
+  /** The turns of a call that is not admitted yet. Until its proof is accepted, it counts for its address. */
+  turnsOf(call: IncomingCall): Turns {
+    try {
+      return this.#turnsOf(call, this.callerOf(call));
+    } catch (error) {
+      if (error instanceof Refused) return this.#turnsOf(call, anonymous);
+      throw error;
+    }
+  }
+
+  #turnsOf(call: IncomingCall, { principal, forwardedBy }: Caller): Turns {
+    const isNamed = principal !== unauthenticatedPrincipal;
+    const name = isNamed ? principal : addressCaller(call.clientAddress());
+    call.noteCaller?.(forwardedBy === null ? name : `member:${forwardedBy}`, isNamed || forwardedBy !== null);
+    return this.#options.callers.turnsOf(name);
+  }
+
   #contextOf(call: IncomingCall, caller: Caller, demands: Demands | null, checkedVersion: number): CallContext {
-    const remainingMs = Number(call.getDeadline()) - Date.now();
-    const hasDeadline = Number.isFinite(remainingMs);
-    const timeoutMs = hasDeadline
-      ? remainingMs - Math.min(deadlineMarginMs, remainingMs * deadlineMarginShare)
-      : this.#options.defaultDeadlineMs;
+    const timeoutMs = timeoutMsOf(call);
+    const hasDeadline = Number.isFinite(timeoutMs);
     const context = {
       ...caller,
+      turns: this.#turnsOf(call, caller),
       demands,
       checkedVersion,
       provenVersion: caller === anonymous ? null : this.#options.access.rules.version,
       path: call.getPath(),
       hasDeadline,
-      deadline: performance.now() + timeoutMs,
+      deadline: performance.now() + (hasDeadline ? timeoutMs : this.#options.defaultDeadlineMs),
       trace: null,
       applied: null,
       clientAddress: () => call.clientAddress(),
@@ -201,6 +219,12 @@ export class Gate {
     if (!access.rules.acceptsProof(principal, Infinity)) throw blockOf(access, principal);
     return { ...anonymous, principal: recordedVia(principal, region), proof: 'region', identity, viaRegion: region };
   }
+}
+
+/** The time that this member has left for a call. Infinity if the client set no deadline. */
+export function timeoutMsOf(call: Pick<IncomingCall, 'getDeadline'>): number {
+  const remainingMs = Number(call.getDeadline()) - Date.now();
+  return remainingMs - Math.min(deadlineMarginMs, remainingMs * deadlineMarginShare);
 }
 
 function callerWith(proof: TokenProof | null): Caller {

@@ -3,6 +3,7 @@ import type { ReadOptions } from '@env-cli/wire';
 
 import { type Member, MemberUnavailable, type ReadNeed } from '../../member/member.ts';
 import { type CallContext, requireProof } from '../admission/call-context.ts';
+import { missedTurn } from '../admission/first-turn.ts';
 import type { Audit } from '../audit/audit.ts';
 import { ClientReveals, type Reveals } from '../audit/reveals.ts';
 import { Refused } from '../errors/refusal.ts';
@@ -124,8 +125,10 @@ export class Reads {
     const now = performance.now();
     const deadline =
       this.#leader.addressFor(context) === null ? context.deadline : now + (context.deadline - now) * localTimeShare;
-    const need: ReadNeed = { freshness: requirements.freshness, appliedIndex: requirements.appliedIndex, deadline };
+    const { turns } = context;
+    const need: ReadNeed = { freshness: requirements.freshness, appliedIndex: requirements.appliedIndex, deadline, turns };
     return this.#member.read(need, (tables) => {
+      if (context.hasDeadline && performance.now() > context.deadline) throw missedTurn(turns);
       const rightsIn = (accessVersion: number): CallerRights => this.#access.rightsIn(tables, accessVersion, context.identity);
       const snapshot = new Snapshot(this.#member, tables, {
         secrets: this.#secrets,

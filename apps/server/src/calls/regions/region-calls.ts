@@ -11,7 +11,7 @@ import { ForwardedStatus } from '../errors/faults.ts';
 import { Refused } from '../errors/refusal.ts';
 import { codeIn } from '../errors/status.ts';
 import type { ForwardedCall } from '../leader-calls.ts';
-import { type Encoded, requestOrRefusal } from '../requests/service-definition.ts';
+import { type Encoded, ReceivedRequest } from '../requests/service-definition.ts';
 import { traceparentOf } from '../tracing/span.ts';
 import { base64Of, callShape, ReceivedCall, replyShape } from './received-call.ts';
 import type { MemberRegion } from './region.ts';
@@ -132,10 +132,8 @@ export class RegionCalls {
     if (accepted === undefined)
       throw new RegionError('rejected', `the region ${name} does not serve ${sent.path} for other regions`);
     const call = new ReceivedCall(peer.name, sent, signal);
-    await this.#path.unary(
-      call,
-      requestOrRefusal(accepted.input, Buffer.from(sent.request, 'base64'), false),
-      (request, context) => accepted.handler(request as never, context, { peer, details: sent.details }),
+    await this.#path.unary(call, new ReceivedRequest(accepted.input, Buffer.from(sent.request, 'base64')), (request, context) =>
+      accepted.handler(request as never, context, { peer, details: sent.details }),
     );
     yield call.reply;
   }

@@ -5,12 +5,25 @@ import type { MethodDefinition, ServiceDefinition } from '@grpc/grpc-js';
 import { Refused } from '../errors/refusal.ts';
 import { decodeRequest } from './decode-request.ts';
 
-/** Replaces a request that is malformed, contains unknown fields or has too many items. */
-export class MalformedMessage {
-  readonly refused: Refused;
+/** A request as it has arrived. It is decoded only when its work starts, so that a waiting request needs no more than its bytes. */
+export class ReceivedRequest {
+  readonly bytes: Buffer;
+  readonly #type: DescMessage;
+  readonly #isStreamed: boolean;
 
-  constructor(refused: Refused) {
-    this.refused = refused;
+  constructor(type: DescMessage, bytes: Buffer, isStreamed = false) {
+    this.bytes = bytes;
+    this.#type = type;
+    this.#isStreamed = isStreamed;
+  }
+
+  /** Throws {@link Refused} if the request is malformed, contains unknown fields or has too many items. */
+  decode(): Message {
+    try {
+      return decodeRequest(this.#type, this.bytes, this.#isStreamed);
+    } catch (error) {
+      throw error instanceof Refused ? error : new Refused({ code: 'malformed-message', message: this.#type.typeName });
+    }
   }
 }
 
@@ -20,8 +33,8 @@ export type Encoded = Uint8Array;
 /**
  * Converts a generated service into a definition for grpc-js.
  *
- * A malformed request becomes a {@link MalformedMessage}, because grpc-js would return INTERNAL, which is reserved for internal
- * errors. The same applies to any other request that {@link decodeRequest} refuses. A response can be {@link Encoded}.
+ * Each request is a {@link ReceivedRequest}. If grpc-js decoded it, a malformed one would get INTERNAL, which is reserved for internal
+ * errors. A response can be {@link Encoded}.
  */
 export function serviceDefinition(service: DescService): ServiceDefinition {
   const methods = new Map(service.methods.map((method) => [method.name, method]));
@@ -31,7 +44,7 @@ export function serviceDefinition(service: DescService): ServiceDefinition {
       const { input } = methods.get(name)!;
       const checked: MethodDefinition<unknown, unknown> = {
         ...rest,
-        requestDeserialize: (bytes) => requestOrRefusal(input, bytes, rest.requestStream),
+        requestDeserialize: (bytes) => new ReceivedRequest(input, bytes, rest.requestStream),
         responseSerialize: (response) =>
           response instanceof Uint8Array
             ? Buffer.from(response.buffer, response.byteOffset, response.length)
@@ -40,15 +53,4 @@ export function serviceDefinition(service: DescService): ServiceDefinition {
       return [name, checked];
     }),
   );
-}
-
-/** Decodes a request, and never throws. */
-export function requestOrRefusal(input: DescMessage, bytes: Buffer, isStreamed: boolean): Message | MalformedMessage {
-  try {
-    return decodeRequest(input, bytes, isStreamed);
-  } catch (error) {
-    return new MalformedMessage(
-      error instanceof Refused ? error : new Refused({ code: 'malformed-message', message: input.typeName }),
-    );
-  }
 }

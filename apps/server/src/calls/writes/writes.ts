@@ -127,7 +127,7 @@ export class Writes {
     const need = { freshness: this.#freshnessFor(requests), appliedIndex: this.#plainIndex, deadline: context.deadline };
     // Apply compares values that have a hash, so only a plain value must be in the state of this read.
     this.#member
-      .read({ ...need, skipsStaged: applyDecides && need.freshness.kind === 'any' }, (tables) => {
+      .read({ ...need, skipsStaged: applyDecides && need.freshness.kind === 'any', turns: context.turns }, (tables) => {
         const settings = this.#settingsOf(tables);
         const { featureLevel } = positionOf(tables);
         for (; started < requests.length; started++) {

@@ -26,7 +26,7 @@ import { messageOf, responseOf } from '../../calls/responses/response.ts';
 import type { CallerRights } from '../../calls/rights/caller-rights.ts';
 import { MEMBER, type Member } from '../../member/member.ts';
 import { earlierNamesOf } from './earlier-names.ts';
-import { mergedRecords } from './merged-records.ts';
+import { inTurns, mergedRecords } from './merged-records.ts';
 import { isFolder, nearMisses } from './near-misses.ts';
 import { readHistory, readState } from './read-history.ts';
 import { readsAmong } from './readers.ts';
@@ -133,7 +133,7 @@ export class AuditController {
         else sources.push(this.#recordsOf(other.memberId, other.apiAddress, request, context, missing));
       }
     }
-    return mergedRecords(sources);
+    return mergedRecords(sources.map((source) => inTurns(source, context)));
   }
 
   async #addGaps(request: AccessAuditRequest, rights: CallerRights, { gaps, earlierNames }: SearchEnd): Promise<void> {

@@ -1,5 +1,8 @@
 import type { AuditRecord } from '@env-cli/audit';
 
+import type { CallContext } from '../../calls/admission/call-context.ts';
+import { missedTurn } from '../../calls/admission/first-turn.ts';
+
 /** Number of records in one message. */
 const recordsMax = 500;
 
@@ -7,6 +10,24 @@ interface Source {
   readonly batches: AsyncIterator<readonly AuditRecord[]>;
   records: readonly AuditRecord[];
   at: number;
+}
+
+/** Reads one group of a source for each turn of the caller, until the call ends. Leaves out empty groups. */
+export async function* inTurns(
+  source: AsyncIterable<readonly AuditRecord[]>,
+  context: Pick<CallContext, 'turns' | 'onCancelled'>,
+): AsyncGenerator<readonly AuditRecord[]> {
+  let isCancelled = false;
+  const stopListening = context.onCancelled(() => (isCancelled = true));
+  try {
+    for await (const records of source) {
+      await context.turns.next();
+      if (isCancelled) throw missedTurn(context.turns);
+      if (records.length > 0) yield records;
+    }
+  } finally {
+    stopListening();
+  }
 }
 
 /** Merges sources whose records are ordered by time. Each source is read only as fast as the result. */

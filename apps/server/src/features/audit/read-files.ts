@@ -6,7 +6,7 @@ import { linesOf, partsOf } from './file-lines.ts';
 /** A record can be written this much later than its event, in milliseconds. */
 const recordDelayMsMax = 2 * mergeMs;
 
-/** Reads the matching records of audit files, oldest first. `paths` are in their order. A file can be deleted in the meantime. */
+/** Reads the matching records of audit files, oldest first, with one group for each part of a file. `paths` are in their order. A file can be deleted in the meantime. */
 export async function* readFiles(paths: readonly string[], filter: RecordFilter): AsyncGenerator<readonly AuditRecord[]> {
   for (const [at, path] of paths.entries()) {
     const next = paths[at + 1];
@@ -15,8 +15,7 @@ export async function* readFiles(paths: readonly string[], filter: RecordFilter)
     if ((await createdMsOf(path)) - recordDelayMsMax >= filter.untilMs) return;
     for await (const { lines } of linesOf(path)) {
       const records = lines.filter((line) => filter.canMatch(line)).map(recordOf);
-      const matching = records.filter((record) => record !== null && filter.matches(record)) as AuditRecord[];
-      if (matching.length > 0) yield matching;
+      yield records.filter((record) => record !== null && filter.matches(record)) as AuditRecord[];
     }
   }
 }

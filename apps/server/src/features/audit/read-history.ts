@@ -11,14 +11,13 @@ const readTimeoutMs = 5_000;
 /** Keeps the messages of a search small. */
 const objectLengthMax = 512;
 
-/** Reads the matching writes of the history, oldest first. The history has no addresses and no methods. */
+/** Reads the matching writes of the history, oldest first, in groups that can be empty. The history has no addresses and no methods. */
 export async function* readHistory(member: Member, filter: RecordFilter): AsyncGenerator<readonly AuditRecord[]> {
   let after = await readState(member, (tables) => revisionAtTime(tables, readProgress(tables), filter.sinceMs - 1));
   for (;;) {
     const { changes, upTo, more } = await changesOf(member, after, readLimit);
     const records = changes.flatMap(recordsOfChange);
-    const matching = records.filter((record) => filter.matches(record));
-    if (matching.length > 0) yield matching;
+    yield records.filter((record) => filter.matches(record));
     if (!more || records.some(({ timeMs }) => timeMs >= filter.untilMs)) return;
     after = upTo;
   }

@@ -38,7 +38,9 @@ import { forAll } from '../../calls/rights/demand.ts';
 import { listVerbOf } from '../../calls/rights/environment-demands.ts';
 import { SealedValues } from '../../calls/secrets/sealed-values.ts';
 import { SealingKeys } from '../../calls/secrets/sealing-keys.ts';
+import type { ProposalResult } from '../../calls/writes/proposal-result.ts';
 import { hasSealedUpdates, openSealedUpdates } from '../../calls/writes/sealed-updates.ts';
+import { sizeOfWrite } from '../../calls/writes/write-size.ts';
 import { Writes } from '../../calls/writes/writes.ts';
 import { MEMBER, type Member } from '../../member/member.ts';
 import { awaitedOf, awaitMirrors } from '../mirrors/await-mirrors.ts';
@@ -150,7 +152,15 @@ export class EnvironmentsController {
   async writeWith(writes: Pick<Writes, 'write'>, request: WriteRequest, context: CallContext): Promise<Encoded> {
     awaitedOf(request);
     if (hasSealedUpdates(request)) await openSealedUpdates(request, this.sealedValues, context.deadline);
-    const written = await writes.write(context, request);
+    const { bytes, weight } = sizeOfWrite(request);
+    const release = context.turns.writes.add(weight);
+    let written: ProposalResult;
+    try {
+      written = await writes.write(context, request);
+    } finally {
+      release();
+    }
+    context.turns.usage.writtenBytes += bytes;
     const done = await awaitMirrors(this.waits, context, request, written, context.hasDeadline ? context.deadline : null);
     writer.truncate(0);
     writeHeader(writer, this.reads.headerOf(context, done));

@@ -1,7 +1,7 @@
 import type { ReadTables } from '@env-cli/keyspace';
 import { Freshness, type ReadRefusedCode } from '@env-cli/replica';
 
-import { MemberUnavailable, type ReadNeed } from '../member.ts';
+import { MemberUnavailable, type ReadNeed, type ReadTurns } from '../member.ts';
 
 export interface SnapshotRunner {
   snapshot<T>(work: (tables: ReadTables) => T): T;
@@ -49,6 +49,8 @@ export class PendingReads {
   readonly #indexRequests = new Map<number, { readonly sentMs: number; readonly reads: Read[] }>();
   /** Reads with a known index, and reads that wait for a fresh state. */
   #waiting: Read[] = [];
+  /** The reads that wait for a turn learn of `rejectAll` through this object. */
+  #rejection: { error: MemberUnavailable | null } = { error: null };
   #lastId = 0;
   #isTurnScheduled = false;
   #isProbeScheduled = false;
@@ -157,6 +159,8 @@ export class PendingReads {
     this.#unsent = [];
     this.#waiting = [];
     this.#indexRequests.clear();
+    this.#rejection.error = error;
+    this.#rejection = { error: null };
     for (const read of reads) read.reject(error);
   }
 
@@ -209,8 +213,14 @@ export class PendingReads {
           this.#waiting.push(read);
           continue;
         }
+        const { turns } = read.need;
+        if (turns?.mustWait('read') === true) {
+          this.#runInTurn(read, turns);
+          continue;
+        }
         try {
-          read.run(tables);
+          if (turns === undefined) read.run(tables);
+          else turns.run('read', () => read.run(tables));
           done.push(read);
         } catch (error) {
           read.reject(error);
@@ -223,6 +233,26 @@ export class PendingReads {
       }
     });
     for (const read of done) this.#settle(read, appliedIndex);
+  }
+
+  /** The read keeps its index, so it needs no further quorum. */
+  #runInTurn(read: Read, turns: ReadTurns): void {
+    const rejection = this.#rejection;
+    turns.run('read', () => {
+      if (rejection.error !== null) return read.reject(rejection.error);
+      try {
+        const appliedIndex = this.#source?.snapshot((tables) => {
+          const index = this.#options.appliedIndexOf(tables);
+          if (read.index! > index || !this.#isFreshEnough(read, index)) return undefined;
+          read.run(tables);
+          return index;
+        });
+        if (appliedIndex === undefined) this.#waiting.push(read);
+        else this.#settle(read, appliedIndex);
+      } catch (error) {
+        read.reject(error);
+      }
+    });
   }
 
   #settle(read: Read, appliedIndex: number): void {

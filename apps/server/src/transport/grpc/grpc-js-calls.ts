@@ -48,7 +48,8 @@ class GrpcJsCall<Call extends Omit<ServerUnaryCall<unknown, unknown>, 'request' 
   }
 
   once(event: 'cancelled', listener: () => void): void {
-    this.call.once(event, listener);
+    // Each waiting call of a pipeline can listen, and the pipeline limits their number.
+    this.call.setMaxListeners(0).once(event, listener);
   }
 
   off(event: 'cancelled', listener: () => void): void {

@@ -14,7 +14,7 @@ import { firstValueFrom, isObservable } from 'rxjs';
 
 import type { TlsIdentity } from '../../base/tls/tls-identity.ts';
 import type { CallPath, Handler } from '../../calls/call-path.ts';
-import { type Encoded, serviceDefinition } from '../../calls/requests/service-definition.ts';
+import { type Encoded, type ReceivedRequest, serviceDefinition } from '../../calls/requests/service-definition.ts';
 import { lengthenAcceptQueue } from './accept-queue.ts';
 import type { DirectCallOptions } from './direct-call.ts';
 import { serveDirectly } from './direct-calls.ts';
@@ -123,7 +123,7 @@ export class PulledServer extends ServerGrpc {
   }
 
   override createUnaryServiceMethod(handler: NestHandler): never {
-    const serve = (call: ServerUnaryCall<unknown, unknown>, callback: sendUnaryData<unknown>): Promise<void> =>
+    const serve = (call: ServerUnaryCall<ReceivedRequest, unknown>, callback: sendUnaryData<unknown>): Promise<void> =>
       this.#options.calls.unary(new GrpcJsUnaryCall(call, this.#options.tls, callback), call.request, (request, context) =>
         resultOf(handler(request, context)),
       );
@@ -131,7 +131,7 @@ export class PulledServer extends ServerGrpc {
   }
 
   override createStreamServiceMethod(handler: NestHandler): never {
-    const serve = (call: ServerWritableStream<unknown, unknown>): Promise<void> =>
+    const serve = (call: ServerWritableStream<ReceivedRequest, unknown>): Promise<void> =>
       this.#options.calls.stream(new GrpcJsStreamingCall(call, this.#options.tls), call.request, (...args) =>
         resultOf(handler(...args)),
       );
@@ -153,7 +153,7 @@ export class PulledServer extends ServerGrpc {
         const { path, requestDeserialize } = serviceDefinition(method.parent)[method.name]!;
         const received: DirectCallOptions['received'] = (call, bytes) => {
           calls
-            .unary(call, requestDeserialize(bytes) as never, handler)
+            .unary(call, requestDeserialize(bytes) as ReceivedRequest, handler)
             .catch((error: unknown) => void calls.statusOf(error, call));
         };
         return [path, received] as const;

@@ -1,6 +1,6 @@
 import type { ServerDuplexStream, ServerWritableStream } from '@grpc/grpc-js';
 
-import { MalformedMessage } from '../../calls/requests/service-definition.ts';
+import type { ReceivedRequest } from '../../calls/requests/service-definition.ts';
 import type { Inbox } from '../../calls/transport-calls.ts';
 
 export type WritableCall = ServerWritableStream<unknown, unknown> | ServerDuplexStream<unknown, unknown>;
@@ -105,9 +105,8 @@ export class GrpcInbox<T> implements Inbox<T> {
 
   async next(): Promise<T | null> {
     for (;;) {
-      const message = this.#call.read() as T | MalformedMessage | null;
-      if (message instanceof MalformedMessage) throw message.refused;
-      if (message !== null) return message;
+      const message = this.#call.read() as ReceivedRequest | null;
+      if (message !== null) return message.decode() as T;
       if (this.#ended || this.#call.cancelled) return null;
       await new Promise<void>((resolve) => (this.#wake = resolve));
       this.#wake = undefined;

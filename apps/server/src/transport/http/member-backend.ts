@@ -2,7 +2,7 @@ import { type ApiCall, type Backend, Failure } from '@env-cli/http-api';
 
 import type { TlsIdentity } from '../../base/tls/tls-identity.ts';
 import type { CallPath } from '../../calls/call-path.ts';
-import { type Encoded, requestOrRefusal } from '../../calls/requests/service-definition.ts';
+import { type Encoded, ReceivedRequest } from '../../calls/requests/service-definition.ts';
 import type { PulledServer } from '../grpc/pulled-server.ts';
 import { HttpCall, HttpStreamingCall, HttpUnaryCall } from './http-call.ts';
 
@@ -29,19 +29,19 @@ export class MemberBackend implements Backend {
 
   unary(given: ApiCall, request: Uint8Array): Promise<Encoded> {
     const call = new HttpUnaryCall(given, this.#tls);
-    this.#path.unary(call, decoded(given, request), this.#server.handlerOf(given.method)).catch(call.result.reject);
+    this.#path.unary(call, received(given, request), this.#server.handlerOf(given.method)).catch(call.result.reject);
     return call.result.promise;
   }
 
   stream(given: ApiCall, request: Uint8Array, send: (message: Encoded) => Promise<void>): Promise<void> {
     const call = new HttpStreamingCall(given, this.#tls, send);
     this.#path
-      .stream(call, decoded(given, request), this.#server.handlerOf(given.method))
+      .stream(call, received(given, request), this.#server.handlerOf(given.method))
       .then(call.result.resolve, call.result.reject);
     return call.result.promise;
   }
 }
 
-function decoded({ method }: ApiCall, { buffer, byteOffset, length }: Uint8Array): unknown {
-  return requestOrRefusal(method.input, Buffer.from(buffer, byteOffset, length), false);
+function received({ method }: ApiCall, { buffer, byteOffset, length }: Uint8Array): ReceivedRequest {
+  return new ReceivedRequest(method.input, Buffer.from(buffer, byteOffset, length));
 }

@@ -8,7 +8,6 @@ import { MemberUnavailable } from '../../../member/member.ts';
 import { FakeMember } from '../../../testing/fake-member.ts';
 import { setOperation } from '../../../testing/operations.ts';
 import { infoOf, TestServer, TestClient, type CallFailed, type TestStream } from '../../../testing/test-server.ts';
-import { sliceValuesMax } from './write-slices.ts';
 
 type PipelineStream = TestStream<typeof Environments.method.pipeline.input, typeof Environments.method.pipeline.output>;
 
@@ -73,7 +72,7 @@ test('writes in one message are applied in their order', async () => {
 
 /** Writes that fill four slices. */
 function manySecrets(): CallInit[] {
-  const values = Object.fromEntries(Array.from({ length: sliceValuesMax / 16 }, (_, at) => [`V${at}`, 'x']));
+  const values = Object.fromEntries(Array.from({ length: 256 }, (_, at) => [`V${at}`, 'x']));
   return Array.from({ length: 64 }, (_, at) => ({
     id: BigInt(at + 1),
     call: { case: 'write', value: { operations: [setOperation(`e/${at}`, values, true)] } },

@@ -10,6 +10,7 @@ import {
 } from '@env-cli/wire';
 
 import type { CallContext } from '../../../calls/admission/call-context.ts';
+import { missedTurn } from '../../../calls/admission/first-turn.ts';
 import { requiredIndex, onlyGroup, decodeReadToken } from '../../../calls/cursors/read-token.ts';
 import { invalid, Refused, refuseUnknownFields } from '../../../calls/errors/refusal.ts';
 import { rpcStatusOf } from '../../../calls/errors/status.ts';
@@ -29,6 +30,7 @@ import { readsMany, readsOne, verbOf } from '../../../calls/rights/environment-d
 import type { Inbox } from '../../../calls/transport-calls.ts';
 import type { ProposalResult } from '../../../calls/writes/proposal-result.ts';
 import { hasSealedUpdates } from '../../../calls/writes/sealed-updates.ts';
+import { writeInTurns } from '../../../calls/writes/writes-in-turns.ts';
 import type { Writes } from '../../../calls/writes/writes.ts';
 import type { Member } from '../../../member/member.ts';
 import { awaitedOf, awaitMirrors } from '../../mirrors/await-mirrors.ts';
@@ -38,16 +40,11 @@ import { selectionOfBatch, selectionOfOne } from '../read-selections.ts';
 import { respondToBatchGet, responseBytesMax, respondToGet } from '../responses.ts';
 import { resultOfWrite, resultOfFailure, bytesOf, type CallResult, pipelineResponse } from './call-result.ts';
 import { type CallObserver, PendingCalls } from './pending-calls.ts';
-import { writeInSlices } from './write-slices.ts';
 
 /** Number of calls of a stream without a response. At this limit, the member stops reading from the stream. */
 const pendingCallsMax = 16_384;
-/** Bytes of responses that the client has not read. At this limit, the member stops reading from the stream. */
+/** Bytes of responses that the client has not read. At this limit, the member stops reading from the stream, and its reads pause. */
 const finishedBytesMax = 8 * 1024 * 1024;
-/**
- * Time in milliseconds for which the reads of one stream can block the thread. The remaining reads run later, on a newer state.
- */
-const readSliceMsMax = 10;
 /** A message with responses ends after this many bytes. */
 const messageBytesMax = 1024 * 1024;
 
@@ -94,6 +91,8 @@ export class Pipeline {
   #failure: unknown;
   #wakeWriter: (() => void) | undefined;
   #wakeReader: (() => void) | undefined;
+  /** Resolves when the client has taken the next message. */
+  #sent: PromiseWithResolvers<void> | null = null;
   #wakeScheduled = false;
   /** The newest message of the stream. */
   #context: CallContext | undefined;
@@ -147,9 +146,11 @@ export class Pipeline {
           continue;
         }
         const message = await this.#inbox.next();
-        if (message === null) break;
-        const starting = this.#readerDone ? null : this.#take(message);
-        if (starting !== null) await starting;
+        if (message === null || this.#readerDone) break;
+        const startMs = performance.now();
+        const { turns } = this.#services.admit();
+        turns.usage.calls += message.calls.length;
+        await turns.run('call', () => (this.#readerDone ? null : this.#take(message, startMs)));
       }
     } catch (error) {
       this.#failure = error;
@@ -161,9 +162,8 @@ export class Pipeline {
   }
 
   /** Returns a promise if the next message must wait until the writes of this one have started. */
-  #take(request: PipelineRequest): Promise<void> | null {
+  #take(request: PipelineRequest, startMs: number): Promise<void> | null {
     const { calls } = request;
-    const startMs = performance.now();
     // Unknown fields inside a call reject only that call.
     if (request.$unknown !== undefined) refuseUnknownFields(PipelineRequestSchema, request);
     const context = this.#services.admit();
@@ -231,8 +231,10 @@ export class Pipeline {
     };
   }
 
-  #write(context: CallContext, ids: readonly bigint[], requests: readonly WriteRequest[]): Promise<void> | null {
-    return writeInSlices(this.#services.writes, context, requests, {
+  #write(context: CallContext, ids: readonly bigint[], requests: readonly WriteRequest[]): Promise<void> {
+    return writeInTurns(this.#services.writes, context.turns, {
+      requests,
+      admit: () => this.#admitSlice(context),
       done: (at, done) => {
         this.#pending.traceOf(ids[at]!)?.written(requests[at]!, done);
         if (requests[at]!.awaitMirrors === undefined) this.#finish(resultOfWrite(ids[at]!, done));
@@ -259,30 +261,41 @@ export class Pipeline {
     }
   }
 
-  /** Runs reads with equal requirements on one state, or on several states if the responses are large. */
-  async #readGroup(context: CallContext, group: readonly ReadCall[]): Promise<void> {
-    let at = 0;
-    while (at < group.length) {
-      const rest = group.slice(at);
-      try {
-        at += await this.#services.reads.readLocal(context, rest[0]!.requirements, (snapshot) =>
-          this.#readSome(context, rest, snapshot),
-        );
-      } catch (error) {
-        for (const call of rest) void this.#readAtLeader(context, call, error);
-        return;
+  /** Gives further calls of a message a new deadline. Throws if the client no longer waits for them. */
+  #admitSlice({ turns }: CallContext): CallContext {
+    if (this.#inbox.cancelled) throw missedTurn(turns);
+    return this.#services.admit();
+  }
+
+  /** Runs reads with equal requirements on one state, or on several states if they need several turns. */
+  async #readGroup(first: CallContext, group: readonly ReadCall[]): Promise<void> {
+    let [context, rest] = [first, group];
+    let need: Pick<ReadRequirements, 'freshness' | 'appliedIndex'> = group[0]!.requirements;
+    try {
+      for (;;) {
+        const count = await this.#services.reads.readLocal(context, need, (snapshot) => {
+          // One quorum has confirmed the state for all of these reads.
+          if (need.freshness.kind === 'strong')
+            need = { freshness: { kind: 'any' }, appliedIndex: snapshot.progress.appliedIndex };
+          return this.#readSome(context, rest, snapshot);
+        });
+        rest = rest.slice(count);
+        if (rest.length === 0) return;
+        while (this.#finishedBytes >= finishedBytesMax) await (this.#sent ??= Promise.withResolvers()).promise;
+        context = this.#admitSlice(context);
       }
+    } catch (error) {
+      for (const call of rest) void this.#readAtLeader(context, call, error);
     }
   }
 
   #readSome(context: CallContext, calls: readonly ReadCall[], snapshot: Snapshot): number {
     const { appliedIndex, revision } = snapshot.progress;
-    const until = performance.now() + readSliceMsMax;
     const { regions } = this.#services.reads;
-    let bytesLeft = responseBytesMax;
+    let bytesLeft = Math.min(responseBytesMax, finishedBytesMax - this.#finishedBytes);
     let count = 0;
     for (const call of calls) {
-      if (bytesLeft <= 0 || (count > 0 && performance.now() > until)) break;
+      if (bytesLeft <= 0 || (count > 0 && !context.turns.hasTime)) break;
       count++;
       try {
         if (
@@ -379,6 +392,8 @@ export class Pipeline {
     const results = this.#finished.slice(0, count);
     this.#finished = count === this.#finished.length ? [] : this.#finished.slice(count);
     this.#finishedBytes -= bytes;
+    this.#sent?.resolve();
+    this.#sent = null;
     this.#wakeReader?.();
     const { member, reads } = this.#services;
     return pipelineResponse(member, results, reads.regions?.seen.of(this.#context!));

@@ -1,7 +1,8 @@
 import { describe, expect, test } from '@jest/globals';
 import { MemoryTables } from '@env-cli/keyspace';
 
-import { AddressSessions, addressOfPeer } from './address-sessions.ts';
+import { addressOfPeer } from '../../../calls/admission/client-address.ts';
+import { AddressSessions } from './address-sessions.ts';
 
 const max = 20;
 const id = (number: number): Uint8Array => new Uint8Array(16).fill(number);

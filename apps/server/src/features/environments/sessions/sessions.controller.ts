@@ -11,6 +11,7 @@ import { Controller, Inject } from '@nestjs/common';
 import { GrpcMethod } from '@nestjs/microservices';
 
 import type { CallContext } from '../../../calls/admission/call-context.ts';
+import { addressOfPeer } from '../../../calls/admission/client-address.ts';
 import { invalid } from '../../../calls/errors/refusal.ts';
 import { Reads } from '../../../calls/reads/reads.ts';
 import { RegionWrites } from '../../../calls/regions/region-writes.ts';
@@ -19,7 +20,7 @@ import type { Encoded } from '../../../calls/requests/service-definition.ts';
 import { responseOf } from '../../../calls/responses/response.ts';
 import type { Header } from '../../../calls/responses/response-header.ts';
 import { Writes } from '../../../calls/writes/writes.ts';
-import { AddressSessions, addressOfPeer } from './address-sessions.ts';
+import { AddressSessions } from './address-sessions.ts';
 
 const service = 'envcli.v1.Sessions';
 const sessionIdBytes = 16;

@@ -117,7 +117,7 @@ export class Dispatcher implements Feed {
    * Reads the next changes for a late watch, and makes it live if it has caught up. Rejects with `Refused` if its position was
    * compacted. The late watches in `others` share the read if it covers their position, so that they do not all read the same rows.
    */
-  async catchUp(watch: Watch, others: Iterable<Watch>): Promise<void> {
+  async catchUp(watch: Watch, others: Iterable<Watch>, turns?: ReadTurns): Promise<void> {
     await this.#read((tables) => {
       if (watch.state !== 'late' || this.#catchUpByName(tables, watch, others)) return;
       const after = watch.seen;
@@ -149,7 +149,7 @@ export class Dispatcher implements Feed {
           this.#endOne(other, error);
         }
       }
-    });
+    }, turns);
   }
 
   close(): void {
@@ -298,8 +298,8 @@ export class Dispatcher implements Feed {
     }
   }
 
-  #read<T>(work: (tables: ReadTables) => T): Promise<T> {
-    const need = { freshness: { kind: 'any' }, appliedIndex: 0, deadline: performance.now() + readTimeoutMs } as const;
+  #read<T>(work: (tables: ReadTables) => T, turns?: ReadTurns): Promise<T> {
+    const need = { freshness: { kind: 'any' }, appliedIndex: 0, deadline: performance.now() + readTimeoutMs, turns } as const;
     return this.#member.read(need, (tables) => {
       // Changes are checked by rules that are at least as new. New rules can end watches here.
       this.#access.follow(tables, readProgress(tables).accessVersion);

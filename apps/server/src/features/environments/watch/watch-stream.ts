@@ -189,7 +189,7 @@ export class WatchStream {
   async #nextOf(watch: Watch): Promise<Encoded | null> {
     if (watch.needsRead) {
       try {
-        await this.#services.dispatcher.catchUp(watch, this.#lateWatches());
+        await this.#services.dispatcher.catchUp(watch, this.#lateWatches(), this.#caller?.turns);
       } catch (error) {
         if (this.#watches.has(watch)) this.#end(watch, error);
         return null;
@@ -286,7 +286,10 @@ export class WatchStream {
       refuseUnknownFields(WatchRequestSchema, request);
       if (action.case === undefined) throw invalid('action', 'must be start or cancel');
       if (this.#watchCount >= watchesMax) throw new Refused({ code: 'too-many-watches', max: watchesMax });
-      await this.#start(context, watchId, action.value);
+      context.turns.usage.calls++;
+      // The wait for the turn must not count towards the deadline.
+      const waits = context.turns.mustWait('call');
+      await context.turns.run('call', () => this.#start(waits ? this.#services.admit() : context, watchId, action.value));
     } catch (error) {
       this.#refuse(watchId, error);
     }
