@@ -66,6 +66,7 @@ export {
   writeBufferLevel,
 } from './commands/feature-levels.ts';
 export { limitsOf } from './limits/limits-codec.ts';
+export { growsState } from './limits/state-quota.ts';
 export { endOfFolder, list, type ListResult, type ListRequest, variablesWith } from './reads/list-environments.ts';
 export {
   validateEnvironmentName,

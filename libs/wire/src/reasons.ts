@@ -835,7 +835,8 @@ export const clusterReasons = {
   NOSPACE: {
     code: 'RESOURCE_EXHAUSTED',
     remedy: 'never',
-    meaning: 'The state has reached its quota. The cluster accepts only requests that need no space.',
+    meaning:
+      'The state has reached its quota, or this caller has filled it up to its last tenth. Only requests that need no space are accepted.',
     next: "Compact the history ('env-cli cluster compact --older-than AGE'), delete data, or raise the quota ('env-cli cluster quota').",
   },
   TOO_MANY_DATA_KEYS: {

@@ -29,6 +29,7 @@ import { KEYRING, OPENED_SECRETS, openSecrets } from './secrets/open-secrets.ts'
 import { SECRETS } from './secrets/secrets.ts';
 import { TRACER } from './tracing/tracer.ts';
 import { Tracing } from './tracing/tracing.ts';
+import { SpaceReserve } from './writes/space-reserve.ts';
 import { Writes } from './writes/writes.ts';
 
 const TRACING = token<Tracing | null>('tracing');
@@ -105,13 +106,17 @@ const providers = [
       return new Reads({ member, leader, defaultLevel, secrets, access, audit, revocationLag, ages, regions });
     },
   ),
+  service(SpaceReserve, [MEMBER, AccessControl], (member, access) => ({
+    start: () => new SpaceReserve(member, access),
+    stop: (reserve) => reserve.stop(),
+  })),
   service(
     Writes,
-    [MEMBER, SECRETS, AccessControl, Reads, RegionCalls, REGION_READS],
-    (member, secrets, access, reads, calls, regions) => {
-      if (regions === null) return { start: () => new Writes(member, secrets, access) };
+    [MEMBER, SECRETS, AccessControl, Reads, RegionCalls, REGION_READS, SpaceReserve],
+    (member, secrets, access, reads, calls, regions, reserve) => {
+      if (regions === null) return { start: () => new Writes(member, secrets, access, reserve) };
       const { known, seen } = regions;
-      const writes = new RegionWrites({ member, secrets, access, reads, calls, known, seen });
+      const writes = new RegionWrites({ member, secrets, access, reads, calls, known, seen, reserve });
       return { start: () => writes, stop: () => writes.homeSessions.stop() };
     },
   ),

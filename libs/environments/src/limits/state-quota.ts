@@ -14,11 +14,11 @@ import type { Refusal } from '../results/command-refusal.ts';
  * members must decide the same. The last write below the quota can exceed it by its own size.
  */
 export function refusalOfQuota(body: CommandBody, stateBytes: number, { quotaBytes }: Limits): Refusal | null {
-  return stateBytes >= quotaBytes && grows(body) ? { code: 'no-space', stateBytes, quotaBytes } : null;
+  return stateBytes >= quotaBytes && growsState(body) ? { code: 'no-space', stateBytes, quotaBytes } : null;
 }
 
 /** Whether a command adds data that the cluster can do without. */
-function grows(body: CommandBody): boolean {
+export function growsState(body: CommandBody): boolean {
   // A deletion adds a change to the history. The next compaction removes it together with the deleted data.
   if (body.kind === 'write')
     return body.operations.some((each) =>

@@ -35,7 +35,7 @@ const jobMsMin = 0.02;
 
 /**
  * Runs the work of one caller. In each pass of the event loop, every caller has one short turn, and the rest of its work waits.
- * A job is synchronous, so a call that waits for a quorum or an event holds no turn. docs/decisions/NUM-turns.md has the reasons.
+ * A job is synchronous, so a call that waits for a quorum or an event holds no turn. docs/decisions/0158-turns.md has the reasons.
  */
 export class Turns {
   /** A principal, or `address HOST`. */

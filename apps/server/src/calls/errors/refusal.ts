@@ -13,6 +13,13 @@ export type RedactionObstacle = 'shared' | 'delayed' | 'conflict' | 'temporary' 
 
 /** Refusals of the API itself. These requests never reach the state machine. */
 export type ApiOnlyRefusal =
+  | {
+      readonly code: 'space-reserved';
+      readonly stateBytes: number;
+      readonly quotaBytes: number;
+      readonly principal: string;
+      readonly addedBytes: number;
+    }
   /** The bytes are not a valid message of this type. */
   | { readonly code: 'malformed-message'; readonly message: string }
   /** A client of a later version sent a field that this version does not know. */

@@ -1,4 +1,4 @@
-import { hexOf } from '@env-cli/support';
+import { formatSize, hexOf } from '@env-cli/support';
 import { anyHome, type ClusterReason, clusterReasons } from '@env-cli/wire';
 
 import { promotionLagEntriesMax } from '../../member/membership/change-check.ts';
@@ -464,6 +464,18 @@ export const refusalRows: Rows = {
     reason: 'NOSPACE',
     problem: ({ stateBytes, quotaBytes }) => `the state uses ${stateBytes} bytes, and the quota is ${quotaBytes} bytes`,
     metadata: ({ stateBytes, quotaBytes }) => ({ state_bytes: stateBytes, quota_bytes: quotaBytes }),
+  },
+  'space-reserved': {
+    reason: 'NOSPACE',
+    problem: ({ stateBytes, quotaBytes, principal, addedBytes }) =>
+      `the state uses ${formatSize(stateBytes)} of its quota of ${formatSize(quotaBytes)}. The last tenth is kept for other callers, because ${principal} has lately added ${formatSize(addedBytes)}. ` +
+      "Check whether it writes in a loop. An administrator can compact the history ('env-cli cluster compact --older-than AGE'), or raise the quota ('env-cli cluster quota SIZE')",
+    namesNextStep: true,
+    metadata: ({ stateBytes, quotaBytes, addedBytes }) => ({
+      state_bytes: stateBytes,
+      quota_bytes: quotaBytes,
+      added_bytes: addedBytes,
+    }),
   },
   'mirror-not-found': {
     reason: 'MIRROR_NOT_FOUND',

@@ -13,6 +13,7 @@ import { demandsOfWrite } from '../rights/environment-demands.ts';
 import type { Secrets } from '../secrets/secrets.ts';
 import { type ProposalResult, proposalResultOf } from '../writes/proposal-result.ts';
 import { demandsOfRestores, demandsOfUnseenRestores, restores } from '../writes/restored-secrets.ts';
+import type { SpaceReserve } from '../writes/space-reserve.ts';
 import { type WriteCallbacks, writeOne, Writes } from '../writes/writes.ts';
 import { ForwardedWrites, type ForwardingParts } from './forwarded-writes.ts';
 import { HomeSessions } from './home-sessions.ts';
@@ -28,6 +29,7 @@ const movePauseMs = 20;
 interface RegionWriteParts extends ForwardingParts {
   readonly secrets: Secrets;
   readonly reads: Reads;
+  readonly reserve: SpaceReserve;
 }
 
 /** The extensions of sessions that the writes of one message share, by the id of the session. */
@@ -43,7 +45,7 @@ export class RegionWrites extends Writes {
 
   constructor(parts: RegionWriteParts) {
     const { member, secrets, access, known, reads, calls } = parts;
-    super(member, secrets, access);
+    super(member, secrets, access, parts.reserve);
     this.#parts = parts;
     this.#forwarded = new ForwardedWrites(parts);
     this.atHome = new HomeWrites(known, reads, { write: this.#writeHere.bind(this), propose: this.propose.bind(this) });

@@ -378,7 +378,7 @@ test('no response, error or token contains anything outside the rights of its ca
       const { list } = Environments.method;
       inspect(list, await inProcess.callRaw(list, create(list.input, { delimiter: '/', ...filter }), caller));
     }
-    for (const { method } of unary) {
+    for (const method of unary) {
       for (let made = 0; made < requestsPerMethod; made += atOnce)
         await Promise.all(Array.from({ length: Math.min(atOnce, requestsPerMethod) }, () => callOnce(method, caller)));
     }

@@ -118,7 +118,6 @@ export class TokenProofs {
   async #readService(token: string, address: string): Promise<TokenProof> {
     const parsed = parseServiceToken(token);
     if (parsed === null) throw new Refused({ code: 'token-rejected' });
-    if (this.#failures.isReached(address, Date.now())) throw new Refused(tooBusy);
     const read = async (kind: 'any' | 'strong'): Promise<TokenProof | 'nothing' | 'deletion'> => {
       const need = { freshness: { kind }, appliedIndex: 0, deadline: performance.now() + readTimeoutMs } as const;
       return await this.#member.read(
@@ -130,6 +129,8 @@ export class TokenProofs {
     };
     // This member can lag behind the one that created the token.
     const local = await read('any');
+    // A program that repeats a deleted token must not lock out the valid ones at its address.
+    if (typeof local === 'string' && this.#failures.isReached(address, Date.now())) throw new Refused(tooBusy);
     const known = typeof local === 'string' ? await read('strong') : local;
     if (typeof known !== 'string') return known;
     this.#failures.count(address, Date.now());

@@ -41,6 +41,7 @@ import { checkProposal } from './proposal-rules.ts';
 import { propose } from './proposer.ts';
 import { demandsOfRestores, restores } from './restored-secrets.ts';
 import { skippedChecksOf } from './skipped-checks.ts';
+import type { SpaceReserve } from './space-reserve.ts';
 import { type KnownVariables, UndeclaredInputs } from './undeclared-inputs.ts';
 import {
   comparesValue,
@@ -73,13 +74,15 @@ export class Writes {
   readonly #member: Member;
   readonly #secrets: Secrets;
   readonly #access: AccessControl;
+  readonly #reserve: SpaceReserve | null;
   readonly #services: CheckServices;
   readonly #secretHistory = new SecretHistory();
   #settings: ClusterSettings | undefined;
   /** The entry of the last command of this object that can have stored a value without a hash. */
   #plainIndex = 0;
 
-  constructor(member: Member, secrets: Secrets, access: AccessControl) {
+  constructor(member: Member, secrets: Secrets, access: AccessControl, reserve: SpaceReserve | null = null) {
+    this.#reserve = reserve;
     this.#access = access;
     this.#member = member;
     this.#secrets = secrets;
@@ -302,6 +305,12 @@ export class Writes {
   }
 
   #propose(context: CallContext, proposal: Proposal, demands: Demands, write?: WriteRequest): Promise<ProposalResult> {
+    const checking = this.#reserve?.check(context, proposal) ?? null;
+    if (checking === null) return this.#proposeNow(context, proposal, demands, write);
+    return checking.then(() => this.#proposeNow(context, proposal, demands, write));
+  }
+
+  #proposeNow(context: CallContext, proposal: Proposal, demands: Demands, write?: WriteRequest): Promise<ProposalResult> {
     return propose(this.#services, proposal, {
       deadline: context.deadline,
       checkAgain: (appliedIndex) => this.#checkAgain(context, demands, appliedIndex, write),

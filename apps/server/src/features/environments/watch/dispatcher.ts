@@ -6,7 +6,7 @@ import { Refused } from '../../../calls/errors/refusal.ts';
 import type { KnownFederation } from '../../../calls/reads/known-federation.ts';
 import type { AccessControl } from '../../../calls/rights/access-control.ts';
 import type { Secrets } from '../../../calls/secrets/secrets.ts';
-import { type Member, MemberUnavailable } from '../../../member/member.ts';
+import { type Member, MemberUnavailable, type ReadTurns } from '../../../member/member.ts';
 import { ScopeIndex } from './scope-index.ts';
 import { SharedChange } from './shared-change.ts';
 import type { Feed, Watch } from './watch.ts';
