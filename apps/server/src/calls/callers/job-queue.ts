@@ -19,6 +19,11 @@ export class JobQueue {
     this.#last = entry;
   }
 
+  pushFirst(job: () => void): void {
+    this.#first = { job, next: this.#first };
+    this.#last ??= this.#first;
+  }
+
   /** The queue must not be empty. */
   shift(): () => void {
     const entry = this.#first!;

@@ -27,8 +27,8 @@ export const allowances = {
 /** A caller is alone if no other one has worked for this time. */
 export const aloneAfterMs = 2_000;
 
-/** The next step of another caller's call is likely within this time after its last one. */
-export const nextStepMs = 5;
+/** The next step of another caller's call is likely within this time after its last one. Long jobs extend it, because they can mean a slow machine. */
+const nextStepMs = 5;
 
 /** A job counts with at least this time, because it causes further work, such as sending its response. */
 const jobMsMin = 0.02;
@@ -95,6 +95,25 @@ export class Turns {
           reject(error);
         }
       });
+    });
+  }
+
+  /** Runs the first step of a read at once, and each further one at the start of a turn. A caller thus has only one unfinished read. */
+  finish<T>(steps: Generator<void, T>): T | Promise<T> {
+    const first = steps.next();
+    if (first.done === true) return first.value;
+    this.#schedule();
+    return new Promise((resolve, reject) => {
+      const resume = (): void => {
+        try {
+          const step = steps.next();
+          if (step.done === true) resolve(step.value);
+          else this.#queues.read.pushFirst(resume);
+        } catch (error) {
+          reject(error);
+        }
+      };
+      this.#queues.read.pushFirst(resume);
     });
   }
 
@@ -165,11 +184,14 @@ export class Turns {
   }
 
   /**
-   * A job such as a large page can take many turns' time. Another call needs several passes, and would wait for one such job in each.
+   * A job such as a large batch can take many turns' time. Another call needs several passes, and would wait for one such job in each.
    * While other callers are active, this one therefore rests for about as long as it has exceeded its turn.
    */
   #mustRest(): boolean {
     const nowMs = this.#loop.nowMs();
-    return nowMs - this.#othersMs < nextStepMs && nowMs - this.#lastWorkMs < this.#spentMs - 2 * this.allowance.turnMs;
+    return (
+      nowMs - this.#othersMs < Math.max(nextStepMs, this.#spentMs / 2) &&
+      nowMs - this.#lastWorkMs < this.#spentMs - 2 * this.allowance.turnMs
+    );
   }
 }

@@ -14,6 +14,6 @@ export interface ReadHandler extends ForwardedCall {
   readonly select?: () => ReadSelection;
   /** Further rights for a response of the home, which the rules of this region do not filter. */
   readonly demandsAtHome?: Demands;
-  /** Creates the response from one state. Runs on the API thread, so its work must be limited. */
-  readonly respond: (snapshot: Snapshot, requirements: ReadRequirements) => Encoded;
+  /** Creates the response from one state. Runs on the API thread, so its work must be limited. It can use the tables only until it returns. */
+  readonly respond: (snapshot: Snapshot, requirements: ReadRequirements) => Encoded | Promise<Encoded>;
 }

@@ -1,28 +1,60 @@
-import { setImmediate as nextTurn } from 'node:timers/promises';
+import { setImmediate as settled } from 'node:timers/promises';
 
 import { create } from '@bufbuild/protobuf';
 import { WriteRequestSchema } from '@env-cli/wire';
 import { expect, test } from '@jest/globals';
 
-import type { CallContext } from '../../../calls/admission/call-context.ts';
-import type { WriteCallbacks } from '../../../calls/writes/writes.ts';
-import { setOperation } from '../../../testing/operations.ts';
-import { sliceValuesMax, writeInSlices } from './write-slices.ts';
+import { FakeEventLoop } from '../../testing/fake-event-loop.ts';
+import { setOperation } from '../../testing/operations.ts';
+import type { CallContext } from '../admission/call-context.ts';
+import { Callers } from '../callers/callers.ts';
+import { allowances } from '../callers/turns.ts';
+import { writeInTurns } from './writes-in-turns.ts';
+import type { WriteCallbacks } from './writes.ts';
 
-test('a slice waits until the previous one has started, so that it cannot overtake it', async () => {
-  const values = Object.fromEntries(Array.from({ length: sliceValuesMax }, (_, at) => [`V${at}`, 'x']));
-  const request = create(WriteRequestSchema, { operations: [setOperation('app', values, true)] });
-  const slices: WriteCallbacks[] = [];
-  const starting = writeInSlices(
+/** Sends six writes. Each fills a slice, which is a quarter of the window. */
+function sendSix(admit = () => ({}) as CallContext) {
+  const loop = new FakeEventLoop();
+  const request = create(WriteRequestSchema, {
+    operations: [setOperation('app', { A: 'x'.repeat(64 * allowances.alone.writeWeightMax) })],
+  });
+  const [slices, failed]: [WriteCallbacks[], number[]] = [[], []];
+  const sending = writeInTurns(
     { writeAll: (_context, _requests, callbacks) => void slices.push(callbacks) },
-    {} as CallContext,
-    [request, request, request, request],
-    { done: () => undefined, failed: () => undefined },
+    new Callers(loop).turnsOf('bulk'),
+    {
+      requests: Array.from({ length: 6 }, () => request),
+      admit,
+      done: () => undefined,
+      failed: (at) => void failed.push(at),
+    },
   );
+  const startedCount = async (): Promise<number> => {
+    await settled();
+    loop.pass();
+    return slices.length;
+  };
+  return { slices, failed, sending, startedCount };
+}
+
+test('a slice waits until the previous one has started, and until the window has space', async () => {
+  const { slices, startedCount } = sendSix();
   for (const count of [1, 2, 3, 4]) {
-    for (let turn = 0; turn < 3; turn++) await nextTurn();
-    expect(slices).toHaveLength(count);
+    expect([await startedCount(), await startedCount()]).toEqual([count, count]);
     slices.at(-1)!.started!();
   }
-  await starting;
+  expect(await startedCount()).toBe(4);
+  slices[0]!.failed(0, new Error('refused'));
+  expect(await startedCount()).toBe(5);
+});
+
+test('the remaining writes of a message fail without starting when their caller is no longer admitted', async () => {
+  let count = 0;
+  const { slices, failed, sending } = sendSix(() => {
+    if (count++ > 0) throw new Error('blocked');
+    return {} as CallContext;
+  });
+  slices[0]!.started!();
+  await sending;
+  expect([slices.length, failed]).toEqual([1, [1, 2, 3, 4, 5]]);
 });

@@ -5,7 +5,7 @@ import { type Change, ChangeSchema, ProtoWriter } from '@env-cli/wire';
 import type { Snapshot } from '../../calls/reads/snapshot.ts';
 import { writeChange } from '../../calls/responses/change-writer.ts';
 import type { ValueView } from '../../calls/responses/environment-writer.ts';
-import { responseBytesMax } from '../environments/responses.ts';
+import { responseBytesMax } from '../environments/response-parts.ts';
 
 /** The changes of a revision that the caller can read, as the history shows them. Those that do not fit lack their variables. */
 export function appliedChangesOf(

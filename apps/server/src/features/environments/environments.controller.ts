@@ -45,10 +45,11 @@ import { Writes } from '../../calls/writes/writes.ts';
 import { MEMBER, type Member } from '../../member/member.ts';
 import { awaitedOf, awaitMirrors } from '../mirrors/await-mirrors.ts';
 import { MIRROR_WAITS, type WaitServices } from '../mirrors/wait.ts';
+import { respondToListInTurns } from './list-response.ts';
 import { respondToNamespaces } from './namespaces.ts';
 import { writeWriteResponse } from './pipeline/call-result.ts';
 import { selectionOfBatch, selectionOfDiff, selectionOfList, selectionOfOne } from './read-selections.ts';
-import { respondToBatchGet, respondToDiff, respondToGet, respondToHistory, respondToList } from './responses.ts';
+import { respondToBatchGet, respondToDiff, respondToGet, respondToHistory } from './responses.ts';
 import { candidateValuesOf, respondToCompareSecrets } from './secret-comparison.ts';
 import { SPANNING_READS, type SpanningReads } from './spanning/spanning-reads.ts';
 
@@ -103,7 +104,8 @@ export class EnvironmentsController {
       select: () => selectionOfList(request),
       demandsAtHome: () => [forAll(listVerbOf(request), namespaceOf(request), request.prefix)],
       respond: (snapshot, requirements) =>
-        respondToList(
+        respondToListInTurns(
+          context.turns,
           snapshot,
           requirements,
           request,

@@ -1,66 +1,33 @@
 import { create, toBinary } from '@bufbuild/protobuf';
-import type { NameRange } from '@env-cli/access';
-import {
-  causesOf,
-  batchGet,
-  diff,
-  getEnvironment,
-  history,
-  type IsLaterSecret,
-  list,
-  protectedAmong,
-  variablesWith,
-} from '@env-cli/environments';
-import { type ChangeReader, type Revision, toRevision, type VariableCursor } from '@env-cli/keyspace';
+import { causesOf, batchGet, diff, getEnvironment, history, type IsLaterSecret, protectedAmong } from '@env-cli/environments';
+import { type ChangeReader, toRevision, type VariableCursor } from '@env-cli/keyspace';
 import { equalBytes } from '@env-cli/support';
-import {
-  type BatchGetRequest,
-  ConsequencesSchema,
-  type DiffRequest,
-  type GetRequest,
-  type HistoryRequest,
-  type ListRequest,
-  ProtoWriter,
-} from '@env-cli/wire';
+import { type BatchGetRequest, ConsequencesSchema, type DiffRequest, type GetRequest, type HistoryRequest } from '@env-cli/wire';
 
 import { decodePageToken, type PageScope, encodePageToken } from '../../calls/cursors/page-token.ts';
 import type { TokenIssuer } from '../../calls/cursors/token-format.ts';
 import { invalid, Refused } from '../../calls/errors/refusal.ts';
-import type { Omissions, PlacedReads } from '../../calls/reads/placed-reads.ts';
+import type { PlacedReads } from '../../calls/reads/placed-reads.ts';
 import { wholeRead } from '../../calls/reads/read-memory.ts';
 import type { ReadRequirements } from '../../calls/reads/read-requirements.ts';
 import type { Snapshot } from '../../calls/reads/snapshot.ts';
 import { natural, pageSize } from '../../calls/requests/integers.ts';
 import { batchNamesMax } from '../../calls/requests/list-limits.ts';
-import { environmentName, namePrefix, namespaceOf, partOfName, variableName } from '../../calls/requests/requested-names.ts';
-import { selectorOf } from '../../calls/requests/selector.ts';
+import { environmentName, namespaceOf, variableName } from '../../calls/requests/requested-names.ts';
 import type { Encoded } from '../../calls/requests/service-definition.ts';
 import { isShownWhole, writeChange, writeVariableChange } from '../../calls/responses/change-writer.ts';
-import { type ValueView, writeEnvironment, writeLabels, writeTombstone } from '../../calls/responses/environment-writer.ts';
+import { writeEnvironment, writeLabels } from '../../calls/responses/environment-writer.ts';
 import { writeLag } from '../../calls/responses/lag.ts';
 import { shownDependents, writeDependents } from '../../calls/responses/link-writer.ts';
-import { writeHeader } from '../../calls/responses/response-header.ts';
-import { listVerbOf } from '../../calls/rights/environment-demands.ts';
-import { plainSecrets, type Secrets, plaintextOf } from '../../calls/secrets/secrets.ts';
+import { plaintextOf } from '../../calls/secrets/secrets.ts';
 import type { Consequences } from './previews/consequences.ts';
 import { type PreviewSight, shownCountOf, type TriedWrite } from './previews/preview-sight.ts';
-
-/**
- * Size of a response with several parts. It leaves a margin below 4 MiB, the default limit of gRPC clients. A single part can be
- * larger.
- */
-export const responseBytesMax = 3 * 1024 * 1024;
-
-/** Number of values to decrypt for a response with several parts, which takes about 50 ms. A single part can need more. */
-const decryptionsMax = 5_000;
+import { begin, responseBytesMax, revisionOf, revisionOrNull, viewFor, writePart, writer } from './response-parts.ts';
 
 /** Number of past environments that one BatchGet rebuilds. Each can require undoing up to 64 changes. */
 const rebuiltEnvironmentsMax = 100;
 /** Number of variables that a Get can select. */
 const pickedVariablesMax = 4_096;
-const listSize = { default: 100, max: 1_000 } as const;
-/** Rows to read for one page of a list. A selector with few matches must not block the thread. */
-const listScanMax = 5_000;
 /**
  * A diff contains values until the response is this close to its limit. The rest is enough for two more values and all remaining
  * names.
@@ -68,21 +35,9 @@ const listScanMax = 5_000;
 const valueBytesSpare = 768 * 1024;
 const historySize = { default: 50, max: 1_000 } as const;
 
-/** All responses use this buffer, one after another. */
-const writer = new ProtoWriter(64 * 1024);
-
 /** Field numbers of the responses, without the header. */
 const getField = { environment: 2, notModified: 3, lag: 4 } as const;
 const batchField = { environments: 2, missing: 3, remaining: 4, mixed: 5, lag: 6 } as const;
-const listField = {
-  environments: 2,
-  nextPageToken: 3,
-  listRevision: 4,
-  absentPrefixes: 5,
-  canSpan: 6,
-  folders: 7,
-  mixed: 8,
-} as const;
 const historyField = { changes: 2, nextPageToken: 3, compacted: 4 } as const;
 const previewField = { changes: 2, truncated: 3, dependents: 4, frozen: 5, protected: 6, consequences: 7 } as const;
 const diffField = { variables: 2, labelsBefore: 3, labelsAfter: 4, leftExists: 5, rightExists: 6 } as const;
@@ -191,114 +146,6 @@ function noteBatch(
 export function requireBatchNames(names: readonly string[]): void {
   if (names.length > batchNamesMax) throw invalid('names', `can contain at most ${batchNamesMax} names, not ${names.length}`);
   for (const [at, name] of names.entries()) environmentName(name, `names[${at}]`);
-}
-
-/** The share of one region in a list over several. It reads the newest state, and its page token is a plain name. */
-interface ListPart {
-  readonly after: string | null;
-  readonly accepts: (name: string) => boolean;
-  /** The length of the prefix that the client asked for. Defaults to that of the request. */
-  readonly prefixLength?: number;
-  /** Limits the names that the caller may list. */
-  readonly narrow?: (ranges: readonly NameRange[]) => readonly NameRange[];
-}
-
-export function listPageSize(request: ListRequest): number {
-  return pageSize(request.pageSize, listSize.default, listSize.max);
-}
-
-/** The part of a page token for folders, variables and deletions. It is empty without them, as in the tokens of earlier versions. */
-export function browsingScopeOf({ delimiter, variable, deleted, namePart, variablePart }: ListRequest): readonly string[] {
-  if (deleted) return ['deleted'];
-  if (namePart + variablePart !== '') return [delimiter, variable, namePart, variablePart];
-  return delimiter === '' && variable === '' ? [] : [delimiter, variable];
-}
-
-/** Creates the response to `List`. */
-export function respondToList(
-  snapshot: Snapshot,
-  requirements: ReadRequirements,
-  request: ListRequest,
-  issuer: TokenIssuer,
-  { absentPrefixes = [], canSpan = false, mixed = false, isHeld, part }: Omissions & { readonly part?: ListPart } = {},
-): Encoded {
-  const namespace = namespaceOf(request);
-  const prefix = namePrefix(request.prefix, 'prefix');
-  const labels = selectorOf(request.selector, 'selector');
-  if (request.delimiter !== '' && request.delimiter !== '/') throw invalid('delimiter', 'must be "/" or empty');
-  const filters = [request.selector, request.delimiter, request.variable, request.namePart, request.variablePart];
-  if (request.deleted && (filters.some((filter) => filter !== '') || requirements.revision !== 0))
-    throw invalid('deleted', 'cannot be used with a selector, a delimiter, a variable, a part of a name or a revision');
-  const namePart = partOfName(request.namePart, 'name_part');
-  const variablePart = partOfName(request.variablePart, 'variable_part');
-  const rowsMax = listPageSize(request);
-  const scope: PageScope = {
-    method: 'Environments.List',
-    request: [
-      namespace,
-      prefix,
-      request.selector,
-      String(request.namesOnly),
-      requirements.view,
-      String(requirements.revision),
-      ...browsingScopeOf(request),
-    ],
-  };
-  const from = request.pageToken === '' || part !== undefined ? null : decodePageToken(issuer, scope, request.pageToken);
-  const revision = from === null ? revisionOf(requirements) : toRevision(from.revision);
-  const ranges = snapshot.rights.rangesOf(listVerbOf(request), { namespace, name: prefix });
-  const result = list(snapshot.tables, {
-    namespace,
-    ranges: part?.narrow?.(ranges) ?? ranges,
-    accepts: isHeld === undefined ? part?.accepts : (name) => isHeld(name, revision ?? Infinity) && part?.accepts(name) !== false,
-    labels,
-    deleted: request.deleted,
-    variable: request.variable === '' ? undefined : variableName(request.variable, 'variable'),
-    namePart,
-    variablePart,
-    foldersFrom: request.delimiter === '' ? undefined : (part?.prefixLength ?? prefix.length),
-    after: (part ?? from)?.after ?? null,
-    revision,
-    rowsMax,
-    bytesMax: responseBytesMax,
-    scanMax: listScanMax,
-  });
-  if (result.kind === 'refused') throw new Refused(result.refusal);
-  begin(snapshot, true);
-  let { next } = result;
-  for (const [at, environment] of result.environments.entries()) {
-    const fits = writePart(at === 0, () => {
-      const start = writer.begin(listField.environments);
-      writeEnvironment(writer, environment, {
-        view: requirements.view,
-        viewOfSecrets: () => viewFor(snapshot, requirements, environment),
-        secrets: snapshot.secrets,
-        reveals: snapshot.reveals,
-        isLaterSecret: snapshot.laterSecretsOf(environment, request.namesOnly ? 0 : result.revision),
-        redactionOf: snapshot.redactionsOf(environment, request.namesOnly ? 0 : result.revision),
-        variables: request.namesOnly ? [] : variablePart === undefined ? null : variablesWith(environment, variablePart),
-      });
-      writer.end(start);
-    });
-    if (fits) continue;
-    // The records were within the limit, but their encoding in the response is longer.
-    next = result.environments[at - 1]!.name;
-    break;
-  }
-  // A region that drops its copy deletes environments that still exist at their home.
-  for (const row of result.deleted)
-    if (!absentPrefixes.some((absent) => row.name.startsWith(absent))) writeTombstone(writer, listField.environments, row);
-  if (next !== null)
-    writer.string(
-      listField.nextPageToken,
-      part === undefined ? encodePageToken(issuer, scope, { revision: result.revision, after: next }) : next,
-    );
-  writer.uint(listField.listRevision, result.revision);
-  if (mixed) writer.bool(listField.mixed, true);
-  for (const absent of absentPrefixes) writer.string(listField.absentPrefixes, absent);
-  writer.bool(listField.canSpan, canSpan);
-  for (const folder of result.folders) if (next === null || folder < next) writer.string(listField.folders, folder);
-  return writer.take();
 }
 
 /** Creates the response to `History`. */
@@ -453,44 +300,4 @@ export function respondToDiff(snapshot: Snapshot, requirements: ReadRequirements
   writer.bool(diffField.leftExists, result.left !== null);
   writer.bool(diffField.rightExists, result.right !== null);
   return writer.take();
-}
-
-/** The decryptions for the present response: the service that counts them, and its count at the start. */
-let decrypting: { readonly secrets: Secrets; readonly before: number } = { secrets: plainSecrets, before: 0 };
-
-/** Starts a response and discards the remains of a failed one. */
-function begin(snapshot: Snapshot, withHeader: boolean): void {
-  decrypting = { secrets: snapshot.secrets, before: snapshot.secrets.decryptions };
-  writer.truncate(0);
-  if (withHeader) writeHeader(writer, snapshot.header);
-}
-
-/**
- * Writes one part of a response. If the response becomes too large or needs too many decryptions, removes the part and returns
- * false. The first part always stays.
- */
-function writePart(isFirst: boolean, write: () => void): boolean {
-  const { length } = writer;
-  write();
-  const isCheap = decrypting.secrets.decryptions - decrypting.before <= decryptionsMax;
-  if (isFirst || (isCheap && writer.length <= responseBytesMax)) return true;
-  writer.truncate(length);
-  return false;
-}
-
-/** The view for one environment. Without the right `reveal`, a masked view does not help to guess secrets. */
-function viewFor(
-  { rights }: Snapshot,
-  { view }: ReadRequirements,
-  { namespace, name }: { readonly namespace: string; readonly name: string },
-): ValueView {
-  return view === 'masked' && !rights.allows('reveal', { namespace, name }) ? 'concealed' : view;
-}
-
-function revisionOf(requirements: ReadRequirements): Revision | null {
-  return revisionOrNull(requirements.revision);
-}
-
-function revisionOrNull(revision: number): Revision | null {
-  return revision === 0 ? null : toRevision(revision);
 }

@@ -2,7 +2,7 @@ import { beforeEach, describe, expect, test } from '@jest/globals';
 import { encodeUtf8 } from '@env-cli/support';
 import { MemoryTables } from '@env-cli/keyspace';
 
-import type { ReadNeed } from '../member.ts';
+import { MemberUnavailable, type ReadNeed } from '../member.ts';
 import { PendingReads } from './pending-reads.ts';
 
 const appliedKey = encodeUtf8('applied');
@@ -176,5 +176,38 @@ describe('reads with a staleness limit', () => {
     expect(ended).toBeLessThan(250);
     advance(1_000);
     expect(indexRequests).toHaveLength(ended);
+  });
+});
+
+describe('a read whose caller must wait for a turn', () => {
+  /** Starts a strong read, and confirms it. */
+  function waitingRead(): { readonly result: Promise<string>; readonly takeTurn: () => void } {
+    const jobs: (() => void)[] = [];
+    const busy = { mustWait: () => true, run: (_kind: string, job: () => void) => jobs.push(job) };
+    const result = pendingReads.read(
+      { freshness: { kind: 'strong' }, appliedIndex: 0, deadline: 0, turns: busy },
+      nowMs + 5_000,
+      () => 'in turn',
+    );
+    runTurns();
+    pendingReads.ready(indexRequests[0]!, 0);
+    runTurns();
+    return { result, takeTurn: () => jobs.shift()!() };
+  }
+
+  test('a read that waits for a turn holds up no other read, and needs no second quorum', async () => {
+    const { result, takeTurn } = waitingRead();
+    expect([await read({ kind: 'any' })(), pendingReads.size]).toEqual([{ settled: true, value: 'read' }, 1]);
+    takeTurn();
+    expect([await result, indexRequests.length, pendingReads.size]).toEqual(['in turn', 1, 0]);
+  });
+
+  test('a read that waits for a turn does not touch the state of a member that has stopped', async () => {
+    const { result, takeTurn } = waitingRead();
+    const before = snapshots;
+    pendingReads.rejectAll(new MemberUnavailable('stopping', 'stopped'));
+    takeTurn();
+    await expect(result).rejects.toThrow('stopped');
+    expect([snapshots, pendingReads.size]).toEqual([before, 0]);
   });
 });

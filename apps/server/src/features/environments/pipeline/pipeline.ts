@@ -37,7 +37,8 @@ import { awaitedOf, awaitMirrors } from '../../mirrors/await-mirrors.ts';
 import type { OtherRegions } from '../../mirrors/other-regions.ts';
 import type { OutboxView } from '../../mirrors/outbox-view.ts';
 import { selectionOfBatch, selectionOfOne } from '../read-selections.ts';
-import { respondToBatchGet, responseBytesMax, respondToGet } from '../responses.ts';
+import { responseBytesMax } from '../response-parts.ts';
+import { respondToBatchGet, respondToGet } from '../responses.ts';
 import { resultOfWrite, resultOfFailure, bytesOf, type CallResult, pipelineResponse } from './call-result.ts';
 import { type CallObserver, PendingCalls } from './pending-calls.ts';
 

@@ -3,7 +3,7 @@ import { durationMs } from '@bufbuild/protobuf/wkt';
 import { endOfFolder } from '@env-cli/environments';
 import { type BatchGetResponse, type Environment, EnvironmentSchema, type ListResponse } from '@env-cli/wire';
 
-import { responseBytesMax } from '../responses.ts';
+import { responseBytesMax } from '../response-parts.ts';
 
 /** Merges the pages of several regions. The token of each is the last name that it covers, or empty if it covers all. */
 export function mergedPage(

@@ -32,7 +32,8 @@ import { homeWithoutPlacement, type Selection } from '../../../calls/requests/se
 import type { Encoded } from '../../../calls/requests/service-definition.ts';
 import { responseOf } from '../../../calls/responses/response.ts';
 import { listVerbOf } from '../../../calls/rights/environment-demands.ts';
-import { browsingScopeOf, listPageSize, requireBatchNames, respondToBatchGet, respondToList } from '../responses.ts';
+import { browsingScopeOf, listPageSize, respondToList } from '../list-response.ts';
+import { requireBatchNames, respondToBatchGet } from '../responses.ts';
 import { mergedBatch, mergedPage } from './merged-responses.ts';
 import {
   callHolder,
