@@ -12,6 +12,7 @@ import { measureFleet } from './fleet.ts';
 import { buildGoPrograms, type GoPrograms } from './go-programs.ts';
 import { measureHttp } from './http.ts';
 import { measureInstances } from './instances.ts';
+import { measureIsolation } from './isolation.ts';
 import { measureLinks } from './links.ts';
 import { machine } from './machine.ts';
 import { measureManyWatches } from './many-watches.ts';
@@ -126,6 +127,7 @@ if (options.help) {
     else if (options.stretched) printLine(await measureStretched(data));
     else if (options.recovery !== null) printLine(await measureRecovery(data, { ...options, ...options.recovery }));
     else if (options.sizing) await measureSizing((await requireGoPrograms()).unary, data, options, printLine);
+    else if (options.isolation) printLine(await measureIsolation(data, options, note));
     else if (options.http) printLine(await measureHttp(data));
     else if (options.sdks) printLine(await measureSdks(data));
     else if (options.links) printLine(await measureLinks(data));

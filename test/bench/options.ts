@@ -2,12 +2,13 @@ import { parseArgs } from 'node:util';
 
 import { accessWorkNames, type AccessWorkName } from './access-lines.ts';
 import { type Build, otherBuild } from './build.ts';
+import { type IsolationName, isolationNames } from './isolation-cases.ts';
 import { type RegionLineName, regionLineNames, type RegionSizes } from './regions-line.ts';
 import { workloadNames, type WorkloadName } from './workloads.ts';
 
 export interface BenchOptions {
   /** The workloads to measure. */
-  readonly only: ReadonlySet<WorkloadName | AccessWorkName | RegionLineName>;
+  readonly only: ReadonlySet<WorkloadName | AccessWorkName | RegionLineName | IsolationName>;
   /** Another build that is measured in turn with this one; null otherwise. */
   readonly against: Build | null;
   /** The build of a second `--against`. Only the comparison with Vault and etcd measures it. */
@@ -30,6 +31,8 @@ export interface BenchOptions {
   readonly stretched: boolean;
   /** Measure the processor time and the memory of the leader instead of comparing with etcd. */
   readonly sizing: boolean;
+  /** Measure a service beside faulty programs and disks instead of comparing with etcd. */
+  readonly isolation: boolean;
   /** Measure the HTTP API instead of comparing with etcd. */
   readonly http: boolean;
   /** Measure the SDKs for Python and Go instead of comparing with etcd. */
@@ -84,6 +87,7 @@ Saves bench.txt, bench.json and headline.svg in .results after each line. Needs 
   --stretched    measure latencies and the loss of regions in a cluster over three regions instead (six minutes)
   --sizing       measure the processor time and the memory of the leader beside Vault, and P4 beside a bare server instead
                  (eight minutes with --seconds 2; --rounds applies)
+  --isolation    measure a service beside faulty programs and disks instead: N1 to N11 (ten minutes; --only, --seconds and --against apply)
   --http         measure the processor time of the HTTP API, and gRPC reads under its largest load instead (two minutes)
   --sdks         measure the time from a write or a killed member until the callback in Python and Go instead (one minute)
   --links        measure writes to a base with up to 100,000 dependents, and reads of inherited secrets instead (two minutes)
@@ -135,6 +139,7 @@ export function readBenchOptions(args: readonly string[]): BenchOptions {
       changes: { type: 'string', default: '100' },
       fleet: { type: 'string' },
       heap: { type: 'string' },
+      isolation: { type: 'boolean', default: false },
       console: { type: 'boolean', default: false },
       counters: { type: 'boolean', default: false },
       scale: { type: 'string' },
@@ -163,7 +168,8 @@ export function readBenchOptions(args: readonly string[]): BenchOptions {
   };
   if (values.against.length > 2) throw new TypeError('--against can be given at most twice');
   const [against = null, third = null] = values.against.map(otherBuild);
-  const known = values.regions ? regionLineNames : access ? accessWorkNames : curve ? curveWorkNames : workloadNames;
+  const compared = access ? accessWorkNames : curve ? curveWorkNames : workloadNames;
+  const known = values.regions ? regionLineNames : values.isolation ? isolationNames : compared;
   return {
     only: new Set(values.only?.split(',').map((name) => workName(name, known)) ?? (profile ? profiledByDefault : known)),
     against,
@@ -177,6 +183,7 @@ export function readBenchOptions(args: readonly string[]): BenchOptions {
     access,
     stretched: values.stretched,
     sizing: values.sizing,
+    isolation: values.isolation,
     http: values.http,
     sdks: values.sdks,
     links: values.links,

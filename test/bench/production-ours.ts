@@ -5,7 +5,7 @@ import type { Client } from '@env-cli/client';
 import { Consistency, View } from '@env-cli/wire';
 
 import { freePorts } from '../../apps/server/src/testing/free-ports.ts';
-import { LocalCluster } from '../support/cluster.ts';
+import { type ClusterOptions, LocalCluster } from '../support/cluster.ts';
 import { buildEnvCliRun } from '../support/env-cli-run.ts';
 import { tlsOf } from './access-cost.ts';
 import { adminName, callerName } from './access-rules.ts';
@@ -122,8 +122,10 @@ export function startWithTls(
     httpAddresses,
   }: { readonly directory: string; readonly certs: string; readonly httpAddresses?: readonly string[] },
   nodeFlags: (memberId: number) => readonly string[],
+  further: ClusterOptions = {},
 ): Promise<LocalCluster> {
   return LocalCluster.start({
+    ...further,
     program: () => build.member,
     directory,
     nodeFlags,

@@ -14,14 +14,16 @@ export type JobKind = 'read' | 'write' | 'call';
 export interface Allowance {
   /** After this time, a caller starts no further job in the same pass of the event loop. */
   readonly turnMs: number;
+  /** A job counts with at least this time, because the transport works for it too. */
+  readonly jobMsMin: number;
   /** The weight (`write-size.ts`) of the writes in flight from which further ones wait. */
   readonly writeWeightMax: number;
 }
 
 /** Small turns and windows make smaller batches, so a caller has them only while it shares the member. */
 export const allowances = {
-  alone: { turnMs: 10, writeWeightMax: 24_576 },
-  shared: { turnMs: 1, writeWeightMax: 1_536 },
+  alone: { turnMs: 10, jobMsMin: 0.02, writeWeightMax: 24_576 },
+  shared: { turnMs: 1, jobMsMin: 0.1, writeWeightMax: 2_560 },
 } as const satisfies Record<string, Allowance>;
 
 /** A caller is alone if no other one has worked for this time. */
@@ -29,9 +31,6 @@ export const aloneAfterMs = 2_000;
 
 /** The next step of another caller's call is likely within this time after its last one. Long jobs extend it, because they can mean a slow machine. */
 const nextStepMs = 5;
-
-/** A job counts with at least this time, because it causes further work, such as sending its response. */
-const jobMsMin = 0.02;
 
 /**
  * Runs the work of one caller. In each pass of the event loop, every caller has one short turn, and the rest of its work waits.
@@ -150,7 +149,7 @@ export class Turns {
 
   #countSince(startMs: number): void {
     const nowMs = (this.#lastWorkMs = this.#loop.nowMs());
-    this.#spentMs += Math.max(jobMsMin, nowMs - startMs);
+    this.#spentMs += Math.max(this.allowance.jobMsMin, nowMs - startMs);
     this.usage.workMs += nowMs - startMs;
     this.#recent?.note(this, nowMs);
   }

@@ -1,0 +1,53 @@
+import { readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+
+import { type Client, connect } from '@env-cli/client';
+
+import { freePorts } from '../../apps/server/src/testing/free-ports.ts';
+import type { ClusterOptions, LocalCluster } from '../support/cluster.ts';
+import { tlsOf } from './access-cost.ts';
+import { adminName } from './access-rules.ts';
+import type { Build } from './build.ts';
+import { environmentsCount, folder, nameOf, secretsOf } from './neighbour-loads.ts';
+import { startWithTls } from './production-ours.ts';
+import { createCertificates } from './production.ts';
+
+export const serviceEnvironment = 'shop/prod';
+
+/** Three members with TLS and access control, and the data of the services `shop` and `other`. */
+export interface SharedCluster extends AsyncDisposable {
+  readonly cluster: LocalCluster;
+  readonly admin: Client;
+  readonly caFile: string;
+  readonly httpAddresses: readonly string[];
+}
+
+export async function startShared(build: Build, directory: string, options: ClusterOptions = {}): Promise<SharedCluster> {
+  await using stack = new AsyncDisposableStack();
+  stack.defer(() => rmSync(directory, { recursive: true, force: true }));
+  const { certs } = await createCertificates(directory);
+  const httpAddresses = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
+  const cluster = await startWithTls(build, { directory, certs, httpAddresses }, () => [], options);
+  stack.defer(() => cluster.close());
+  const admin = await connect(cluster.addresses, { tls: tlsOf(certs, adminName), timeoutMs: 30_000 });
+  stack.defer(() => admin.close());
+  await admin.access.change([
+    { give: { subject: adminName, role: 'admin', namespace: '*', environments: '' } },
+    { give: { subject: 'service:default/shop', role: 'maintainer', namespace: 'default', environments: 'shop/' } },
+    { give: { subject: 'service:default/other', role: 'maintainer', namespace: 'default', environments: folder } },
+    { give: { subject: 'service:default/other', role: 'auditor', namespace: '*', environments: '' } },
+    { setMode: 'on' },
+  ]);
+  const names = [serviceEnvironment, ...Array.from({ length: environmentsCount }, (_, n) => nameOf(n))];
+  await Promise.all(names.map((name, n) => admin.environments.set(name, secretsOf(n), { createIfAbsent: true })));
+  const started = stack.move();
+  return { cluster, admin, httpAddresses, caFile: join(certs, 'ca.pem'), [Symbol.asyncDispose]: () => started.disposeAsync() };
+}
+
+/** The anonymous memory of each member that still runs, in MiB. */
+export function memoriesOf({ members }: LocalCluster): number[] {
+  return members.flatMap(({ process: child }) => {
+    if (child === null || child.exitCode !== null || child.signalCode !== null) return [];
+    return Number(/RssAnon:\s+(\d+)/.exec(readFileSync(`/proc/${child.pid}/status`, 'utf8'))?.[1]) / 1024;
+  });
+}
