@@ -16,6 +16,8 @@ export const limits = {
   /** All bodies in memory. Large ones leave a part of it to the small ones. */
   bufferedBytesMax: 64 * miB,
   largeBufferedBytesMax: 48 * miB,
+  /** A client with at most `bodyBytesMax` in memory can exceed both limits by this, so that another one cannot lock it out. */
+  reserveBytes: 8 * miB,
   /** Larger conversions wait in a queue. */
   promptBytesMax: 64 * kiB,
   jsonValuesMax: 50_000,

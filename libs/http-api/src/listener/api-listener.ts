@@ -7,6 +7,7 @@ import type { SecureContextOptions, TlsOptions, TLSSocket } from 'node:tls';
 import type { Connection } from '../backend.ts';
 import { Failure, refusal, tooBusy } from '../failure.ts';
 import { limits } from '../limits.ts';
+import { BufferedBodies } from './buffered-bodies.ts';
 import { Callers } from './callers.ts';
 import { Connections, connectionsMax, type OpenRequest } from './connections.ts';
 import { Conversions } from './conversions.ts';
@@ -48,7 +49,7 @@ export class ApiListener {
   readonly #connections = new Connections();
   /** Also those in a handshake. */
   readonly #sockets = new Set<Socket>();
-  readonly #resources: Resources = { conversions: new Conversions(), bufferedBytes: 0 };
+  readonly #resources: Resources = { conversions: new Conversions(), bodies: new BufferedBodies() };
   readonly #counts: Record<string, number> = {};
   #requestCount = 0;
   #timer: NodeJS.Timeout | undefined;
@@ -104,7 +105,7 @@ export class ApiListener {
       http_connections: this.#sockets.size,
       http_connections_refused_total: 0,
       http_requests_open: this.#requestCount,
-      http_buffered_bytes: this.#resources.bufferedBytes,
+      http_buffered_bytes: this.#resources.bodies.bytes,
       ...this.#counts,
     };
   }

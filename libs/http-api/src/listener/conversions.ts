@@ -9,8 +9,10 @@ export type Step = <T>(work: () => T | Promise<T>) => T | Promise<T>;
 export class Conversions {
   /** The first one runs. The limit of buffered bodies also limits this queue, so a request leaves it when it ends. */
   readonly #queue = new Set<() => void>();
+  /** Only the first conversion of each client is in `#queue`. */
+  readonly #byClient = new Map<string, Set<() => void>>();
 
-  run<T>(bytes: number, signal: AbortSignal, convert: (step: Step) => T | Promise<T>): T | Promise<T> {
+  run<T>(client: string, bytes: number, signal: AbortSignal, convert: (step: Step) => T | Promise<T>): T | Promise<T> {
     if (bytes <= limits.promptBytesMax) return convert((work) => work());
     const step: Step = async (work) => {
       signal.throwIfAborted();
@@ -24,23 +26,27 @@ export class Conversions {
         await setTimeout(performance.now() - startMs);
       }
     };
-    return this.#inTurn(signal, () => convert(step));
+    const own = this.#byClient.get(client) ?? new Set();
+    this.#byClient.set(client, own);
+    return this.#inTurn(own, signal, () => this.#inTurn(this.#queue, signal, () => convert(step))).finally(() => {
+      if (this.#byClient.get(client)?.size === 0) this.#byClient.delete(client);
+    });
   }
 
-  async #inTurn<T>(signal: AbortSignal, work: () => T | Promise<T>): Promise<T> {
+  async #inTurn<T>(queue: Set<() => void>, signal: AbortSignal, work: () => T | Promise<T>): Promise<T> {
     signal.throwIfAborted();
     // `env-cli console` runs on Node.js 20, which lacks `Promise.withResolvers`.
     let wake!: () => void;
     const promise = new Promise<void>((resolve) => (wake = () => resolve()));
     signal.addEventListener('abort', wake);
     try {
-      if (this.#queue.add(wake).size > 1) await promise;
+      if (queue.add(wake).size > 1) await promise;
       signal.throwIfAborted();
       return await work();
     } finally {
       signal.removeEventListener('abort', wake);
-      this.#queue.delete(wake);
-      const [first] = this.#queue;
+      queue.delete(wake);
+      const [first] = queue;
       first?.();
     }
   }

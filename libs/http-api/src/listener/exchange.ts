@@ -1,8 +1,9 @@
 import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:http';
 
 import type { Caller } from '../backend.ts';
-import { type Failure, refusal, tooBusy } from '../failure.ts';
+import { type Failure, refusal } from '../failure.ts';
 import { limits } from '../limits.ts';
+import type { BufferedBodies } from './buffered-bodies.ts';
 import type { Conversions, Step } from './conversions.ts';
 
 /** Some paths of the listener. */
@@ -23,7 +24,7 @@ export interface Route {
 /** What all requests of a listener share. */
 export interface Resources {
   readonly conversions: Conversions;
-  bufferedBytes: number;
+  readonly bodies: BufferedBodies;
 }
 
 const contentSecurityPolicy = "default-src 'none'; frame-ancestors 'none'";
@@ -48,6 +49,8 @@ export class Exchange {
   /** With its `?`, or empty. */
   readonly query: string;
   readonly #resources: Resources;
+  /** The token, or else the host. A body costs memory and time before its principal is known. */
+  readonly #client: string;
   readonly #ended = new AbortController();
   #heldBytes = 0;
   #sendTimer: NodeJS.Timeout | undefined;
@@ -61,6 +64,7 @@ export class Exchange {
     this.path = url.split('?', 1)[0]!;
     this.query = url.slice(this.path.length);
     this.#resources = resources;
+    this.#client = caller.authorization ?? caller.address.replace(/:\d+$/, '');
   }
 
   /** Aborts after the response, or when the client disconnects. */
@@ -74,8 +78,7 @@ export class Exchange {
 
   /** Counts bytes as buffered until the end of the request. Throws TOO_BUSY if there is no space. */
   reserve(bytes: number): void {
-    const max = this.#heldBytes + bytes > limits.smallBodyBytesMax ? limits.largeBufferedBytesMax : limits.bufferedBytesMax;
-    if (this.#resources.bufferedBytes + bytes > max) throw tooBusy(`the bodies of open HTTP requests exceed ${max} bytes`);
+    this.#resources.bodies.requireSpace(this.#client, bytes, this.#heldBytes + bytes > limits.smallBodyBytesMax);
     this.hold(bytes);
   }
 
@@ -83,11 +86,11 @@ export class Exchange {
   hold(bytes: number): void {
     if (this.signal.aborted) return;
     this.#heldBytes += bytes;
-    this.#resources.bufferedBytes += bytes;
+    this.#resources.bodies.add(this.#client, bytes);
   }
 
   convert<T>(bytes: number, convert: (step: Step) => T | Promise<T>): T | Promise<T> {
-    return this.#resources.conversions.run(bytes, this.signal, convert);
+    return this.#resources.conversions.run(this.#client, bytes, this.signal, convert);
   }
 
   /** Sends a whole response, unless one has begun. */
