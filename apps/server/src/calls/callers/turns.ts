@@ -166,10 +166,11 @@ export class Turns {
     this.#isScheduled = false;
     this.#spentMs = 0;
     if (queue === null) return;
-    for (; queue !== null && this.hasTime; queue = this.#nextQueue()) {
+    do {
       if (queue !== this.#queues.read) this.#prefersWrite = queue === this.#queues.call;
       this.#measure(queue.shift());
-    }
+      queue = this.#nextQueue();
+    } while (queue !== null && this.hasTime);
     // The promises that the jobs have settled are the work of this caller too.
     this.#loop.afterPromises(() => this.#countSince(this.#lastWorkMs));
   };

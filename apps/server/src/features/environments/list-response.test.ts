@@ -18,8 +18,7 @@ beforeAll(async () => {
       'ann',
     );
   // The turns of `bulk` end after each environment, and those of `whole` never.
-  let checks = 0;
-  Object.defineProperty(api.modules.get(Callers).turnsOf('bulk'), 'hasTime', { get: () => checks++ % 3 === 2 });
+  Object.defineProperty(api.modules.get(Callers).turnsOf('bulk'), 'hasTime', { value: false });
   Object.defineProperty(api.modules.get(Callers).turnsOf('whole'), 'hasTime', { value: true });
 });
 afterAll(() => api.close());
