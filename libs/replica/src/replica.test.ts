@@ -416,6 +416,23 @@ describe('the log disk of the leader is slow', () => {
   });
 
   test.each([
+    ['as slow', 0],
+    ['only a little faster', 2],
+  ])('a leader with a slow disk keeps leadership if the disks of its followers are %s', async (_how, ticksAhead) => {
+    for (let time = 0; time < 20; time++) {
+      for (const member of cluster.members) member.syncing = false;
+      leader.replica.propose(leader.batch(1));
+      await cluster.pass(9 - ticksAhead);
+      for (const member of cluster.followers) member.syncing = true;
+      await cluster.pass(ticksAhead);
+      leader.syncing = true;
+      await cluster.settle();
+    }
+    expect(leader.reports).toEqual([]);
+    expect(cluster.leader).toBe(leader);
+  });
+
+  test.each([
     ['each write takes less than half an election timeout', 30, 4, 0],
     ['the disk recovers between slow writes', 10, 7, 25],
   ] as const)('a leader keeps leadership if %s', async (_why, count, ticks, restTicks) => {

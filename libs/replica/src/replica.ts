@@ -414,7 +414,9 @@ export class Replica {
     this.#inbox = [];
     this.#received = 0;
     for (const input of inbox) this.#handle(input);
-    this.#pendingChanges.settle(this.#ports.raft.status());
+    const status = this.#ports.raft.status();
+    this.#pendingChanges.settle(status);
+    if (status.commitIndex > status.flushedIndex) this.#slowness.overtaken(nowMs);
 
     if (this.#tickDue === 'now') {
       this.#tickDue = 'no';

@@ -6,6 +6,9 @@ const slowFraction = 0.5;
 /** Number of election timeouts without a slow event after which a member has recovered. */
 const recoveryElections = 2;
 
+/** A slow write counts only if a quorum of other members needed at most this fraction of its time. No other leader would help otherwise. */
+const overtakenFraction = 0.5;
+
 export interface SlownessMonitorOptions {
   /** The shortest election timeout, in milliseconds. */
   readonly electionMs: number;
@@ -25,6 +28,8 @@ export class SlownessMonitor {
   /** The number of log writes that are not durable, and when the last one ended or the first one began. */
   #writesOpen = 0;
   #progressMs = 0;
+  /** Since when the cluster has committed entries that this log has not flushed. */
+  #overtakenMs = Number.POSITIVE_INFINITY;
 
   constructor({ electionMs, toleranceMs }: SlownessMonitorOptions) {
     this.#slowMs = slowFraction * electionMs;
@@ -46,6 +51,12 @@ export class SlownessMonitor {
     this.#noteDisk(nowMs);
     this.#writesOpen--;
     this.#progressMs = nowMs;
+    this.#overtakenMs = Number.POSITIVE_INFINITY;
+  }
+
+  /** Records that the other members have committed an entry without this log. */
+  overtaken(nowMs: number): void {
+    this.#overtakenMs = Math.min(this.#overtakenMs, nowMs);
   }
 
   /** Called at the start of a leadership, so that earlier slow events do not count. */
@@ -67,6 +78,8 @@ export class SlownessMonitor {
   }
 
   #noteDisk(nowMs: number): void {
-    if (this.#writesOpen > 0 && nowMs - this.#progressMs > this.#slowMs) this.#disk.record(this.#progressMs, nowMs);
+    const waitMs = nowMs - this.#progressMs;
+    const areOthersFaster = this.#overtakenMs - this.#progressMs <= overtakenFraction * waitMs;
+    if (this.#writesOpen > 0 && waitMs > this.#slowMs && areOthersFaster) this.#disk.record(this.#progressMs, nowMs);
   }
 }

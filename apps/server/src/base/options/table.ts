@@ -196,7 +196,7 @@ export const optionTable = {
     'slow-leader-timeout',
     duration(100, 3_600_000),
     8_000,
-    'Time after which a slow leader transfers leadership. A leader is slow if its consensus thread or its log disk repeatedly needs more than half an election timeout.',
+    'Time after which a slow leader transfers leadership. A leader is slow if its consensus thread or its log disk repeatedly needs more than half an election timeout. The disk counts only if a quorum of other members is twice as fast.',
   ),
   'distributed.snapshot_bytes_per_second': option(
     'snapshot-bytes-per-second',
