@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, truncateSync } from 'node:fs';
-import { type FileHandle, open } from 'node:fs/promises';
+import { type FileHandle, open, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 
 import {
@@ -12,7 +12,7 @@ import {
   lastBatchIn,
   type TextHash,
 } from '@env-cli/audit';
-import { syncDirectory } from '@env-cli/system';
+import { syncDirectory, syncDirectoryAsync } from '@env-cli/system';
 
 import type { Log } from '../../base/observability/log.ts';
 
@@ -62,6 +62,7 @@ export class AuditFiles {
   #current: CurrentFile;
   /** Number of files that were deleted before their time, because all files together were too large. */
   #deletedEarly = 0;
+  #isPruning = false;
 
   /** Opens the folder, and removes the unfinished batch of a crash. Throws an error of the file system. */
   constructor(options: AuditFilesOptions) {
@@ -71,7 +72,11 @@ export class AuditFiles {
     const { end, current } = this.#recover();
     this.#end = end;
     this.#current = current;
-    this.prune();
+    try {
+      for (const path of this.#expiredPaths()) rmSync(path, { force: true });
+    } catch (error) {
+      this.#reportUndeleted(error);
+    }
   }
 
   get end(): ChainPosition {
@@ -101,7 +106,7 @@ export class AuditFiles {
     if (bytes >= fileBytesMax || (bytes > 0 && nowMs - createdMs >= fileAgeMsMax)) {
       await handle?.close().catch(() => undefined);
       this.#current = newFile(number + 1);
-      this.prune();
+      await this.prune();
     }
     const current = this.#current;
     try {
@@ -114,7 +119,7 @@ export class AuditFiles {
       }
       await current.handle.datasync();
       if (header !== '') {
-        syncDirectory(this.#options.folder);
+        await syncDirectoryAsync(this.#options.folder);
         current.createdMs = nowMs;
       }
       current.bytes += data.length;
@@ -129,16 +134,26 @@ export class AuditFiles {
   }
 
   /** Deletes the oldest files that are too old or too large. After an error, the next call tries again. */
-  prune(): void {
+  async prune(): Promise<void> {
+    if (this.#isPruning) return;
+    this.#isPruning = true;
     try {
-      this.#deleteOldest();
+      // A hanging disk must neither block the API thread nor fill the thread pool.
+      for (const path of this.#expiredPaths()) await rm(path, { force: true });
     } catch (error) {
-      const problem = error instanceof Error ? error.message : String(error);
-      this.#options.log.warn({ problem }, 'old audit files cannot be deleted, and the member tries again within an hour');
+      this.#reportUndeleted(error);
+    } finally {
+      this.#isPruning = false;
     }
   }
 
-  #deleteOldest(): void {
+  #reportUndeleted(error: unknown): void {
+    const problem = error instanceof Error ? error.message : String(error);
+    this.#options.log.warn({ problem }, 'old audit files cannot be deleted, and the member tries again within an hour');
+  }
+
+  /** The files to delete, oldest first. */
+  *#expiredPaths(): Iterable<string> {
     const { keepMs, keepBytes, nowMs, log } = this.#options;
     const files = this.numbers()
       .filter((number) => number < this.#current.number)
@@ -154,7 +169,7 @@ export class AuditFiles {
           'audit records were deleted before audit.keep_time, because they exceed audit.keep_size',
         );
       }
-      rmSync(this.pathOf(file.number), { force: true });
+      yield this.pathOf(file.number);
       bytes -= file.bytes;
     }
   }

@@ -52,7 +52,7 @@ export class AuditLog implements Audit {
     });
     this.#stopTimers = [
       options.every(writeIntervalMs, () => void this.write()),
-      options.every(pruneIntervalMs, () => this.#files.prune()),
+      options.every(pruneIntervalMs, () => void this.#files.prune()),
     ];
   }
 
