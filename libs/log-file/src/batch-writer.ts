@@ -33,6 +33,7 @@ export interface BatchWriterOptions {
   /** The preallocated next segment, if there is one. */
   readonly next: Segment | null;
   readonly onSync: (milliseconds: number, bytes: number) => void;
+  readonly onWrite: (bytes: number) => void;
   /** Called if the next segment cannot be preallocated. */
   readonly onFailure: (error: unknown) => void;
 }
@@ -79,6 +80,8 @@ export class BatchWriter {
     const fits = this.#offset + bytes <= this.#segment.capacityBytes;
     // A log that was reset begins with a new segment, so that all earlier ones can be deleted.
     const begins = !fits || joined.purpose === 'reset';
+    // A new segment may still have to be filled with zeros.
+    this.#options.onWrite(begins ? bytes + this.#segment.capacityBytes : bytes);
     if (begins) await this.#begin(bytes);
     const { io, onSync } = this.#options;
     const { file, path } = this.#segment;

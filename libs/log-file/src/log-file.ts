@@ -30,6 +30,8 @@ export interface LogFileOptions {
    * Defaults to 1 MiB.
    */
   readonly batchBytesMax?: number;
+  /** Called before each batch is written. `onSync` follows when the batch is durable. Defaults to a function without effect. */
+  readonly onWrite?: (bytes: number) => void;
   /**
    * Called after each sync with the duration of write and sync, and the number of bytes. Defaults to a function without effect.
    */
@@ -120,6 +122,7 @@ export class LogFile implements LogStore {
       hardState,
       last: { ...last, bytes: last.bytes.length },
       next: opened.next,
+      onWrite: opening.options?.onWrite ?? (() => undefined),
       onSync: opening.options?.onSync ?? (() => undefined),
       onFailure: (error) => this.#fail(error),
     });

@@ -37,6 +37,11 @@ export interface StoreOptions {
   readonly mapBytes?: number;
   /** When changed environments are buffered. Defaults to never; rows that are already buffered stay valid. */
   readonly writeBuffer?: WriteBufferOptions;
+  /** Notified of each wait for the disk. A checkpoint calls `begin` for each of its steps, and `end` once. */
+  readonly activity?: {
+    begin(operation: 'commit' | 'checkpoint', bytes?: number): void;
+    end(operation: 'commit' | 'checkpoint'): void;
+  };
 }
 
 /** The rows that the open transaction has written or removed, and the size of their values. */
@@ -183,11 +188,15 @@ export class Store implements StateStore {
     this.#assertUsable();
     assert(!this.#inTransaction && !this.#read.live, 'transactions and snapshots are never nested');
     const open = this.#open;
+    if (open === null) return;
     this.#open = null;
+    this.#options.activity?.begin('commit');
     try {
-      open?.commit();
+      open.commit();
     } catch (error) {
       throw this.#failTransaction(error);
+    } finally {
+      this.#options.activity?.end('commit');
     }
   }
 
@@ -334,9 +343,12 @@ export class Store implements StateStore {
       const pagesWritten = this.#countPages();
       const next = this.#describe(pin);
       // 2. Sync its pages, while transactions continue.
+      // A page that was written several times reaches the disk only once.
+      this.#options.activity?.begin('checkpoint', Math.min(this.#writtenBytes(), next.dataBytes));
       await syncData(this.#file);
       // 3. Make it the checkpoint for the next start.
       path = join(this.path, checkpointFileName);
+      this.#options.activity?.begin('checkpoint');
       await writeCheckpoint(this.path, this.#options.owner, next);
       // 4. Only now may LMDB reuse the pages of the previous checkpoint.
       this.#pin.release();
@@ -347,6 +359,8 @@ export class Store implements StateStore {
     } catch (error) {
       // It is unknown which of the two checkpoints is on disk. Keep both pinned, and write nothing any more.
       throw this.#fail('A checkpoint', path, error);
+    } finally {
+      this.#options.activity?.end('checkpoint');
     }
   }
 

@@ -848,7 +848,8 @@ export const clusterReasons = {
   NO_LEADER: {
     code: 'UNAVAILABLE',
     remedy: 'elsewhere',
-    meaning: 'The cluster has no leader, or the member cannot reach it. The request was not executed.',
+    meaning:
+      'The cluster has no leader, the member cannot reach it, or the disk of the member hangs. The request was not executed.',
     next: "Try again; if the error persists, check that a majority of the members runs: 'env-cli cluster status'.",
   },
   TOO_BUSY: {

@@ -3,6 +3,7 @@ import type { ReadTables, TableName } from '@env-cli/keyspace';
 import type { MemberLocation } from '@env-cli/replica';
 
 import { token } from '../base/providers.ts';
+import { type MemberDisk, stallProblem } from './disk/member-disk.ts';
 import type { MemberRequest, MemberReply } from './membership/member-requests.ts';
 
 /** A command of the API thread. The member adds the request id. */
@@ -41,6 +42,8 @@ export interface ReadNeed {
    * With `strong`: the read waits until that transaction ends by itself.
    */
   readonly skipsStaged?: boolean;
+  /** Lets the read wait although the member is stalled. Otherwise, a stalled member serves only `any` from the state that it has. */
+  readonly ignoresStall?: boolean;
   /** Decides when the read runs once its state is ready. `deadline` does not limit that wait. Without it, the read runs at once. */
   readonly turns?: ReadTurns | undefined;
 }
@@ -54,7 +57,7 @@ export interface ReadTurns {
 
 /** Why a member could not execute a request. The API maps each code to a status and a reason in one table. */
 export type UnavailableCode =
-  /** There is no leader, or it cannot be reached. The command was not proposed. */
+  /** There is no leader, it cannot be reached, or this member is stalled. The command was not proposed. */
   | 'no-leader'
   /** A limit on waiting commands or uncommitted bytes is reached. The command was not proposed. */
   | 'too-busy'
@@ -75,6 +78,17 @@ export class MemberUnavailable extends Error {
     super(message);
     this.code = code;
   }
+}
+
+/** The error of a stalled member for a request that it has not executed. All clients and regions repeat this code at another member. */
+export function stalledError(): MemberUnavailable {
+  return new MemberUnavailable('no-leader', `${stallProblem}. Retry on another member.`);
+}
+
+/** The error of a stalled member for a call that may have written. */
+export function stalledOutcomeError(): MemberUnavailable {
+  const next = 'A write may have been executed. A retry in the same session on another member is applied only once.';
+  return new MemberUnavailable('outcome-unknown', `${stallProblem}. ${next}`);
 }
 
 /** The cluster as this member sees it. The consensus thread updates the view, so reading it is cheap. */
@@ -130,6 +144,8 @@ export interface Member {
 
   /** Whether `restore --drill` created the cluster. It must never call a mirror target, a region, a backup directory or an audit receiver. */
   readonly isDrill: boolean;
+
+  readonly disk: MemberDisk;
 
   /** Returns the current view of the cluster. */
   view(): MemberView;

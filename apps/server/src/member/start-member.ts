@@ -13,6 +13,7 @@ import { joinCluster } from './bootstrap/join-cluster.ts';
 import type { KnownCluster } from './bootstrap/known-cluster.ts';
 import { readRestoredMark } from './bootstrap/restored-mark.ts';
 import type { ConsensusReport } from './consensus/consensus-thread.ts';
+import { MemberDisk } from './disk/member-disk.ts';
 import type { Member } from './member.ts';
 import { MemberRefused } from './member-refused.ts';
 import { ThreadedMember } from './threaded-member.ts';
@@ -209,8 +210,10 @@ async function startThreads({ directory, options, firstEntry, startNonce, log, s
   const electionTicks = options.electionTicks ?? electionTicksDefault;
   const failure = Promise.withResolvers<never>();
   failure.promise.catch(() => undefined);
+  const disk = new MemberDisk();
   const common = {
     ...identity,
+    diskActivity: disk.activity.memory,
     dataDir: directory.path,
     startNonce,
     entryTimes: options.entryTimes ?? null,
@@ -296,6 +299,7 @@ async function startThreads({ directory, options, firstEntry, startNonce, log, s
     consensus,
     applyPort: toApply.port2,
     readSignal,
+    disk,
     consensusPort: toConsensus.port2,
     mapBytes: options.mapBytes ?? null,
     leaderWaitMs: tickMs * electionTicks,

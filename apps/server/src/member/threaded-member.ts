@@ -1,3 +1,4 @@
+import { setTimeout as delay } from 'node:timers/promises';
 import type { MessagePort } from 'node:worker_threads';
 
 import { commandRows, encodeCommandView, positionOf, type StateHashes } from '@env-cli/environments';
@@ -7,6 +8,7 @@ import { type DataDirectory, type BootstrappedIdentity, StoreReader } from '@env
 import { softwareVersion } from '../base/version.ts';
 import { RunningCopies } from './backup/running-copies.ts';
 import type { ConsensusReport } from './consensus/consensus-thread.ts';
+import type { MemberDisk } from './disk/member-disk.ts';
 import { Listeners } from './listeners.ts';
 import {
   type Applied,
@@ -19,6 +21,8 @@ import {
   type Proposal,
   type ReadNeed,
   type ScrubResult,
+  stalledError,
+  stalledOutcomeError,
 } from './member.ts';
 import type { MemberRequest, MemberReply } from './membership/member-requests.ts';
 import { PendingMemberRequests } from './pending-member-requests.ts';
@@ -55,6 +59,7 @@ export interface ThreadedMemberParts {
   readonly applyPort: MessagePort;
   readonly consensusPort: MessagePort;
   readonly readSignal: ReadSignal;
+  readonly disk: MemberDisk;
   readonly mapBytes: number | null;
   readonly leaderWaitMs: number;
   /** Rejects when a thread fails. */
@@ -68,12 +73,16 @@ const pendingMax = 16_384;
 /** Interval in milliseconds at which expired proposals and reads are rejected. */
 const sweepMs = 25;
 
+/** Time in milliseconds for which a stalled member waits for its other threads, which may be blocked. */
+const stalledWaitMs = 250;
+
 /**
  * The member on the API thread. It exchanges one batch of messages per turn of the event loop with each of the two other threads.
  */
 export class ThreadedMember implements Member {
   readonly identity: Member['identity'];
   readonly isDrill: boolean;
+  readonly disk: MemberDisk;
   readonly stopped: Promise<void>;
   readonly #parts: ThreadedMemberParts;
   readonly #pendingProposals = new PendingProposals();
@@ -114,6 +123,8 @@ export class ThreadedMember implements Member {
     this.#view = view;
     this.identity = { clusterId: parts.identity.clusterId, memberId: parts.identity.memberId, epoch };
     this.isDrill = parts.isDrill;
+    this.disk = parts.disk;
+    this.disk.onStalled(() => this.#rejectWaiting());
     this.#reader = openReader(parts, parts.state.path);
     this.#staged = new StagedBatches(parts.readSignal, () =>
       parts.applyPort.postMessage({ kind: 'publish' } satisfies ApiToApply),
@@ -143,7 +154,8 @@ export class ThreadedMember implements Member {
   }
 
   view(): MemberView {
-    return this.#view;
+    // Responses name the leader, and clients would return to it. A blocked consensus thread does not report the next leader.
+    return this.disk.isStalled && this.#view.role === 'leader' ? { ...this.#view, leaderApiAddress: null } : this.#view;
   }
 
   propose(proposal: Proposal, deadline: MonotonicMs): Promise<Applied> {
@@ -188,6 +200,7 @@ export class ThreadedMember implements Member {
 
   read<T>(need: ReadNeed, work: (tables: ReadTables) => T): Promise<T> {
     if (this.#state === 'ended') return Promise.reject(stopping());
+    if (this.disk.isStalled && need.ignoresStall !== true) return this.#readStalled(need, work);
     const skipsStaged = need.skipsStaged === true && this.#staged.isPublished(need.appliedIndex);
     // Periodic checks of the member must not cause a commit notice for each write.
     if ((need.freshness.kind !== 'any' && !skipsStaged) || need.appliedIndex > this.#view.appliedIndex)
@@ -200,6 +213,33 @@ export class ThreadedMember implements Member {
       need.deadline + processMsOffset,
       work,
     );
+  }
+
+  /** The status, the metrics and the checks of the member still need the state that it has. */
+  async #readStalled<T>(need: ReadNeed, work: (tables: ReadTables) => T): Promise<T> {
+    if (!this.#isApplied(need)) {
+      // Background work repeats a read without a pause, because a missing leader is never reported at once.
+      await delay(sweepMs);
+      throw stalledError();
+    }
+    const deadline = Math.min(need.deadline, performance.now() + stalledWaitMs);
+    try {
+      return await this.read({ ...need, deadline, ignoresStall: true }, work);
+    } catch (error) {
+      throw error instanceof MemberUnavailable && error.code === 'deadline-exceeded' ? stalledError() : error;
+    }
+  }
+
+  /** Whether a read needs no further entry. It can still wait for the commit of staged batches. */
+  #isApplied({ freshness, appliedIndex }: ReadNeed): boolean {
+    return freshness.kind === 'any' && appliedIndex <= this.#view.appliedIndex;
+  }
+
+  #rejectWaiting(): void {
+    this.#pendingProposals.refuseAll('outcome-unknown');
+    // A call can read the result of its own write. Its client must not conclude that nothing was executed.
+    const [unknown, unexecuted] = [stalledOutcomeError(), stalledError()];
+    this.#pendingReads.rejectAll((need) => (this.#isApplied(need) ? unknown : unexecuted));
   }
 
   request(request: MemberRequest, deadline: MonotonicMs): Promise<MemberReply> {
@@ -254,7 +294,11 @@ export class ThreadedMember implements Member {
   }
 
   async metrics(): Promise<Readonly<Record<string, number>>> {
-    const [consensus, apply] = await Promise.all([this.#parts.consensus.metrics(), this.#parts.apply.metrics()]);
+    const [consensus, apply] = await Promise.all(
+      [this.#parts.consensus, this.#parts.apply].map((thread) =>
+        this.disk.isStalled ? Promise.race([thread.metrics(), delay(stalledWaitMs, {})]) : thread.metrics(),
+      ),
+    );
     return {
       ...consensus,
       ...apply,
@@ -292,6 +336,7 @@ export class ThreadedMember implements Member {
 
   #refusal(deadlineMs: number): { readonly code: FailedCode; readonly message: string } | null {
     if (this.#state !== 'running') return { code: 'stopping', message: stoppingMessage };
+    if (this.disk.isStalled) return { code: 'no-leader', message: stalledError().message };
     if (deadlineMs <= processMs()) {
       return { code: 'deadline-exceeded', message: 'the deadline passed before the command was proposed.' };
     }

@@ -13,6 +13,7 @@ import {
 import { MemoryTables, readProgress, type ReadTables, tableNames } from '@env-cli/keyspace';
 import { spool } from '@env-cli/store-lmdb';
 
+import { MemberDisk } from '../member/disk/member-disk.ts';
 import {
   type Applied,
   type BackupResult,
@@ -47,6 +48,7 @@ interface Waiter {
  */
 export class FakeMember implements Member {
   readonly isDrill = false;
+  readonly disk = new MemberDisk();
   readonly identity: Member['identity'];
   readonly stopped = new Promise<void>(() => {});
   tables = new MemoryTables();

@@ -113,6 +113,7 @@ export const metricCatalogue: Readonly<Record<string, MetricEntry>> = {
   apply_transactions_seconds_total: counter('Total duration of the transactions that applied log entries.'),
 
   storage_usage_bytes: gauge('Bytes of the state on disk.'),
+  storage_stalled: gauge('1 while the member refuses calls because its disk hangs.'),
   storage_map_bytes: gauge('Maximum size of the state on disk (`storage.map_size`).'),
   store_checkpoint_index: gauge('Last log index in the newest checkpoint of the state.'),
   store_write_buffer_bytes: gauge('Size of the changed environments in the write buffer of the state file.'),

@@ -149,7 +149,10 @@ export class ClusterController {
   load(_request: ClusterLoadRequest, context: CallContext): Promise<Encoded> {
     return this.#readLocal(context, ({ header, rights }) => {
       if (context.forwardedBy === null) rights.require(() => forCluster('inspect'));
-      return responseOf(ClusterLoadResponseSchema, header, ownLoad());
+      return responseOf(ClusterLoadResponseSchema, header, {
+        ...ownLoad(),
+        diskWaitSeconds: this.member.disk.recentWaitMs / 1000,
+      });
     });
   }
 

@@ -7,11 +7,14 @@ import { background, factory, FAIL, service, STOPPING } from '../../base/provide
 import { every, type Service } from '../../base/services.ts';
 import { stateBytes, STORAGE_BYTES } from '../../base/storage.ts';
 import { Reads } from '../../calls/reads/reads.ts';
+import { diskSampleMs, stallProblem } from '../../member/disk/member-disk.ts';
 import { MEMBER, type Member } from '../../member/member.ts';
+import { Readiness } from '../../member/readiness.ts';
 import { Backups } from './backup/backups.ts';
 import { BackupSchedules } from './backup/backup-schedules.ts';
 import { StoreBackupController } from './backup/store-backup.controller.ts';
 import { ClusterController } from './cluster.controller.ts';
+import { DiskWatch } from './health/disk-watch.ts';
 import { MemberHealth } from './health/member-health.ts';
 import { IntegrityWatch } from './integrity/integrity-watch.ts';
 import { KeyRotation } from './key-rotation.ts';
@@ -44,6 +47,7 @@ import { ReaderAdvice, sampleIntervalMs } from './scaling/reader-advice.ts';
     service(LevelWatch, [MEMBER, OPTIONS, LOG], levelService),
     background([MEMBER, OPTIONS, LOG, FAIL], integrityService),
     background([MEMBER, OPTIONS, LOG], locationService),
+    background([MEMBER, OPTIONS, LOG, LeaderCalls, Readiness], diskService),
     factory(
       ReaderAdvice,
       [MEMBER, OPTIONS, LeaderCalls],
@@ -102,6 +106,27 @@ function locationService(member: Member, options: OptionValues, log: Log): Servi
       }),
     stop: (watch) => watch.stop(),
     figures: (watch) => watch.figures(),
+  };
+}
+
+function diskService(
+  member: Member,
+  options: OptionValues,
+  log: Log,
+  calls: LeaderCalls,
+  readiness: Readiness,
+): Service<() => void> {
+  const { disk } = member;
+  const watch = new DiskWatch(member, {
+    electionMs: options['distributed.heartbeat_interval'] * options['distributed.election_ticks'],
+    waitMsAt: (address) => loadAt(calls, address).then((load) => load && load.diskWaitSeconds * 1000),
+    log,
+  });
+  readiness.consider(() => (disk.isStalled ? stallProblem : null));
+  return {
+    start: () => every(diskSampleMs, () => watch.check(performance.now())),
+    stop: (stop) => stop(),
+    figures: () => ({ storage_stalled: Number(disk.isStalled) }),
   };
 }
 

@@ -14,7 +14,7 @@ import { natural } from '../../calls/requests/integers.ts';
 import { namespaceOf } from '../../calls/requests/requested-names.ts';
 import type { Header } from '../../calls/responses/response-header.ts';
 import type { StuckMirror } from '../../calls/writes/proposal-result.ts';
-import type { Member, MonotonicMs } from '../../member/member.ts';
+import { type Member, MemberUnavailable, type MonotonicMs, stalledError, stalledOutcomeError } from '../../member/member.ts';
 import { canSee } from './mirror-rights.ts';
 import type { OtherRegions } from './other-regions.ts';
 import type { OutboxView } from './outbox-view.ts';
@@ -94,10 +94,14 @@ export async function pollUntil<T>(
   try {
     let last = await seen();
     while (!isEnough(last) && performance.now() < untilMs && !cancelled.signal.aborted && !draining.aborted) {
+      if (member.disk.isStalled) throw stalledError();
       await (canContinue?.() ? setImmediate() : nextApplied(member, untilMs));
       last = await seen();
     }
     return last;
+  } catch (error) {
+    // A write that waits for its mirrors has been executed.
+    throw member.disk.isStalled && appliedIndex > 0 && error instanceof MemberUnavailable ? stalledOutcomeError() : error;
   } finally {
     endPrompt();
     stopListening();
@@ -144,11 +148,16 @@ function outcomeOf(snapshot: Snapshot, facts: DeliveryFacts, request: MirrorsWai
 function nextApplied(member: Member, until: MonotonicMs): Promise<void> {
   return new Promise((resolve) => {
     const timer = setTimeout(done, Math.max(0, until - performance.now()));
-    const stop = member.onApplied(() => {
-      clearTimeout(timer);
+    const stopStalls = member.disk.onStalled(done);
+    const stopApplied = member.onApplied(() => {
       stop();
       setTimeout(resolve, pollIntervalMs);
     });
+    function stop(): void {
+      clearTimeout(timer);
+      stopStalls();
+      stopApplied();
+    }
     function done(): void {
       stop();
       resolve();

@@ -14,6 +14,7 @@ import {
 } from '@env-cli/store-lmdb';
 
 import { spaceMarginBytes } from '../backup/disk-space.ts';
+import { DiskActivity } from '../disk/disk-activity.ts';
 import type { ClusterMembership } from '../peers/peer-registry.ts';
 import { allowsCompression } from '../snapshots/copy-format.ts';
 import { storePositionOf } from '../snapshots/store-position.ts';
@@ -153,6 +154,7 @@ export class ApplyThread implements ThreadService<StateReport> {
       owner: { clusterId: start.clusterId, memberId: start.memberId },
       readPosition: storePositionOf,
       onFailure: (failure) => host.fail(failure),
+      activity: new DiskActivity(start.diskActivity),
       writeBuffer: {
         thresholdBytes: start.writeBufferThresholdBytes,
         isAllowed: (tables) => (readClusterIdentity(tables)?.featureLevel ?? 0) >= writeBufferLevel,

@@ -11,6 +11,7 @@ import { pendingLookups } from '@env-cli/wire/host-lookup';
 
 import { TlsIdentity } from '../../base/tls/tls-identity.ts';
 import { readFirstEntry } from '../bootstrap/first-entry.ts';
+import { DiskActivity } from '../disk/disk-activity.ts';
 import type { MemberView } from '../member.ts';
 import { membersSummary } from '../members-summary.ts';
 import type { MemberReply } from '../membership/member-requests.ts';
@@ -143,6 +144,7 @@ export class ConsensusThread implements ThreadService<ConsensusReport> {
 
   static async open(start: ConsensusStart, host: ThreadHost): Promise<ConsensusThread> {
     const syncMetrics = new LogSyncMetrics();
+    const activity = new DiskActivity(start.diskActivity);
     const { bootstrapId, clusterId, memberId, diskId, apiAddress, startNonce, state, firstEntry } = start;
     const log = await LogFile.open({
       directory: join(start.dataDir, 'log'),
@@ -151,7 +153,11 @@ export class ConsensusThread implements ThreadService<ConsensusReport> {
       // The log of a bootstrapped member held its votes. If it is lost, it must not be replaced by an empty one.
       createIfEmpty: !start.isBootstrapped && state.appliedIndex === 0,
       options: {
-        onSync: (milliseconds, bytes) => syncMetrics.add(milliseconds, bytes),
+        onWrite: (bytes) => activity.begin('log', bytes),
+        onSync: (milliseconds, bytes) => {
+          activity.end('log');
+          syncMetrics.add(milliseconds, bytes);
+        },
         ...(start.logSegmentBytes === null ? {} : { segmentBytes: start.logSegmentBytes }),
       },
     });

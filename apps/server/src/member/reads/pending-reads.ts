@@ -50,7 +50,7 @@ export class PendingReads {
   /** Reads with a known index, and reads that wait for a fresh state. */
   #waiting: Read[] = [];
   /** The reads that wait for a turn learn of `rejectAll` through this object. */
-  #rejection: { error: MemberUnavailable | null } = { error: null };
+  #rejection: { errorOf?: (need: ReadNeed) => MemberUnavailable } = {};
   #lastId = 0;
   #isTurnScheduled = false;
   #isProbeScheduled = false;
@@ -154,14 +154,15 @@ export class PendingReads {
     }
   }
 
-  rejectAll(error: MemberUnavailable): void {
+  rejectAll(error: MemberUnavailable | ((need: ReadNeed) => MemberUnavailable)): void {
     const reads = [...this.#unsent, ...this.#waiting, ...[...this.#indexRequests.values()].flatMap((request) => request.reads)];
     this.#unsent = [];
     this.#waiting = [];
     this.#indexRequests.clear();
-    this.#rejection.error = error;
-    this.#rejection = { error: null };
-    for (const read of reads) read.reject(error);
+    const errorOf = typeof error === 'function' ? error : () => error;
+    this.#rejection.errorOf = errorOf;
+    this.#rejection = {};
+    for (const read of reads) read.reject(errorOf(read.need));
   }
 
   #count({ skipsStaged }: ReadNeed, change: 1 | -1): void {
@@ -239,7 +240,7 @@ export class PendingReads {
   #runInTurn(read: Read, turns: ReadTurns): void {
     const rejection = this.#rejection;
     turns.run('read', () => {
-      if (rejection.error !== null) return read.reject(rejection.error);
+      if (rejection.errorOf !== undefined) return read.reject(rejection.errorOf(read.need));
       try {
         const appliedIndex = this.#source?.snapshot((tables) => {
           const index = this.#options.appliedIndexOf(tables);

@@ -21,6 +21,8 @@ interface WorkerStart {
   readonly startNonce: number;
   /** The memory of `EntryTimes`. Null if tracing is off. */
   readonly entryTimes: SharedArrayBuffer | null;
+  /** The memory of `DiskActivity`. */
+  readonly diskActivity: SharedArrayBuffer;
 }
 
 export interface ApplyStart extends WorkerStart {

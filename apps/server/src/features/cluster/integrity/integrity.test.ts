@@ -34,6 +34,7 @@ function counted(member: Member): Member {
   return {
     identity: member.identity,
     isDrill: false,
+    disk: member.disk,
     stopped: member.stopped,
     pendingProposals: 0,
     view: () => member.view(),

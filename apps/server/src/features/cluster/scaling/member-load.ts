@@ -1,6 +1,6 @@
 import { totalmem } from 'node:os';
 import { create, fromBinary } from '@bufbuild/protobuf';
-import { ClusterLoadRequestSchema, ClusterLoadResponseSchema } from '@env-cli/wire';
+import { ClusterLoadRequestSchema, type ClusterLoadResponse, ClusterLoadResponseSchema } from '@env-cli/wire';
 
 import { memoryFigures } from '../../../base/observability/process-memory.ts';
 import { forwardedRead, type LeaderCalls } from '../../../calls/leader-calls.ts';
@@ -25,7 +25,7 @@ export function ownLoad(): MemberLoad {
 }
 
 /** Returns null if the member does not respond, or has an earlier version. */
-export function loadAt(calls: LeaderCalls, address: string): Promise<MemberLoad | null> {
+export function loadAt(calls: LeaderCalls, address: string): Promise<ClusterLoadResponse | null> {
   const call = forwardedRead('/envcli.v1.Cluster/Load', ClusterLoadRequestSchema, create(ClusterLoadRequestSchema));
   const caller = {
     // No client can have a name of this kind, and it has no grants.

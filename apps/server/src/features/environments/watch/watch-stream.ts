@@ -12,7 +12,7 @@ import type { Encoded } from '../../../calls/requests/service-definition.ts';
 import { viewOf } from '../../../calls/responses/environment-writer.ts';
 import type { AccessControl } from '../../../calls/rights/access-control.ts';
 import type { Inbox } from '../../../calls/transport-calls.ts';
-import type { Member } from '../../../member/member.ts';
+import { type Member, stalledError } from '../../../member/member.ts';
 import { Backlog } from './backlog.ts';
 import type { Dispatcher } from './dispatcher.ts';
 import { scopeOf } from './scope.ts';
@@ -102,18 +102,20 @@ export class WatchStream {
 
   /** The messages of the stream, created as fast as the client reads them. */
   async *messages(): AsyncIterable<Encoded> {
-    const { draining, progressIntervalMs, dispatcher, reads } = this.#services;
+    const { draining, progressIntervalMs, dispatcher, reads, member } = this.#services;
     const reading = this.#read();
     const tick = setInterval(() => this.#tick(), progressIntervalMs);
     const endLagReports = reads.ages.onChanged(() => this.#reportLags());
     const wake = (): void => this.#wakeWriter?.();
     abortListenersOf(draining).add(wake);
+    const endStallReports = member.disk.onStalled(wake);
     this.#inbox.onCancelled(wake);
     try {
       for (;;) {
         if (this.#failure !== undefined) throw this.#failure;
         if (this.#inbox.cancelled) return;
         if (draining.aborted) throw new Refused({ code: 'stopping', problem: 'the member is stopping' });
+        if (member.disk.isStalled) throw stalledError();
         const message = await this.#next();
         if (message !== null) {
           yield this.#canBundle() ? await this.#bundleFrom(message) : message;
@@ -129,6 +131,7 @@ export class WatchStream {
       this.#closed = true;
       clearInterval(tick);
       endLagReports();
+      endStallReports();
       abortListenersOf(draining).delete(wake);
       for (const watch of this.#watches) dispatcher.remove(watch);
       this.#watches.clear();
@@ -148,7 +151,7 @@ export class WatchStream {
   }
 
   #isIdle(): boolean {
-    if (this.#failure !== undefined || this.#services.draining.aborted) return false;
+    if (this.#failure !== undefined || this.#services.draining.aborted || this.#services.member.disk.isStalled) return false;
     return this.#replyCount === 0 && this.#ready.size === 0 && this.#progressDue.size === 0;
   }
 
