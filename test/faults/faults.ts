@@ -4,6 +4,8 @@ import { unreachable } from '@env-cli/support';
 
 import { type Failpoint, failpoints } from './failpoints.ts';
 import type { DiskCall } from './faulty-disk.ts';
+import { runGreedyClient } from './greedy-client.ts';
+import { hangFault, hangKinds } from './hanging-disks.ts';
 import { threads } from './inspector.ts';
 import { allLinks, linksBetween, type NetworkFault, type Link, link } from './network.ts';
 import { electionMs, type Trial } from './trial.ts';
@@ -17,8 +19,9 @@ export const processFaults = [
   'replace one',
   'stop one',
   'block a thread',
+  'greedy client',
 ] as const;
-export const diskFaults = ['failpoint', 'sync fails', 'write fails', 'slow disk'] as const;
+export const diskFaults = ['failpoint', 'sync fails', 'write fails', 'slow disk', 'hanging disk'] as const;
 export const networkFaults = [
   'isolate the leader',
   'isolate one',
@@ -113,6 +116,17 @@ export async function makeFault(trial: Trial, kind: FaultKind): Promise<string> 
       trial.disk(one).disarm();
       return `member ${one}, ${Math.round(delayMs)} ms per sync`;
     }
+    case 'hanging disk': {
+      // Some hangs end before the member notices them.
+      const hangMs = random.span(1, 10) * electionMs;
+      const hang = random.pick(hangKinds);
+      trial.disk(one).arm(hangFault(cluster.member(one).dataDir, hang));
+      await pause(hangMs);
+      trial.disk(one).disarm();
+      return `${hang} of member ${one} for ${Math.round(hangMs)} ms`;
+    }
+    case 'greedy client':
+      return `member ${one}, ${await runGreedyClient(cluster.member(one).apiAddress, random.span(2, 6) * electionMs)}`;
     default:
       return unreachable(kind);
   }

@@ -8,14 +8,14 @@ const kindBits = { write: 1, sync: 2, rename: 4, unlink: 8, truncate: 16, mkdir:
 
 export type DiskCall = keyof typeof kindBits;
 
-const actionCodes = { 'kill before': 1, 'kill after': 2, fail: 3, slow: 4 } as const;
+const actionCodes = { 'kill before': 1, 'kill after': 2, fail: 3, slow: 4, hang: 5 } as const;
 
 /** A fault of a disk, and the calls that trigger it. */
 export interface DiskFault {
   readonly calls: readonly DiskCall[];
   /** A pattern for the whole path, in the syntax of fnmatch(3). `*` also matches slashes. A rename is matched by its new path. */
   readonly pattern: string;
-  /** `fail` and `slow` affect all calls from the n-th on. `kill before` and `kill after` affect only the n-th call. */
+  /** `fail`, `slow` and `hang` affect all calls from the n-th on. `kill before` and `kill after` affect only the n-th call. */
   readonly action: keyof typeof actionCodes;
   /** If set, calls are counted only after the first call on a path that matches this pattern. */
   readonly prelude?: string;

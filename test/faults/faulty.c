@@ -1,7 +1,7 @@
 /*
  * Makes a process fail at one call to its disk: preloaded (LD_PRELOAD), it stands in front of the C library's calls that change
  * files, and does nothing until it is armed. Then the n-th call of the chosen kinds on a path that matches kills the process
- * (before the call is carried out, or after), or fails.
+ * (before the call is carried out, or after), fails, is slow, or hangs until the test disarms it.
  *
  *   FAULTY_CONTROL  a file of one struct control, shared with the test, which arms it while the process runs (faulty.ts)
  */
@@ -22,12 +22,12 @@
 #include <unistd.h>
 
 enum kind { WRITE = 1, SYNC = 2, RENAME = 4, UNLINK = 8, TRUNCATE = 16, MAKE_DIRECTORY = 32 };
-enum action { KILL_BEFORE = 1, KILL_AFTER = 2, FAIL = 3, SLOW = 4 };
+enum action { KILL_BEFORE = 1, KILL_AFTER = 2, FAIL = 3, SLOW = 4, HANG = 5 };
 
 struct control {
   uint32_t armed;   /* written last by the test */
   uint32_t kinds;   /* of enum kind */
-  uint32_t action;  /* of enum action; FAIL and SLOW hold from the n-th call on */
+  uint32_t action;  /* of enum action; FAIL, SLOW and HANG hold from the n-th call on */
   uint32_t number;  /* n, from 1 */
   uint32_t error;   /* of FAIL: an errno */
   uint32_t micros;  /* of SLOW */
@@ -71,6 +71,10 @@ static enum action at_call(enum kind kind, const char *path) {
   if (once ? n != control->number : n < control->number) return 0;
   __atomic_add_fetch(&control->done, 1, __ATOMIC_SEQ_CST);
   if (control->action == KILL_BEFORE) die();
+  if (control->action == HANG) {
+    while (__atomic_load_n(&control->action, __ATOMIC_ACQUIRE) == HANG) nanosleep(&(struct timespec){0, 20000000}, NULL);
+    return 0;
+  }
   if (control->action == SLOW) nanosleep(&(struct timespec){control->micros / 1000000, control->micros % 1000000 * 1000}, NULL);
   return control->action;
 }

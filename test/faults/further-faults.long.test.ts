@@ -14,9 +14,9 @@ describeTrial(500, () => {
     120_000,
   );
 
-  // Network namespaces cannot delay packets, and the failpoint tests already kill members.
-  const excluded = new Set<string>([...mainFaults, 'delay', 'kill one', 'kill the leader']);
-  const kinds = [...processFaults, 'slow disk', ...networkFaults] as const;
+  // Network namespaces cannot delay packets, and the failpoint tests already kill members. A greedy client could fill the small disk.
+  const excluded = new Set<string>([...mainFaults, 'delay', 'kill one', 'kill the leader', 'greedy client']);
+  const kinds = [...processFaults, 'slow disk', 'hanging disk', ...networkFaults] as const;
   recoveryTests(kinds.filter((kind) => !excluded.has(kind)));
 
   test('a member rejects an empty data directory, and accepts its old data directory again', async () => {
