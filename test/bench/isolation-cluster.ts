@@ -1,13 +1,15 @@
 import { readFileSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 
 import { type Client, connect } from '@env-cli/client';
 
 import { freePorts } from '../../apps/server/src/testing/free-ports.ts';
-import type { ClusterOptions, LocalCluster } from '../support/cluster.ts';
+import { FaultyDisk } from '../faults/faulty-disk.ts';
+import { type ClusterOptions, type LocalCluster, loopback } from '../support/cluster.ts';
 import { tlsOf } from './access-cost.ts';
 import { adminName } from './access-rules.ts';
 import type { Build } from './build.ts';
+import type { IsolationCase } from './isolation-cases.ts';
 import { environmentsCount, folder, nameOf, secretsOf } from './neighbour-loads.ts';
 import { startWithTls } from './production-ours.ts';
 import { createCertificates } from './production.ts';
@@ -18,15 +20,26 @@ export const serviceEnvironment = 'shop/prod';
 export interface SharedCluster extends AsyncDisposable {
   readonly cluster: LocalCluster;
   readonly admin: Client;
+  /** Empty unless a disk is to hang. */
+  readonly disks: readonly FaultyDisk[];
   readonly caFile: string;
   readonly httpAddresses: readonly string[];
 }
 
-export async function startShared(build: Build, directory: string, options: ClusterOptions = {}): Promise<SharedCluster> {
+export async function startShared(
+  build: Build,
+  directory: string,
+  { filesMax, hangs }: Pick<IsolationCase, 'filesMax' | 'hangs'> = {},
+): Promise<SharedCluster> {
   await using stack = new AsyncDisposableStack();
   stack.defer(() => rmSync(directory, { recursive: true, force: true }));
   const { certs } = await createCertificates(directory);
   const httpAddresses = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
+  const disks = hangs === undefined ? [] : [1, 2, 3].map((id) => new FaultyDisk(resolve(directory), `disk-${id}`));
+  const options: ClusterOptions = {
+    network: { ...loopback, launcherOf: () => (filesMax === undefined ? [] : ['prlimit', `--nofile=${filesMax}`]) },
+    memberEnv: (id) => disks[id - 1]?.env ?? {},
+  };
   const cluster = await startWithTls(build, { directory, certs, httpAddresses }, () => [], options);
   stack.defer(() => cluster.close());
   const admin = await connect(cluster.addresses, { tls: tlsOf(certs, adminName), timeoutMs: 30_000 });
@@ -41,7 +54,14 @@ export async function startShared(build: Build, directory: string, options: Clus
   const names = [serviceEnvironment, ...Array.from({ length: environmentsCount }, (_, n) => nameOf(n))];
   await Promise.all(names.map((name, n) => admin.environments.set(name, secretsOf(n), { createIfAbsent: true })));
   const started = stack.move();
-  return { cluster, admin, httpAddresses, caFile: join(certs, 'ca.pem'), [Symbol.asyncDispose]: () => started.disposeAsync() };
+  return {
+    cluster,
+    admin,
+    disks,
+    httpAddresses,
+    caFile: join(certs, 'ca.pem'),
+    [Symbol.asyncDispose]: () => started.disposeAsync(),
+  };
 }
 
 /** The anonymous memory of each member that still runs, in MiB. */

@@ -1,9 +1,9 @@
-import { join } from 'node:path';
+import { resolve } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 
 import type { Client } from '@env-cli/client';
 
-import { loopback } from '../support/cluster.ts';
+import { hangFault } from '../faults/hanging-disks.ts';
 import { type Build, ownBuild, sdkOf } from './build.ts';
 import { ended, nextEvent, startClient } from './client-process.ts';
 import { type IsolationCase, isolationGroups } from './isolation-cases.ts';
@@ -32,10 +32,8 @@ export async function measureIsolation(data: string, options: BenchOptions, note
   for (const group of isolationGroups) {
     const cases = group.filter(({ name }) => options.only.has(name));
     if (cases.length === 0) continue;
-    const { filesMax } = cases[0]!;
-    const network = { ...loopback, launcherOf: () => (filesMax === undefined ? [] : ['prlimit', `--nofile=${filesMax}`]) };
     for (const build of new Set([sdk, ownBuild])) {
-      await using shared = await startShared(build, join(data, 'isolation'), { network });
+      await using shared = await startShared(build, resolve(data, 'isolation'), cases[0]);
       const quiet = await measure(shared, sdk, {}, { ...options, measureMs: 4_000 });
       let capacity = 0;
       for (const each of cases) {
@@ -72,10 +70,18 @@ async function measure(
   await using stack = new AsyncDisposableStack();
   if (fault.quotaBytes !== undefined) await admin.cluster.setQuota(fault.quotaBytes);
   const { leaderId } = await admin.cluster.status();
-  const { service } = await connectService(shared, sdk, fault.atFollower ? leaderId : null);
+  const { service, memberId } = await connectService(shared, sdk, fault.atFollower ? leaderId : null);
   stack.defer(() => service.close());
   await serve(service, 1_000);
   const measureMs = Math.max(options.measureMs, fault.measureMsMin ?? 0);
+  if (fault.hangs !== undefined) {
+    const id = fault.hangs === 'leader' ? leaderId : memberId;
+    const disk = shared.disks[id - 1]!;
+    disk.arm(hangFault(cluster.member(id).dataDir, 'whole disk'));
+    stack.defer(() => disk.disarm());
+    const [outcome, note] = await Promise.all([serve(service, measureMs), readinessOf(shared, id, measureMs)]);
+    return { ...outcome, note, memories: memoriesOf(cluster) };
+  }
   if (fault.load === undefined) return { ...(await serve(service, measureMs)), memories: memoriesOf(cluster) };
 
   const expiry = fault.load === 'expired token' ? { expireTime: new Date(Date.now() + 2_000) } : {};
@@ -105,6 +111,13 @@ async function measure(
     note: counts.failed === 0 ? '' : `other: ${counts.failed} × ${counts.lastFailure}`,
     memories: memoriesOf(cluster),
   };
+}
+
+async function readinessOf({ cluster }: SharedCluster, id: number, durationMs: number): Promise<string> {
+  const startMs = performance.now();
+  for (; performance.now() - startMs < durationMs; await pause(100))
+    if (!(await cluster.isReady(id))) return `not ready after ${figure((performance.now() - startMs) / 1_000)} s`;
+  return 'still ready';
 }
 
 /** The SDK chooses among all addresses. With its defaults, the first write takes it to the leader. */

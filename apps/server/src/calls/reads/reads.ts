@@ -1,7 +1,7 @@
 import { SecretHistory } from '@env-cli/environments';
 import type { ReadOptions } from '@env-cli/wire';
 
-import { type Member, MemberUnavailable, type ReadNeed } from '../../member/member.ts';
+import { type Member, MemberUnavailable, type ReadNeed, stalledError } from '../../member/member.ts';
 import { type CallContext, requireProof } from '../admission/call-context.ts';
 import { missedTurn } from '../admission/first-turn.ts';
 import type { Audit } from '../audit/audit.ts';
@@ -90,6 +90,7 @@ export class Reads {
 
   async serve(context: CallContext, handler: ReadHandler): Promise<Encoded> {
     const requirements = this.requirementsOf(handler.options);
+    if (this.#member.disk.isStalled) throw stalledError();
     try {
       if (this.regions !== null) {
         const home = this.otherHomeOf(handler.options);
@@ -150,6 +151,8 @@ export class Reads {
   /** The error to return to the client. */
   #clientError(context: CallContext, error: unknown, appliedIndex: number): unknown {
     if (!(error instanceof MemberUnavailable)) return error;
+    // This call has written nothing, so every client can repeat it.
+    if (error.code === 'outcome-unknown') return stalledError();
     const view = this.#member.view();
     if (context.forwardedBy !== null && view.leaderId !== view.memberId && isLagging(error)) {
       return new Refused({ code: 'forwarded-twice', memberId: view.memberId });

@@ -2,7 +2,14 @@ import assert from 'node:assert/strict';
 
 import { afterEach, beforeEach, describe, expect, jest, test } from '@jest/globals';
 import type { MessageInitShape } from '@bufbuild/protobuf';
-import { Environments, type PipelineCallSchema, type PipelineResponse, type PipelineResult, Sessions } from '@env-cli/wire';
+import {
+  Consistency,
+  Environments,
+  type PipelineCallSchema,
+  type PipelineResponse,
+  type PipelineResult,
+  Sessions,
+} from '@env-cli/wire';
 
 import { MemberUnavailable } from '../../../member/member.ts';
 import { FakeMember } from '../../../testing/fake-member.ts';
@@ -233,4 +240,16 @@ test('if a client does not read responses, the member accepts no more calls afte
   // 8 MiB are pending at the member. The buffers of the client take 16 more messages of up to 1 MiB.
   expect(member.readCount - before - 200).toBeGreaterThan(100);
   expect(member.readCount - before - 200).toBeLessThan(700);
+});
+
+test('a member with a hanging disk sends even eventual reads to another member', async () => {
+  member.disk.stall();
+  const options = { consistency: Consistency.EVENTUAL };
+  pipeline.send({ calls: [getCall(1, 'app', options)] });
+  const { results } = await receiveResults(1);
+  expect(results[0]!.result).toMatchObject({
+    case: 'error',
+    value: { message: expect.stringContaining('disk of this member hangs') },
+  });
+  await expect(client.call(Environments, 'get', { name: 'app', options })).rejects.toMatchObject({ reason: 'NO_LEADER' });
 });

@@ -32,7 +32,7 @@ import type { ProposalResult } from '../../../calls/writes/proposal-result.ts';
 import { hasSealedUpdates } from '../../../calls/writes/sealed-updates.ts';
 import { writeInTurns } from '../../../calls/writes/writes-in-turns.ts';
 import type { Writes } from '../../../calls/writes/writes.ts';
-import type { Member } from '../../../member/member.ts';
+import { type Member, stalledError } from '../../../member/member.ts';
 import { awaitedOf, awaitMirrors } from '../../mirrors/await-mirrors.ts';
 import type { OtherRegions } from '../../mirrors/other-regions.ts';
 import type { OutboxView } from '../../mirrors/outbox-view.ts';
@@ -274,6 +274,7 @@ export class Pipeline {
     let need: Pick<ReadRequirements, 'freshness' | 'appliedIndex'> = group[0]!.requirements;
     try {
       for (;;) {
+        if (this.#services.member.disk.isStalled) throw stalledError();
         const count = await this.#services.reads.readLocal(context, need, (snapshot) => {
           // One quorum has confirmed the state for all of these reads.
           if (need.freshness.kind === 'strong')
