@@ -83,21 +83,27 @@ export class SpaceReserve {
     // Near the reserve, the staged batches alone could fill it.
     const isFar = this.#space.stateBytes + 2 * stagedMax.bytes < this.#space.quotaBytes * reserveFromShare;
     if (isFar && this.#nowMs() - this.#readAtMs < farIntervalMs) return;
+    void this.#read(isFar);
+  }
+
+  async #read(skipsStaged: boolean): Promise<void> {
     this.#isReading = true;
-    const deadline = performance.now() + readTimeoutMs;
-    this.#member
-      .read({ freshness: { kind: 'any' }, appliedIndex: 0, deadline, skipsStaged: isFar }, (tables) => this.#count(tables))
-      .then(
-        (hasMore) => {
-          this.#isReading = false;
-          if (hasMore) this.#follow();
-          else this.#readAtMs = this.#nowMs();
-        },
-        (error: unknown) => {
-          this.#isReading = false;
-          if (!(error instanceof MemberUnavailable)) throw error;
-        },
-      );
+    try {
+      for (let hasMore = true; hasMore;) {
+        const need = {
+          freshness: { kind: 'any' },
+          appliedIndex: 0,
+          deadline: performance.now() + readTimeoutMs,
+          skipsStaged,
+        } as const;
+        hasMore = await this.#member.read(need, (tables) => this.#count(tables));
+      }
+      this.#readAtMs = this.#nowMs();
+    } catch (error) {
+      if (!(error instanceof MemberUnavailable)) throw error;
+    } finally {
+      this.#isReading = false;
+    }
   }
 
   /** Returns whether further changes must be counted. */

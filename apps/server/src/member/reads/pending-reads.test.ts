@@ -179,35 +179,33 @@ describe('reads with a staleness limit', () => {
   });
 });
 
-describe('a read whose caller must wait for a turn', () => {
-  /** Starts a strong read, and confirms it. */
-  function waitingRead(): { readonly result: Promise<string>; readonly takeTurn: () => void } {
-    const jobs: (() => void)[] = [];
-    const busy = { mustWait: () => true, run: (_kind: string, job: () => void) => jobs.push(job) };
-    const result = pendingReads.read(
-      { freshness: { kind: 'strong' }, appliedIndex: 0, deadline: 0, turns: busy },
-      nowMs + 5_000,
-      () => 'in turn',
-    );
-    runTurns();
-    pendingReads.ready(indexRequests[0]!, 0);
-    runTurns();
-    return { result, takeTurn: () => jobs.shift()!() };
-  }
+/** Starts a strong read, and confirms it. */
+function waitingRead(): { readonly result: Promise<string>; readonly takeTurn: () => void } {
+  const jobs: (() => void)[] = [];
+  const busy = { mustWait: () => true, run: (_kind: string, job: () => void) => jobs.push(job) };
+  const result = pendingReads.read(
+    { freshness: { kind: 'strong' }, appliedIndex: 0, deadline: 0, turns: busy },
+    nowMs + 5_000,
+    () => 'in turn',
+  );
+  runTurns();
+  pendingReads.ready(indexRequests[0]!, 0);
+  runTurns();
+  return { result, takeTurn: () => jobs.shift()!() };
+}
 
-  test('a read that waits for a turn holds up no other read, and needs no second quorum', async () => {
-    const { result, takeTurn } = waitingRead();
-    expect([await read({ kind: 'any' })(), pendingReads.size]).toEqual([{ settled: true, value: 'read' }, 1]);
-    takeTurn();
-    expect([await result, indexRequests.length, pendingReads.size]).toEqual(['in turn', 1, 0]);
-  });
+test('a read that waits for a turn holds up no other read, and needs no second quorum', async () => {
+  const { result, takeTurn } = waitingRead();
+  expect([await read({ kind: 'any' })(), pendingReads.size]).toEqual([{ settled: true, value: 'read' }, 1]);
+  takeTurn();
+  expect([await result, indexRequests.length, pendingReads.size]).toEqual(['in turn', 1, 0]);
+});
 
-  test('a read that waits for a turn does not touch the state of a member that has stopped', async () => {
-    const { result, takeTurn } = waitingRead();
-    const before = snapshots;
-    pendingReads.rejectAll(new MemberUnavailable('stopping', 'stopped'));
-    takeTurn();
-    await expect(result).rejects.toThrow('stopped');
-    expect([snapshots, pendingReads.size]).toEqual([before, 0]);
-  });
+test('a read that waits for a turn does not touch the state of a member that has stopped', async () => {
+  const { result, takeTurn } = waitingRead();
+  const before = snapshots;
+  pendingReads.rejectAll(new MemberUnavailable('stopping', 'stopped'));
+  takeTurn();
+  await expect(result).rejects.toThrow('stopped');
+  expect([snapshots, pendingReads.size]).toEqual([before, 0]);
 });
