@@ -26,7 +26,10 @@ export class LogFileError extends Error {
   readonly path: string;
 
   constructor(code: LogFileErrorCode, path: string, what: string, cause?: unknown) {
-    super(`${path}: ${what}. ${nextStep[code]}`, cause === undefined ? undefined : { cause });
+    super(
+      `${path}: ${what}. ${lacksFiles(cause) ? raiseFileLimit : nextStep[code]}`,
+      cause === undefined ? undefined : { cause },
+    );
     this.code = code;
     this.path = path;
   }
@@ -44,6 +47,14 @@ const nextStep: Record<LogFileErrorCode, string> = {
   'io-error':
     'The member stops and acknowledges no further writes. Check the disk and its file system, then start the member again.',
 };
+
+const raiseFileLimit =
+  'The member stops. Raise the limit on open files (ulimit -n, LimitNOFILE) or lower server.connections_max, then start the member again.';
+
+function lacksFiles(cause: unknown): boolean {
+  const code = (cause as { readonly code?: unknown } | undefined)?.code;
+  return code === 'EMFILE' || code === 'ENFILE';
+}
 
 /** Converts a system error. */
 export function systemError(doing: string, path: string, cause: unknown): LogFileError {

@@ -26,3 +26,12 @@ describe('a failed write reports its cause, and distinguishes a full disk from a
     expect(failure.message).toContain('start the member again.');
   });
 });
+
+test.each([{ code: 'EMFILE', errno: -constants.errno.EMFILE }, { code: constants.errno.ENFILE }])(
+  'after %j, the store names the limit on open files and does not blame the disk',
+  (cause) => {
+    const { message } = new StoreFailed('a checkpoint', '/data/state', { ...cause, message: 'too many open files' });
+    expect(message).toContain('ulimit -n');
+    expect(message).not.toContain('disk');
+  },
+);

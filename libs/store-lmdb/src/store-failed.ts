@@ -18,8 +18,8 @@ export class StoreFailed extends Error {
   readonly path: string;
 
   constructor(doing: string, path: string, cause: unknown) {
-    const { code, reason } = describe(path, cause);
-    super(`${doing} failed at ${path}: ${reason}. The member stops, and no acknowledged write is lost. ${advice[code]}`, {
+    const { code, reason, next = advice[code] } = describe(path, cause);
+    super(`${doing} failed at ${path}: ${reason}. The member stops, and no acknowledged write is lost. ${next}`, {
       cause,
     });
     this.code = code;
@@ -34,6 +34,9 @@ const advice: Record<StoreFailureCode, string> = {
     'Raise the limit on address space (ulimit -v, LimitAS), lower storage.map_size or free memory, then start the member again.',
   'io-error': 'Check the disk and its file system, then start the member again.',
 };
+
+const raiseFileLimit =
+  'Raise the limit on open files (ulimit -n, LimitNOFILE) or lower server.connections_max, then start the member again.';
 
 /** LMDB's error code for a full map (lmdb.h). */
 const mapFull = -30_792;
@@ -51,13 +54,17 @@ export function isDiskError(error: unknown): boolean {
   return isLmdbError(error) || typeof fieldsOf(error).errno === 'number';
 }
 
-function describe(path: string, cause: unknown): { readonly code: StoreFailureCode; readonly reason: string } {
+function describe(
+  path: string,
+  cause: unknown,
+): { readonly code: StoreFailureCode; readonly reason: string; readonly next?: string } {
   const { code, errno, message } = fieldsOf(cause);
   const text = String(message ?? cause);
   if (code === mapFull) return { code: 'map-full', reason: text };
   // Node negates the errno; LMDB does not.
   const number = typeof code === 'number' ? code : -Number(errno);
-  const { ENOSPC, EDQUOT, EIO, ENOMEM } = constants.errno;
+  const { ENOSPC, EDQUOT, EIO, ENOMEM, EMFILE, ENFILE } = constants.errno;
+  if (number === EMFILE || number === ENFILE) return { code: 'io-error', reason: text, next: raiseFileLimit };
   if (number === ENOMEM) return { code: 'no-memory', reason: named('ENOMEM', text) };
   if (number === ENOSPC) return { code: 'disk-full', reason: named('ENOSPC', text) };
   if (number === EDQUOT) return { code: 'disk-full', reason: named('EDQUOT', text) };
