@@ -27,7 +27,15 @@ export { Health, HealthCheckResponse_ServingStatus } from './gen/grpc/health/v1/
 export { grpcService, reflected } from './grpc-service.ts';
 export { homeOfferedBy } from './home-offer.ts';
 export { type CostState, costStateOf, type MirrorSite, type MirrorState, mirrorStateOf, siteOf } from './mirror-summary.ts';
-export { anyHome, bundlesKey, furtherStartsMax, sharedMessagesKey, spansRegionsKey } from './metadata-keys.ts';
+export {
+  anyHome,
+  bundlesKey,
+  furtherStartsMax,
+  reconnectMessage,
+  reconnectsKey,
+  sharedMessagesKey,
+  spansRegionsKey,
+} from './metadata-keys.ts';
 export { MalformedStringError, ProtoWriter } from './proto-writer.ts';
 export {
   type ClusterReason,

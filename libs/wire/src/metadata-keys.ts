@@ -13,5 +13,11 @@ export const furtherStartsMax = 100;
 /** Metadata key of a watch stream: the client can repeat a watch with `WatchStart.span_regions`. Earlier members ignore it. */
 export const spansRegionsKey = 'env-cli-spans-regions';
 
+/** Metadata key of a watch stream: the member may end it with {@link reconnectMessage} to spread its clients. Earlier members ignore it. */
+export const reconnectsKey = 'env-cli-reconnects';
+
+/** The message of that status, whose code is UNAVAILABLE. Clients compare it, so it must not change. */
+export const reconnectMessage = 'the connection has reached its maximum age. Connect again';
+
 /** In the metadata of NOT_HOME and in `ReadOptions.home`: all homes of a spread placement. */
 export const anyHome = '*';

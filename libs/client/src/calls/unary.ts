@@ -6,7 +6,7 @@ import type { Channel } from '../connection/channel.ts';
 import { deferred } from './deferred.ts';
 import { EnvCliError } from '../errors/error.ts';
 import type { AccessTokens } from '../credentials/access-tokens.ts';
-import { isFromMember, isRejectedAgain, remedyOf } from '../errors/grpc-errors.ts';
+import { isFromMember, isRejectedAgain, isStreamRefused, remedyOf } from '../errors/grpc-errors.ts';
 import type { Members } from '../connection/members.ts';
 
 /**
@@ -96,7 +96,7 @@ export class UnaryCalls {
       const outcomeUnknown = repeatable === 'once' && !isFromMember(error);
       throw expiredError(bounds, timedOut || error.reason === 'CANCELLED' ? lastError : error, outcomeUnknown);
     }
-    if (remedy === 'same-session' && repeatable === 'once') throw outcomeUnknownAfter(error);
+    if (remedy === 'same-session' && repeatable === 'once' && !isStreamRefused(error)) throw outcomeUnknownAfter(error);
     if (remedy === 'new-access-token' && !isRejectedAgain(error, lastError) && this.#tokens !== null) return error;
     if (remedy !== 'again' && remedy !== 'elsewhere' && remedy !== 'same-session') throw error;
     if (remedy !== 'again') this.#members.failed(channel);

@@ -2,6 +2,7 @@ import { type BatchGetRequest, Consistency } from '@env-cli/wire';
 import { until } from '@env-cli/support/testing';
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
+import { constants, createServer as createHttp2Server, type ServerHttp2Stream } from 'node:http2';
 import { type AddressInfo, connect as connectTo, createServer, type Socket } from 'node:net';
 
 import { afterEach, describe, expect, test } from '@jest/globals';
@@ -223,6 +224,20 @@ describe('a client that writes follows the leader', () => {
     expect(follower.messages.length).toBe(before);
   });
 
+  test('a client that only reads returns to its given address, and uses the leader only if that address fails', async () => {
+    const state = stateWith('a');
+    const [reader, leader] = [await member(state), await member(state)];
+    state.leaderAddress = leader.address;
+    const client = await clientOf([reader.address], { attemptMs: 60_000 });
+    await client.environments.get('a');
+    reader.cut();
+    await client.environments.get('a');
+    expect(leader.messages.length).toBe(0);
+    reader.stop();
+    await client.environments.get('a');
+    expect(leader.messages.length).toBe(1);
+  });
+
   test('when the leader fails, the client returns to the configured addresses', async () => {
     const state = stateWith('a');
     const [follower, leader] = [await member(state), await member(state)];
@@ -351,6 +366,22 @@ describe('a unary call', () => {
     const client = await clientOf([fake.address]);
     for await (const { name } of client.environments.list()) expect(name).toBe('a');
     expect(attempts).toBe(3);
+  });
+
+  test('the creation of a mirror is repeated if the member refused its stream, as it does after GOAWAY', async () => {
+    let attempts = 0;
+    const server = createHttp2Server().listen(0, '127.0.0.1');
+    server.on('stream', (stream: ServerHttp2Stream) => {
+      stream.on('error', () => undefined);
+      if (++attempts === 1) stream.close(constants.NGHTTP2_REFUSED_STREAM);
+      else stream.respond({ 'content-type': 'application/grpc', 'grpc-status': 12 }, { endStream: true });
+    });
+    await once(server, 'listening');
+    ended.push(() => server.close());
+    const client = await clientOf([`127.0.0.1:${(server.address() as AddressInfo).port}`]);
+    const target = { provider: 'file', directory: '/tmp/x', format: 'json' } as const;
+    expect((await failure(client.mirrors.create({ name: 'm', target }))).code).toBe('UNIMPLEMENTED');
+    expect(attempts).toBe(2);
   });
 
   test('the creation of a mirror is not repeated if it may have been executed', async () => {

@@ -45,7 +45,7 @@ const nextSteps = {
  *
  * The client tries the configured addresses until one responds. After a few calls, a client that has written connects to the leader,
  * which every response names. A client that only reads moves to a random configured address, so that many clients spread over the
- * members. If its member is lost, the client tries the leader and the configured addresses.
+ * members. If its member is lost, a client that has written tries the leader first, and any other client tries it last.
  *
  * In a stretched cluster, the client uses the nearest healthy member instead. That member serves eventual reads itself. It reaches a
  * far leader as fast as the client would, and learns sooner that the leader was lost.
@@ -347,11 +347,12 @@ export class Members {
     });
   }
 
-  /** All known addresses without duplicates: measured members by their distance, then the leader, then the others. */
+  /** All known addresses without duplicates: measured members by their distance, then the leader and the configured ones. */
   #addressesInOrder(): string[] {
     const configured = [...this.#configured.slice(this.#next), ...this.#configured.slice(0, this.#next)];
     const leader = this.#leader === null || !this.#options.followLeader || this.#isAvoided(this.#leader) ? [] : [this.#leader];
-    return [...new Set([...(this.#distances?.addresses ?? []), ...leader, ...configured])];
+    const others = this.#hasWritten ? [...leader, ...configured] : [...configured, ...leader];
+    return [...new Set([...(this.#distances?.addresses ?? []), ...others])];
   }
 
   #randomPosition(): number {

@@ -8,6 +8,7 @@ import {
   StatusSchema,
   type Status,
   reasonTable,
+  reconnectMessage,
   statusNames,
   type Reason,
   type Remedy,
@@ -98,6 +99,16 @@ export function isRejectedAgain({ reason }: EnvCliError, last: EnvCliError | nul
 /** Whether a member returned the error. False: the client, the connection or a proxy caused it. */
 export function isFromMember(error: EnvCliError): boolean {
   return error.details !== noDetails && error.reason !== 'CONNECTION_LOST';
+}
+
+/** Whether a call crossed the GOAWAY of its connection. HTTP/2 guarantees that it was not executed. */
+export function isStreamRefused({ reason, message }: EnvCliError): boolean {
+  return reason === 'CONNECTION_LOST' && message.endsWith('Stream refused by server');
+}
+
+/** Whether a healthy member has ended a stream so that the client connects again. */
+export function isRenewal({ reason, message }: EnvCliError): boolean {
+  return reason === 'CONNECTION_LOST' && message.endsWith(reconnectMessage);
 }
 
 function isReason(text: string): text is Reason {

@@ -3,6 +3,7 @@ import {
   anyHome,
   bundlesKey,
   Environments,
+  reconnectsKey,
   sharedMessagesKey,
   spansRegionsKey,
   type WatchRequest,
@@ -17,7 +18,7 @@ import type { Channel } from '../connection/channel.ts';
 import { closedError, type Members } from '../connection/members.ts';
 import type { AccessTokens } from '../credentials/access-tokens.ts';
 import { EnvCliError } from '../errors/error.ts';
-import { errorOfCall, errorOfStatus, isRejectedAgain, remedyOf } from '../errors/grpc-errors.ts';
+import { errorOfCall, errorOfStatus, isRejectedAgain, isRenewal, remedyOf } from '../errors/grpc-errors.ts';
 import { decodeWatchMessages, type WatchMessage } from './watch-message.ts';
 import { WatchRequests } from './watch-requests.ts';
 import { canResume, type Watch, type WatchTransport } from './watch.ts';
@@ -56,6 +57,8 @@ export class WatchStreams implements WatchTransport {
   readonly #placements = new Map<Watch, { readonly stream: WatchStream; readonly id: bigint }>();
   /** Watches that wait to be started on a stream. */
   readonly #pendingWatches = new Set<Watch>();
+  /** Watches whose connection is being renewed. They report an interruption only if the client gets no new one. */
+  readonly #renewals = new WeakMap<Watch, EnvCliError>();
   #nextId = 1n;
   #failures = 0;
   /** The error of the last stream, if no message has arrived since. */
@@ -145,6 +148,8 @@ export class WatchStreams implements WatchTransport {
       this.#failures++;
       // An established watch keeps trying. A new watch fails if no member can be reached.
       for (const watch of this.#pendingWatches) {
+        const renewal = this.#renewals.get(watch);
+        if (this.#renewals.delete(watch)) watch.interrupted(renewal!);
         if (watch.begun) continue;
         this.#pendingWatches.delete(watch);
         watch.fail(error as EnvCliError);
@@ -167,6 +172,7 @@ export class WatchStreams implements WatchTransport {
 
   #send(stream: WatchStream, watch: Watch): void {
     this.#pendingWatches.delete(watch);
+    this.#renewals.delete(watch);
     const id = this.#nextId++;
     stream.watches.set(id, watch);
     this.#placements.set(watch, { stream, id });
@@ -186,7 +192,7 @@ export class WatchStreams implements WatchTransport {
         Environments.method.watch,
         (request) => Buffer.from(toBinary(WatchRequestSchema, request)),
         decodeWatchMessages,
-        [sharedMessagesKey, bundlesKey, spansRegionsKey],
+        [sharedMessagesKey, bundlesKey, spansRegionsKey, reconnectsKey],
       ),
       requests: new WatchRequests((request, done) => stream.stream.write(request, done)),
       watches: new Map(),
@@ -259,8 +265,14 @@ export class WatchStreams implements WatchTransport {
     for (const watch of stream.watches.values()) {
       this.#placements.delete(watch);
       if (isFinal) watch.fail(error);
+      else if (isRenewal(error)) this.#renew(watch, error);
       else watch.interrupted(error);
     }
+  }
+
+  #renew(watch: Watch, renewal: EnvCliError): void {
+    this.#renewals.set(watch, renewal);
+    this.start(watch);
   }
 
   #drop(stream: WatchStream): void {
