@@ -44,7 +44,7 @@ spec:
             # A kubelet cannot reach the loopback address. This port serves no values.
             - --probe-listen=0.0.0.0:7369
           env:
-            - { name: ENV_CLI_ENDPOINT, value: 'main-api.env-cli.svc:7371' }
+            - { name: ENV_CLI_ENDPOINT, value: 'main-read.env-cli.svc:7371' }
             - { name: ENV_CLI_CA, value: /identity/ca.pem }
             - { name: ENV_CLI_TOKEN_FILE, value: /identity/token }
           # The application starts after this probe has passed.

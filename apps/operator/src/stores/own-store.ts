@@ -94,7 +94,7 @@ async function prepare(turn: Turn): Promise<void> {
   const {
     kube,
     store,
-    seen: { plan },
+    seen: { plan, pods },
   } = turn;
   // Certificates must be renewed also while the spec is invalid.
   if (plan) await ensureCertificates(turn);
@@ -104,7 +104,7 @@ async function prepare(turn: Turn): Promise<void> {
     ensureMasterKey(turn),
     keepRegionService(turn),
     ensure(kube, budgets, storeBudget(store.metadata, plan)),
-    ...storeServices(store.metadata).map((service) => ensure(kube, services, service)),
+    ...storeServices(store.metadata, store.spec, pods).map((service) => ensure(kube, services, service)),
   ]);
 }
 

@@ -1,14 +1,22 @@
-import { type Plan, votersAvailableMin } from '@env-cli/operating';
+import { type Plan, type PodFacts, votersAvailableMin } from '@env-cli/operating';
 
 import type { Manifest } from '../../kube/kube.ts';
 import type { ObjectName } from '../../kube/resource.ts';
 import { labels, metadataOf, partName, ports, regionPort } from '../names.ts';
-import type { RegionSpec } from '../store-spec.ts';
+import type { RegionSpec, StoreSpec } from '../store-spec.ts';
 
-export function storeServices(store: ObjectName): Manifest[] {
+export function storeServices(
+  store: ObjectName,
+  { options }: Pick<StoreSpec, 'options'> = {},
+  pods: readonly Pick<PodFacts, 'role' | 'ready'>[] = [],
+): Manifest[] {
   const selector = { [labels.store]: store.name };
   const api = { name: 'api', port: ports.api, appProtocol: 'tls' };
   const peer = { name: 'peer', port: ports.peer, appProtocol: 'tls' };
+  const httpPort = Number(/:(\d+)$/.exec(options?.['http.listen'] ?? '')?.[1] ?? 0);
+  const http = httpPort === 0 ? [] : [{ name: 'https', port: httpPort, appProtocol: 'https' }];
+  // Programs keep one address, whether or not the Store has readers.
+  const readRole = pods.some(({ role, ready }) => role === 'reader' && ready) ? 'reader' : 'voter';
   return [
     // Members must find each other before they are ready.
     {
@@ -18,7 +26,7 @@ export function storeServices(store: ObjectName): Manifest[] {
     { metadata: metadataOf(store, partName(store, 'api')), spec: { selector, ports: [api] } },
     {
       metadata: metadataOf(store, partName(store, 'read')),
-      spec: { selector: { ...selector, [labels.role]: 'reader' }, ports: [api] },
+      spec: { selector: { ...selector, [labels.role]: readRole }, ports: [api, ...http] },
     },
   ];
 }
