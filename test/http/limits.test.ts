@@ -5,6 +5,7 @@ import { until } from '@env-cli/support/testing';
 import { afterEach, expect, jest, test } from '@jest/globals';
 
 import { STOPPING } from '../../apps/server/src/base/providers.ts';
+import { ClientConnections } from '../../apps/server/src/calls/connections/client-connections.ts';
 import { ShortValueHmac } from '../../apps/server/src/calls/secrets/keyed-hash.ts';
 import { limits } from '../../libs/http-api/src/limits.ts';
 import { Connections } from '../../libs/http-api/src/listener/connections.ts';
@@ -21,16 +22,15 @@ const lower = (name: keyof typeof limits, value: number): unknown => jest.replac
 const figure = (name: string): number => api.listener.figures()[`http_${name}`]!;
 const silentClient = (): Socket => connect(api.listener.port, '127.0.0.1').resume();
 
-test('a connection above the limit is closed, and a free place is used again', async () => {
-  lower('connectionsMax', 2);
-  api = await ServedApi.start();
-  const [first] = [silentClient(), silentClient()];
-  await until(() => figure('connections') === 2);
-  await once(silentClient(), 'close');
-  expect(figure('connections_refused_total')).toBe(1);
-  first.destroy();
+test('at the limit on connections, a new client replaces the one that has been silent longest', async () => {
+  api = await ServedApi.start(undefined, { 'server.connections_max': 2 });
+  const closed = once(silentClient(), 'close');
   await until(() => figure('connections') === 1);
+  silentClient();
+  await until(() => figure('connections') === 2);
   expect((await new HttpUser(api.origin).call('Access/WhoAmI')).outcome).toBe('200');
+  await closed;
+  expect(api.server.modules.get(ClientConnections).figures()['http_connections_refused_total']).toBe(1);
 });
 
 test('a connection is closed when it has been idle, but not during a request', async () => {

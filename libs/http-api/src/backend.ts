@@ -3,6 +3,8 @@ import type { Socket } from 'node:net';
 
 import type { DescMethod } from '@bufbuild/protobuf';
 
+import type { NoteCaller } from './admission.ts';
+
 export type Connection = Socket | ServerHttp2Session;
 
 /** All that a call learns from the headers. A request therefore cannot claim that a member has forwarded it. */
@@ -13,6 +15,8 @@ export interface Caller {
   readonly address: string;
   /** The connection whose certificate names the caller. Undefined for a browser or a proxy. */
   readonly connection: Connection | undefined;
+  /** Reports who uses the connection. */
+  readonly note?: NoteCaller | undefined;
 }
 
 export interface ApiCall {

@@ -1,5 +1,6 @@
 // `@env-cli/http-api/client-backend` is a separate entry, so that a member does not load the SDK.
 // So is `values-contract`, so that the agent does not load the listener.
+export type { ConnectionProtocol, NoteCaller } from './admission.ts';
 export type { ApiCall, Backend, Caller, Connection } from './backend.ts';
 export { Failure } from './failure.ts';
 export { healthRoute } from './health-route.ts';

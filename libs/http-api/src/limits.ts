@@ -3,7 +3,7 @@ const miB = 1024 * kiB;
 
 /** The listener shares memory, file descriptors and its thread with the rest of a member. */
 export const limits = {
-  /** At most half of the file descriptors. */
+  /** Connections that wait to be accepted, and open connections of a listener without an `Admission`. */
   connectionsMax: 10_000,
   /** Open requests of all connections, and of one connection with HTTP/2. */
   requestsMax: 20_000,

@@ -93,6 +93,10 @@ export class MirrorLeadership {
     return this.#budget.deliveries;
   }
 
+  get deliveriesMax(): number {
+    return [...this.#workers.values()].reduce((sum, worker) => sum + worker.deliveriesMax, 0);
+  }
+
   get valueBytes(): number {
     return this.#budget.valueBytes;
   }

@@ -118,6 +118,11 @@ export class MirrorWorker {
     return this.#options.mirror;
   }
 
+  /** Number of deliveries that the target allows at the same time. */
+  get deliveriesMax(): number {
+    return this.#options.provider.limits.deliveriesMax;
+  }
+
   /** Number of environments that wait for another attempt. */
   get waitingCount(): number {
     return this.#retries.size;

@@ -252,6 +252,11 @@ export class OutboxWorker {
     return this.#leadership?.deliveries ?? 0;
   }
 
+  /** Number of deliveries that all targets together allow at the same time. 0 unless this member leads. */
+  get deliveriesMax(): number {
+    return this.#leadership?.deliveriesMax ?? 0;
+  }
+
   /** Gauges for the metrics. */
   gauges(): {
     readonly deliveriesInFlight: number;

@@ -5,12 +5,14 @@ import { HttpListener, type HttpOptions } from '../base/observability/http.ts';
 import type { OptionValues } from '../base/options/table.ts';
 import type { Service } from '../base/services.ts';
 import type { TlsIdentity } from '../base/tls/tls-identity.ts';
+import type { ClientConnections } from '../calls/connections/client-connections.ts';
 import { BindFailed, PulledServer } from '../transport/grpc/pulled-server.ts';
 
 /** Serves /metrics, /livez and /readyz. */
 export function httpService(
   options: OptionValues,
   tls: TlsIdentity | null,
+  connections: ClientConnections,
   sources: Pick<HttpOptions, 'metrics' | 'live' | 'ready'>,
 ): Service<HttpListener> {
   const address = { host: options['observability.metrics_host'], port: options['observability.metrics_port'] };
@@ -18,6 +20,7 @@ export function httpService(
     start: async () => {
       // A local probe needs no TLS.
       const http = new HttpListener({ ...address, ...sources, tls: isLoopback(address.host) ? null : tls });
+      http.onConnection((socket) => connections.accept(socket, 'metrics'));
       try {
         await http.listen();
       } catch (error) {

@@ -17,6 +17,8 @@ import { type Service, Services } from '../base/services.ts';
 import { TlsProblem } from '../base/tls/tls-files.ts';
 import { TLS, TlsIdentity } from '../base/tls/tls-identity.ts';
 import { clientAuthorityPathsOf, tlsPathsOf } from '../base/tls/tls-options.ts';
+import { ClientConnections } from '../calls/connections/client-connections.ts';
+import { connectionsService } from '../calls/connections/connections-service.ts';
 import { FAULTS, type FaultSink, framesOf } from '../calls/errors/faults.ts';
 import { Metrics } from '../calls/metrics.ts';
 import { refuseMemberWithAlarm } from '../features/cluster/integrity/alarm-check.ts';
@@ -46,6 +48,8 @@ export class MemberServer {
   readonly #failed = Promise.withResolvers<never>();
   /** Null without TLS. */
   #tls: TlsIdentity | null = null;
+  /** Null until it has started. */
+  #member: Member | null = null;
   /** Null until the API starts. /metrics is empty until then. */
   #metrics: Metrics | null = null;
 
@@ -101,9 +105,11 @@ export class MemberServer {
     const isBootstrapping = options['server.bootstrap'] && isFirstStart;
 
     const tls = (this.#tls = await services.start(this.#tlsService()));
-    if (options['observability.enabled']) await services.start(this.#httpService(tls));
+    const connections = await services.start(connectionsService(options, tls, () => this.#member));
+    if (options['observability.enabled']) await services.start(this.#httpService(tls, connections));
     const times = options['observability.tracing_endpoint'] === '' ? null : new EntryTimes();
     const member = await services.start(memberService(options, log, services.stopping, times));
+    this.#member = member;
     this.#watchForFailure(member);
     if (member.isDrill) log.warn(drillProblem);
     for (const warning of startWarnings(options, process.env, member.isDrill)) log.warn(warning);
@@ -122,6 +128,7 @@ export class MemberServer {
       constant(FAIL, (reason) => this.#fail(reason)),
       constant(FAULTS, this.#faultSink()),
       constant(TLS, tls),
+      constant(ClientConnections, connections),
       constant(MEMBER, member),
       constant(IS_BOOTSTRAPPING, isBootstrapping),
       constant(IS_FIRST_START, isFirstStart),
@@ -192,8 +199,8 @@ export class MemberServer {
     };
   }
 
-  #httpService(tls: TlsIdentity | null) {
-    return httpService(this.#options, tls, {
+  #httpService(tls: TlsIdentity | null, connections: ClientConnections) {
+    return httpService(this.#options, tls, connections, {
       metrics: async () => ({
         contentType: this.#metrics?.contentType ?? 'text/plain; charset=utf-8',
         text: (await this.#metrics?.text()) ?? '',

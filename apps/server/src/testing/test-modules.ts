@@ -10,11 +10,13 @@ import { LOG, makeLog } from '../base/observability/log.ts';
 import { PROVIDER_SETTINGS } from '../base/options/provider-settings.ts';
 import { readOptions } from '../base/options/read.ts';
 import { OPTIONS, type OptionValues } from '../base/options/table.ts';
-import { BACKGROUND, FAIL, STOPPING, type Token, constant } from '../base/providers.ts';
+import { BACKGROUND, FAIL, STOPPING, type Token, constant, service } from '../base/providers.ts';
 import { Services } from '../base/services.ts';
 import { STORAGE_BYTES } from '../base/storage.ts';
 import { TLS } from '../base/tls/tls-identity.ts';
 import { type Audit, noAudit } from '../calls/audit/audit.ts';
+import { ClientConnections } from '../calls/connections/client-connections.ts';
+import { connectionsService } from '../calls/connections/connections-service.ts';
 import { FAULTS, type FaultSink } from '../calls/errors/faults.ts';
 import type { Keyring } from '../calls/secrets/keyring.ts';
 import { OPENED_SECRETS } from '../calls/secrets/open-secrets.ts';
@@ -94,6 +96,7 @@ export class TestModules {
       constant(FAIL, (reason) => faults.unexpected('a service', reason, '')),
       constant(FAULTS, faults),
       constant(TLS, null),
+      service(ClientConnections, [OPTIONS, TLS], (options, tls) => connectionsService(options, tls, () => member)),
       constant(MEMBER, member),
       constant(IS_BOOTSTRAPPING, false),
       constant(IS_FIRST_START, true),

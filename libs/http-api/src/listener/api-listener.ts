@@ -4,12 +4,13 @@ import { createSecureServer, Http2ServerRequest } from 'node:http2';
 import type { AddressInfo, Server, Socket } from 'node:net';
 import type { SecureContextOptions, TlsOptions, TLSSocket } from 'node:tls';
 
+import type { Admission } from '../admission.ts';
 import type { Connection } from '../backend.ts';
 import { Failure, refusal, tooBusy } from '../failure.ts';
 import { limits } from '../limits.ts';
 import { BufferedBodies } from './buffered-bodies.ts';
 import { Callers } from './callers.ts';
-import { Connections, connectionsMax, type OpenRequest } from './connections.ts';
+import { Connections, type OpenRequest } from './connections.ts';
 import { Conversions } from './conversions.ts';
 import { Exchange, type Resources, type Route } from './exchange.ts';
 import { requireKnownHost, requireSameOrigin, type Site } from './guards.ts';
@@ -23,6 +24,8 @@ export interface ListenerOptions {
   readonly routes: readonly Route[];
   /** Null: HTTP/1.1 without encryption. */
   readonly tls: ListenerTls | null;
+  /** Without it, the listener rejects connections above its own limit. */
+  readonly admission?: Admission;
   readonly publicUrl: URL | null;
   readonly trustedProxies: readonly string[];
   /** Receives unexpected errors. Their messages can quote values. */
@@ -46,7 +49,7 @@ export class ApiListener {
   readonly #site: Site;
   readonly #server: Server;
   readonly #callers: Callers;
-  readonly #connections = new Connections();
+  readonly #connections: Connections;
   /** Also those in a handshake. */
   readonly #sockets = new Set<Socket>();
   readonly #resources: Resources = { conversions: new Conversions(), bodies: new BufferedBodies() };
@@ -56,7 +59,9 @@ export class ApiListener {
   #onDrained: (() => void) | undefined;
 
   constructor(options: ListenerOptions) {
+    const { admission } = options;
     this.#options = options;
+    this.#connections = new Connections(admission);
     this.#site = { hasTls: options.tls !== null, publicUrl: options.publicUrl };
     this.#callers = new Callers(options.trustedProxies);
     // Node.js applies and announces one time for all clients. With proxies there are two, so only `closeIdle` applies them.
@@ -65,9 +70,9 @@ export class ApiListener {
       options.tls === null
         ? createServer({ ...socketOptions, ...http1Options }).on('connection', (socket) => this.#connections.add(socket))
         : this.#secureServer(options.tls, http1Options);
-    this.#server.maxConnections = connectionsMax();
+    if (admission === undefined) this.#server.maxConnections = limits.connectionsMax;
+    else this.#server.prependListener('connection', (socket) => admission.accept(socket, 'http'));
     this.#server.on('connection', (socket) => this.#sockets.add(socket.once('close', () => this.#sockets.delete(socket))));
-    this.#server.on('drop', () => this.#count('http_connections_refused_total'));
     this.#server.on('request', (request: IncomingMessage, response: ServerResponse) => this.#receive(request, response));
   }
 
@@ -103,7 +108,6 @@ export class ApiListener {
   figures(): Record<string, number> {
     return {
       http_connections: this.#sockets.size,
-      http_connections_refused_total: 0,
       http_requests_open: this.#requestCount,
       http_buffered_bytes: this.#resources.bodies.bytes,
       ...this.#counts,
@@ -142,6 +146,7 @@ export class ApiListener {
       if (!open.requests.delete(entry)) return;
       // Earlier tables of the set keep the entry until the next full collection. It must not keep the request too.
       entry.end = null;
+      entry.response = null;
       open.idleUntilMs = performance.now() + (this.#callers.isProxy(open.host) ? limits.proxyIdleMsMax : limits.idleMsMax);
       exchange.close();
       this.#count(
@@ -149,9 +154,9 @@ export class ApiListener {
       );
       if (--this.#requestCount === 0) this.#onDrained?.();
     };
-    const entry: OpenRequest = { end };
+    const entry: OpenRequest = { end, response };
     this.#requestCount++;
-    open.requests.add(entry);
+    open.add(entry);
     response.on('close', end);
     request.on('aborted', end);
     this.#serve(exchange, route).catch((error: unknown) => this.#fail(exchange, route, error));

@@ -34,7 +34,7 @@ export class Callers {
     }
   }
 
-  of(headers: IncomingHttpHeaders, { connection, host, port }: OpenConnection): Caller {
+  of(headers: IncomingHttpHeaders, { connection, host, port, noteCaller }: OpenConnection): Caller {
     const isProxy = this.isProxy(host);
     const client = isProxy ? this.#clientIn(String(headers['x-forwarded-for'] ?? '')) : null;
     return {
@@ -42,6 +42,7 @@ export class Callers {
       traceparent: headers['traceparent']?.toString(),
       address: client === null ? `${host}:${port}` : `${client}:0`,
       connection: isProxy || indirectHeaders.some((name) => headers[name] !== undefined) ? undefined : connection,
+      note: noteCaller,
     };
   }
 

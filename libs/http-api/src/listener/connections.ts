@@ -1,37 +1,73 @@
+import type { ServerResponse } from 'node:http';
 import { Socket } from 'node:net';
 
-import { openFilesMax } from '@env-cli/http';
-
+import type { Admission, ConnectionProtocol, NoteCaller } from '../admission.ts';
 import type { Connection } from '../backend.ts';
 import { limits } from '../limits.ts';
 
 export interface OpenRequest {
-  /** Null after the request has ended. */
+  /** Both are null after the request has ended. */
   end: (() => void) | null;
+  response: ServerResponse | null;
 }
 
-export interface OpenConnection {
+export class OpenConnection implements ConnectionProtocol {
   readonly connection: Connection;
   readonly host: string;
   readonly port: number;
-  readonly requests: Set<OpenRequest>;
+  readonly requests = new Set<OpenRequest>();
+  readonly noteCaller: NoteCaller | undefined;
   /** Without a request, the connection is closed at this time of `performance.now()`. */
-  idleUntilMs: number;
+  idleUntilMs: number = performance.now() + limits.receiveMsMax;
+  #endsAfterResponse = false;
+
+  constructor(connection: Connection, admission: Admission | undefined) {
+    const socket = connection instanceof Socket ? connection : connection.socket;
+    this.connection = connection;
+    this.host = socket.remoteAddress ?? 'unknown';
+    this.port = socket.remotePort ?? 0;
+    this.noteCaller = admission?.attach(socket, this);
+  }
+
+  add(request: OpenRequest): void {
+    this.requests.add(request);
+    if (this.#endsAfterResponse) this.renew();
+  }
+
+  isBusy(): boolean {
+    return this.requests.size > 0;
+  }
+
+  /** With HTTP/1.1, a response announces the end, because a request can be on its way while the connection looks idle. */
+  renew(): void {
+    if (!(this.connection instanceof Socket)) return this.connection.close();
+    this.#endsAfterResponse = true;
+    const last = [...this.requests].at(-1)?.response;
+    if (last?.headersSent === false) last.setHeader('connection', 'close');
+  }
+
+  close(): void {
+    if (this.connection instanceof Socket && !this.isBusy()) this.connection.destroy();
+    else this.renew();
+  }
 }
 
 /** The connections that have completed their handshake. */
 export class Connections {
   readonly open = new Map<Connection, OpenConnection>();
+  readonly #admission: Admission | undefined;
+
+  constructor(admission?: Admission) {
+    this.#admission = admission;
+  }
 
   add(connection: Connection): void {
-    const { remoteAddress: host = 'unknown', remotePort: port = 0 } =
-      connection instanceof Socket ? connection : connection.socket;
-    const requests = new Set<OpenRequest>();
-    this.open.set(connection, { connection, host, port, requests, idleUntilMs: performance.now() + limits.receiveMsMax });
+    const open = new OpenConnection(connection, this.#admission);
+    this.open.set(connection, open);
     connection.once('close', () => {
       this.open.delete(connection);
       // The response to a pipelined request of HTTP/1.1 reports no end of its own.
-      for (const { end } of requests) end?.();
+      for (const { end } of open.requests) end?.();
     });
   }
 
@@ -45,9 +81,4 @@ export class Connections {
   drain(): void {
     for (const connection of this.open.keys()) if (!(connection instanceof Socket)) connection.close();
   }
-}
-
-/** Leaves half of the file descriptors to the log, the state and gRPC. */
-export function connectionsMax(): number {
-  return Math.min(limits.connectionsMax, Math.floor(openFilesMax() / 2));
 }

@@ -1,6 +1,6 @@
 import { createServer, type RequestListener, type Server } from 'node:http';
 import { createServer as createSecureServer } from 'node:https';
-import type { AddressInfo } from 'node:net';
+import type { AddressInfo, Socket } from 'node:net';
 
 import type { TlsIdentity } from '../tls/tls-identity.ts';
 
@@ -58,6 +58,11 @@ export class HttpListener {
     const server = createSecureServer({ ...limits, cert: tls.material.cert, key: tls.material.key }, handleRequest);
     tls.onReloaded(({ cert, key }) => server.setSecureContext({ cert, key }));
     this.#server = server;
+  }
+
+  /** Calls `listener` with each TCP connection, before its handshake. */
+  onConnection(listener: (socket: Socket) => void): void {
+    this.#server.on('connection', listener);
   }
 
   /** Starts to listen and returns the port. */

@@ -120,6 +120,18 @@ export const optionTable = {
     5_000,
     'Time that running calls have to finish after the member receives a stop signal.',
   ),
+  'server.connections_max': option(
+    'connections-max',
+    optionalInteger(1, 10_000_000),
+    null,
+    'Maximum number of connections at the ports for gRPC, HTTP and metrics together. If the option is empty, the member derives it from its limits on open files and memory. At the limit, each new connection replaces one of the caller that has the most.',
+  ),
+  'server.connection_age_max': option(
+    'connection-age-max',
+    duration(0, 86_400_000),
+    300_000,
+    'While the cluster has readers, the member asks each client to connect again, at a random time between half of this age and this age. New readers get their clients in this way. Running calls continue. A value of 0 turns this off.',
+  ),
   'server.watch_progress_interval': option(
     'watch-progress-interval',
     duration(100, 3_600_000),

@@ -7,7 +7,7 @@ export interface DeliverySlots {
 
 /**
  * Each delivery can need a connection, and a member that cannot open its next log file must stop.
- * Deliveries therefore get half of the open files, or a quarter if the HTTP API can take the other half.
+ * Deliveries therefore get half of the open files, or a quarter with the HTTP API, whose clients need more connections.
  */
 export function deliverySlotsOf(member: {
   readonly deliveriesMax: number;

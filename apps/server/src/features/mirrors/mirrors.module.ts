@@ -6,6 +6,7 @@ import { PROVIDER_SETTINGS, providerSettingsOf } from '../../base/options/provid
 import { OPTIONS, type OptionValues } from '../../base/options/table.ts';
 import { background, factory, FAIL, service, STOPPING } from '../../base/providers.ts';
 import { AUDIT } from '../../calls/audit/audit.ts';
+import { ClientConnections } from '../../calls/connections/client-connections.ts';
 import { framesOf } from '../../calls/errors/faults.ts';
 import { Reads } from '../../calls/reads/reads.ts';
 import { REGION } from '../../calls/regions/region.ts';
@@ -28,9 +29,9 @@ import { MIRROR_WAITS } from './wait.ts';
     factory(PROVIDER_SETTINGS, [OPTIONS], providerSettingsOf),
     service(
       OUTBOX,
-      [MEMBER, OPTIONS, PROVIDER_SETTINGS, SECRETS, AUDIT, TRACER, LOG, FAIL],
-      (member, options, providerSettings, secrets, audit, tracer, log, fail) =>
-        outboxService(member, { options, providerSettings, secrets, audit, tracer, log, fail }),
+      [MEMBER, OPTIONS, PROVIDER_SETTINGS, SECRETS, AUDIT, TRACER, LOG, FAIL, ClientConnections],
+      (member, options, providerSettings, secrets, audit, tracer, log, fail, connections) =>
+        outboxService(member, { options, providerSettings, secrets, audit, tracer, log, fail, connections }),
     ),
     background([OPTIONS], ({ 'cloud.monthly_budget_usd': usd }) =>
       usd === null ? null : { start: () => null, figures: () => ({ mirror_monthly_budget_usd: usd }) },

@@ -9,6 +9,7 @@ import type { Log } from '../../base/observability/log.ts';
 import type { OptionValues } from '../../base/options/table.ts';
 import type { Figures, Service } from '../../base/services.ts';
 import type { Audit } from '../../calls/audit/audit.ts';
+import type { ClientConnections } from '../../calls/connections/client-connections.ts';
 import { framesOf } from '../../calls/errors/faults.ts';
 import type { Secrets } from '../../calls/secrets/secrets.ts';
 import type { Tracer } from '../../calls/tracing/tracer.ts';
@@ -58,6 +59,7 @@ export interface OutboxParts {
   /** Null if tracing is off. */
   readonly tracer: Tracer | null;
   readonly log: Log;
+  readonly connections: ClientConnections;
   /** Stops the member after a fault. */
   readonly fail: (reason: string) => void;
 }
@@ -65,14 +67,19 @@ export interface OutboxParts {
 /** Delivers to mirrors while the member is the leader. */
 export function outboxService(member: Member, parts: OutboxParts): Service<Outbox> {
   if (member.isDrill) return { start: () => drillOutbox };
-  const { options, providerSettings, secrets, audit, tracer, log, fail } = parts;
+  const { options, providerSettings, secrets, audit, tracer, log, fail, connections } = parts;
   const { 'mirrors.deliveries_max': deliveriesMax, 'mirrors.scan_interval': scanIntervalMs } = options;
   const slots = deliverySlotsOf({ deliveriesMax, openFilesMax: openFilesMax(), hasHttpApi: options['http.listen'] !== null });
   const outboxOptions = { slots, scanIntervalMs, providerSettings, secrets, audit, tracer };
   const reportFault = (error: unknown): void =>
     fail(error instanceof BrokenInvariant ? error.message : `a fault in the mirror worker: ${framesOf(error)}`);
   return {
-    start: () => (options['mirrors.enabled'] ? MemberOutbox.on(member, outboxOptions, log, reportFault) : disabledOutbox),
+    start: async () => {
+      if (!options['mirrors.enabled']) return disabledOutbox;
+      const outbox = await MemberOutbox.on(member, outboxOptions, log, reportFault);
+      connections.reserveForMirrors(() => Math.min(slots.count, outbox.deliveriesMax));
+      return outbox;
+    },
     stop: (outbox) => outbox.stop(),
     figures: (outbox) => outbox.figures(),
   };

@@ -146,6 +146,10 @@ export class MemberOutbox implements OutboxView {
 
   readonly usage: OutboxWorker['usage'] = (mirror) => this.#worker.usage(mirror);
 
+  get deliveriesMax(): number {
+    return this.#worker.deliveriesMax;
+  }
+
   monthlyCostUsd(mirror: number): number | null {
     return this.costs.monthlyUsd(mirror);
   }

@@ -2,9 +2,7 @@ import type { ServerHttp2Session } from 'node:http2';
 
 import type { CertificateIdentity } from '../../base/tls/certificate-identity.ts';
 import type { TlsIdentity } from '../../base/tls/tls-identity.ts';
-
-/** Node.js needs several microseconds to find an address, so it is kept for each connection. */
-const addresses = new WeakMap<ServerHttp2Session, string>();
+import { GrpcConnection } from './grpc-connection.ts';
 
 /** What a call knows about its client from its HTTP/2 connection. */
 export abstract class ConnectionCall {
@@ -22,13 +20,10 @@ export abstract class ConnectionCall {
   }
 
   clientAddress(): string {
-    const connection = this.connection();
-    if (connection === undefined) return 'unknown';
-    const known = addresses.get(connection);
-    if (known !== undefined) return known;
-    const { remoteAddress, remotePort } = connection.socket ?? {};
-    const address = remoteAddress === undefined ? 'unknown' : `${remoteAddress}:${remotePort}`;
-    addresses.set(connection, address);
-    return address;
+    return GrpcConnection.of(this.connection())?.address ?? 'unknown';
+  }
+
+  noteCaller(name: string, isProven: boolean): void {
+    GrpcConnection.of(this.connection())?.noteCaller(name, isProven);
   }
 }

@@ -2,14 +2,15 @@ import type { EventEmitter } from 'node:events';
 import type { ServerHttp2Session } from 'node:http2';
 
 import { assert } from '@env-cli/support';
-import type { Status } from '@env-cli/wire';
-import type { sendUnaryData, ServerUnaryCall } from '@grpc/grpc-js';
+import { reconnectMessage, type Status } from '@env-cli/wire';
+import { type sendUnaryData, type ServerUnaryCall, status as codes } from '@grpc/grpc-js';
 
 import type { TlsIdentity } from '../../base/tls/tls-identity.ts';
 import type { CallMetadata, IncomingCall } from '../../calls/admission/call-context.ts';
 import type { Encoded } from '../../calls/requests/service-definition.ts';
 import type { StreamingCall, UnaryCall } from '../../calls/transport-calls.ts';
 import { ConnectionCall } from './connection-call.ts';
+import { GrpcConnection } from './grpc-connection.ts';
 import { grpcStatusOf } from './grpc-status.ts';
 import { pull, type WritableCall } from './streams.ts';
 
@@ -78,7 +79,15 @@ export class GrpcJsUnaryCall extends GrpcJsCall<ServerUnaryCall<unknown, unknown
 /** A stream that grpc-js serves. */
 export class GrpcJsStreamingCall extends GrpcJsCall<WritableCall> implements StreamingCall {
   send(messages: AsyncIterable<Encoded>): Promise<void> {
-    return pull(messages, this.call);
+    const streams = GrpcConnection.of(this.connection())?.streams.add(this);
+    return pull(messages, this.call).finally(() => streams?.delete(this));
+  }
+
+  /** The status has no details, like that of a broken connection, because writes of a pipeline may have been executed. */
+  askToReconnect(): void {
+    if (this.cancelled) return;
+    this.call.emit('error', { code: codes.UNAVAILABLE, details: reconnectMessage });
+    this.cancel();
   }
 
   fail(status: Status): void {

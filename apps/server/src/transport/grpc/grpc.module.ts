@@ -7,6 +7,7 @@ import { OPTIONS } from '../../base/options/table.ts';
 import { factory } from '../../base/providers.ts';
 import { TLS } from '../../base/tls/tls-identity.ts';
 import { CallPath } from '../../calls/call-path.ts';
+import { ClientConnections } from '../../calls/connections/client-connections.ts';
 import { apiServices } from '../../calls/rights/rules.ts';
 import { addReflection, HealthService } from './health.ts';
 import { PulledServer } from './pulled-server.ts';
@@ -25,10 +26,11 @@ class RethrowFilter implements RpcExceptionFilter {
     { provide: APP_FILTER, useClass: RethrowFilter },
     factory(
       PulledServer,
-      [CallPath, OPTIONS, TLS, HealthService],
-      (calls, options, tls, health) =>
+      [CallPath, ClientConnections, OPTIONS, TLS, HealthService],
+      (calls, connections, options, tls, health) =>
         new PulledServer({
           calls,
+          connections,
           address: showAddress(options['server.listen']),
           tls,
           services: apiServices,

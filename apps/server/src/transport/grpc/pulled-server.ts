@@ -14,10 +14,12 @@ import { firstValueFrom, isObservable } from 'rxjs';
 
 import type { TlsIdentity } from '../../base/tls/tls-identity.ts';
 import type { CallPath, Handler } from '../../calls/call-path.ts';
+import type { ClientConnections } from '../../calls/connections/client-connections.ts';
 import { type Encoded, type ReceivedRequest, serviceDefinition } from '../../calls/requests/service-definition.ts';
 import { lengthenAcceptQueue } from './accept-queue.ts';
 import type { DirectCallOptions } from './direct-call.ts';
 import { serveDirectly } from './direct-calls.ts';
+import { trackConnections } from './grpc-connection.ts';
 import { GrpcJsStreamingCall, GrpcJsUnaryCall } from './grpc-js-calls.ts';
 import { GrpcInbox } from './streams.ts';
 
@@ -26,6 +28,7 @@ const requestBytesMax = 4 * 1024 * 1024;
 
 export interface PulledServerOptions {
   readonly calls: CallPath;
+  readonly connections: ClientConnections;
   /** `host:port`. Port 0 lets the system choose a free port. */
   readonly address: string;
   /** Null: calls are neither encrypted nor authenticated. */
@@ -102,18 +105,14 @@ export class PulledServer extends ServerGrpc {
 
   override async listen(callback: (error?: unknown) => void): Promise<void> {
     try {
-      this.#server = new Server({
-        'grpc.max_receive_message_length': requestBytesMax,
-        // Closes the connection of a client that disappeared without closing it.
-        'grpc.keepalive_time_ms': 30_000,
-        'grpc.keepalive_timeout_ms': 10_000,
-      });
+      this.#server = new Server({ 'grpc.max_receive_message_length': requestBytesMax });
       this.grpcClient = this.#server as never;
       await this.bindEvents();
       this.#options.prepare(this.#server);
       this.#options.tls?.guard(this.#server);
       this.#port = await bind(this.#server, this.#options.address, this.#options.tls?.server ?? Credentials.createInsecure());
       widenReceiveWindow(this.#server);
+      trackConnections(this.#server, this.#options.connections);
       serveDirectly(this.#server, this.#directHandlers(), requestBytesMax, this.#options.tls);
       await lengthenAcceptQueue(this.#server).catch((error: Error) => Promise.reject(new BindFailed(error)));
       callback();

@@ -25,6 +25,7 @@ import type { Service } from '../../base/services.ts';
 import { TLS } from '../../base/tls/tls-identity.ts';
 import { ForwardProofs } from '../../calls/admission/forward-proof.ts';
 import { CallPath } from '../../calls/call-path.ts';
+import { ClientConnections } from '../../calls/connections/client-connections.ts';
 import { FAULTS, statusOf } from '../../calls/errors/faults.ts';
 import { AccessControl } from '../../calls/rights/access-control.ts';
 import { settingsOf } from '../../calls/rights/issuer-messages.ts';
@@ -79,6 +80,7 @@ function listenerOf(get: Providers, isReady: () => boolean): ApiListener {
       documentRoute(openapiJson),
     ],
     tls: tls && { options: tls.serverOptions, onReloaded: (listener) => tls.onServerReloaded(listener) },
+    admission: get(ClientConnections),
     publicUrl: http.publicUrl,
     trustedProxies: options['http.trusted_proxies'],
     onFault: (error) => statusOf(error, 'the HTTP listener', get(FAULTS)),

@@ -45,6 +45,10 @@ export class HttpCall<Result> implements IncomingCall {
     return this.#call.caller.address;
   }
 
+  noteCaller(name: string, isProven: boolean): void {
+    this.#call.caller.note?.(name, isProven);
+  }
+
   certificate(): CertificateIdentity | null {
     return this.#tls?.identityOf(this.#call.caller.connection) ?? null;
   }

@@ -1,0 +1,102 @@
+import type { IncomingHttpHeaders, ServerHttp2Session, ServerHttp2Stream } from 'node:http2';
+import type { Socket } from 'node:net';
+
+import type { ConnectionProtocol, NoteCaller } from '@env-cli/http-api';
+import { http2ServersOf } from '@env-cli/peers-grpc';
+import { bundlesKey, Health, reconnectsKey } from '@env-cli/wire';
+import type { Server } from '@grpc/grpc-js';
+
+import type { IncomingCall } from '../../calls/admission/call-context.ts';
+import type { ClientConnections } from '../../calls/connections/client-connections.ts';
+import { apiServices } from '../../calls/rights/rules.ts';
+import { keepAlive, pingIntervalMs } from './keepalive.ts';
+
+const pipelinePath = '/envcli.v1.Environments/Pipeline';
+
+const streamPaths: ReadonlySet<string | undefined> = new Set(
+  [...apiServices, Health].flatMap(({ typeName, methods }) =>
+    methods.filter(({ methodKind }) => methodKind !== 'unary').map(({ name }) => `/${typeName}/${name}`),
+  ),
+);
+
+/** An earlier SDK that has been idle for longer keeps its pipeline. It would make too few calls to return from the leader. */
+const earlierSdkIdleMsMax = 1_000;
+
+interface RunningStream extends Pick<IncomingCall, 'metadata' | 'getPath'> {
+  /** Ends the stream with a status after which the SDK continues on a new connection. */
+  askToReconnect(): void;
+}
+
+const bySession = new WeakMap<ServerHttp2Session, GrpcConnection>();
+
+/** Adds all connections of a bound server to those of the member. */
+export function trackConnections(server: Server, connections: ClientConnections): void {
+  for (const http2Server of http2ServersOf(server)) {
+    // Without TLS, the listener of Node.js creates the session at once.
+    http2Server.prependListener('connection', (socket: Socket) =>
+      connections.accept(socket.setKeepAlive(true, pingIntervalMs), 'grpc'),
+    );
+    http2Server.on('session', (session) => bySession.set(session, new GrpcConnection(session, connections)));
+  }
+}
+
+/** One connection of a gRPC client. docs/decisions/0160-client-connections.md explains how each kind of client moves. */
+export class GrpcConnection implements ConnectionProtocol {
+  /** `host:port`. Node.js needs several microseconds to find it. */
+  readonly address: string;
+  readonly noteCaller: NoteCaller;
+  readonly streams = new Set<RunningStream>();
+  readonly #session: ServerHttp2Session;
+  /** Running calls, except pipelines, which never end, and unary calls since the renewal began, of which a busy client always has some. */
+  #calls = 0;
+  #isRenewing = false;
+  #isGrpcJs: boolean | undefined;
+
+  static of(session: ServerHttp2Session | undefined): GrpcConnection | undefined {
+    return session && bySession.get(session);
+  }
+
+  constructor(session: ServerHttp2Session, connections: ClientConnections) {
+    const { remoteAddress, remotePort } = session.socket;
+    this.address = remoteAddress === undefined ? 'unknown' : `${remoteAddress}:${remotePort}`;
+    this.#session = session;
+    this.noteCaller = connections.attach(session.socket, this);
+    session.on('stream', (stream, headers) => this.#onCall(stream, headers));
+    keepAlive(session);
+  }
+
+  isBusy(): boolean {
+    return this.#calls > 0;
+  }
+
+  close(): void {
+    this.#session.close();
+  }
+
+  renew(idleMs: number): void {
+    this.#isRenewing = true;
+    const streams = [...this.streams];
+    // The SDK of 0.6.0 would continue its watches at the leader, so only its calls move.
+    const isEarlierSdk = this.#isGrpcJs === true && streams.some((each) => has(each, bundlesKey) && !has(each, reconnectsKey));
+    const movesPipeline = isEarlierSdk && idleMs <= earlierSdkIdleMsMax;
+    for (const stream of streams)
+      if (has(stream, reconnectsKey) || (movesPipeline && stream.getPath() === pipelinePath)) stream.askToReconnect();
+    // After GOAWAY, a client with grpc-js drops its running calls at its next keepalive ping.
+    if (this.#isGrpcJs !== true || this.#calls === 0) this.close();
+  }
+
+  #onCall(stream: ServerHttp2Stream, { ':path': path, 'user-agent': agent }: IncomingHttpHeaders): void {
+    this.#isGrpcJs ??= agent?.includes('grpc-node-js');
+    if (path === pipelinePath || (this.#isRenewing && !streamPaths.has(path))) return;
+    this.#calls++;
+    stream.on('close', this.#onCallEnded);
+  }
+
+  readonly #onCallEnded = (): void => {
+    if (--this.#calls === 0 && this.#isRenewing) this.close();
+  };
+}
+
+function has({ metadata }: RunningStream, key: string): boolean {
+  return metadata.get(key).length > 0;
+}

@@ -1,0 +1,106 @@
+import { once } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { connect as connectTcp, type Socket } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+import { type Client, connect } from '@env-cli/client';
+import { afterAll, afterEach, beforeAll, expect, test } from '@jest/globals';
+
+import { tlsOf } from '../bench/access-cost.ts';
+import { adminName } from '../bench/access-rules.ts';
+import { createCertificates } from '../bench/production.ts';
+import { describeWhere } from '../support/capability.ts';
+import { LocalCluster, loopback } from '../support/cluster.ts';
+
+const filesMax = 400;
+const patience = { timeoutMs: 120_000, connectTimeoutMs: 120_000, attemptMs: 60_000, followLeader: false };
+
+describeWhere('members with few files', process.platform === 'linux' ? null : 'only Linux reports the limit', () => {
+  const leaked: Client[] = [];
+  const sockets: Socket[] = [];
+  const interruptions: unknown[] = [];
+  let directory: string;
+  let cluster: LocalCluster;
+  let service: Client;
+  let leaderId: number;
+  let leak: () => Promise<Client>;
+  let newCaller: (id: number) => Promise<Client>;
+
+  beforeAll(async () => {
+    directory = mkdtempSync(join(tmpdir(), 'env-cli-leaks-'));
+    const { certs } = await createCertificates(directory);
+    const caFile = join(certs, 'ca.pem');
+    cluster = await LocalCluster.start({
+      network: { ...loopback, launcherOf: () => ['sh', '-c', `ulimit -n ${filesMax} && exec "$@"`, 'sh'] },
+      flags: [`--tls-ca=${caFile}`, '--client-certificates=optional'],
+      memberFlags: (id) => [`--tls-cert=${certs}/member-${id}.pem`, `--tls-key=${certs}/member-${id}-key.pem`],
+    });
+    newCaller = (id) => connect(cluster.member(id).apiAddress, { ...patience, tls: tlsOf(certs, adminName) });
+    const admin = await newCaller(1);
+    leaked.push(admin);
+    await admin.access.change([
+      { give: { subject: adminName, role: 'admin', namespace: '*', environments: '' } },
+      { give: { subject: 'service:default/leaker', role: 'developer', namespace: 'default', environments: '' } },
+      { setMode: 'on' },
+    ]);
+    const { leaderAddress } = (await admin.environments.create('app')).header;
+    leaderId = cluster.members.find(({ apiAddress }) => apiAddress === leaderAddress)!.id;
+    const { token } = await admin.identities.createToken('leaker');
+    leak = async () => {
+      const client = await connect(cluster.member(leaderId).apiAddress, {
+        ...patience,
+        tls: { caFile },
+        credentials: () => Promise.resolve(token),
+      });
+      leaked.push(client);
+      await client.environments.get('app');
+      return client;
+    };
+    service = await newCaller(leaderId);
+    await service.environments.watch({ name: 'app', onInterrupted: (error) => interruptions.push(error) }).started;
+  }, 300_000);
+
+  afterEach(async () => {
+    for (const socket of sockets.splice(0)) socket.destroy();
+    await Promise.all(leaked.splice(0).map((client) => client.close()));
+    expect(cluster.members.filter((member) => member.process === null).map(({ log }) => log)).toEqual([]);
+  });
+
+  afterAll(async () => {
+    await service?.close();
+    await cluster?.close();
+    rmSync(directory, { recursive: true, force: true });
+  });
+
+  async function silentSocket(port: number): Promise<void> {
+    const socket = connectTcp(port, '127.0.0.1').on('error', () => undefined);
+    sockets.push(socket);
+    await once(socket, 'connect');
+  }
+
+  test.each<[string, (at: number) => Promise<unknown>]>([
+    ['clients, of which some watch', (at) => leak().then((client) => (at % 10 === 0 ? client.live('app').ready : null))],
+    ['sockets without a handshake', () => silentSocket(Number(cluster.member(leaderId).apiAddress.split(':')[1]))],
+    ['sockets at the metrics port', () => silentSocket(cluster.member(leaderId).metricsPort)],
+  ])(
+    'a program that leaks %s stops no member, and disturbs neither a service nor a new caller',
+    async (_what, leakOne) => {
+      for (let at = 0; at < filesMax + 50; at++) {
+        await leakOne(at);
+        if (at % 10 === 0) await service.environments.set('app', { N: String(at) });
+      }
+      for (const { id } of cluster.members) {
+        const client = await newCaller(id);
+        leaked.push(client);
+        // A follower forwards this call.
+        await client.cluster.status();
+      }
+      const metrics = await (await fetch(`http://127.0.0.1:${cluster.member(leaderId).metricsPort}/metrics`)).text();
+      expect(metrics).toContain('env_cli_client_connections_max 218\n');
+      expect(Number(/^env_cli_process_open_fds (\d+)/m.exec(metrics)![1])).toBeLessThan(filesMax - 50);
+      expect(interruptions).toEqual([]);
+    },
+    600_000,
+  );
+});
