@@ -13,6 +13,6 @@ test.each([
   ['192.0.2.7, 192.0.2.1:port', '10.0.0.1:9'],
   ['[name]:1', '10.0.0.1:9'],
 ])('a trusted proxy with X-Forwarded-For: %s gives the address %s', (hops, address) => {
-  const open = { connection: new Socket(), host: '10.0.0.1', port: 9, requests: new Set<never>(), idleUntilMs: 0 };
+  const open = { connection: new Socket(), host: '10.0.0.1', port: 9, noteCaller: undefined };
   expect(new Callers(['10.0.0.0/8']).of({ 'x-forwarded-for': hops }, open).address).toBe(address);
 });

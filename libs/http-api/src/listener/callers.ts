@@ -34,7 +34,10 @@ export class Callers {
     }
   }
 
-  of(headers: IncomingHttpHeaders, { connection, host, port, noteCaller }: OpenConnection): Caller {
+  of(
+    headers: IncomingHttpHeaders,
+    { connection, host, port, noteCaller }: Pick<OpenConnection, 'connection' | 'host' | 'port' | 'noteCaller'>,
+  ): Caller {
     const isProxy = this.isProxy(host);
     const client = isProxy ? this.#clientIn(String(headers['x-forwarded-for'] ?? '')) : null;
     return {
