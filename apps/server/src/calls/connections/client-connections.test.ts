@@ -20,6 +20,7 @@ function start(options: Partial<ClientConnectionsOptions>): void {
   connections = new ClientConnections({
     capacity,
     connectionsMax: null,
+    usedBytes: () => 0,
     ageMsMax,
     hasTls: true,
     hasReaders: () => false,
@@ -115,6 +116,19 @@ test('closing connections are limited in number and in time', () => {
   expect(countOf(sockets, 'closing')).toBe(closingMax);
   jest.advanceTimersByTime(2 * closingMsMax);
   expect(countOf(sockets, 'destroyed')).toBe(98);
+});
+
+test('the number of connections does not grow while memory is scarce', () => {
+  let used = 0;
+  start({ capacity: { ...capacity, files: Infinity, memoryBytes: 1_024 * miB }, usedBytes: () => used * miB });
+  open(600, 'leaker');
+  const limits = [800, 900, 900, 800].map((mib) => {
+    used = mib;
+    jest.advanceTimersByTime(1_000);
+    open(10, 'leaker');
+    return connections.limit;
+  });
+  expect(limits).toEqual([5_632, 610, 610, 5_632]);
 });
 
 test('clients give up the files that new mirrors can need', () => {

@@ -4,7 +4,7 @@ import type { ConnectionProtocol, NoteCaller } from '@env-cli/http-api';
 
 import type { Figures } from '../../base/services.ts';
 import { addressCaller } from '../admission/client-address.ts';
-import { type Capacity, closingMax, connectionsMaxOf } from './connection-limit.ts';
+import { type Capacity, closingMax, connectionsMaxOf, connectionsMin, memoryShareMax } from './connection-limit.ts';
 import { type Candidate, chooseToClose } from './eviction.ts';
 
 /** Time for the running calls of a connection that is closed at the limit. */
@@ -14,6 +14,8 @@ const checkIntervalMs = 250;
 
 export interface ClientConnectionsOptions {
   readonly capacity: Capacity;
+  /** Memory of the process that the system cannot reclaim. */
+  readonly usedBytes: () => number;
   /** Null: the capacity decides. */
   readonly connectionsMax: number | null;
   /** 0: connections can have any age. */
@@ -52,6 +54,8 @@ export class ClientConnections {
   readonly #evicted: Record<Port, number> = { grpc: 0, http: 0, metrics: 0 };
   readonly #timer = setInterval(() => this.#check(), checkIntervalMs).unref();
   #renewals = 0;
+  /** The number of connections when memory became scarce. Infinity while it is not. */
+  #countAtShortage = Infinity;
   #mirrorFiles = (): number => 0;
 
   constructor(options: ClientConnectionsOptions) {
@@ -61,7 +65,10 @@ export class ClientConnections {
   /** The maximum number of connections at present. */
   get limit(): number {
     const { capacity, connectionsMax } = this.#options;
-    return connectionsMax ?? connectionsMaxOf({ ...capacity, files: capacity.files - this.#mirrorFiles() });
+    return (
+      connectionsMax ??
+      Math.min(this.#countAtShortage, connectionsMaxOf({ ...capacity, files: capacity.files - this.#mirrorFiles() }))
+    );
   }
 
   /** A connection counts for the last identity that it has proved, or else for its address. */
@@ -147,6 +154,7 @@ export class ClientConnections {
   #check(): void {
     const nowMs = performance.now();
     for (const [connection, endMs] of this.#closing) if (nowMs >= endMs) this.#destroy(connection);
+    this.#checkMemory();
     // A new mirror or leadership can lower the limit.
     for (let excess = Math.min(closingMax, this.#open.size - this.limit); excess > 0; excess--) this.#evict();
     for (const connection of this.#open.values()) {
@@ -158,6 +166,13 @@ export class ClientConnections {
       this.#renewals++;
       connection.protocol.renew(nowMs - connection.usedMs);
     }
+  }
+
+  #checkMemory(): void {
+    const { capacity, usedBytes } = this.#options;
+    const isScarce = this.#open.size >= connectionsMin.memoryBytes && usedBytes() > capacity.memoryBytes * memoryShareMax;
+    if (!isScarce) this.#countAtShortage = Infinity;
+    else if (this.#countAtShortage === Infinity) this.#countAtShortage = this.#open.size;
   }
 
   #nextRenewalMs(nowMs: number): number {

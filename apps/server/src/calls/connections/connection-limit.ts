@@ -20,11 +20,14 @@ export const closingMax = 32;
 /** For the log, the state, peers, backups and running calls. */
 const reserved: Capacity = { files: 150 + closingMax, memoryBytes: 320 * miB, heapBytes: 192 * miB };
 
-/** An SDK client with TLS, a pipeline and a watch. */
+/** An idle SDK client with TLS. With a watch, it can need twice the memory. */
 const perConnection: Capacity = { files: 1, memoryBytes: 128 * kiB, heapBytes: 64 * kiB };
 
 /** Connections of a member that has less than its reserve. An idle member uses only a part of the reserve. */
-const connectionsMin: Capacity = { files: 32, memoryBytes: 512, heapBytes: 512 };
+export const connectionsMin: Capacity = { files: 32, memoryBytes: 512, heapBytes: 512 };
+
+/** While the process uses more than this share of its memory, the number of connections does not grow. */
+export const memoryShareMax = 0.85;
 
 export function capacityOfProcess(): Capacity {
   return {

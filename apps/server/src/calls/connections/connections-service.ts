@@ -1,3 +1,4 @@
+import { memoryFigures } from '../../base/observability/process-memory.ts';
 import type { OptionValues } from '../../base/options/table.ts';
 import type { Service } from '../../base/services.ts';
 import type { TlsIdentity } from '../../base/tls/tls-identity.ts';
@@ -21,6 +22,7 @@ export function connectionsService(
     start: () =>
       new ClientConnections({
         capacity: capacityOfProcess(),
+        usedBytes: () => memoryFigures()['process_anonymous_bytes'] ?? 0,
         connectionsMax: options['server.connections_max'],
         ageMsMax: options['server.connection_age_max'],
         hasTls: tls !== null,
