@@ -41,7 +41,7 @@ class Fleet {
 
   async follow(client: Client, startRevision: number): Promise<void> {
     const at = this.clients.push(client) - 1;
-    const onInterrupted = (): void => void this.totals.interruptions++;
+    const onInterrupted = (): number => this.totals.interruptions++;
     this.#seen[at] = 0;
     try {
       for await (const event of client.environments.watch({ name: 'app', startRevision, onInterrupted })) {

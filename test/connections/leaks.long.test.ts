@@ -64,7 +64,8 @@ describeWhere('members with few files', process.platform === 'linux' ? null : 'o
   afterEach(async () => {
     for (const socket of sockets.splice(0)) socket.destroy();
     await Promise.all(leaked.splice(0).map((client) => client.close()));
-    expect(cluster.members.filter((member) => member.process === null).map(({ log }) => log)).toEqual([]);
+    for (const { id, process: running, log } of cluster.members)
+      if (running === null) throw new Error(`member ${id} has stopped:\n${log}`);
   });
 
   afterAll(async () => {

@@ -40,7 +40,10 @@ export class OpenConnection implements ConnectionProtocol {
 
   /** With HTTP/1.1, a response announces the end, because a request can be on its way while the connection looks idle. */
   renew(): void {
-    if (!(this.connection instanceof Socket)) return this.connection.close();
+    if (!(this.connection instanceof Socket)) {
+      this.connection.close();
+      return;
+    }
     this.#endsAfterResponse = true;
     const last = [...this.requests].at(-1)?.response;
     if (last?.headersSent === false) last.setHeader('connection', 'close');

@@ -84,7 +84,10 @@ export class ClientConnections {
   /** Adds a TCP connection before its handshake. At the limit, this closes another one. */
   accept(socket: Socket, port: Port): void {
     // The client has reset the connection while it waited. Its server must still be able to add listeners.
-    if (socket.remoteAddress === undefined) return void setImmediate(() => socket.destroy());
+    if (socket.remoteAddress === undefined) {
+      setImmediate(() => socket.destroy());
+      return;
+    }
     const key = keyOf(socket);
     // A client can use its port again before this process has noticed the end of the earlier connection.
     const earlier = this.#open.get(key);
