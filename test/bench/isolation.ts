@@ -11,6 +11,7 @@ import { memoriesOf, serviceEnvironment, type SharedCluster, startShared } from 
 import type { NeighbourEvent } from './neighbour-child.ts';
 import type { BenchOptions } from './options.ts';
 import { quantile } from './quantile.ts';
+import { readersReport } from './readers.ts';
 import { figure, textTable } from './text-table.ts';
 
 const eventMsMax = 60_000;
@@ -57,7 +58,9 @@ export async function measureIsolation(data: string, options: BenchOptions, note
       }
     }
   }
-  return textTable(heading, rows);
+  const reports = rows.length === 0 ? [] : [textTable(heading, rows)];
+  if (options.only.has('N11')) reports.push(await readersReport({ sdk: await sdkOf(sdk) }));
+  return reports.join('\n\n');
 }
 
 async function measure(
