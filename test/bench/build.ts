@@ -10,6 +10,8 @@ import { bundledMember } from '../support/cluster.ts';
 /** The programs of a built clone, as absolute paths. */
 export interface Build {
   readonly directory: string;
+  /** The Node.js that this build pins for its members. */
+  readonly node: string;
   readonly member: string;
   readonly cli: string;
   readonly sdk: string;
@@ -20,6 +22,7 @@ export const ownBuild: Build = buildIn('.');
 function buildIn(directory: string): Build {
   return {
     directory: resolve(directory),
+    node: resolve(directory, 'node_modules/.bin/node'),
     member: resolve(directory, bundledMember),
     cli: resolve(directory, 'dist/lib/env-cli.js'),
     sdk: resolve(directory, 'libs/client/src/index.ts'),
@@ -36,7 +39,7 @@ export function compiledBuild(): Build {
 /** The build of `--against`. Throws a TypeError if a program is missing. */
 export function otherBuild(directory: string): Build {
   const build = buildIn(directory);
-  const missing = [build.member, build.cli, build.sdk].find((path) => !existsSync(path));
+  const missing = [build.node, build.member, build.cli, build.sdk].find((path) => !existsSync(path));
   if (missing !== undefined) throw new TypeError(`--against: ${missing} does not exist. Run "npm run build" in that clone`);
   return build;
 }

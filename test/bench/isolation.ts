@@ -137,7 +137,10 @@ async function connectService(
     ...(avoidedId !== null && { followLeader: false }),
   };
   for (let attempt = 0; attempt < connectAttemptsMax; attempt++) {
-    const service = await connect(cluster.addresses, options);
+    const service = await connect(
+      [0, 1, 2].map((n) => cluster.members[(n + attempt) % 3]!.apiAddress),
+      options,
+    );
     const { memberId } = (await service.environments.get(serviceEnvironment)).header;
     if (memberId !== avoidedId) return { service, memberId };
     await service.close();

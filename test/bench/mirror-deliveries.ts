@@ -86,7 +86,12 @@ type Deliver = (mirror: string) => Promise<Burst>;
 async function prepare(directory: string, build: Build, setting: Setting, closing: (() => unknown)[]): Promise<Deliver> {
   const target = await startSlowConsul(setting.responseMs);
   closing.push(() => target.close());
-  const cluster = await LocalCluster.start({ program: () => build.member, directory, env: { CONSUL_HTTP_ADDR: target.url } });
+  const cluster = await LocalCluster.start({
+    node: build.node,
+    program: () => build.member,
+    directory,
+    env: { CONSUL_HTTP_ADDR: target.url },
+  });
   closing.push(() => cluster.close());
   const client = await (await sdkOf(build)).connect(cluster.addresses, { timeoutMs: 60_000 });
   closing.push(() => client.close());

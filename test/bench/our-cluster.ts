@@ -29,7 +29,7 @@ export async function startOurs(
   env: Readonly<Record<string, string>> = {},
   build: Build = ownBuild,
 ): Promise<OurCluster> {
-  const cluster = await LocalCluster.start({ program: () => build.member, directory, nodeFlags, env });
+  const cluster = await LocalCluster.start({ node: build.node, program: () => build.member, directory, nodeFlags, env });
   try {
     const { connect } = await sdkOf(build);
     const client = await connect(cluster.addresses, { timeoutMs: 60_000 });

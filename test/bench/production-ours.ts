@@ -126,6 +126,7 @@ export function startWithTls(
 ): Promise<LocalCluster> {
   return LocalCluster.start({
     ...further,
+    node: build.node,
     program: () => build.member,
     directory,
     nodeFlags,

@@ -23,7 +23,7 @@ export const readyMsMax = 7_200_000;
 const logCharactersMax = 1000;
 
 export async function withCluster<T>(directory: string, build: Build, use: (started: ScaleCluster) => Promise<T>): Promise<T> {
-  const cluster = await LocalCluster.start({ program: () => build.member, directory });
+  const cluster = await LocalCluster.start({ node: build.node, program: () => build.member, directory });
   try {
     const client = await connect(cluster.addresses, { timeoutMs: 60_000 });
     try {

@@ -59,6 +59,8 @@ export interface ClusterOptions {
   readonly memberFlags?: (memberId: number) => readonly string[];
   /** The program of a member. Called at each start. Defaults to {@link bundledMember}. */
   readonly program?: (memberId: number) => string;
+  /** The Node.js of the members. Defaults to that of this process. */
+  readonly node?: string;
   /** Options for Node.js for one member, for example for profiling. */
   readonly nodeFlags?: (memberId: number) => readonly string[];
   /** Additional environment variables for all members. */
@@ -205,7 +207,8 @@ export class LocalCluster {
     const membershipFlags = this.#membershipFlags.get(id);
     if (member.memberId === 0 || membershipFlags === undefined) throw new Error(`place ${id} is free`);
     const launcher = (this.#options.network ?? loopback).launcherOf(id);
-    const [program, ...before] = launcher.length === 0 ? [process.execPath] : [...launcher, process.execPath];
+    const [program, ...before] =
+      launcher.length === 0 ? [this.#options.node ?? process.execPath] : [...launcher, process.execPath];
     const child = spawn(
       program!,
       [
