@@ -207,8 +207,7 @@ export class LocalCluster {
     const membershipFlags = this.#membershipFlags.get(id);
     if (member.memberId === 0 || membershipFlags === undefined) throw new Error(`place ${id} is free`);
     const launcher = (this.#options.network ?? loopback).launcherOf(id);
-    const [program, ...before] =
-      launcher.length === 0 ? [this.#options.node ?? process.execPath] : [...launcher, process.execPath];
+    const [program, ...before] = [...launcher, this.#options.node ?? process.execPath];
     const child = spawn(
       program!,
       [

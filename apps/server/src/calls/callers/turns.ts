@@ -43,6 +43,8 @@ export class Turns {
   readonly writes: WriteWindow;
   /** The size of the requests that wait for a turn. */
   waitingBytes = 0;
+  /** Whether the running job has waited for its turn. */
+  hasWaited = false;
   readonly #loop: EventLoop;
   readonly #recent: RecentWork | null;
   readonly #queues: Readonly<Record<JobKind, JobQueue>> = { read: new JobQueue(), write: new JobQueue(), call: new JobQueue() };
@@ -166,11 +168,13 @@ export class Turns {
     this.#isScheduled = false;
     this.#spentMs = 0;
     if (queue === null) return;
+    this.hasWaited = true;
     do {
       if (queue !== this.#queues.read) this.#prefersWrite = queue === this.#queues.call;
       this.#measure(queue.shift());
       queue = this.#nextQueue();
     } while (queue !== null && this.hasTime);
+    this.hasWaited = false;
     // The promises that the jobs have settled are the work of this caller too.
     this.#loop.afterPromises(() => this.#countSince(this.#lastWorkMs));
   };

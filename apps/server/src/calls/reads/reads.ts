@@ -129,7 +129,7 @@ export class Reads {
     const { turns } = context;
     const need: ReadNeed = { freshness: requirements.freshness, appliedIndex: requirements.appliedIndex, deadline, turns };
     return this.#member.read(need, (tables) => {
-      if (context.hasDeadline && performance.now() > context.deadline) throw missedTurn(turns);
+      if (turns.hasWaited && context.hasDeadline && performance.now() > context.deadline) throw missedTurn(turns);
       const rightsIn = (accessVersion: number): CallerRights => this.#access.rightsIn(tables, accessVersion, context.identity);
       const snapshot = new Snapshot(this.#member, tables, {
         secrets: this.#secrets,
