@@ -4,7 +4,7 @@ import { ClusterStatusRequestSchema, ClusterStatusResponseSchema, type MemberRep
 import { every } from '../../base/services.ts';
 import type { CallContext } from '../../calls/admission/call-context.ts';
 import { Refused } from '../../calls/errors/refusal.ts';
-import { forwardedRead, type LeaderCalls } from '../../calls/leader-calls.ts';
+import { type ForwardedCall, forwardedRead, type LeaderCalls } from '../../calls/leader-calls.ts';
 import type { Encoded } from '../../calls/requests/service-definition.ts';
 import type { Member } from '../../member/member.ts';
 import { membersOf } from './members.controller.ts';
@@ -16,6 +16,17 @@ const waitShare = 0.5;
 /** Earlier versions understand this request too. */
 const statusCall = forwardedRead('/envcli.v1.Cluster/Status', ClusterStatusRequestSchema, create(ClusterStatusRequestSchema));
 
+type Report<Response> = { readonly member: ReturnType<typeof membersOf>[number] } & (
+  { readonly response: Response } | { readonly response?: undefined; readonly error: string; readonly earlierVersion?: boolean }
+);
+
+interface Question<Response> {
+  readonly call: ForwardedCall;
+  readonly decode: (bytes: Encoded) => Response;
+  /** The response of this member. */
+  readonly own: Promise<Encoded>;
+}
+
 /** Asks the other members for their status, with the identity of the caller. `own` is the status of this member. */
 export async function memberReports(
   calls: LeaderCalls,
@@ -23,6 +34,18 @@ export async function memberReports(
   own: Promise<Encoded>,
   caller: CallContext,
 ): Promise<MessageInitShape<typeof MemberReportSchema>[]> {
+  const decode = (bytes: Encoded) => fromBinary(ClusterStatusResponseSchema, bytes);
+  const reports = await askMembers(calls, self, { call: statusCall, decode, own }, caller);
+  return reports.map((report) => (report.response === undefined ? report : { member: report.member, status: report.response }));
+}
+
+/** Sends a call to all other members, with the identity of the caller. Returns one report for each member, including this one. */
+export async function askMembers<Response extends { readonly memberId: bigint }>(
+  calls: LeaderCalls,
+  self: Pick<Member, 'view'>,
+  { call, decode, own }: Question<Response>,
+  caller: CallContext,
+): Promise<Report<Response>[]> {
   const view = self.view();
   const now = performance.now();
   const waitMs = Math.min(caller.hasDeadline ? Infinity : shortWaitMs, (caller.deadline - now) * waitShare);
@@ -40,27 +63,28 @@ export async function memberReports(
         stopLooking();
       };
     };
-    return await calls
-      .callMember(address, statusCall, { ...caller, deadline: now + waitMs, onCancelled })
-      .catch((error: unknown) => {
-        if (isGone) throw new Error(`${address} does not respond`);
-        throw error instanceof Refused ? new Error(`cannot connect to ${address}`) : error;
-      });
+    return await calls.callMember(address, call, { ...caller, deadline: now + waitMs, onCancelled }).catch((error: unknown) => {
+      if (isGone) throw new Error(`${address} does not respond`);
+      throw error;
+    });
   };
   const reports = await Promise.all(
-    membersOf(view).map(async (member) => {
+    membersOf(view).map(async (member): Promise<Report<Response>> => {
       const memberId = Number(member.memberId);
       const isOwn = memberId === view.memberId;
       if (!isOwn && member.apiAddress === '') return { member, error: 'the API address is not known yet' };
       try {
         const bytes = await (isOwn ? own : ask(memberId, member.apiAddress));
-        const status = fromBinary(ClusterStatusResponseSchema, bytes);
+        const response = decode(bytes);
         // A replacement can have the address of the old member.
-        return status.memberId === member.memberId
-          ? { member, status }
-          : { member, error: `member ${status.memberId} has this address now` };
+        return response.memberId === member.memberId
+          ? { member, response }
+          : { member, error: `member ${response.memberId} has this address now` };
       } catch (error) {
-        return { member, error: (error as Error).message };
+        if (isOwn || !(error instanceof Refused)) return { member, error: (error as Error).message };
+        return error.refusal.code === 'leader-earlier'
+          ? { member, error: 'it runs an earlier version', earlierVersion: true }
+          : { member, error: `cannot connect to ${member.apiAddress}` };
       }
     }),
   );
