@@ -202,6 +202,7 @@ export type {
   TokenTest,
 } from './access/identities.ts';
 export { type Alarm, type AlarmKind, alarmKinds } from './cluster/cluster.ts';
+export type { CallerLoad, ClusterCallers } from './cluster/callers.ts';
 export type { MemberHealth } from './cluster/health.ts';
 export type { Survival } from './cluster/survival.ts';
 export type {

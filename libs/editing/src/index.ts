@@ -4,6 +4,7 @@ export { canRebase, isConflict, rebased } from './conflict.ts';
 export { coversName, type DefinedEnvironment, type DefinedVariable, type PlannedOperation, type Update } from './definition.ts';
 export { deletionOrder } from './deletion-order.ts';
 export { tokenNoticeDays } from './doctor/access.ts';
+export { blockCommandOf, formatShare, heavyCallerFindings } from './doctor/callers.ts';
 export { certificateNoticeDays } from './doctor/certificates.ts';
 export { clusterChecks } from './doctor/cluster-checks.ts';
 export type { EnvironmentFinding, Facts as DoctorFacts, Gap, MemberStatus, Scan, Seen } from './doctor/facts.ts';

@@ -1240,6 +1240,7 @@ export const methodSignatures = {
       },
     },
     statusOfAll: { rejects: true, parameters: { 'options?': callOptionsShape } },
+    callers: { rejects: true, parameters: { 'options?': callOptionsShape } },
     defaults: { rejects: true, parameters: { 'options?': callOptionsShape } },
     members: { rejects: true, parameters: { 'options?': callOptionsShape } },
     addMember: {

@@ -7,6 +7,7 @@ import {
   ClusterAddKeyHolderRequestSchema,
   ClusterAddMemberRequestSchema,
   ClusterAlarmsRequestSchema,
+  ClusterCallersRequestSchema,
   ClusterChangeMembersRequestSchema,
   ClusterCompactRequestSchema,
   ClusterDefaultsRequestSchema,
@@ -33,6 +34,7 @@ import {
 } from '@env-cli/wire';
 
 import { type Backup, beginBackup, type StoredBackup, storedBackupOf } from './backup.ts';
+import { callersOf, type ClusterCallers } from './callers.ts';
 import { healthOf, type MemberHealth } from './health.ts';
 import { type Survival, survivalOf } from './survival.ts';
 import type { Calls } from '../calls/calls.ts';
@@ -321,6 +323,16 @@ export class Cluster {
         error: error || null,
       })),
     };
+  }
+
+  /**
+   * Returns the heaviest callers of all members, to administrators. The connected member asks the others. Rejects with
+   * `EARLIER_VERSION` if it runs release 0.6.0 or an earlier one.
+   */
+  async callers(options: CallOptions = {}): Promise<ClusterCallers> {
+    const request = create(ClusterCallersRequestSchema);
+    const how = { repeatable: 'repeatable', began: -1 } as const;
+    return callersOf(await this.#calls.unary(Service.method.callers, request, this.#calls.bounds(options), how));
   }
 
   /**

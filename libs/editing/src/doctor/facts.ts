@@ -76,6 +76,12 @@ export interface MemberReport {
   readonly error: string | null;
 }
 
+export interface CallerFacts extends Numbers<'timeShare' | 'connections' | 'addedBytes'> {
+  readonly name: string;
+  readonly heavyIn: readonly string[];
+  readonly blockable: boolean;
+}
+
 export interface ServiceToken extends Readonly<Record<'id' | 'namespace' | 'service', string>> {
   readonly expireTime: Date;
   readonly lastUseDay: Date | null;
@@ -117,6 +123,10 @@ export interface Facts {
   readonly readsAll: Seen<boolean>;
   /** The members read their clocks between `sentMs` and `receivedMs` of this machine. */
   readonly members: Seen<{ readonly reports: readonly MemberReport[]; readonly sentMs: number; readonly receivedMs: number }>;
+  readonly callers: Seen<{
+    readonly callers: readonly CallerFacts[];
+    readonly uncountedMembers: readonly { readonly memberId: number; readonly earlierVersion: boolean }[];
+  }>;
   readonly keys: Seen<{
     readonly masterKey: string;
     readonly masterKeysHere: readonly string[];

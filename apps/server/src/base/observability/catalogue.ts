@@ -57,6 +57,9 @@ export const metricCatalogue: Readonly<Record<string, MetricEntry>> = {
   client_connections_max: gauge('Limit on the connections at the ports for gRPC, HTTP and metrics.'),
   client_connections_evicted_total: counter('Connections that were closed because the member had too many.'),
   client_connections_aged_total: counter('Times that a connection reached its maximum age while the cluster had readers.'),
+  heavy_callers: gauge('Callers that use so much of a resource that others can suffer.', {
+    labels: { resource: '`time`, `connections`, `space`' },
+  }),
   http_requests_open: gauge('Open HTTP requests, including streams and requests that wait for a change.'),
   http_connections: gauge('Open connections at `http.listen`.'),
   http_connections_refused_total: counter('Connections at `http.listen` that were closed because the member had too many.'),

@@ -40,6 +40,7 @@ const cluster: Recordings<typeof Cluster> = {
   status: null,
   defaults: null,
   load: null,
+  callers: null,
   members: null,
   addMember: operateOnMember,
   replaceMember: {

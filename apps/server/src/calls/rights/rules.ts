@@ -300,6 +300,7 @@ const cluster = {
   defaults: { requires: 'identity', fields: {} },
   // The handler requires `inspect` of clients. The leader calls it without a client.
   load: { requires: 'identity', fields: {} },
+  callers: { requires: administer, fields: { onlyMember: 'harmless' } },
   members: { requires: inspect, fields: {} },
   addMember: {
     requires: operate,

@@ -32,7 +32,9 @@ export class SpaceReserve {
   readonly #member: Member;
   readonly #access: AccessControl;
   readonly #nowMs: () => number;
-  readonly #added = new EvictingMap<string, { readonly bytes: number; readonly atMs: number }>(callersMax);
+  readonly #added = new EvictingMap<string, { readonly principal: string; readonly bytes: number; readonly atMs: number }>(
+    callersMax,
+  );
   /** The changes up to this revision are counted. */
   #revision = Infinity;
   #space = { stateBytes: 0, quotaBytes: 0 };
@@ -63,6 +65,15 @@ export class SpaceReserve {
           principal,
           addedBytes: Math.round(this.#addedBy(principal)),
         });
+    });
+  }
+
+  /** What each principal has lately added while space was low. */
+  additions(): { readonly principal: string; readonly bytes: number; readonly isHeavy: boolean }[] {
+    if (this.#access.rules.mode !== 'on') return [];
+    return Array.from(this.#added.values(), ({ principal }) => {
+      const bytes = Math.round(this.#addedBy(principal));
+      return { principal, bytes, isHeavy: bytes > this.#space.quotaBytes * heavyShare };
     });
   }
 
@@ -121,7 +132,7 @@ export class SpaceReserve {
     const adding = changes.filter(({ kind }) => kind !== 'deleted');
     for (const [principal, own] of Map.groupBy(adding, ({ head }) => head.modifiedBy)) {
       const bytes = own.reduce((sum, { lengthBytes }) => sum + lengthBytes, this.#addedBy(principal));
-      this.#added.set(principal, { bytes, atMs: this.#nowMs() });
+      this.#added.set(principal, { principal, bytes, atMs: this.#nowMs() });
     }
     this.#revision = upTo;
     return more;

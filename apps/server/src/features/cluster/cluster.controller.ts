@@ -52,6 +52,8 @@ import { Writes } from '../../calls/writes/writes.ts';
 import { MEMBER, type Member } from '../../member/member.ts';
 import { mirrorAlarms } from '../mirrors/mirror-alarms.ts';
 import { Backups } from './backup/backups.ts';
+import { spaceAdvice } from './callers/block-advice.ts';
+import { MemberCallers } from './callers/member-callers.ts';
 import { confirmedRead } from './confirmed-read.ts';
 import { MemberHealth } from './health/member-health.ts';
 import { alarmSentences } from './integrity/alarm-messages.ts';
@@ -81,6 +83,7 @@ export class ClusterController {
     @Inject(ReaderAdvice) private readonly advice: ReaderAdvice,
     @Inject(LeaderCalls) private readonly calls: LeaderCalls,
     @Inject(MemberHealth) private readonly health: MemberHealth,
+    @Inject(MemberCallers) private readonly callers: MemberCallers,
   ) {}
 
   @GrpcMethod(service, 'Status')
@@ -206,9 +209,11 @@ export class ClusterController {
     }
     const demand = { freshness: { kind: 'any' }, appliedIndex } as const;
     return this.reads.readLocal(context, demand, (snapshot) => {
-      const { alarms } = readIntegrity(snapshot.tables);
+      const alarms = readIntegrity(snapshot.tables).alarms.map(wireAlarm);
+      const space = alarms.find(({ kind }) => kind === WireAlarmKind.SPACE_LOW);
+      if (space) space.nextStep = [space.nextStep, ...spaceAdvice(this.callers.rows(), snapshot.rights)].join(' ');
       return responseOf(ClusterAlarmsResponseSchema, snapshot.header, {
-        alarms: [...alarms.map(wireAlarm), ...mirrorAlarms(snapshot)],
+        alarms: [...alarms, ...mirrorAlarms(snapshot)],
       });
     });
   }

@@ -6,13 +6,19 @@ import { OPTIONS, type OptionValues } from '../../base/options/table.ts';
 import { background, factory, FAIL, service, STOPPING } from '../../base/providers.ts';
 import { every, type Service } from '../../base/services.ts';
 import { stateBytes, STORAGE_BYTES } from '../../base/storage.ts';
+import { Callers } from '../../calls/callers/callers.ts';
+import { ClientConnections } from '../../calls/connections/client-connections.ts';
 import { Reads } from '../../calls/reads/reads.ts';
+import { AccessControl } from '../../calls/rights/access-control.ts';
+import { SpaceReserve } from '../../calls/writes/space-reserve.ts';
 import { diskSampleMs, stallProblem } from '../../member/disk/member-disk.ts';
 import { MEMBER, type Member } from '../../member/member.ts';
 import { Readiness } from '../../member/readiness.ts';
 import { Backups } from './backup/backups.ts';
 import { BackupSchedules } from './backup/backup-schedules.ts';
 import { StoreBackupController } from './backup/store-backup.controller.ts';
+import { CallersController } from './callers/callers.controller.ts';
+import { MemberCallers } from './callers/member-callers.ts';
 import { ClusterController } from './cluster.controller.ts';
 import { DiskWatch } from './health/disk-watch.ts';
 import { MemberHealth } from './health/member-health.ts';
@@ -31,7 +37,7 @@ import { ReaderAdvice, sampleIntervalMs } from './scaling/reader-advice.ts';
 
 /** The operation of the cluster: status, members, keys, feature levels, integrity and backups. */
 @Module({
-  controllers: [ClusterController, MembersController, LevelsController, StoreBackupController],
+  controllers: [ClusterController, MembersController, LevelsController, StoreBackupController, CallersController],
   providers: [
     Membership,
     KeyRotation,
@@ -44,6 +50,15 @@ import { ReaderAdvice, sampleIntervalMs } from './scaling/reader-advice.ts';
       start: () => new Backups({ member, reads, dataDir: options['server.data_dir'], storageBytes, draining }),
       figures: (backups) => backups.figures(),
     })),
+    service(
+      MemberCallers,
+      [Callers, ClientConnections, SpaceReserve, AccessControl],
+      (callers, connections, reserve, access) => ({
+        start: () => new MemberCallers({ callers, connections, reserve, access }),
+        stop: (own) => own.stop(),
+        figures: (own) => own.figures(),
+      }),
+    ),
     service(LevelWatch, [MEMBER, OPTIONS, LOG], levelService),
     background([MEMBER, OPTIONS, LOG, FAIL], integrityService),
     background([MEMBER, OPTIONS, LOG], locationService),
