@@ -18,6 +18,7 @@ import { mirrorHealth } from '../mirrors/mirror-state.ts';
 import { RegionCards } from '../regions/region-cards.tsx';
 import { useOwnRegion, WithRegions } from '../regions/region-status.tsx';
 import { DoctorFindings } from './doctor-findings.tsx';
+import { HeaviestCallers, useCallers } from './heaviest-callers.tsx';
 import type { TimedStatus } from './member-facts.ts';
 
 export function ClusterPage(): ReactNode {
@@ -33,7 +34,8 @@ export function ClusterPage(): ReactNode {
     enabled: noInspect === null,
   });
   const failed = mirrors.data?.filter((mirror) => mirrorHealth(mirror).tone === 'bad') ?? [];
-  const findings = <DoctorFindings status={query} />;
+  const callers = useCallers();
+  const findings = <DoctorFindings status={query} callers={callers} />;
   return (
     <Page
       title="Cluster"
@@ -49,6 +51,7 @@ export function ClusterPage(): ReactNode {
       {noInspect !== null && findings}
       <Allowed missing={noInspect}>
         <Loaded query={query}>{({ status }) => <Members status={status}>{findings}</Members>}</Loaded>
+        <HeaviestCallers seen={callers} />
         {region && (
           <Section
             title="Regions"

@@ -26,7 +26,13 @@ type Row = DoctorFinding & { readonly subject: string };
 const subjectsOf = (all: readonly { subject: string }[]): string => [...new Set(all.map(({ subject }) => subject))].join(', ');
 
 /** The findings of `env-cli doctor`, except those about the connection of the command line. */
-export function DoctorFindings({ status }: { readonly status: UseQueryResult<TimedStatus> }): ReactNode {
+export function DoctorFindings({
+  status,
+  callers,
+}: {
+  readonly status: UseQueryResult<TimedStatus>;
+  readonly callers: DoctorFacts['callers'] | undefined;
+}): ReactNode {
   const [missing, { principal, mode, hasLeader }] = [useMissingRight(), useIdentity().data!];
   const scans = useQuery({
     queryKey: ['doctor'],
@@ -38,9 +44,11 @@ export function DoctorFindings({ status }: { readonly status: UseQueryResult<Tim
   const gap = noInspect === null ? status.error && gapOf(status.error) : denied(noInspect);
   const members = gap ? { gap } : status.data && memberFactsOf(status.data);
   const facts = scans.data &&
+    callers &&
     members && {
       ...scans.data,
       members,
+      callers,
       namespace,
       now: new Date(scans.dataUpdatedAt),
       identity: { value: { principal: principal || null, mode: wordOf(AccessMode, mode) } },

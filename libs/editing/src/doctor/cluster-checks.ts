@@ -1,5 +1,6 @@
 import { access, tokens } from './access.ts';
 import { backups } from './backups.ts';
+import { callers } from './callers.ts';
 import { certificates } from './certificates.ts';
 import { alarms, quota, versions } from './cluster.ts';
 import { environments, mirrors, regions, rotations } from './data.ts';
@@ -17,6 +18,7 @@ export const clusterChecks: Readonly<Record<string, (facts: Facts) => Check>> = 
   clocks,
   disks,
   quota,
+  callers,
   alarms,
   certificates,
   keys,

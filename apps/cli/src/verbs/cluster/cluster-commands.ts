@@ -74,11 +74,17 @@ function addInitVerb(cluster: Command, state: ProgramState): void {
 function addStatusVerb(cluster: Command, state: ProgramState): void {
   const status = cluster.command('status').description('Show the status of every member');
   addExamples(
-    addOutputOption(status),
-    ['env-cli cluster status', 'env-cli cluster status -e 127.0.0.1:7372 -o json'],
-    'The exit code is 6 if the cluster has no leader.',
+    addOutputOption(status).option('--callers', 'show the heaviest callers of all members instead; only for administrators'),
+    ['env-cli cluster status', 'env-cli cluster status -e 127.0.0.1:7372 -o json', 'env-cli cluster status --callers'],
+    'Without --callers, the exit code is 6 if the cluster has no leader.',
   );
-  setAction(status, state, async (invocation) => (await import('./status.ts')).status(invocation), { paged: true });
+  setAction<{ callers?: true }>(
+    status,
+    state,
+    async (invocation, _words, { callers }) =>
+      callers ? (await import('./callers.ts')).callers(invocation) : (await import('./status.ts')).status(invocation),
+    { paged: true },
+  );
 }
 
 function addTransferLeaderVerb(cluster: Command, state: ProgramState): void {

@@ -20,6 +20,7 @@ const withoutConnection: ClusterFacts = {
   identity: unasked,
   readsAll: unasked,
   members: unasked,
+  callers: unasked,
   keys: unasked,
   tokens: unasked,
   mirrors: unasked,
@@ -112,6 +113,7 @@ async function askCluster(client: Client, { io, settings }: Invocation, hasToken
       const sentMs = io.now().getTime();
       return { reports: (await client.cluster.statusOfAll(call)).members, sentMs, receivedMs: io.now().getTime() };
     }),
+    see(() => client.cluster.callers(call)),
     see(() => client.cluster.keys(call)),
     scan(client.identities.tokens('', { ...call, namespace: '*' })).then(async (all) =>
       all.gap?.cause === 'denied' ? { ...(await scan(client.identities.tokens('', call))), gap: all.gap } : all,
@@ -140,9 +142,9 @@ async function askCluster(client: Client, { io, settings }: Invocation, hasToken
       }),
     ),
   ] as const;
-  const [identity, readsAll, members, keys, tokens, mirrors, environments, rotations, federation, protections] =
+  const [identity, readsAll, members, callers, keys, tokens, mirrors, environments, rotations, federation, protections] =
     await Promise.all(pending);
-  return { identity, readsAll, members, keys, tokens, mirrors, environments, rotations, federation, protections };
+  return { identity, readsAll, members, callers, keys, tokens, mirrors, environments, rotations, federation, protections };
 }
 
 /** Deliveries to a target that is down stay pending, and do not count as failed. */

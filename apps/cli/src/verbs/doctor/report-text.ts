@@ -9,7 +9,7 @@ const indentColumns = 27;
 const textColumnsMin = 30;
 const colors = { ok: 'green', problem: 'red', warning: 'yellow', 'not-checked': 'cyan', ignored: 'dim' } as const;
 
-/** One line for each subject without findings. Commands are never wrapped, so that they can be copied. */
+/** One line for each subject with a summary. Commands are never wrapped, so that they can be copied. */
 export function formatReport({ checks }: Report, { io: { stdout }, style }: Invocation): string {
   const textColumns = stdout.isTTY === true ? Math.max(textColumnsMin, (stdout.columns || 80) - indentColumns) : Infinity;
   const indent = ' '.repeat(indentColumns);
@@ -20,7 +20,7 @@ export function formatReport({ checks }: Report, { io: { stdout }, style }: Invo
   const lines: string[] = [];
   const proposed = new Set<string>();
   for (const { id: subject, summary, findings } of checks) {
-    if (summary !== null) lines.push(row('ok', subject, summary));
+    if (summary) lines.push(row('ok', subject, summary));
     // Each kind of finding is shown before the second one of any kind.
     const firsts = findings.filter((finding) => finding === findings.find(({ id }) => id === finding.id));
     const shown = [...new Set([...firsts, ...findings])].slice(0, Math.max(firsts.length, findingsShownMax));
