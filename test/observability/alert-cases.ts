@@ -57,6 +57,17 @@ export const alertCases: readonly AlertCase[] = [
   ['LocationNeeded', 'a member restarts', false, spread('region', 3, '1+0x27 0 0 0')],
   ['LeaderChanges', 'leadership changes each minute', true, { raft_leader_changes_total: '0+1x30' }],
   ['LeaderChanges', 'leadership changed twice', false, { raft_leader_changes_total: '0+0x20 4+0x9' }],
+  ['HeavyCaller', 'a program leaks connections', true, { 'heavy_callers{resource="connections"}': 1 }],
+  [
+    'HeavyCaller',
+    'a loop moves to another member',
+    true,
+    {
+      'heavy_callers{resource="time",instance="1"}': '1+0x25 0+0x4',
+      'heavy_callers{resource="time",instance="2"}': '0+0x25 1+0x4',
+    },
+  ],
+  ['HeavyCaller', 'an import has run for five minutes', false, { 'heavy_callers{resource="time"}': '0+0x25 1+0x4' }],
   ['DiskSlow', 'a sync takes 200 ms', true, { log_sync_seconds_total: '0+20x30', log_syncs_total: '0+100x30' }],
   ['DiskSlow', 'a sync takes 10 ms', false, { log_sync_seconds_total: '0+20x30', log_syncs_total: '0+2000x30' }],
   ['DiskSlow', 'the member is idle', false, { log_sync_seconds_total: 5, log_syncs_total: 5 }],

@@ -119,6 +119,18 @@ groups:
           runbook: docs/alerts.md#envclidiskslow
           runbook_url: '{{ $externalURL }}/api/v1/rules?type=alert&rule_name%5B%5D=EnvCliDiskSlow#envclidiskslow'
 
+      - alert: EnvCliHeavyCaller
+        expr: max by (namespace, store, resource) (env_cli_heavy_callers) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            {{ or $labels.store "env-cli" }}: one caller takes much of the {{ $labels.resource }} of a member.
+          description: >-
+            As an administrator, run `env-cli cluster status --callers` to see its name. Fix or block a faulty program, or add capacity for a legitimate one.
+          runbook: docs/alerts.md#envcliheavycaller
+          runbook_url: '{{ $externalURL }}/api/v1/rules?type=alert&rule_name%5B%5D=EnvCliHeavyCaller#envcliheavycaller'
+
       - alert: EnvCliCallsFail
         expr: env_cli:error_rate > 0.05
         for: 10m
