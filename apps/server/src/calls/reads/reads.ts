@@ -91,14 +91,20 @@ export class Reads {
   async serve(context: CallContext, handler: ReadHandler): Promise<Encoded> {
     const requirements = this.requirementsOf(handler.options);
     if (this.#member.disk.isStalled) throw stalledError();
+    // Only these reads are dropped. Any other one can follow a command, whose caller must learn that it was executed.
+    const respond: ReadHandler['respond'] = (snapshot, met) => {
+      const { turns, hasDeadline, deadline } = context;
+      if (turns.hasWaited && hasDeadline && performance.now() > deadline) throw missedTurn(turns);
+      return handler.respond(snapshot, met);
+    };
     try {
       if (this.regions !== null) {
         const home = this.otherHomeOf(handler.options);
-        const response = await this.regions.serve(this, context, handler, requirements);
+        const response = await this.regions.serve(this, context, { ...handler, respond }, requirements);
         if (home !== '') noteForwarded(this.memory, context, handler, response, home);
         return response;
       }
-      return await this.readLocal(context, requirements, (snapshot) => handler.respond(snapshot, requirements));
+      return await this.readLocal(context, requirements, (snapshot) => respond(snapshot, requirements));
     } catch (error) {
       return await this.forwardToLeader(context, handler, error, requirements.appliedIndex);
     }
@@ -129,7 +135,6 @@ export class Reads {
     const { turns } = context;
     const need: ReadNeed = { freshness: requirements.freshness, appliedIndex: requirements.appliedIndex, deadline, turns };
     return this.#member.read(need, (tables) => {
-      if (turns.hasWaited && context.hasDeadline && performance.now() > context.deadline) throw missedTurn(turns);
       const rightsIn = (accessVersion: number): CallerRights => this.#access.rightsIn(tables, accessVersion, context.identity);
       const snapshot = new Snapshot(this.#member, tables, {
         secrets: this.#secrets,
