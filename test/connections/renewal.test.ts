@@ -5,7 +5,7 @@ import { connect as connectHttp2 } from 'node:http2';
 import { create, toBinary } from '@bufbuild/protobuf';
 import { connect } from '@env-cli/client';
 import { until } from '@env-cli/support/testing';
-import { Environments, WatchRequestSchema } from '@env-cli/wire';
+import { Cluster, Environments, WatchRequestSchema } from '@env-cli/wire';
 import { afterEach, expect, jest, test } from '@jest/globals';
 
 import { ClientConnections } from '../../apps/server/src/calls/connections/client-connections.ts';
@@ -110,4 +110,21 @@ test('with HTTP/2, an old connection gets GOAWAY, and its stream continues', asy
   await once(user.session!, 'goaway');
   await createApp(await api.user('bob'));
   expect(JSON.stringify((await watch.next()).value)).toContain('NEW_NAME');
+});
+
+test('a client with grpc-js keeps its connection through the renewal after a call that it could not repeat', async () => {
+  api = await ServedApi.start(undefined, { 'server.connection_age_max': 0 });
+  const attach = jest.spyOn(ClientConnections.prototype, 'attach');
+  const client = new TestClient(api.server.address);
+  ends.push(() => client.close());
+  const clock = jest.spyOn(performance, 'now').mockReturnValue(performance.now());
+  await client.call(Cluster, 'setQuota', { quotaBytes: 2n ** 28n });
+  const [, connection] = attach.mock.calls[0]!;
+  await until(() => !connection.isBusy());
+  const close = jest.spyOn(connection, 'close');
+  connection.renew(0);
+  expect(close).not.toHaveBeenCalled();
+  clock.mockReturnValue(performance.now() + 60_000);
+  connection.renew(0);
+  expect(close).toHaveBeenCalled();
 });

@@ -103,7 +103,7 @@ export function isFromMember(error: EnvCliError): boolean {
 
 /** Whether a call crossed the GOAWAY of its connection. HTTP/2 guarantees that it was not executed. */
 export function isStreamRefused({ reason, message }: EnvCliError): boolean {
-  return reason === 'CONNECTION_LOST' && message.endsWith('Stream refused by server');
+  return reason === 'CONNECTION_LOST' && /(?:Stream refused by server|NGHTTP2_REFUSED_STREAM)$/.test(message);
 }
 
 /** Whether a healthy member has ended a stream so that the client connects again. */

@@ -56,6 +56,8 @@ export interface CallContext {
   readonly identity: Identity;
   /** Runs the work of the call. A forwarded call uses the turns of its original caller. */
   readonly turns: Turns;
+  /** Set by {@link afterCommit}. The reads of the call then wait for no turn. */
+  readonly isCommitted?: true;
   /** The rights that the request needs. Null for a message of a stream, whose parts are checked one by one. */
   readonly demands: Demands | null;
   /** The version of the access rules by which the gate checked `demands`. */
@@ -95,12 +97,21 @@ export interface CallContext {
   onCancelled(listener: () => void): () => void;
 }
 
+/** The shortest time for the reads after a command. Their `DEADLINE_EXCEEDED` would claim that it was not executed. */
+const resultMsMin = 2_000;
+
 /**
  * The call after its command was committed. Reads for the response do not check the rights of the request again: a caller that
  * has lost one meanwhile must still learn that the command was applied.
  */
 export function afterCommit(context: CallContext): CallContext {
-  return { ...context, demands: null, provenVersion: null };
+  return {
+    ...context,
+    demands: null,
+    provenVersion: null,
+    isCommitted: true,
+    deadline: Math.max(context.deadline, performance.now() + resultMsMin),
+  };
 }
 
 /** Throws if rules that are newer than the admission have ended the token or the certificate of the caller. */

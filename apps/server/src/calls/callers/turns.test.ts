@@ -80,7 +80,7 @@ test('a full window holds up only the writes of its caller, until earlier ones h
   submit('shop', 1, { kind: 'write' });
   expect(done).toEqual(['shop call 1', 'bulk call 1', 'shop write 1']);
   expect(pass()).toEqual([]);
-  release();
+  release(true);
   expect(pass()).toEqual(['bulk write 1']);
 });
 
@@ -89,7 +89,7 @@ test('writes that wait for a quorum leave the window, and their late results mak
   const release = writes.add(allowances.alone.writeWeightMax);
   submit('bulk', 1, { kind: 'write' });
   expect([pass(), pass(stalledWritesMs), pass()]).toEqual([[], [], ['bulk write 1']]);
-  release();
+  release(true);
   expect(writes.weight).toBe(0);
 });
 
@@ -151,4 +151,21 @@ test('a full table forgets the caller that has been silent longest', () => {
     false,
     true,
   ]);
+});
+
+test.each([
+  ['grows if even the fastest commit is slow', [80, 200], 4],
+  ['stays small if only a backlog makes commits slow', [5, 200], 1],
+])('the window %s', (_when, commitsMs, count) => {
+  const bulk = callers.turnsOf('bulk');
+  for (const ms of commitsMs) {
+    const release = bulk.writes.add(1);
+    pass(ms);
+    release(true);
+  }
+  bulk.writes.add(1)(false);
+  submit('shop');
+  let added = 0;
+  for (; !bulk.mustWait('write'); added++) bulk.writes.add(allowances.shared.writeWeightMax);
+  expect(added).toBe(count);
 });

@@ -134,7 +134,7 @@ export class Turns {
   }
 
   get #isWindowFull(): boolean {
-    return this.writes.weight >= this.allowance.writeWeightMax;
+    return this.writes.weight >= Math.min(this.allowance.writeWeightMax * this.writes.stretch, allowances.alone.writeWeightMax);
   }
 
   #measure<T>(job: () => T): T {

@@ -6,6 +6,12 @@ import type { EventLoop } from './event-loop.ts';
  */
 export const stalledWritesMs = 100;
 
+/** If even the fastest commit takes longer, distance or a disk is the cause. The window then grows in proportion, or it would limit the rate. */
+const commitMsUsual = 20;
+
+/** After a pause of this length, the fastest commit is measured again. */
+const pauseMs = 2_000;
+
 /** Counts the writes of a caller that have started and have no result. The calls of all others wait behind them in the log. */
 export class WriteWindow {
   readonly #loop: EventLoop;
@@ -13,6 +19,8 @@ export class WriteWindow {
   #counted = { weight: 0 };
   #hasProgress = false;
   #isWatching = false;
+  #commitMsMin: number | null = null;
+  #endedMs = -Infinity;
 
   constructor(loop: EventLoop, onSpace: () => void) {
     this.#loop = loop;
@@ -23,11 +31,20 @@ export class WriteWindow {
     return this.#counted.weight;
   }
 
+  /** The factor for the size of the window, at least 1. */
+  get stretch(): number {
+    return Math.max(1, (this.#commitMsMin ?? 0) / commitMsUsual);
+  }
+
   /** Returns the function to call when these writes have their results. */
-  add(weight: number): () => void {
+  add(weight: number): (isCommitted: boolean) => void {
+    const startMs = this.#loop.nowMs();
+    if (startMs - this.#endedMs > pauseMs) this.#commitMsMin = null;
     const counted = this.#counted;
     counted.weight += weight;
-    return () => {
+    return (isCommitted) => {
+      this.#endedMs = this.#loop.nowMs();
+      if (isCommitted) this.#commitMsMin = Math.min(this.#commitMsMin ?? Infinity, this.#endedMs - startMs);
       counted.weight -= weight;
       this.#hasProgress = true;
       this.#onSpace();

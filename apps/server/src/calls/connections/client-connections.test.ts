@@ -68,8 +68,8 @@ test.each([
   [400, 16_384, 4_096, 218],
   [100, 16_384, 4_096, 32],
   [65_536, 256, 224, 512],
-  [65_536, 512, 352, 1_536],
-  [65_536, 1_024, 608, 5_632],
+  [65_536, 512, 352, 2_457],
+  [65_536, 1_024, 608, 6_656],
   [65_536, 16_384, 608, 6_656],
 ])('%i files, %i MiB of memory and a heap of %i MiB allow %i connections', (files, memory, heap, expected) => {
   expect(connectionsMaxOf({ files, memoryBytes: memory * miB, heapBytes: heap * miB })).toBe(expected);
@@ -128,7 +128,7 @@ test('the number of connections does not grow while memory is scarce', () => {
     open(10, 'leaker');
     return connections.limit;
   });
-  expect(limits).toEqual([5_632, 610, 610, 5_632]);
+  expect(limits).toEqual([9_011, 610, 610, 9_011]);
 });
 
 test('clients give up the files that new mirrors can need', () => {

@@ -20,8 +20,8 @@ export const closingMax = 32;
 /** For the log, the state, peers, backups and running calls. */
 const reserved: Capacity = { files: 150 + closingMax, memoryBytes: 320 * miB, heapBytes: 192 * miB };
 
-/** An idle SDK client with TLS. With a watch, it can need twice the memory. */
-const perConnection: Capacity = { files: 1, memoryBytes: 128 * kiB, heapBytes: 64 * kiB };
+/** An idle HTTPS client. An SDK client with a watch can need three times the memory, so {@link memoryShareMax} applies too. */
+const perConnection: Capacity = { files: 1, memoryBytes: 80 * kiB, heapBytes: 64 * kiB };
 
 /** Connections of a member that has less than its reserve. An idle member uses only a part of the reserve. */
 export const connectionsMin: Capacity = { files: 32, memoryBytes: 512, heapBytes: 512 };

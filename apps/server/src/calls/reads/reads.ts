@@ -132,7 +132,7 @@ export class Reads {
     const now = performance.now();
     const deadline =
       this.#leader.addressFor(context) === null ? context.deadline : now + (context.deadline - now) * localTimeShare;
-    const { turns } = context;
+    const turns = context.isCommitted ? undefined : context.turns;
     const need: ReadNeed = { freshness: requirements.freshness, appliedIndex: requirements.appliedIndex, deadline, turns };
     return this.#member.read(need, (tables) => {
       const rightsIn = (accessVersion: number): CallerRights => this.#access.rightsIn(tables, accessVersion, context.identity);

@@ -86,3 +86,20 @@ test.each([
   if (isOn) await switchAccessOn(member, grants);
   expect([await untilRefused(() => write(caller)), usedPercent()]).toMatchObject([{ code: 'no-space' }, 100]);
 });
+
+test('a write that needs no space does not overtake one that waits for the check of the reserve', async () => {
+  await switchAccessOn(member, grants);
+  const sessionId = new Uint8Array(16).fill(1);
+  await api.call(Sessions.method.open, { sessionId }, 'loop');
+  const repeated = { ...largeWrite('loop'), session: { sessionId, sequence: 1n, firstIncomplete: 1n } };
+  await api.call(Environments.method.write, repeated, 'loop');
+  await untilRefused(() => write('loop'));
+  const proposed: string[] = [];
+  member.tamper = (proposal) => {
+    if (proposal.body.kind === 'write') proposed.push(proposal.body.operations[0]!.kind);
+    return proposal;
+  };
+  const operations = [{ environment: 'loop/prod', action: { case: 'delete', value: {} } } as const];
+  await Promise.all([repeated, { operations }].map((request) => api.call(Environments.method.write, request, 'loop')));
+  expect(proposed).toEqual(['set', 'delete']);
+});

@@ -35,6 +35,8 @@ export class SpaceReserve {
   readonly #added = new EvictingMap<string, { readonly principal: string; readonly bytes: number; readonly atMs: number }>(
     callersMax,
   );
+  /** The last unfinished check of each principal. */
+  readonly #checking = new Map<string, Promise<void>>();
   /** The changes up to this revision are counted. */
   #revision = Infinity;
   #space = { stateBytes: 0, quotaBytes: 0 };
@@ -50,7 +52,19 @@ export class SpaceReserve {
 
   /** Returns null for a command that can be proposed at once. The promise rejects with {@link Refused} if the command would take reserved space. */
   check(context: CallContext, proposal: Proposal): Promise<void> | null {
-    if (!this.#excludes(context, proposal)) return null;
+    const { principal } = context;
+    const earlier = this.#checking.get(principal);
+    const own = this.#excludes(context, proposal) ? this.#confirm(context, proposal) : undefined;
+    if (own === undefined && earlier === undefined) return null;
+    // The writes of a stream keep their order.
+    const checking = Promise.allSettled([earlier, own]).then(() => own);
+    const end = (): void => void (this.#checking.get(principal) === checking && this.#checking.delete(principal));
+    this.#checking.set(principal, checking);
+    checking.then(end, end);
+    return checking;
+  }
+
+  #confirm(context: CallContext, proposal: Proposal): Promise<void> {
     const { deadline, turns, principal } = context;
     // An administrator may just have made space.
     return this.#member.read({ freshness: { kind: 'strong' }, appliedIndex: 0, deadline, turns }, (tables) => {

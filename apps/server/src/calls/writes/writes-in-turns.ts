@@ -37,12 +37,12 @@ export async function writeInTurns(writes: Pick<Writes, 'writeAll'>, turns: Turn
     const start = open === requests.length ? undefined : Promise.withResolvers<{ readonly error: unknown } | undefined>();
     writes.writeAll(context, requests.slice(first, end), {
       done: (at, result) => {
-        if (--open === 0) release();
+        if (--open === 0) release(true);
         turns.usage.writtenBytes += bytes[at]!;
         done(first + at, result);
       },
       failed: (at, error) => {
-        if (--open === 0) release();
+        if (--open === 0) release(false);
         failed(first + at, error);
       },
       started: start?.resolve,

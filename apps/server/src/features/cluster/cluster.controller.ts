@@ -36,7 +36,7 @@ import { GrpcMethod } from '@nestjs/microservices';
 import { OPTIONS, type OptionValues } from '../../base/options/table.ts';
 import { STORAGE_BYTES } from '../../base/storage.ts';
 import { softwareVersion } from '../../base/version.ts';
-import type { CallContext } from '../../calls/admission/call-context.ts';
+import { afterCommit, type CallContext } from '../../calls/admission/call-context.ts';
 import { Refused } from '../../calls/errors/refusal.ts';
 import { LeaderCalls } from '../../calls/leader-calls.ts';
 import { Reads } from '../../calls/reads/reads.ts';
@@ -165,7 +165,7 @@ export class ClusterController {
     const frame = { namespace: defaultNamespace, session: null, reason: '' };
     const { appliedIndex } = await this.writes.propose(context, { kind: 'compact', revision }, frame);
     const demand = { freshness: { kind: 'any' }, appliedIndex } as const;
-    return this.reads.readLocal(context, demand, (snapshot) =>
+    return this.reads.readLocal(afterCommit(context), demand, (snapshot) =>
       responseOf(ClusterCompactResponseSchema, snapshot.header, { compactedRevision: BigInt(snapshot.progress.floor) }),
     );
   }
@@ -182,11 +182,14 @@ export class ClusterController {
     const body = { kind: 'set-quota' as const, quotaBytes };
     const frame = { namespace: defaultNamespace, session: null, reason: '' };
     const { appliedIndex } = await this.writes.propose(context, body, frame);
-    return this.reads.readLocal(context, { freshness: { kind: 'any' }, appliedIndex } as const, ({ header, tables }) =>
-      responseOf(ClusterSetQuotaResponseSchema, header, {
-        quotaBytes: BigInt(limitsOf(tables).quotaBytes),
-        stateBytes: BigInt(positionOf(tables).stateBytes),
-      }),
+    return this.reads.readLocal(
+      afterCommit(context),
+      { freshness: { kind: 'any' }, appliedIndex } as const,
+      ({ header, tables }) =>
+        responseOf(ClusterSetQuotaResponseSchema, header, {
+          quotaBytes: BigInt(limitsOf(tables).quotaBytes),
+          stateBytes: BigInt(positionOf(tables).stateBytes),
+        }),
     );
   }
 

@@ -156,11 +156,11 @@ export class EnvironmentsController {
     if (hasSealedUpdates(request)) await openSealedUpdates(request, this.sealedValues, context.deadline);
     const { bytes, weight } = sizeOfWrite(request);
     const release = context.turns.writes.add(weight);
-    let written: ProposalResult;
+    let written: ProposalResult | undefined;
     try {
       written = await writes.write(context, request);
     } finally {
-      release();
+      release(written !== undefined);
     }
     context.turns.usage.writtenBytes += bytes;
     const done = await awaitMirrors(this.waits, context, request, written, context.hasDeadline ? context.deadline : null);

@@ -19,6 +19,12 @@ const streamPaths: ReadonlySet<string | undefined> = new Set(
   ),
 );
 
+/** The SDK of 0.6.0 repeats the calls of these services if they cross a GOAWAY. It reports other changes with an unknown outcome. */
+const repeatedPath = /^\/(?:envcli\.v1\.(?:Environments|Sessions)|grpc\.health\.v1\.Health)\//;
+
+/** After another call of a client with grpc-js, the next one is likely within this time, so its connection skips a renewal. */
+const administrationMs = 2_000;
+
 /** An earlier SDK that has been idle for longer keeps its pipeline. It would make too few calls to return from the leader. */
 const earlierSdkIdleMsMax = 1_000;
 
@@ -50,6 +56,7 @@ export class GrpcConnection implements ConnectionProtocol {
   /** Running calls, except pipelines, which never end, and unary calls since the renewal began, of which a busy client always has some. */
   #calls = 0;
   #isRenewing = false;
+  #administeredMs = -Infinity;
   #isGrpcJs: boolean | undefined;
 
   static of(session: ServerHttp2Session | undefined): GrpcConnection | undefined {
@@ -74,6 +81,7 @@ export class GrpcConnection implements ConnectionProtocol {
   }
 
   renew(idleMs: number): void {
+    if (performance.now() - this.#administeredMs < administrationMs) return;
     this.#isRenewing = true;
     const streams = [...this.streams];
     // The SDK of 0.6.0 would continue its watches at the leader, so only its calls move.
@@ -87,6 +95,10 @@ export class GrpcConnection implements ConnectionProtocol {
 
   #onCall(stream: ServerHttp2Stream, { ':path': path, 'user-agent': agent }: IncomingHttpHeaders): void {
     this.#isGrpcJs ??= agent?.includes('grpc-node-js');
+    if (this.#isGrpcJs === true && !repeatedPath.test(path ?? '')) {
+      this.#administeredMs = performance.now();
+      this.#isRenewing = false;
+    }
     if (path === pipelinePath || (this.#isRenewing && !streamPaths.has(path))) return;
     this.#calls++;
     stream.on('close', this.#onCallEnded);
