@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import { type ClientRequest, request as requestPlain } from 'node:http';
 import { Agent, type AgentOptions, request as requestSecure, type RequestOptions } from 'node:https';
 import { isIPv6 } from 'node:net';
@@ -9,6 +10,9 @@ import { destinationOf, type Proxy, type ProxyEnvironment, proxyFor } from './pr
 /** Time for a proxy to connect to the server. It is shorter than the limits of most calls, so that the error names the proxy. */
 const tunnelMsMax = 8_000;
 
+/** Time for the TLS handshake in a tunnel. A request that gives up cannot close a socket that it has not received yet. */
+const handshakeMsMax = 30_000;
+
 /**
  * An agent for HTTPS that decides for each connection whether it leads through a proxy.
  *
@@ -16,7 +20,7 @@ const tunnelMsMax = 8_000;
  */
 export class TunnelAgent extends Agent {
   readonly #env: ProxyEnvironment;
-  readonly #opening = new Set<ClientRequest>();
+  readonly #opening = new Set<ClientRequest | Duplex>();
 
   constructor(env: ProxyEnvironment, options: AgentOptions) {
     super(options);
@@ -43,7 +47,7 @@ export class TunnelAgent extends Agent {
   }
 
   override destroy(): void {
-    for (const request of this.#opening) request.destroy();
+    for (const each of this.#opening) each.destroy(Object.assign(new Error('the agent was closed'), { code: 'ECONNRESET' }));
     super.destroy();
   }
 
@@ -79,12 +83,21 @@ export class TunnelAgent extends Agent {
     });
   }
 
-  #secured(socket: Duplex, options: RequestOptions): Duplex {
+  /** Resolves after the handshake. Node.js 24.24 resets a request whose socket has unread bytes, which a fast server's hello would be. */
+  async #secured(tunnel: Duplex, options: RequestOptions): Promise<Duplex> {
+    let socket = tunnel;
+    const timer = setTimeout(() => socket.destroy(Object.assign(new Error(), { code: 'ETIMEDOUT' })), handshakeMsMax);
     try {
-      return super.createConnection({ ...options, socket } as RequestOptions)!;
+      socket = super.createConnection({ ...options, socket } as RequestOptions)!;
+      this.#opening.add(socket);
+      await once(socket, 'secureConnect');
+      return socket;
     } catch (error) {
-      socket.destroy();
+      tunnel.destroy();
       throw error;
+    } finally {
+      clearTimeout(timer);
+      this.#opening.delete(socket);
     }
   }
 }
