@@ -1,4 +1,4 @@
-import type { LoadName, NeighbourStart } from './neighbour-loads.ts';
+import type { LoadName, GreedyStart } from './greedy-loads.ts';
 
 export const isolationNames = ['N1', 'N2', 'N3', 'N4', 'N5', 'N6', 'N7', 'N8', 'N9', 'N10', 'N11'] as const;
 export type IsolationName = (typeof isolationNames)[number];
@@ -8,7 +8,7 @@ export interface IsolationCase {
   readonly name: IsolationName;
   readonly load?: LoadName;
   /** `timesCapacity` starts calls at a multiple of the rate that the last case with `inFlight` has reached. */
-  readonly offer?: NeighbourStart['offer'] | { readonly timesCapacity: number };
+  readonly offer?: GreedyStart['offer'] | { readonly timesCapacity: number };
   /** The service stays at a follower. Otherwise, both programs use the leader. */
   readonly atFollower?: true;
   /** The other program has all addresses. */

@@ -10,7 +10,7 @@ import { tlsOf } from './access-cost.ts';
 import { adminName } from './access-rules.ts';
 import type { Build } from './build.ts';
 import type { IsolationCase } from './isolation-cases.ts';
-import { environmentsCount, folder, nameOf, secretsOf } from './neighbour-loads.ts';
+import { environmentsCount, folder, nameOf, secretsOf } from './greedy-loads.ts';
 import { startWithTls } from './production-ours.ts';
 import { createCertificates } from './production.ts';
 

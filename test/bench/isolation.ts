@@ -8,7 +8,7 @@ import { type Build, ownBuild, sdkOf } from './build.ts';
 import { ended, nextEvent, startClient } from './client-process.ts';
 import { type IsolationCase, isolationGroups } from './isolation-cases.ts';
 import { memoriesOf, serviceEnvironment, type SharedCluster, startShared } from './isolation-cluster.ts';
-import type { NeighbourEvent } from './neighbour-child.ts';
+import type { GreedyEvent } from './greedy-child.ts';
 import type { BenchOptions } from './options.ts';
 import { quantile } from './quantile.ts';
 import { readersReport } from './readers.ts';
@@ -89,16 +89,13 @@ async function measure(
 
   const expiry = fault.load === 'expired token' ? { expireTime: new Date(Date.now() + 2_000) } : {};
   const other = await admin.identities.createToken('other', expiry);
-  const child = startClient('neighbour-child.ts', {});
+  const child = startClient('greedy-child.ts', {});
   stack.defer(() => ended(child));
-  const ask = <Kind extends NeighbourEvent['kind']>(
-    message: object,
-    kind: Kind,
-  ): Promise<Extract<NeighbourEvent, { kind: Kind }>> => {
+  const ask = <Kind extends GreedyEvent['kind']>(message: object, kind: Kind): Promise<Extract<GreedyEvent, { kind: Kind }>> => {
     child.send(message);
-    return nextEvent<NeighbourEvent, Kind>(child, kind, eventMsMax);
+    return nextEvent<GreedyEvent, Kind>(child, kind, eventMsMax);
   };
-  await nextEvent<NeighbourEvent, 'ready'>(child, 'ready', eventMsMax);
+  await nextEvent<GreedyEvent, 'ready'>(child, 'ready', eventMsMax);
   const addresses = fault.usesAllMembers ? cluster.addresses : cluster.member(leaderId).apiAddress;
   const httpAddress = shared.httpAddresses[leaderId - 1];
   await ask({ ...fault, sdk, caFile, httpAddress, addresses, token: other.token }, 'ready');

@@ -34,8 +34,12 @@ export async function memberReports(
   own: Promise<Encoded>,
   caller: CallContext,
 ): Promise<MessageInitShape<typeof MemberReportSchema>[]> {
-  const decode = (bytes: Encoded) => fromBinary(ClusterStatusResponseSchema, bytes);
-  const reports = await askMembers(calls, self, { call: statusCall, decode, own }, caller);
+  const reports = await askMembers(
+    calls,
+    self,
+    { call: statusCall, decode: (bytes) => fromBinary(ClusterStatusResponseSchema, bytes), own },
+    caller,
+  );
   return reports.map((report) => (report.response === undefined ? report : { member: report.member, status: report.response }));
 }
 

@@ -2,16 +2,16 @@
 
 import { once } from 'node:events';
 
-import { clientOf, type LoadName, loads, type NeighbourStart } from './neighbour-loads.ts';
+import { clientOf, type LoadName, loads, type GreedyStart } from './greedy-loads.ts';
 
-export type NeighbourEvent =
+export type GreedyEvent =
   | { readonly kind: 'ready' }
   | { readonly kind: 'counts'; readonly completed: number; readonly failed: number; readonly lastFailure: string };
 
-const notify = (event: NeighbourEvent): void => void process.send?.(event);
+const notify = (event: GreedyEvent): void => void process.send?.(event);
 process.once('disconnect', () => process.exit(0));
 notify({ kind: 'ready' });
-const [start] = (await once(process, 'message')) as [NeighbourStart & { readonly load: LoadName }];
+const [start] = (await once(process, 'message')) as [GreedyStart & { readonly load: LoadName }];
 const client = await clientOf(start);
 let counts = { completed: 0, failed: 0, lastFailure: '' };
 let startedCount = 0;

@@ -6,7 +6,7 @@ import type { Client } from '@env-cli/client';
 import { type Build, sdkOf } from './build.ts';
 
 /** What the other program gets at its start. It has rights only for {@link folder}. */
-export interface NeighbourStart {
+export interface GreedyStart {
   readonly sdk: Build;
   readonly addresses: string;
   readonly httpAddress: string;
@@ -22,12 +22,7 @@ export const nameOf = (n: number): string => `${folder}${n % environmentsCount}`
 export const secretsOf = (n: number): Record<string, { value: string; secret: true }> =>
   Object.fromEntries(Array.from({ length: 50 }, (_, at) => [`SECRET_${at}`, { value: `${n}`.padEnd(64, 'x'), secret: true }]));
 
-export async function clientOf({
-  sdk,
-  addresses,
-  caFile,
-  token,
-}: Omit<NeighbourStart, 'offer' | 'httpAddress'>): Promise<Client> {
+export async function clientOf({ sdk, addresses, caFile, token }: Omit<GreedyStart, 'offer' | 'httpAddress'>): Promise<Client> {
   return (await sdkOf(sdk)).connect(addresses, { tls: { caFile }, credentials: () => Promise.resolve(token) });
 }
 
@@ -35,7 +30,7 @@ const full = { view: 'full', consistency: 'strong' } as const;
 let agent: Agent | undefined;
 
 /** Resolves if the response has the expected status. */
-function overHttp({ httpAddress, caFile, token }: NeighbourStart, method: string, body: object, expected = 200): Promise<void> {
+function overHttp({ httpAddress, caFile, token }: GreedyStart, method: string, body: object, expected = 200): Promise<void> {
   agent ??= new Agent({ keepAlive: true, ca: readFileSync(caFile) });
   const options = { method: 'POST', agent, headers: { authorization: `Bearer ${token}`, 'content-type': 'application/json' } };
   return new Promise((resolve, reject) => {
@@ -73,6 +68,6 @@ export const loads = {
   },
   'HTTP reads': (_client, n, start) => overHttp(start, 'Get', { name: nameOf(n), options: { view: 'VIEW_FULL' } }),
   'HTTP lists': (_client, _n, start) => overHttp(start, 'List', { prefix: folder, options: { view: 'VIEW_FULL' } }),
-} satisfies Record<string, (client: Client, n: number, start: NeighbourStart) => Promise<unknown>>;
+} satisfies Record<string, (client: Client, n: number, start: GreedyStart) => Promise<unknown>>;
 
 export type LoadName = keyof typeof loads;

@@ -7,14 +7,14 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals';
 
 import { ownBuild } from '../bench/build.ts';
 import { serviceEnvironment, type SharedCluster, startShared } from '../bench/isolation-cluster.ts';
-import { loads } from '../bench/neighbour-loads.ts';
+import { loads } from '../bench/greedy-loads.ts';
 
 let shared: SharedCluster;
 let service: Client;
 let other: Client;
 
 beforeAll(async () => {
-  shared = await startShared(ownBuild, mkdtempSync(join(tmpdir(), 'env-cli-neighbours-')));
+  shared = await startShared(ownBuild, mkdtempSync(join(tmpdir(), 'env-cli-greedy-')));
   const { admin, cluster, caFile } = shared;
   const { leaderId } = await admin.cluster.status();
   const addresses = cluster.member(leaderId).apiAddress;
