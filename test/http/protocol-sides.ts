@@ -81,9 +81,11 @@ async function grpcCall({ session }: HttpUser, path: string, { output }: DescMet
 }
 
 function comparable(key: string, value: unknown): unknown {
-  if (/^(time|\w+Time|token|id|cpuSeconds|memoryShare|diskFreeBytes)$/.test(key)) return typeof value;
+  if (/^(time|\w+Time|token|id|cpuSeconds|memoryShare|diskFreeBytes|diskWaitSeconds)$/.test(key)) return typeof value;
   // They depend on when each protocol opens and closes its connections.
   if (key === 'clientCertificates') return typeof value;
+  // Measured times decide which callers are listed, and their order.
+  if (key === 'callers') return typeof value;
   if (key === 'address') return String(value).replace(/:\d+$/, '');
   if (key === 'object') return String(value).replace(/ with the id \S+/, '');
   // Their order follows their random ids.
