@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { Agent, get, type IncomingMessage } from 'node:http';
-import { connect as connectHttp2 } from 'node:http2';
+import { type ClientHttp2Stream, connect as connectHttp2 } from 'node:http2';
 
 import { create, toBinary } from '@bufbuild/protobuf';
 import { connect } from '@env-cli/client';
@@ -70,6 +70,25 @@ test('a plain client with grpc-js keeps its connection until its watch has ended
   expect(close).not.toHaveBeenCalled();
   watch.cancel();
   await until(() => figure('client_connections') === 0);
+});
+
+test('a plain client with grpc-js keeps its connection for a call that began during the renewal', async () => {
+  api = await ServedApi.start(undefined, { 'server.connection_age_max': 0 });
+  const attach = jest.spyOn(ClientConnections.prototype, 'attach');
+  const session = connectHttp2(`http://${api.server.address}`);
+  ends.push(() => session.destroy());
+  const headers = { ':method': 'POST', 'content-type': 'application/grpc', 'user-agent': 'grpc-node-js/1' };
+  const begin = (): ClientHttp2Stream => session.request({ ...headers, ':path': '/envcli.v1.Environments/Get' }).resume();
+  const first = begin();
+  await until(() => attach.mock.calls[0]?.[1].isBusy() === true);
+  const [, connection] = attach.mock.calls[0]!;
+  const close = jest.spyOn(connection, 'close');
+  connection.renew(0);
+  const second = begin();
+  for (const call of [begin(), first]) await once(call.end(framed(new Uint8Array())), 'close');
+  expect(close).not.toHaveBeenCalled();
+  second.end(framed(new Uint8Array()));
+  await once(session, 'goaway');
 });
 
 test('a watch of the SDK moves to a new connection without an interruption', async () => {

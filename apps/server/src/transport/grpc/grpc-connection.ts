@@ -3,21 +3,14 @@ import type { Socket } from 'node:net';
 
 import type { ConnectionProtocol, NoteCaller } from '@env-cli/http-api';
 import { http2ServersOf } from '@env-cli/peers-grpc';
-import { bundlesKey, Health, reconnectsKey } from '@env-cli/wire';
+import { bundlesKey, reconnectsKey } from '@env-cli/wire';
 import type { Server } from '@grpc/grpc-js';
 
 import type { IncomingCall } from '../../calls/admission/call-context.ts';
 import type { ClientConnections } from '../../calls/connections/client-connections.ts';
-import { apiServices } from '../../calls/rights/rules.ts';
 import { keepAlive, pingIntervalMs } from './keepalive.ts';
 
 const pipelinePath = '/envcli.v1.Environments/Pipeline';
-
-const streamPaths: ReadonlySet<string | undefined> = new Set(
-  [...apiServices, Health].flatMap(({ typeName, methods }) =>
-    methods.filter(({ methodKind }) => methodKind !== 'unary').map(({ name }) => `/${typeName}/${name}`),
-  ),
-);
 
 /** The SDK of 0.6.0 repeats the calls of these services if they cross a GOAWAY. It reports other changes with an unknown outcome. */
 const repeatedPath = /^\/(?:envcli\.v1\.(?:Environments|Sessions)|grpc\.health\.v1\.Health)\//;
@@ -53,7 +46,7 @@ export class GrpcConnection implements ConnectionProtocol {
   readonly noteCaller: NoteCaller;
   readonly streams = new Set<RunningStream>();
   readonly #session: ServerHttp2Session;
-  /** Running calls, except pipelines, which never end, and unary calls since the renewal began, of which a busy client always has some. */
+  /** Running calls, except pipelines, which never end. */
   #calls = 0;
   #isRenewing = false;
   #administeredMs = -Infinity;
@@ -99,7 +92,7 @@ export class GrpcConnection implements ConnectionProtocol {
       this.#administeredMs = performance.now();
       this.#isRenewing = false;
     }
-    if (path === pipelinePath || (this.#isRenewing && !streamPaths.has(path))) return;
+    if (path === pipelinePath) return;
     this.#calls++;
     stream.on('close', this.#onCallEnded);
   }
