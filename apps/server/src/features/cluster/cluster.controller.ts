@@ -211,7 +211,7 @@ export class ClusterController {
       ({ appliedIndex } = await this.writes.propose(context, body, frame));
     }
     const demand = { freshness: { kind: 'any' }, appliedIndex } as const;
-    return this.reads.readLocal(context, demand, (snapshot) => {
+    return this.reads.readLocal(clear.length > 0 ? afterCommit(context) : context, demand, (snapshot) => {
       const alarms = readIntegrity(snapshot.tables).alarms.map(wireAlarm);
       const space = alarms.find(({ kind }) => kind === WireAlarmKind.SPACE_LOW);
       if (space) space.nextStep = [space.nextStep, ...spaceAdvice(this.callers.rows(), snapshot.rights)].join(' ');

@@ -1,6 +1,6 @@
 import { setImmediate } from 'node:timers/promises';
 
-import { expect, test } from '@jest/globals';
+import { expect, jest, test } from '@jest/globals';
 
 import { diskOperations } from '../../../member/disk/disk-activity.ts';
 import { diskSampleMs, MemberDisk } from '../../../member/disk/member-disk.ts';
@@ -8,7 +8,7 @@ import { type Member, MemberUnavailable } from '../../../member/member.ts';
 import { DiskWatch } from './disk-watch.ts';
 
 /** A leader whose peers report these waits for their disks. Null: the peer does not respond. */
-function leaderWith(peerWaitsMs: (number | null)[]) {
+function leaderWith(peerWaitsMs: (number | null)[], transferResult = 'done') {
   const disk = new MemberDisk();
   const members = [0, ...peerWaitsMs].map((_, i) => ({
     memberId: i + 1,
@@ -17,11 +17,15 @@ function leaderWith(peerWaitsMs: (number | null)[]) {
     acknowledgedIndex: i,
   }));
   const seen = { stalls: 0, questions: 0, requests: [] as unknown[], reads: [] as PromiseWithResolvers<void>[] };
+  const warn = jest.fn();
   disk.onStalled(() => seen.stalls++);
   const member = {
     disk,
     view: () => ({ memberId: 1, role: seen.requests.length === 0 ? 'leader' : 'follower', members }),
-    request: (request: unknown) => Promise.resolve(seen.requests.push(request)),
+    request: (request: unknown) => {
+      seen.requests.push(request);
+      return Promise.resolve({ kind: transferResult });
+    },
     read: () => {
       seen.reads.push(Promise.withResolvers<void>());
       return seen.reads.at(-1)!.promise;
@@ -29,7 +33,7 @@ function leaderWith(peerWaitsMs: (number | null)[]) {
   } as unknown as Member;
   const watch = new DiskWatch(member, {
     electionMs: 1_000,
-    log: { info: () => undefined, warn: () => undefined },
+    log: { info: () => undefined, warn },
     waitMsAt: (address) => {
       seen.questions++;
       return Promise.resolve(peerWaitsMs[Number(address)] ?? null);
@@ -42,7 +46,7 @@ function leaderWith(peerWaitsMs: (number | null)[]) {
       await setImmediate();
     }
   };
-  return { disk, seen, pass };
+  return { disk, seen, pass, warn };
 }
 
 test.each(diskOperations)('a leader whose %s hangs stalls, and transfers leadership to the longest log', async (operation) => {
@@ -52,6 +56,13 @@ test.each(diskOperations)('a leader whose %s hangs stalls, and transfers leaders
   expect(seen.questions).toBe(0);
   await pass(500);
   expect(seen).toMatchObject({ stalls: 1, requests: [{ kind: 'transfer', to: 3 }] });
+});
+
+test('a leader with a hanging disk logs a failed transfer of leadership', async () => {
+  const { disk, pass, warn } = leaderWith([0, 0], 'not-transferred');
+  disk.activity.begin('log');
+  await pass(3_500);
+  expect(warn).toHaveBeenLastCalledWith(expect.stringContaining('member 3 did not take leadership'));
 });
 
 test.each([

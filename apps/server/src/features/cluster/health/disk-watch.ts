@@ -85,8 +85,11 @@ export class DiskWatch {
     const [successor] = better.toSorted((a, b) => (b.acknowledgedIndex ?? 0) - (a.acknowledgedIndex ?? 0));
     this.#isTransferring = true;
     this.#transferredMs = nowMs;
-    await this.#member.request({ kind: 'transfer', to: successor!.memberId }, nowMs + timeoutMs).catch(() => null);
+    const to = successor!.memberId;
+    const reply = await this.#member.request({ kind: 'transfer', to }, nowMs + timeoutMs).catch(() => null);
     this.#isTransferring = false;
+    if (reply?.kind === 'not-transferred')
+      this.#options.log.warn(`member ${to} did not take leadership from this member, whose disk hangs. The transfer is repeated`);
   }
 
   async #catchUp(nowMs: number): Promise<void> {
