@@ -21,6 +21,7 @@ test.each([
   ['a peak adds none', [load(4, 100), load(4, 900)], 4],
   ['a new operator waits', [load(4, 900)], 4],
   ['the cooldown starts again after a change', [load(2, 900), load(4, 900)], 4],
+  ['new readers without clients cause no further growth', lasting([...load(2, 200), ...load(2, 0)]), 4],
   ['readers at most double', lasting(load(3, 900)), 6],
   ['the maximum applies', lasting(load(8, 900)), 10],
   ['load within the tolerance changes nothing', lasting(load(4, 109)), 4],
