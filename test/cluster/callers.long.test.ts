@@ -25,9 +25,9 @@ test('the list of callers names members that are down or run 0.6.0', async () =>
   const mixed = await run(['cluster', 'status', '--callers'], { env: at(1) });
   expect(mixed).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('address 127.0.0.1') });
   expect(mixed.stderr).toMatch(/member 2 are missing: it runs an earlier version.*\n.*member 3 are missing: cannot connect/);
-  expect((await examine(at(1), '--timeout', '40s')).found['callers']).toBe('member-too-old member-unseen');
+  expect((await examine(at(1), '--timeout', '40s')).found['callers']).toBe('member-unseen');
 
   const earlier = await run(['cluster', 'status', '--callers'], { env: at(2) });
   expect(earlier).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('does not count callers. Upgrade it') });
-  expect((await examine(at(2), '--timeout', '40s')).found['callers']).toBe('member-too-old');
+  expect((await examine(at(2), '--timeout', '40s')).found['callers']).toBeUndefined();
 }, 240_000);

@@ -74,11 +74,11 @@ describeWhere('cluster upgrade with a build that differs only in its Node.js', l
     expect(await writes.violations()).toEqual([]);
   });
 
-  test('without a terminal, an upgrade to an older Node.js needs --yes', async () => {
+  test('the plan of an upgrade marks an older Node.js', async () => {
     await lab.sh(`env-cli ${upgrade}`);
-    await expect(lab.sh(`env-cli-older ${upgrade}`)).rejects.toThrow(/older Node\.js.*Nothing was changed.*--yes/);
+    expect(await outputOf(`env-cli-older ${upgrade} --dry-run`)).toContain('(older, so it can lack security fixes)');
     await expectNode(pinnedNode);
-    await lab.sh(`env-cli-older ${upgrade} --yes`);
+    await lab.sh(`env-cli-older ${upgrade}`);
     await expectNode(olderNode);
   });
 });

@@ -30,16 +30,14 @@ export function heavyCallerFindings(caller: CallerFacts): Finding[] {
     );
 }
 
-/** It has no summary, so that the report of a healthy cluster fits on one screen. */
+/**
+ * It has no summary, so that the report of a healthy cluster fits on one screen.
+ * Members up to 0.6.0 count no callers. They get no finding, because `doctor --strict` must keep its exit code for them.
+ */
 export function* callers({ callers: { value, gap } }: Facts): Check {
-  if (gap) return yield gap.reason === 'EARLIER_VERSION' ? tooOld('The called member') : unseen(gap);
+  if (gap?.reason === 'EARLIER_VERSION') return;
+  if (gap) return yield unseen(gap);
   yield* value.callers.flatMap(heavyCallerFindings);
-  const earlier = value.uncountedMembers.filter(({ earlierVersion }) => earlierVersion);
   const silent = value.uncountedMembers.filter(({ earlierVersion }) => !earlierVersion);
-  if (earlier.length > 0) yield tooOld(formatMembers(earlier));
   if (silent.length > 0) yield notChecked('member-unseen', `${formatMembers(silent)} did not respond.`, 'env-cli cluster status');
-}
-
-function tooOld(members: string): Finding {
-  return notChecked('member-too-old', `${members}: Releases up to 0.6.0 do not count callers.`, 'env-cli cluster upgrade FOLDER');
 }

@@ -6,7 +6,7 @@ import { printMessage } from '../../../../output/io.ts';
 import { type ClusterFolder, type FolderEdits, markerEdit } from '../cluster-folder.ts';
 import type { JobFlags } from '../job-options.ts';
 import { type Job, runJob } from '../job.ts';
-import { buildNameOf, nodeChangeOf } from '../node-change.ts';
+import { buildNameOf } from '../node-change.ts';
 import { omissionWarnings, type Plan } from '../plan.ts';
 import { isSamePackage, type Package, packagePathOf, readPackage } from '../wanted-state.ts';
 import { readOwnPackage, writeMemberPackages, writePackage } from './folder-packages.ts';
@@ -48,7 +48,7 @@ async function moveForward(job: Job, path: string): Promise<void> {
       `an upgrade begins with a backup, and the cluster does not run. First run 'env-cli cluster apply ${shellWord(path)}', or 'cluster renew' for expired certificates`,
     );
   const lines = [...notes, ...(needsBackup ? ['A backup is written to the folder first.'] : [])];
-  if (!(await job.confirm(plan, lines, olderNodeRefusal(plan)))) return;
+  if (!(await job.confirm(plan, lines))) return;
   await job.sendPackages(plan);
   if (needsBackup) {
     await job.step('Taking a backup.');
@@ -114,13 +114,6 @@ function changesInstalledPackage({ members }: Plan): boolean {
 function editsFor(folder: ClusterFolder, wanted: Package, words: readonly string[]): { edits: FolderEdits; notes: string[] } {
   const { edits, notes } = unitEdits(folder, folder.marker?.data?.['unit'] ?? unitOf(presentPackage(folder)), wanted);
   return { edits: { ...markerEdit({ verb, words, data: { unit: unitOf(wanted) } }), ...edits }, notes };
-}
-
-/** Even a newer release can have an older Node.js than a build of the administrator. */
-function olderNodeRefusal({ members }: Plan): string | null {
-  const affected = members.find(({ found, wanted }) => nodeChangeOf(found.package, wanted.package)?.isOlder === true);
-  if (affected === undefined) return null;
-  return `this package has an older Node.js than ${affected.wanted.member.host}. Nothing was changed. Build it with a newer one as in docs/maintenance.md, or add --yes`;
 }
 
 function requireNoNewer(own: Package, versions: readonly string[]): void {
