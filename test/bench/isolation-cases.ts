@@ -3,12 +3,14 @@ import type { LoadName, GreedyStart } from './greedy-loads.ts';
 export const isolationNames = ['N1', 'N2', 'N3', 'N4', 'N5', 'N6', 'N7', 'N8', 'N9', 'N10', 'N11'] as const;
 export type IsolationName = (typeof isolationNames)[number];
 
+/** `timesCapacity` starts calls at a multiple of the rate that the last case with `inFlight` has reached. */
+type Offer = GreedyStart['offer'] | { readonly timesCapacity: number };
+
 /** What goes wrong while a service makes its calls. */
 export interface IsolationCase {
   readonly name: IsolationName;
   readonly load?: LoadName;
-  /** `timesCapacity` starts calls at a multiple of the rate that the last case with `inFlight` has reached. */
-  readonly offer?: GreedyStart['offer'] | { readonly timesCapacity: number };
+  readonly offer?: Offer;
   /** The service stays at a follower. Otherwise, both programs use the leader. */
   readonly atFollower?: true;
   /** The other program has all addresses. */
@@ -46,13 +48,12 @@ export const isolationGroups: readonly (readonly IsolationCase[])[] = [
   [{ name: 'N6', load: 'large values', offer: { inFlight: 1 }, quotaBytes: 256 * 2 ** 20, ...growing }],
   [{ name: 'N7', hangs: 'leader', measureMsMin: 15_000 }],
   [{ name: 'N8', hangs: 'follower', atFollower: true, measureMsMin: 15_000 }],
-  [
-    { name: 'N10', load: 'lists', offer: { inFlight: 8 } },
-    { name: 'N10', load: 'lists', offer: { timesCapacity: 3 }, ...steady },
-    { name: 'N10', load: 'lists', offer: { timesCapacity: 10 }, ...steady },
-    { name: 'N10', load: 'reads', offer: { inFlight: 1_000 } },
-    { name: 'N10', load: 'reads', offer: { inFlight: 10_000 } },
-    { name: 'N10', load: 'writes', offer: { inFlight: 400 } },
-    { name: 'N10', load: 'writes', offer: { inFlight: 4_000 } },
-  ],
+  overload('lists', { inFlight: 8 }, { timesCapacity: 10 }),
+  overload('reads', { inFlight: 1_000 }, { inFlight: 10_000 }),
+  overload('writes', { inFlight: 400 }, { inFlight: 4_000 }),
 ];
+
+/** The high offer comes twice, to show whether the memory keeps growing. */
+function overload(load: LoadName, capacity: Offer, tenfold: Offer): IsolationCase[] {
+  return [capacity, tenfold, tenfold].map((offer) => ({ name: 'N10', load, offer, ...steady }));
+}

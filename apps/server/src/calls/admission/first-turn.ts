@@ -9,6 +9,12 @@ export const waitingBytesMax = 64 * 2 ** 20;
 /** The memory of a waiting call besides its request. */
 export const callOverheadBytes = 4 * 2 ** 10;
 
+/**
+ * If a caller has more waiting calls than can start in time, each of them waits for at most this share of its timeout.
+ * Otherwise, all would start just before their deadlines, and the client would cancel them before it has the responses.
+ */
+const overloadedWaitShare = 0.5;
+
 /** Starts a call in a turn of its caller. Fails with {@link Refused} if too many calls wait, or if its turn comes too late. */
 export function inFirstTurn<T>(
   turns: Turns,
@@ -24,19 +30,21 @@ export function inFirstTurn<T>(
     const problem = `the waiting calls of ${turns.caller} have reached the limit of ${waitingBytesMax} bytes. This call was not executed. Send fewer calls at once`;
     throw new Refused({ code: 'too-busy', problem });
   }
-  const lastStartMs = performance.now() + timeoutMsOf(call);
+  const [arrivalMs, timeoutMs] = [performance.now(), timeoutMsOf(call)];
+  const { startedBytes } = turns;
   turns.waitingBytes += bytes;
   return turns.run(kind, () => {
     turns.waitingBytes -= bytes;
-    if (call.cancelled || performance.now() >= lastStartMs) throw missedTurn(turns);
+    const waitedMs = performance.now() - arrivalMs;
+    const queueMs = (waitedMs * turns.waitingBytes) / (turns.startedBytes - startedBytes + bytes);
+    if (call.cancelled || waitedMs >= timeoutMs * (queueMs > timeoutMs ? overloadedWaitShare : 1))
+      throw missedTurn(turns, waitedMs);
+    turns.startedBytes += bytes;
     return start();
   });
 }
 
-/** The refusal of work whose deadline has passed while it waited for a turn. */
-export function missedTurn({ caller }: Turns): Refused {
-  return new Refused({
-    code: 'deadline-exceeded',
-    problem: `the deadline passed while the call waited behind other calls of ${caller}`,
-  });
+/** The refusal of work whose turn comes too late for its deadline. */
+export function missedTurn({ caller }: Turns, waitedMs = 0): Refused {
+  return new Refused({ code: 'missed-turn', caller, waitedMs });
 }

@@ -1,7 +1,10 @@
-import { beforeEach, expect, test } from '@jest/globals';
+import { anyUnpack } from '@bufbuild/protobuf/wkt';
+import { RetryInfoSchema } from '@env-cli/wire';
+import { beforeEach, expect, jest, test } from '@jest/globals';
 
 import { FakeEventLoop } from '../../testing/fake-event-loop.ts';
-import { callOverheadBytes, inFirstTurn, waitingBytesMax } from '../admission/first-turn.ts';
+import { callOverheadBytes, inFirstTurn, missedTurn, waitingBytesMax } from '../admission/first-turn.ts';
+import { rpcStatusOf } from '../errors/status.ts';
 import { Callers, callersMax } from './callers.ts';
 import { allowances, aloneAfterMs, type JobKind } from './turns.ts';
 import { workFadeMs } from './usage.ts';
@@ -127,7 +130,30 @@ test.each([
   submit('bulk', 1, { ms: allowances.alone.turnMs });
   const waiting = inFirstTurn(callers.turnsOf('bulk'), { ...call, ...changed }, 0, start);
   pass();
-  await expect(waiting).rejects.toMatchObject({ refusal: { code: 'deadline-exceeded' } });
+  await expect(waiting).rejects.toMatchObject({ refusal: { code: 'missed-turn' } });
+});
+
+test.each([
+  ['that can all start in time', 90, 0, 0],
+  ['of which most cannot start in time', 1_000, 840, 900],
+])('in a burst of calls %s, only the excess is refused before its deadline', async (_what, count, earlyMin, earlyMax) => {
+  using _clock = jest.spyOn(performance, 'now').mockImplementation(() => loop.timeMs);
+  submit('bulk', 1, { ms: allowances.alone.turnMs });
+  const timed = { ...call, getDeadline: () => Date.now() + 10_250 };
+  const work = (): Promise<number> => Promise.resolve((loop.timeMs += 100));
+  const refusalsMs: number[] = [];
+  const bulk = callers.turnsOf('bulk');
+  for (let n = 0; n < count; n++) Promise.resolve(inFirstTurn(bulk, timed, 0, work)).catch(() => refusalsMs.push(loop.timeMs));
+  while (bulk.waitingBytes > 0) await Promise.resolve(pass());
+  const earlyCount = refusalsMs.filter((ms) => ms < 9_000).length;
+  expect(earlyCount).toBeGreaterThanOrEqual(earlyMin);
+  expect(earlyCount).toBeLessThanOrEqual(earlyMax);
+  expect(loop.timeMs).toBeGreaterThan(9_000);
+});
+
+test('a call that has missed its turn must not be repeated within the same deadline', () => {
+  const { details } = rpcStatusOf(missedTurn(callers.turnsOf('bulk'), 5_000).refusal);
+  expect(anyUnpack(details.at(-1)!, RetryInfoSchema)?.retryDelay?.seconds).toBe(6n);
 });
 
 test('the table reports the share of the time under a steady load, and the share fades afterwards', () => {

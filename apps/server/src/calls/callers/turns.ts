@@ -43,6 +43,8 @@ export class Turns {
   readonly writes: WriteWindow;
   /** The size of the requests that wait for a turn. */
   waitingBytes = 0;
+  /** The size of all requests that have started after such a wait. */
+  startedBytes = 0;
   /** Whether the running job has waited for its turn. */
   hasWaited = false;
   readonly #loop: EventLoop;

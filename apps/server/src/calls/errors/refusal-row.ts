@@ -17,7 +17,7 @@ export interface RefusalRow<R> {
   /** The condition that does not hold. */
   readonly precondition?: (refusal: R) => { readonly type: string; readonly subject: string; readonly description: string };
   /** How long a client should wait before it tries again, if another attempt can succeed. */
-  readonly retryAfterMs?: number;
+  readonly retryAfterMs?: number | ((refusal: R) => number);
 }
 
 export type Rows = { readonly [Code in ApiRefusalCode]: RefusalRow<Extract<ApiRefusal, { code: Code }>> };

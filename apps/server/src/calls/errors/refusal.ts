@@ -118,6 +118,7 @@ export type ApiOnlyRefusal =
   /** The member has no master key. Both fields are empty if the request names no variable. */
   | { readonly code: 'secrets-locked'; readonly environment: string; readonly variable: string }
   /** The member cannot write its audit log. */
+  | { readonly code: 'missed-turn'; readonly caller: string; readonly waitedMs: number }
   | { readonly code: 'audit-unavailable'; readonly problem: string }
   /** The member may not know revoked rights, because it has lost the leader. */
   | { readonly code: 'revocation-lag'; readonly maxMs: number }

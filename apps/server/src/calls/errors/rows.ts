@@ -722,6 +722,14 @@ export const refusalRows: Rows = {
   'too-busy': { reason: 'TOO_BUSY', problem: problemOf, namesNextStep: true, retryAfterMs: 100 },
   'outcome-unknown': { reason: 'OUTCOME_UNKNOWN', problem: problemOf, namesNextStep: true },
   'deadline-exceeded': { reason: 'DEADLINE_EXCEEDED', problem: problemOf },
+  'missed-turn': {
+    reason: 'DEADLINE_EXCEEDED',
+    problem: ({ caller }) =>
+      `the call waited too long behind other calls of ${caller}. Send fewer calls at once, or allow more time`,
+    namesNextStep: true,
+    // An attempt within the same deadline would only wait in the same queue, until its client cancels it.
+    retryAfterMs: ({ waitedMs }) => Math.ceil(waitedMs) + 1_000,
+  },
   'too-stale': { reason: 'TOO_STALE', problem: problemOf, namesNextStep: true, retryAfterMs: 200 },
   stopping: { reason: 'STOPPING', problem: problemOf, namesNextStep: true, retryAfterMs: 10 },
 };

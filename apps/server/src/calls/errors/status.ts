@@ -44,7 +44,8 @@ export function rpcStatusOf(refusal: ApiRefusal, moreMetadata: Readonly<Record<s
     details.push(anyPack(PreconditionFailureSchema, create(PreconditionFailureSchema, { violations: [violation] })));
   }
   if (row.retryAfterMs !== undefined) {
-    const retryDelay = { seconds: BigInt(Math.floor(row.retryAfterMs / 1_000)), nanos: (row.retryAfterMs % 1_000) * 1_000_000 };
+    const ms = typeof row.retryAfterMs === 'number' ? row.retryAfterMs : row.retryAfterMs(refusal);
+    const retryDelay = { seconds: BigInt(Math.floor(ms / 1_000)), nanos: (ms % 1_000) * 1_000_000 };
     details.push(anyPack(RetryInfoSchema, create(RetryInfoSchema, { retryDelay })));
   }
   return create(StatusSchema, { code: codeOf(row), message: messageOf(refusal), details });
