@@ -89,11 +89,18 @@ test('a long message is shortened to fit into the trailers, and stays well-forme
   expect(() => encodeURI(details)).not.toThrow();
 });
 
-test('each reason of the cluster belongs to exactly one refusal, except UNIDENTIFIED, COMPACTED, NOSPACE and PROTECTION_INCOMPLETE', () => {
+test('each reason of the cluster belongs to exactly one refusal, except five that have two', () => {
   const reasons = Object.values(refusalRows).map(({ reason }) => reason);
-  // An expired certificate, a redacted value, reserved space and a move have their own messages, and keep reasons that released clients know.
+  // An expired certificate, a redacted value, reserved space, a move and a missed turn have their own messages, and keep reasons that released clients know.
   expect(reasons.toSorted()).toEqual(
-    [...Object.keys(clusterReasons), 'UNIDENTIFIED', 'COMPACTED', 'NOSPACE', 'PROTECTION_INCOMPLETE'].toSorted(),
+    [
+      ...Object.keys(clusterReasons),
+      'UNIDENTIFIED',
+      'COMPACTED',
+      'NOSPACE',
+      'PROTECTION_INCOMPLETE',
+      'DEADLINE_EXCEEDED',
+    ].toSorted(),
   );
 });
 
