@@ -24,6 +24,11 @@ export interface ObservedKey {
   readonly note?: string;
   /** Information for the operator if the key blocks the mirror. It contains no value. */
   readonly remark?: string;
+  /**
+   * Set if another program has disabled the newest version, so that its value cannot be read. The newest stamp says which value the
+   * mirror wrote last. Not set for a key that the mirror has disabled in place of a deletion.
+   */
+  readonly isDisabled?: true;
   readonly manager?: Manager;
   readonly form?: StoredForm;
   /** Why no secret may be written to this key while it keeps its properties, and what to do. Absent if it protects secrets. */
