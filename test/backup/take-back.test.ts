@@ -57,7 +57,7 @@ test('the original cluster has an alarm after a restored one wrote to its target
       `--members=1=${peerAddress}`,
     ]);
   });
-  await cli('mirror', 'wait');
+  await cli('cloud', 'sync', 'push', '--overwrite');
   await until(() => !existsSync(pathOf('added')), 60_000);
   await whileStopped(() => {
     rmSync(dataDir, { recursive: true });

@@ -44,7 +44,8 @@ export function applyDeleteBrake(items: readonly PlanItem[], counts: DeletionCou
   return items.map((item) => (isBrakable(item) ? { ...item, step: null, hold } : item));
 }
 
-function brakeReason(deletingKeys: number, counts: DeletionCounts): string | null {
+/** Null if the brake allows the deletions. */
+export function brakeReason(deletingKeys: number, counts: DeletionCounts): string | null {
   const { ownedKeys, pendingKeys, recentlyDeletedKeys, shareMaxPercent } = counts;
   if (deletingKeys === 0 || shareMaxPercent >= 100) return null;
   const removedKeys = deletingKeys + pendingKeys + recentlyDeletedKeys;

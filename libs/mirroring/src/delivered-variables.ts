@@ -33,6 +33,20 @@ export function deliveredVariablesOf(row: DeliveryRow | null, variables: readonl
   return delivered;
 }
 
+/** The variables that each report of a row names as written. `variablesAt` returns null for a compacted revision. */
+export function reportedContentOf<Variable extends Pick<ChangedVariable, 'name' | 'secret'>>(
+  row: DeliveryRow | null,
+  variablesAt: (revision: number) => readonly Variable[] | null,
+): { readonly variables: readonly Variable[]; readonly isComplete: boolean }[] {
+  if (row === null || row.isAbandoned) return [];
+  return [{ ...row, failed: null }, { ...row, delivered: null }].flatMap((only) => {
+    const report = only.delivered ?? only.failed;
+    const all = (report && variablesAt(report.revision)) ?? [];
+    const written = deliveredVariablesOf(only, all.map(({ name, secret }) => ({ name, secret, changedRevision: 0 })));
+    return written.size === 0 ? [] : { variables: all.filter(({ name }) => written.has(name)), isComplete: only.failed === null };
+  });
+}
+
 /**
  * The secrets that changed after a complete delivery of only plain variables. That delivery has left no key of a secret, so one that has
  * a key was plain meanwhile. The result does not depend on the history either, which can be compacted while a mirror is paused.

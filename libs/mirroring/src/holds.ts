@@ -1,3 +1,5 @@
+import { shellWord } from '@env-cli/support';
+
 import type { Manager, ObservedKey } from './observed.ts';
 import type { Claim } from './ownership.ts';
 import { isOwn } from './stamp.ts';
@@ -12,6 +14,8 @@ export interface Hold {
   readonly refusals: readonly VariableRefusal[];
   /** Set if the key is up to date after the step, except for the variables in `refusals`. */
   readonly partial?: true;
+  /** Set if no drift policy may write, delete or import the key. */
+  readonly needsPerson?: true;
   /** Whether the mirror's policy skips the key. Then nothing waits for it. */
   readonly skipped: boolean;
 }
@@ -38,6 +42,28 @@ export const toBeImported: Hold = {
   refusals: [],
   skipped: false,
 };
+
+export function disabledByOthers(writer: Claim['writer']): Hold {
+  return kept(`it was disabled at the target. Set a new value, or write the same one again with \`${syncCommand('push', writer)}\``);
+}
+
+/** `doctor` recognises the first sentence. */
+export function newerThanBackup(writer: Claim['writer']): Hold {
+  return kept(
+    `it is newer than the restored backup. To bring its values back, run \`${syncCommand('pull', writer)} --yes\`. ` +
+      `To discard them, as far as the delete brake allows, run \`${syncCommand('push', writer)}\``,
+  );
+}
+
+function kept(reason: string): Hold {
+  return { state: 'UNSYNCED', reason, refusals: [], skipped: false, needsPerson: true };
+}
+
+function syncCommand(strategy: 'pull' | 'push', { mirror, environment }: Claim['writer']): string {
+  const [namespace, name] = mirror.split('/');
+  const place = `--mirrors ${name}${namespace === 'default' ? '' : ` -n ${namespace}`}`;
+  return `env-cli cloud sync ${strategy} ${shellWord(environment)} ${place} --overwrite`;
+}
 
 export function blocked(reason: string): Hold {
   return { state: 'BLOCKED_BY_POLICY', reason, refusals: [], skipped: false };

@@ -1,6 +1,6 @@
 export { readDefinition, targetsOverlap, writeDefinition } from './definition-codec.ts';
-export { applyDeleteBrake, type DeletionCounts, brakeWindowMs, deletesOf } from './brake.ts';
-export { type ChangedVariable, deliveredVariablesOf, newSecretsOf } from './delivered-variables.ts';
+export { applyDeleteBrake, brakeReason, type DeletionCounts, brakeWindowMs, deletesOf } from './brake.ts';
+export { type ChangedVariable, deliveredVariablesOf, newSecretsOf, reportedContentOf } from './delivered-variables.ts';
 export {
   type Adoption,
   adoptionLevel,
@@ -35,6 +35,7 @@ export { type OutboxChange, MirrorState, type MirrorChangeResult, type Report } 
 export { type DueEnvironment, type OutboxKind, type OutboxRow, readOutbox, readOutboxRow } from './outbox-rows.ts';
 export { canAbandon, followedHome, isResponsible, isStandby, mayExistElsewhere, placementOfMirror } from './region-scope.ts';
 export { hasRowsIn, homeMirrorsOf } from './placement-mirrors.ts';
+export { isLostStamp, type RestoreFacts } from './restore-facts.ts';
 export { mirrorRowAfterRestore } from './restored-mirror.ts';
 export { renewingIntervalMsOf, scanIntervalMsOf, validityMsOf } from './scan-interval.ts';
 export { selects, selectsVariable } from './selection.ts';
@@ -51,7 +52,7 @@ export {
   problemOf,
   type StepResult,
 } from './outcome.ts';
-export { type Hold, outrankedReason, outrankedSummaryOf, protectedLeftoverReason, takeoverReason } from './holds.ts';
+export { disabledByOthers, type Hold, newerThanBackup, outrankedReason, outrankedSummaryOf, protectedLeftoverReason, takeoverReason } from './holds.ts';
 export { type MirrorChange, protectedAffectedBy } from './protected-deliveries.ts';
 export {
   isFolderScope,

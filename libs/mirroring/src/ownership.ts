@@ -13,6 +13,8 @@ export interface Claim {
   readonly driftedKeys?: ReadonlySet<string>;
   /** Keys whose stamp names no existing mirror of this cluster. They can be adopted like keys without a stamp. */
   readonly ownerlessKeys?: ReadonlySet<string>;
+  /** Keys that the mirror has delivered and that have lost their stamp, by whether they still have the delivered value. */
+  readonly unstampedKeys?: ReadonlyMap<string, 'ours' | 'changed'>;
   /** Keys whose stamp has no origin, but which the mirror has created according to the store. */
   readonly createdKeys?: ReadonlySet<string>;
   /** Keys of this mirror for an environment that needs fewer approvals. The writer takes them over. */
@@ -38,10 +40,11 @@ export type Ownership =
 
 export function ownershipOf(
   found: ObservedKey | null,
-  { writer, followsHome, isInherited, ownerlessKeys, driftedKeys, yieldedKeys }: Claim,
+  { writer, followsHome, isInherited, ownerlessKeys, driftedKeys, yieldedKeys, unstampedKeys }: Claim,
 ): Ownership {
-  const newest = found?.stamps.at(-1);
-  if (found === null || newest === undefined) return found === null || found.valueHash === null ? 'absent' : 'unmarked';
+  if (found === null) return 'absent';
+  const newest = found.stamps.at(-1);
+  if (newest === undefined) return unstampedKeys?.get(found.key) ?? (found.valueHash === null && !found.isDisabled ? 'absent' : 'unmarked');
   if (yieldedKeys?.has(found.key)) return 'inherited';
   if (!isOwnFor(found.stamps.at(-1), writer, writer.environment))
     return found.valueHash !== null && ownerlessKeys?.has(found.key) ? 'unmarked' : 'others';
@@ -55,7 +58,7 @@ export function ownershipOf(
 
 /** The origin for the next stamp of a key. Undefined: the key may be older than the mirror. */
 export function originOf(found: ObservedKey | null, claim: Claim): Stamp['origin'] {
-  if (ownershipOf(found, claim) === 'unmarked') return 'adopted';
+  if (ownershipOf(found, claim) === 'unmarked' || (found !== null && claim.unstampedKeys?.has(found.key))) return 'adopted';
   const newest = found?.stamps.at(-1);
   if (found === null || newest === undefined || claim.createdKeys?.has(found.key)) return 'created';
   return newest.origin;

@@ -96,6 +96,8 @@ export interface PlanRequest extends Claim {
   readonly recentKeys?: ReadonlySet<string>;
   /** The keys of existing variables that the mirror does not deliver, and whether those are the secrets. */
   readonly unselected?: { readonly keys: ReadonlySet<string>; readonly areSecrets: boolean };
+  /** Keys of the mirror that keep their content under each drift policy. */
+  readonly keptKeys?: ReadonlyMap<string, Hold>;
   /** Set if a protection forbids each change for this environment. It is the reason in the status. */
   readonly forbidden?: string;
 }
@@ -122,19 +124,21 @@ export function plan(request: PlanRequest): Plan {
   const complete = items.every(({ hold }) => hold === null || hold.skipped || hold.state === 'UNSYNCED');
   const wantedKeys = new Set(wanted.map((key) => key.key));
   for (const key of observed.keys) {
-    if (wantedKeys.has(key.key) || !isOwnFor(key.stamps.at(-1), writer, writer.environment)) continue;
-    items.push(planOrphan(request, key, complete));
+    const isUnstamped = request.unstampedKeys?.has(key.key) === true;
+    if (wantedKeys.has(key.key) || !(isUnstamped || isOwnFor(key.stamps.at(-1), writer, writer.environment))) continue;
+    const orphan = planOrphan(request, key, complete);
+    if (!isUnstamped || orphan.action !== 'release') items.push(orphan);
   }
   const { forbidden } = request;
   const allowed = forbidden === undefined ? items : items.map((item) => withoutStep(item, wantedKeys.has(item.key), forbidden));
   return { kind: 'plan', items: allowed.toSorted((a, b) => (a.key < b.key ? -1 : a.key > b.key ? 1 : 0)) };
 }
 
-/** The upkeep does not depend on the value, so a hold does not prevent it. */
+/** The upkeep does not depend on the value, so only a kept key has none. */
 function withUpkeep(item: PlanItem, { writer }: Claim): PlanItem {
   const { key, variables, found, action } = item;
   const stamp = found?.stamps.at(-1);
-  if (item.step !== null || !found?.needsUpkeep || !isOwnFor(stamp, writer, writer.environment)) return item;
+  if (item.step !== null || item.hold?.needsPerson || !found?.needsUpkeep || !isOwnFor(stamp, writer, writer.environment)) return item;
   const step = { kind: 'mark', key, variables, stamp, found, isUpkeep: true } as const;
   return { ...item, action: action === 'unchanged' ? 'update' : action, step };
 }
@@ -162,7 +166,9 @@ function withoutCollisions(keys: readonly WantedKey[]): WantedKey[] {
 }
 
 function planWanted(request: PlanRequest, wanted: WantedKey, found: ObservedKey | null): PlanItem {
-  const { writer, drift } = request;
+  const { writer } = request;
+  // A disabled key that is not kept gets a new value, which replaces nothing.
+  const drift = found?.isDisabled ? 'overwrite' : request.drift;
   const { key, variables, content } = wanted;
   const item = { key, variables, found, valueBytes: content.kind === 'value' ? content.bytes.length : 0 };
   const ownership = ownershipOf(found, request);
@@ -170,6 +176,8 @@ function planWanted(request: PlanRequest, wanted: WantedKey, found: ObservedKey 
   const equal = found !== null && wantedHash !== null && wantedHash === found.valueHash;
   const manager = request.adoptsManaged ? undefined : found?.manager;
 
+  const kept = request.keptKeys?.get(key);
+  if (kept !== undefined) return { ...item, action: 'foreign-changed', step: null, hold: kept };
   if (manager !== undefined && ownership === 'unmarked')
     return { ...item, action: 'foreign', step: null, hold: managedBy(manager) };
   if (found !== null && (ownership === 'others' || (ownership === 'unmarked' && !equal && content.kind === 'value'))) {
@@ -192,7 +200,7 @@ function planWanted(request: PlanRequest, wanted: WantedKey, found: ObservedKey 
   const isRenewed = ownership === 'ours' && found?.needsRenewal === true && !manager?.writesValue;
   if (found !== null && equal && !isRenewed) {
     // A crash can leave a current value without the confirmation that the write is complete. Then the stamp is written again.
-    if (ownership === 'ours' && found.landed) return { ...item, action: 'unchanged', step: null, hold };
+    if (ownership === 'ours' && found.landed && found.stamps.length > 0) return { ...item, action: 'unchanged', step: null, hold };
     return { ...item, action: 'adopt', step: { kind: 'mark', key, variables, stamp, found }, hold };
   }
   if (ownership === 'absent' && drift === 'report' && variables.some((name) => request.delivered?.has(name))) {
@@ -231,9 +239,11 @@ function planOrphan(request: PlanRequest, found: ObservedKey, complete: boolean)
   const isMoved = isUnselected && request.recentKeys?.has(key) === true;
   const isWithdrawn = request.source.kind === 'left' || (isUnselected && !isMoved && !isSecret);
   if (isWithdrawn && request.onLeave === 'leave') return { ...item, action: 'orphan', step: null, hold: null };
+  const kept = request.onLeave === 'release' ? undefined : request.keptKeys?.get(key);
+  if (kept !== undefined) return { ...item, action: 'foreign-changed', step: null, hold: kept };
   if (!mayDelete(request, found)) return { ...item, action: 'release', step: { kind: 'release', key, found }, hold: null };
   // If the value no longer exists, the delivery only removes the stamp. The drift policy does not matter.
-  const changed = ownership === 'changed' && found.valueHash !== null;
+  const changed = ownership === 'changed' && found.valueHash !== null && !found.isDisabled;
   const action = changed ? 'foreign-changed' : 'orphan';
   if (changed && request.drift !== 'overwrite') return { ...item, action, step: null, hold: changedByOthers };
   if (!complete && !isSecret)

@@ -93,7 +93,8 @@ export class AttemptResults {
         // The outbox row stays and counts as a pending withdrawal. If the operator allows the deletions, all withdrawals
         // continue.
         if (attempted.isBraked && job.kind === 'withdraw') return this.#pauseWithdrawals(outcome.status);
-        if (job.cause === 'leftover' || (job.cause === 'compare' && job.failedBefore)) return;
+        // A leftover that needs a person gets a row, so that the status and `doctor` name it.
+        if ((job.cause === 'leftover' && !attempted.needsPerson) || (job.cause === 'compare' && job.failedBefore)) return;
         break;
       case 'stop':
         if (this.#stopped === null) void this.#recordFence(outcome.epoch);

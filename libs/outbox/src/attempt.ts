@@ -20,9 +20,12 @@ import { driftAfter, driftIn } from './drift.ts';
 import { importDrift } from './import-drift.ts';
 import { type DeliveryContext, type Job, leavesTargetAlone } from './job.ts';
 import type { KeyWriteLimiter } from './key-write-limiter.ts';
+import { restampingSteps } from './lost-stamps.ts';
 import type { Drift } from './ports.ts';
 import { countWrites, rateLimitedOutcome, rateLimitedPlan } from './rate-limited-plan.ts';
 import { type CloudProvider, TargetError, type WriteCalls } from './provider.ts';
+
+const stampMissing = { class: 'conflict', message: 'its new stamp is not visible yet, or was removed again', retryAfterMs: null } as const;
 
 /** The variables that the target does not accept. */
 function missingVariablesOf(source: Source): ReadonlySet<string> {
@@ -35,6 +38,8 @@ function missingVariablesOf(source: Source): ReadonlySet<string> {
 export interface DeleteBrakePort {
   counts(deletes: number): Promise<DeletionCounts>;
   deleted(keys: number): void;
+  /** Reports how many keys of the environment belong to the mirror. */
+  owns(keys: number): void;
 }
 
 /** The result of one delivery attempt. */
@@ -44,6 +49,8 @@ export interface AttemptResult {
   readonly isBraked: boolean;
   /** Whether only the write rate of keys or a rollout delays the delivery. */
   readonly isDelayed: boolean;
+  /** Whether a key stays until a person decides. */
+  readonly needsPerson?: boolean;
   /** Number of steps that succeeded at the target. */
   readonly steps: number;
   /** See `AttemptEvent`. */
@@ -68,6 +75,8 @@ export async function attemptDelivery(
     /** Null: the target has no limit on the write rate of a key. */
     readonly keyWriteLimiter: KeyWriteLimiter | null;
     readonly attempt: Attempt;
+    /** Set in the second pass, after lost stamps were written again. */
+    readonly isRestamped?: true;
   },
 ): Promise<AttemptResult> {
   const { calls, attempt, keyWriteLimiter } = run;
@@ -78,6 +87,7 @@ export async function attemptDelivery(
   let source: Source;
   let items: readonly PlanItem[];
   let drift: readonly Drift[];
+  let restamping: readonly Step[];
   let isBraked = false;
   try {
     const comparison = await compareWithTarget(context, environment, job, calls);
@@ -101,14 +111,25 @@ export async function attemptDelivery(
     if (planned.kind !== 'plan') return { ...nothing, outcome: outcomeOfNoPlan(planned, attempt) };
     items = planned.items;
     drift = await driftIn(items, job, provider, calls);
+    run.brake.owns(items.filter(({ action, found }) => found?.valueHash != null && action !== 'foreign' && action !== 'release').length);
     const deletes = deletesOf(items);
     if (deletes > 0) {
       items = applyDeleteBrake(items, await run.brake.counts(deletes));
       isBraked = deletesOf(items) === 0;
     }
+    restamping = restampingSteps(items, comparison.request, job);
   } catch (error) {
     if (!(error instanceof TargetError)) throw error;
     return { ...nothing, outcome: outcomeOfFailure(error.failure, attempt) };
+  }
+
+  if (restamping.length > 0) {
+    const marks = run.isRestamped ? restamping.map(({ key }) => ({ key, failure: stampMissing, version: '' })) : await applySteps(restamping, provider, calls);
+    const failed = marks.filter(({ failure }) => failure !== null);
+    if (failed.length > 0) return { ...nothing, outcome: outcomeOf(items, failed, attempt) };
+    const second = await attemptDelivery(context, environment, job, { ...run, isRestamped: true });
+    // The new stamps hide the drift from the second pass.
+    return second.outcome.kind === 'done' ? { ...second, drift } : second;
   }
 
   const allowed = rateLimitedPlan(items, keyWriteLimiter);
@@ -118,11 +139,13 @@ export async function attemptDelivery(
   const isInProgress = results.some(({ failure }) => failure?.class === 'in-progress');
   const hasFailed = results.some(({ failure }) => failure !== null && failure.class !== 'in-progress');
   const isDelayed = (allowed.waitMs !== null || isInProgress) && !hasFailed;
+  if (outcome.kind === 'done') run.brake.owns(items.filter(({ variables, hold }) => variables.length > 0 && hold === null).length);
   const steps = results.filter(({ failure }) => failure === null).length;
   return {
     outcome,
     isBraked,
     isDelayed,
+    needsPerson: items.some(({ hold }) => hold?.needsPerson),
     steps,
     drift: driftAfter(drift, results),
     renewedValidityMs: items.reduce((least, { found }) => Math.min(least, found?.renewedValidityMs ?? Infinity), Infinity),

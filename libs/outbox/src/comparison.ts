@@ -13,7 +13,10 @@ import {
   type WantedKey,
 } from '@env-cli/mirroring';
 
-import { type DeliveryContext, type Job, SourceUnavailable } from './job.ts';
+import { keysOf, recentKeysOf, unavailable, variablesHashesOf } from './earlier-keys.ts';
+import type { DeliveryContext, Job } from './job.ts';
+import { keptKeysOf } from './kept-keys.ts';
+import { canLoseStamps, unstampedKeysOf } from './lost-stamps.ts';
 import { yieldedKeysOf } from './precedence.ts';
 import { contentHash, type ReadCalls } from './provider.ts';
 import { inStoredForm, withoutExposure } from './stored-form.ts';
@@ -31,7 +34,8 @@ export async function compareWithTarget(
   job: Job,
   calls: ReadCalls,
 ): Promise<Comparison> {
-  const request = await planRequestOf(context, environment, job, calls);
+  const facts = await planRequestOf(context, environment, job, calls);
+  const request = { ...facts, keptKeys: await keptKeysOf(context, job, facts, calls) };
   const planned = plan(request);
   const createdKeys = await createdKeysOf(context, planned.kind === 'plan' ? planned.items : [], calls);
   if (createdKeys.size === 0) return { request, planned };
@@ -49,10 +53,13 @@ async function planRequestOf(context: DeliveryContext, environment: string, job:
 
   const wanted = await wantedKeysOf(context, job, calls);
   const wantedNames = new Set(wanted.map(({ key }) => key));
-  const unlisted = provider.limits.listsLate ? await recentKeysOf(context, environment) : null;
+  // A list by tags omits the key of a removed variable if that key has lost its stamp.
+  const mayRemove = (job.cause === 'due' || job.failedBefore) && (mirror.definition.layout !== 'blob' || wanted.length === 0);
+  const unlisted = provider.limits.listsLate || (mayRemove && canLoseStamps(context, job)) ? await recentKeysOf(context, environment) : null;
   const observed = await provider.read(environment, [...new Set([...wantedNames, ...(unlisted ?? [])])], calls, wanted);
   const claim: Claim = {
     writer,
+    unstampedKeys: await unstampedKeysOf(context, environment, job, observed.keys),
     // A scan must not replace an object that programs may use. A change of the protected environment or a retry does.
     ...(job.cause === 'due' && { yieldedKeys: yieldedKeysOf(observed.keys, writer, job.protections) }),
     ...(mirror.home
@@ -130,20 +137,9 @@ async function wantedKeysOf(
   return keys;
 }
 
-async function recentKeysOf(context: DeliveryContext, environment: string, leadingTo?: number): Promise<readonly string[]> {
-  const names = await context.source.recentNames(context.mirror.id, environment, leadingTo).catch(unavailable);
-  return names === null ? [] : keysOf(context, environment, names);
-}
-
-function keysOf({ provider }: DeliveryContext, environment: string, names: readonly string[]): readonly string[] {
-  // The name of a key does not depend on the value. A key whose name the store refuses was never written, and cannot be read.
-  const variables = names.map((name) => ({ name, value: Uint8Array.of(0x30), secret: false }));
-  return provider.render(environment, variables).flatMap(({ key, content }) => (content.kind === 'value' ? key : []));
-}
-
 /** A new home cannot check the hashes of an earlier one. It recognises a pending change by the old value in the history instead. */
 async function driftedKeysOf(
-  { source, mirror, provider, hash }: DeliveryContext,
+  context: DeliveryContext,
   environment: string,
   { isInherited, earlierRevisions }: Job,
   different: readonly ObservedKey[],
@@ -152,9 +148,8 @@ async function driftedKeysOf(
   const unknown = new Map(different.map(({ key, form, valueHash }) => [key, form?.variablesHash ?? valueHash]));
   for (const revision of earlierRevisions) {
     if (unknown.size === 0) break;
-    const variables = await source.earlier(mirror.id, environment, revision).catch(unavailable);
-    for (const { key, content } of provider.render(environment, variables ?? []))
-      if (content.kind === 'value' && unknown.get(key) === hash(content.bytes)) unknown.delete(key);
+    const variables = await context.source.earlier(context.mirror.id, environment, revision).catch(unavailable);
+    for (const [key, hash] of variablesHashesOf(context, environment, variables ?? [])) if (unknown.get(key) === hash) unknown.delete(key);
   }
   return new Set(unknown.keys());
 }
@@ -189,8 +184,4 @@ async function createdKeysOf(
     if (await provider.wasCreated?.(found, mirror.sinceMs ?? Infinity, calls)) created.add(found.key);
   }
   return created;
-}
-
-function unavailable(cause: unknown): never {
-  throw new SourceUnavailable('the replicated state could not be read', { cause });
 }

@@ -1,7 +1,8 @@
-import { type DeletionCounts, brakeWindowMs, type DeliveryStatus } from '@env-cli/mirroring';
+import { brakeReason, type DeletionCounts, brakeWindowMs, type DeliveryStatus } from '@env-cli/mirroring';
 
 import type { DeleteBrakePort } from './attempt.ts';
 import type { DeliveryContext, Job } from './job.ts';
+import { OwnedKeys } from './owned-keys.ts';
 import type { Host } from './ports.ts';
 import type { ReadCalls } from './provider.ts';
 
@@ -22,7 +23,7 @@ const countPagesMax = 20;
  */
 export class DeleteBrake {
   readonly #context: DeliveryContext;
-  readonly #calls: ReadCalls;
+  readonly #owned: OwnedKeys;
   readonly #host: Host;
   readonly #pageRows: number;
   #deleted: { readonly atMs: number; keys: number }[] = [];
@@ -39,7 +40,7 @@ export class DeleteBrake {
     readonly pageRows: number;
   }) {
     this.#context = options.context;
-    this.#calls = options.calls;
+    this.#owned = new OwnedKeys(options.host, () => options.context.provider.countOwned(options.calls));
     this.#host = options.host;
     this.#pageRows = options.pageRows;
   }
@@ -48,8 +49,10 @@ export class DeleteBrake {
   portFor(environment: string, job: Pick<Job, 'cause' | 'kind'>): DeleteBrakePort {
     return {
       counts: (deletes) => this.#counts(deletes, job),
+      owns: (keys) => this.#owned.set(environment, keys),
       deleted: (keys) => {
         if (keys === 0) return;
+        this.#owned.deleted(environment, keys);
         const now = this.#host.nowMs();
         const last = this.#deleted.at(-1);
         if (last !== undefined && now - last.atMs < entrySpanMs) last.keys += keys;
@@ -67,17 +70,25 @@ export class DeleteBrake {
   }
 
   async #counts(deletes: number, job: Pick<Job, 'cause' | 'kind'>): Promise<DeletionCounts> {
-    const { mirror, provider } = this.#context;
+    const { mirror } = this.#context;
     // An operator who deletes a mirror allows its deletions.
     const shareMaxPercent = mirror.deleting ? 100 : mirror.definition.deleteShareMaxPercent;
     // The brake is disabled, so nothing needs to be counted.
     if (shareMaxPercent >= 100) return { ownedKeys: 0, pendingKeys: 0, recentlyDeletedKeys: 0, shareMaxPercent };
-    const ownedKeys = await provider.countOwned(this.#calls);
+    const known = await this.#countsWith(() => this.#owned.countMin, deletes, job);
+    if (brakeReason(deletes, known) === null) return known;
+    // The brake stops nothing because of a count that can be too low.
+    const listed = await this.#owned.list();
+    return await this.#countsWith(() => listed, deletes, job);
+  }
+
+  async #countsWith(ownedKeys: () => number, deletes: number, job: Pick<Job, 'cause' | 'kind'>): Promise<DeletionCounts> {
+    const shareMaxPercent = this.#context.mirror.definition.deleteShareMaxPercent;
     const withdrawals = await this.#waitingWithdrawals();
     const others = job.cause === 'due' && job.kind === 'withdraw' ? Math.max(0, withdrawals - 1) : withdrawals;
     // The number of keys of other environments is unknown before they are read. The estimate is that they have as many keys as
     // this one, which is exact for the layout `blob`.
-    return { ownedKeys, pendingKeys: others * deletes, recentlyDeletedKeys: this.#recentlyDeleted(), shareMaxPercent };
+    return { ownedKeys: ownedKeys(), pendingKeys: others * deletes, recentlyDeletedKeys: this.#recentlyDeleted(), shareMaxPercent };
   }
 
   #recentlyDeleted(): number {

@@ -18,8 +18,8 @@ export async function driftIn(
     const isMissing = action === 'create' && item.variables.some((name) => job.delivered.has(name));
     const repaired = step?.kind === 'write';
     if ((action !== 'foreign-changed' && !isMissing) || (!repaired && hold?.state !== 'UNSYNCED')) continue;
-    const deleted = found?.valueHash == null;
-    const variables = deleted ? item.variables : await changedVariables(item, job.variables ?? [], provider, calls);
+    const deleted = found?.valueHash == null && !found?.isDisabled;
+    const variables = deleted || found?.isDisabled ? item.variables : await changedVariables(item, job.variables ?? [], provider, calls);
     drift.push({ key, variables, deleted, repaired });
   }
   return drift;

@@ -20,6 +20,7 @@ export type {
   MirrorRecord,
   OutboxObserver,
   OutboxSource,
+  ReportedContent,
   ReportSink,
 } from './ports.ts';
 export {

@@ -1,5 +1,5 @@
 import { type Revision, toRevision } from '@env-cli/keyspace';
-import type { ProtectedScope, Source, WantedContent } from '@env-cli/mirroring';
+import type { ProtectedScope, RestoreFacts, Source, WantedContent } from '@env-cli/mirroring';
 import { unreachable } from '@env-cli/support';
 
 import type { Precedence } from './precedence.ts';
@@ -26,6 +26,8 @@ export interface DeliveryContext {
   readonly hash: KeyedHash;
   /** The cluster ID and the epoch in the stamps of this cluster. */
   readonly cluster: { readonly clusterId: string; readonly epoch: number };
+  /** Set if a person has asked to overwrite the target, including disabled keys and values that a restore has lost. */
+  readonly isForced?: true;
 }
 
 /** The pending work for one environment, from one snapshot. */
@@ -41,6 +43,10 @@ export interface Job {
   readonly enqueuedIndex: number;
   /** Whether the last report about this revision was a permanent failure. */
   readonly failedBefore: boolean;
+  /** The revision of the last report; null if there is none. */
+  readonly reportedRevision: number | null;
+  /** As in the snapshot. */
+  readonly restore: RestoreFacts | undefined;
   /** As in the snapshot. */
   readonly hasDelivered: boolean;
   /** As in the snapshot. */
@@ -83,7 +89,7 @@ export async function jobOf(context: DeliveryContext, environment: string): Prom
   const { revision, due, held, content, isInherited = false, hasDelivered = false, protections = [] } = snapshot;
   if (content === null) return null;
   const failedBefore = held?.failed ?? false;
-  const head = { failedBefore, hasDelivered, isInherited, protections };
+  const head = { failedBefore, hasDelivered, isInherited, protections, reportedRevision: held?.revision ?? null, restore: snapshot.restore };
   const isDeleted = content.kind === 'absent' && content.isDeleted === true;
   if (due !== null) {
     const job = {
@@ -116,7 +122,7 @@ const noneDelivered: Job['delivered'] = new Set();
 
 type JobHead = Pick<
   Job,
-  'cause' | 'revision' | 'enqueuedIndex' | 'failedBefore' | 'hasDelivered' | 'isInherited' | 'protections'
+  'cause' | 'revision' | 'enqueuedIndex' | 'failedBefore' | 'hasDelivered' | 'isInherited' | 'protections' | 'reportedRevision' | 'restore'
 >;
 
 export async function snapshotOf(context: DeliveryContext, environment: string): Promise<DeliverySnapshot> {

@@ -111,7 +111,7 @@ export class MirrorWorker {
       this.#open = true;
       options.schedule();
     });
-    this.#scan.scanAfterTakeover({ hadOtherWriter: mirror.home !== undefined || mirror.takenEpoch !== undefined });
+    this.#scan.scanAfterTakeover({ hadOtherWriter: (mirror.home ?? mirror.takenEpoch ?? mirror.isRestored) !== undefined });
   }
 
   get mirror(): MirrorRecord {
@@ -368,5 +368,5 @@ export class MirrorWorker {
 
 function overwriting(context: DeliveryContext): DeliveryContext {
   const { mirror } = context;
-  return { ...context, mirror: { ...mirror, definition: { ...mirror.definition, onDrift: 'overwrite' } } };
+  return { ...context, isForced: true, mirror: { ...mirror, definition: { ...mirror.definition, onDrift: 'overwrite' } } };
 }

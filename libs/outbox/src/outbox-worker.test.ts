@@ -519,6 +519,22 @@ describe('the delete brake', () => {
     expect(harness.cluster.heldOf(1)).toEqual([]);
   });
 
+  test('the delete brake lists the whole target only before it would stop a deletion', async () => {
+    const harness = newHarness();
+    let lists = 0;
+    harness.open = (...args) => Object.assign(harness.cloud.open(...args), { countOwned: () => Promise.resolve(++lists) });
+    harness.cluster.define(1);
+    for (const name of ['prod', 'test']) harness.cluster.write(name, variables(10));
+    await harness.startLeader();
+    await harness.settled();
+    harness.cluster.write('prod', variables(2));
+    await harness.settled();
+    expect([lists, harness.cloud.secrets.size]).toEqual([0, 12]);
+    harness.cluster.write('test', variables(2));
+    await harness.settled();
+    expect([lists, harness.cloud.secrets.size]).toEqual([1, 12]);
+  });
+
   test('the deletion of most variables of an environment is stopped, and its writes continue', async () => {
     const harness = newHarness();
     harness.cluster.define(1);

@@ -5,6 +5,7 @@ import type {
   MirrorDefinition,
   NameRange,
   ProtectedScope,
+  RestoreFacts,
   VariableRefusal,
 } from '@env-cli/mirroring';
 
@@ -41,6 +42,8 @@ export interface OutboxSource {
    * name that the revision lacks.
    */
   recentNames(mirror: number, environment: string, leadingTo?: number): Promise<readonly string[] | null>;
+  /** What the last complete delivery and a later failed one have written, in this order, as far as the history has it. */
+  reported(mirror: number, environment: string): Promise<readonly ReportedContent[]>;
   /** The time of the last complete delivery of an environment, in milliseconds since 1970. Null: there was none. */
   deliveredMs(mirror: number, environment: string): Promise<number | null>;
   /** Whether another mirror of the same namespace has delivered the newest revision of an environment. */
@@ -51,6 +54,11 @@ export interface OutboxSource {
     range: NameRange,
     limit: number,
   ): Promise<{ readonly names: readonly string[]; readonly isComplete: boolean }>;
+}
+
+export interface ReportedContent {
+  readonly variables: readonly PlainVariable[];
+  readonly isComplete: boolean;
 }
 
 /** A mirror in the replicated state. */
@@ -69,6 +77,8 @@ export interface MirrorRecord {
   readonly home?: { readonly clusterId: string; readonly epoch: number };
   /** Set if an operator took the target back. Stamps have this epoch, unless that of the cluster is higher. */
   readonly takenEpoch?: number;
+  /** Set between a restore of the cluster and its first write. */
+  readonly isRestored?: true;
 }
 
 /** The pending work for an environment. */
@@ -103,6 +113,8 @@ export interface DeliverySnapshot {
   readonly content: EnvironmentContent | null;
   /** Set if the target can still hold values of an earlier home. They are not drift, even below the stamp of an interrupted write. */
   readonly isInherited?: boolean;
+  /** Set if the target can have values that a restore has lost. */
+  readonly restore?: RestoreFacts;
   /** Set if objects at the target would be abandoned, and the cluster does not know of any. */
   readonly isUnrecorded?: boolean;
   /** The definition in this snapshot. A worker with another one is about to be replaced, and must not deliver. */

@@ -20,6 +20,21 @@ export const plantedBugs: readonly { readonly name: string; readonly rule: strin
     edit: { library: 'environments', function: 'followsGap', find: "propertiesAfter.get('origin') === null", replace: 'true' },
   },
   {
+    name: 'an object without tags is not read after its variable was removed',
+    rule: 'the object of a removed variable is deleted',
+    edit: { library: 'outbox', function: 'planRequestOf', find: 'canLoseStamps(context, job)', replace: 'false' },
+  },
+  {
+    name: 'a disabled object counts as drift',
+    rule: 'a disabled value stays disabled',
+    edit: { library: 'outbox', function: 'keptKeysOf', find: '!isNew', replace: 'false' },
+  },
+  {
+    name: 'an object of a lost revision counts as an ordinary one',
+    rule: 'a value that a restore has lost stays',
+    edit: { library: 'mirroring', function: 'isLostStamp', find: 'epoch < restore.epoch', replace: 'false' },
+  },
+  {
     name: 'no object is ever deleted',
     rule: 'the object of a removed variable is deleted',
     edit: { library: 'mirroring', function: 'planOrphan', find: 'mayDelete(request, found)', replace: 'false' },

@@ -20,7 +20,7 @@ export function sequenceOf(seed: number): string[] {
   const random = new Random(seed);
   const any = (words: string): string => random.pick(words.split(' '));
   const stores = any('eu eu us both both eu,us eu,us,both').split(',');
-  const used = random.pick([environments, ['pay/a'], ['pay/b']]);
+  const used = random.pick([environments, ['pay/a'], ['pay/b'], ['own/a']]);
   const region = (): string => random.pick(regions);
   const environment = (): string => `${region()} ${random.pick(used)}`;
   const variable = (): string => `${environment()} ${random.pick(variables)}`;
@@ -53,6 +53,8 @@ export function sequenceOf(seed: number): string[] {
       () =>
         `settle; set ${variable()} ${originalValue}; wait ${any('2 50 100')}; end ${mirror()} ${any('delete abandon release')}; settle`,
     ],
+    [2, () => `settle; lose-tags ${random.pick(stores)}; unset ${variable()}; set ${variable()} new${random.below(100)}; settle`],
+    [1, () => `settle; disable ${random.pick(stores)} ${random.pick(used)} ${random.pick(variables)}`],
     [2, () => `compact ${region()}`],
     [2, () => `elect ${region()}`],
     [1, () => `drop-origins ${random.pick(stores)}`],

@@ -1,3 +1,4 @@
+import { readClusterIdentity } from '@env-cli/keyspace';
 import {
   custodyOf,
   followedHome,
@@ -44,6 +45,12 @@ export class StoreChecks {
   readonly #served = new Map<string, { readonly region: string; readonly mirror: MirrorRow; readonly keys: readonly string[] }>();
   /** What must have happened to objects at the next rest. */
   readonly #expected = new Map<string, 'deleted' | 'abandoned' | 'released' | 'unstamped'>();
+  /** Served keys that have lost their tags since the last rest. */
+  readonly #untagged = new Set<string>();
+  /** `#written` at the last backup of the region of this store. */
+  #backedUp = new Map<string, Set<string>>();
+  /** Keys with a value that a restore has lost, until a client changes their variable. */
+  readonly #onlyCopies = new Set<string>();
 
   constructor(name: string, world: World) {
     this.#name = name;
@@ -58,6 +65,7 @@ export class StoreChecks {
   /** `regions` are those that get the write. */
   noteWrite(regions: readonly string[], environment: string, before: Values, after: Values): void {
     const served = this.#served.get(environment);
+    for (const key of this.#onlyCopies) if (before.get(key) !== after.get(key)) this.#onlyCopies.delete(key);
     for (const [key, value] of after) {
       this.#written.set(key, new Set(this.#written.get(key)).add(value));
       this.#missing.delete(key);
@@ -70,6 +78,29 @@ export class StoreChecks {
       if (served?.keys.includes(key) && regions.includes(served.region) && served.mirror.definition.onLeave === 'delete')
         this.#expected.set(key, 'deleted');
     }
+  }
+
+  /** Removes the stamps of all served objects, as Terraform does. */
+  loseTags(): void {
+    for (const key of [...this.#served.values()].flatMap(({ keys }) => keys)) {
+      const object = this.store.objects.get(key)!;
+      Object.assign(object, { stamp: null, version: object.version + 1 });
+      this.#untagged.add(key);
+    }
+  }
+
+  disable(environment: string, variable: string): void {
+    const object = this.store.objects.get(`${environment}:${variable}`);
+    if (object?.stamp) Object.assign(object, { isDisabled: true, version: object.version + 1 });
+  }
+
+  noteBackup(): void {
+    this.#backedUp = new Map(this.#written);
+  }
+
+  noteRestore(): void {
+    for (const [key, { value, stamp }] of this.store.objects)
+      if (stamp !== null && !key.startsWith(pay.prefix) && !this.#backedUp.get(key)?.has(value)) this.#onlyCopies.add(key);
   }
 
   noteEnd(region: string, how: string): void {
@@ -88,6 +119,7 @@ export class StoreChecks {
 
   /** Without the history, a mirror recognises a removal only in a local environment that still exists, and with a complete list. */
   noteCompaction(): void {
+    if (this.#untagged.size > 0) this.disturb();
     for (const environment of environments) {
       const region = this.#served.get(environment)?.region;
       const exists = region !== undefined && liveIn(this.#world.cluster(region), environment) !== null;
@@ -99,6 +131,7 @@ export class StoreChecks {
 
   /** After a restore, a move or a change of a mirror, it can be right to keep the object of a removed variable. */
   disturb(): void {
+    this.#untagged.clear();
     this.#served.clear();
     this.#expected.clear();
   }
@@ -130,6 +163,7 @@ export class StoreChecks {
         this.#check(objects.has(key), 'a mirror that is released or abandoned deletes nothing', key);
     }
     this.#expected.clear();
+    this.#untagged.clear();
     for (const key of this.#removed) if (!objects.get(key)?.stamp) this.#removed.delete(key);
   }
 
@@ -137,13 +171,15 @@ export class StoreChecks {
   #checkDelivery(cluster: Cluster, mirror: MirrorRow, environment: string): boolean {
     if (!selects(mirror, environment, liveIn(cluster, environment)?.labels() ?? null)) return true;
     const values = valuesIn(cluster, environment);
-    let isComplete = true;
+    const kept = this.#keysOf(environment).filter((key) => this.#mayBeKept(cluster, key, values.get(key)));
+    let isComplete = kept.length === 0;
     for (const [key, value] of values) {
+ if (kept.includes(key)) continue;
       const object = this.store.objects.get(key);
       if (this.#isOwn(key, mirror) && object?.value === value) continue;
       const isForeign =
         object !== undefined && !this.#isOwn(key, mirror) && (object.value !== value || object.manager !== undefined);
-      this.#check(isForeign, 'a selected variable is delivered', key);
+      this.#check(isForeign && !this.#untagged.has(key), 'a selected variable is delivered', key);
       isComplete = false;
     }
     if (!isComplete) return false;
@@ -153,12 +189,20 @@ export class StoreChecks {
     return true;
   }
 
+  #mayBeKept({ progress: { gaps }, first }: Cluster, key: string, wanted: string | undefined): boolean {
+    const { stamp, value, isDisabled = false } = this.store.objects.get(key) ?? {};
+    if (isDisabled || !stamp || value === wanted) return isDisabled;
+    return stamp.epoch < readClusterIdentity(first.tables)!.epoch && gaps.some(({ below }) => stamp.revision > below);
+  }
+
   #checkStep(step: Step): void {
     const { key, kind } = step;
     const object = this.store.objects.get(key);
     const event = `${kind} of ${object?.createdMs === null ? 'an older' : 'a created'} object`;
     this.#world.scheduler.count(object?.stamp && !object.stamp.origin ? `${event} without origin` : event);
     this.#world.scheduler.trace?.(`store ${this.#name}: ${event} ${key}`);
+    if (kind === 'write' || kind === 'delete') this.#check(!this.#onlyCopies.has(key), 'a value that a restore has lost stays', key);
+    if (kind === 'write' && object?.isDisabled) this.#check(decodeUtf8(step.bytes) !== object.value, 'a disabled value stays disabled', key);
     if (object?.createdMs !== null) return;
     const written = this.#written.get(key) ?? new Set();
     this.#check(object.manager === undefined, 'a managed object is left alone', key);

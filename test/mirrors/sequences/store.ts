@@ -11,6 +11,7 @@ const listDelayMs = 5_000;
 export interface StoreObject {
   value: string;
   stamp: Stamp | null;
+  isDisabled?: boolean;
   /** Rises with each change, also of the stamp. */
   version: number;
   /** Null: the object is older than all mirrors. */
@@ -66,11 +67,12 @@ export class Store {
         const listed = (await list(calls)).filter((entry) => entry.environment === environment).map(({ key }) => key);
         const found = [...objects].filter(([key]) => keys.includes(key) || listed.includes(key));
         return {
-          keys: found.map(([key, { value, stamp, version, manager }]) => ({
+          keys: found.map(([key, { value, stamp, version, manager, isDisabled }]) => ({
             key,
             stamps: stamp === null ? [] : [stamp],
             landed: true,
-            valueHash: hash(encodeUtf8(value)),
+            valueHash: isDisabled ? null : hash(encodeUtf8(value)),
+...(isDisabled && { isDisabled }),
             version: String(version),
             ...(manager && { manager }),
           })),
@@ -96,7 +98,7 @@ export class Store {
     if (step.kind === 'delete') return void this.objects.delete(step.key);
     const object = existing ?? { value: '', stamp: null, version: 0, createdMs: this.#wallMs(), listedMs: 0 };
     if (object.stamp === null) object.listedMs = this.#wallMs() + listDelayMs;
-    if (step.kind === 'write') object.value = decodeUtf8(step.bytes);
+    if (step.kind === 'write') Object.assign(object, { value: decodeUtf8(step.bytes), isDisabled: false });
     object.stamp = step.kind === 'release' ? null : step.stamp;
     object.version++;
     this.objects.set(step.key, object);

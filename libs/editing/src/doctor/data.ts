@@ -31,12 +31,18 @@ export function* mirrors(facts: Facts): Check {
 }
 
 function* ofMirror(facts: Facts, mirror: MirrorFacts): Generator<Finding> {
-  const { name, namespace, failedCount, missingRight, abandonedCount } = mirror;
+  const { name, namespace, failedCount, missingRight, abandonedCount, newerEnvironments: newer = [] } = mirror;
   const words = `${shellWord(name)}${namespaceFlag(facts, namespace)}`;
   const status = `env-cli mirror status ${words}`;
   if (mirror.fenced) yield problem('mirror-fenced', `Another cluster wrote to the target of ${name}.`, status);
   if (missingRight !== '') yield problem('mirror-without-right', `${name} delivers nothing, because ${missingRight}.`, status);
-  if (failedCount > 0)
+  if (newer.length > 0)
+    yield problem(
+      'mirror-newer',
+      `The target of ${name} has values of ${formatCount(newer.length, 'environment')} that the restored backup lacks. Bring them back, or discard them with 'cloud sync push --overwrite'.`,
+      `env-cli cloud sync pull ${newer.map(shellWord).join(' ')} --mirrors ${words} --overwrite --yes`,
+    );
+  if (failedCount > newer.length)
     yield problem('mirror-failed', `${name} could not deliver ${formatCount(failedCount, 'environment')}.`, status);
   if (mirror.retryError) yield warning('mirror-retrying', `${name} repeats a delivery: ${mirror.retryError}`, status);
   if (abandonedCount)

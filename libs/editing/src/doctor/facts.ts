@@ -97,6 +97,8 @@ export interface MirrorFacts extends Numbers<'pendingCount' | 'failedCount'> {
   readonly behind?: boolean;
   /** The error of a pending delivery, or empty. */
   readonly retryError: string;
+  /** The first environments whose target has values that a restore has lost. */
+  readonly newerEnvironments?: readonly string[];
 }
 
 export interface EnvironmentFinding extends Readonly<Record<'namespace' | 'environment' | 'variable' | 'problem', string>> {

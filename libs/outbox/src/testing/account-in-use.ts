@@ -2,8 +2,8 @@ import { deepEqual, equal, match, ok } from 'node:assert/strict';
 
 import { type AccountInUse, type ConformanceCase, type Harness, rule, scanMs } from './conformance-harness.ts';
 
-/** What a rule needs. `adoption`: a store that shows its values. `workloads`: services or functions. The others are methods of the account. */
-type Need = 'adoption' | 'workloads' | 'manage' | 'addOddObjects' | 'delayLists' | 'denyWrites';
+/** What a rule needs. `adoption`: a store that shows its values. `tags`: a store whose objects carry their stamps. `workloads`: services or functions. The others are methods of the account. */
+type Need = 'adoption' | 'tags' | 'workloads' | 'manage' | 'addOddObjects' | 'delayLists' | 'denyWrites';
 
 const existing = { POOL: '5432', HOST: 'db.internal', DEBUG: 'true' };
 
@@ -130,6 +130,35 @@ const rules = [
     mustHaveNoFailure(harness);
     await leave(harness);
     deepEqual(await account.inspect('shop'), before);
+  }),
+  inUse('tags', 'lost tags block no write, and leave no removed value', async (harness, account) => {
+    await adopt(harness, account);
+    harness.define({ deleteShareMaxPercent: 100, onDrift: 'report' });
+    await harness.settled();
+    for (const variables of [{ ...existing, HOST: 'new' }, { HOST: 'new' }]) {
+      await harness.removeStamps('shop');
+      deepEqual(await stampsOf(account, 'shop'), [false]);
+      await write(harness, 'shop', variables);
+      await harness.mustEqual(['shop']);
+    }
+    await harness.removeStamps('shop');
+    harness.cluster.remove('shop');
+    await harness.settled();
+    deepEqual(await harness.target.contents(['shop']), {});
+    mustHaveNoFailure(harness);
+  }),
+  inUse('tags', 'the drift policy decides about a changed value without tags', async (harness, account) => {
+    await adopt(harness, account);
+    harness.define({ onDrift: 'report' });
+    await harness.settled();
+    await harness.removeStamps('shop');
+    await harness.target.changeExternally('shop', { HOST: 'edited' });
+    await harness.advance(scanMs);
+    equal(harness.cluster.reports.at(-1)?.status.state, 'UNSYNCED');
+    equal((await harness.target.contents(['shop']))['shop']?.['HOST'], 'edited');
+    harness.define({ onDrift: 'overwrite' });
+    await harness.settled();
+    await harness.mustEqual(['shop']);
   }),
   inUse(
     'workloads',

@@ -175,6 +175,15 @@ export class Harness {
   /** Deletes the keys of an environment without the knowledge of the leader. */
   async deleteExternally(environment: string): Promise<void> {
     if (this.target.deleteExternally !== undefined) return this.target.deleteExternally(environment);
+    await this.#applyExternally(environment, 'delete');
+  }
+
+  /** Removes the stamps of an environment, as Terraform does with tags that it does not know. */
+  removeStamps(environment: string): Promise<void> {
+    return this.#applyExternally(environment, 'release');
+  }
+
+  async #applyExternally(environment: string, kind: 'delete' | 'release'): Promise<void> {
     const [mirror] = await this.cluster.mirrors();
     const owner = { clusterId, mirror: `${mirror!.namespace}/${mirror!.definition.name}` };
     const provider = this.target.open(mirror!.definition, { owner, hash });
@@ -185,7 +194,7 @@ export class Harness {
       for (let isDone = false; !isDone;) {
         const { keys } = await provider.read(environment, [], calls);
         const results = await provider.apply(
-          keys.map((found) => ({ kind: 'delete', key: found.key, found })),
+          keys.map((found) => ({ kind, key: found.key, found })),
           calls,
         );
         const failures = results.flatMap(({ failure }) => failure ?? []);

@@ -6,6 +6,7 @@ import {
   type MirrorDefinition,
   type NameRange,
   type ProtectedScope,
+  reportedContentOf,
   scopesOver,
   type VariableRefusal,
 } from '@env-cli/mirroring';
@@ -21,6 +22,7 @@ import type {
   ImportSink,
   MirrorRecord,
   OutboxSource,
+  ReportedContent,
   ReportSink,
 } from '../ports.ts';
 import type { OtherDelivery, PlainVariable } from '../provider.ts';
@@ -248,6 +250,15 @@ export class FakeCluster implements OutboxSource, ReportSink, ImportSink {
 
   async earlier(_mirror: number, environment: string, revision: number): Promise<readonly PlainVariable[] | null> {
     await this.#checkReachable();
+    return this.#variablesAt(environment, revision);
+  }
+
+  async reported(mirror: number, environment: string): Promise<readonly ReportedContent[]> {
+    await this.#checkReachable();
+    return reportedContentOf(this.#rows.get(`${mirror}/${environment}`) ?? null, (revision) => this.#variablesAt(environment, revision));
+  }
+
+  #variablesAt(environment: string, revision: number): readonly PlainVariable[] | null {
     const newest = [...(this.#history.get(environment) ?? [])].findLast(([written]) => written <= revision);
     return newest === undefined ? null : plainOf(newest[1], this.plainNames);
   }

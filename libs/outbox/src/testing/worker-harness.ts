@@ -32,6 +32,7 @@ function reachedUntil(cluster: FakeCluster, cut: AbortSignal): OutboxSource & Re
     snapshots: (...query) => reach(() => cluster.snapshots(...query)),
     recentNames: (mirror, environment) => reach(() => cluster.recentNames(mirror, environment)),
     earlier: (...query) => reach(() => cluster.earlier(...query)),
+    reported: (...query) => reach(() => cluster.reported(...query)),
     deliveredMs: (...query) => reach(() => cluster.deliveredMs(...query)),
     deliveryOf: (...query) => reach(() => cluster.deliveryOf(...query)),
     namesIn: (mirror, range) => reach(() => cluster.namesIn(mirror, range)),

@@ -26,7 +26,7 @@ describe.each(stores)('the conformance suite with %s in the layout %s', (_store,
   afterAll(() => fake?.close());
 
   describe(`against ${real === null ? 'our fake' : `Azure itself, ${real.name}`}`, () => {
-    const inUse = real === null ? inUseCases('adoption', 'manage', 'addOddObjects', 'denyWrites') : [];
+    const inUse = real === null ? inUseCases('adoption', 'tags', 'manage', 'addOddObjects', 'denyWrites') : [];
     test.each([...conformanceCases, ...inUse, ...storyCases.filter((story) => story.layout === layout)])(
       '$title',
       async ({ run }) => {

@@ -44,7 +44,7 @@ const root = dockerOrSkip();
     const rules =
       kind === 'secret'
         ? [...hiddenValueCases, ...inUseCases('addOddObjects'), ...originCases.slice(0, 2)]
-        : [...conformanceCases, ...inUseCases('adoption', 'manage', 'addOddObjects'), ...originCases];
+        : [...conformanceCases, ...inUseCases('adoption', 'tags', 'manage', 'addOddObjects'), ...originCases];
     test.each([...rules, ...storyCases.filter((story) => story.layout === layout)])(
       '$title',
       async ({ run }) => {

@@ -54,7 +54,7 @@ describe.each(runs)('the conformance suite with %s in the layout %s %s', (store,
     // These rules change policies and delay lists, so they need the fake.
     if (real !== null) return;
     const inUse = [
-      ...inUseCases('adoption', 'manage', 'addOddObjects', 'denyWrites'),
+      ...inUseCases('adoption', 'tags', 'manage', 'addOddObjects', 'denyWrites'),
       ...(isSecrets ? inUseCases('delayLists') : []),
     ];
     test.each([...inUse, ...originCases])('$title', async ({ run }) => {
@@ -91,7 +91,7 @@ describe.each(platforms)('the conformance suite with %s', (provider, template, s
 });
 
 describe('the conformance suite with gcp-runtime-config against our fake', () => {
-  test.each([...conformanceCases, ...inUseCases('adoption', 'addOddObjects', 'denyWrites')])('$title', async ({ run }) => {
+  test.each([...conformanceCases, ...inUseCases('adoption', 'tags', 'addOddObjects', 'denyWrites')])('$title', async ({ run }) => {
     const fake = await FakeRuntimeConfig.start();
     try {
       await expect(run(runtimeConfigUnderTest(fake))).resolves.toBeUndefined();

@@ -37,7 +37,7 @@ describe.each(stores)('the conformance suite with $title', ({ server: name, layo
   afterAll(async () => server?.stop());
 
   // This version of Nomad has no locks.
-  const inUse = [...inUseCases('adoption', 'addOddObjects'), ...(name === 'consul' ? inUseCases('manage') : [])];
+  const inUse = [...inUseCases('adoption', 'tags', 'addOddObjects'), ...(name === 'consul' ? inUseCases('manage') : [])];
   const rules = [...conformanceCases, ...inUse, ...originCases, ...storyCases.filter((story) => story.layout === layout)];
   (bin === null ? describe.skip : describe)('against a real server', () => {
     test.each(rules)('$title', async ({ run }) => {

@@ -9,7 +9,7 @@ import { kubernetesUnderTest } from './testing/kubernetes-stores.ts';
 const programs = kubernetesOrSkip();
 const rules = [
   ...conformanceCases,
-  ...inUseCases('adoption', 'manage', 'addOddObjects'),
+  ...inUseCases('adoption', 'tags', 'manage', 'addOddObjects'),
   ...originCases,
   ...storyCases.filter((story) => story.layout === 'blob'),
 ];

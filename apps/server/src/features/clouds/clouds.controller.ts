@@ -65,6 +65,7 @@ import { clusterEnvironmentOf, differencesOf, lostNamesOf, requireOwnValues } fr
 import { importWriteOf } from './import-write.ts';
 import { definitionOfPlace, requireOwners, federationIdOfPlace, stampNamesOf, storedName } from './place.ts';
 import { readKeyOf, RecentReads } from './recent-reads.ts';
+import { rescuedContentOf, rescueOf } from './rescued-content.ts';
 import { type ReadObjects, withStore } from './store-session.ts';
 import { type ChangeableStore, createStored, deleteStored, updateStored, versionOf } from './stored-change.ts';
 import { assertImportable, type StoredContent, storedContentOf, withoutReferences, withoutUnfit } from './stored-content.ts';
@@ -207,9 +208,11 @@ export class CloudsController {
     const { definition, clusterId } = await this.#placeOf(context, request);
     // A delivery during the read of the store must not make an old value look like a change of another program.
     const adopted = await this.#adoptedState(context, namespace, definition, environment);
-    const { content: all, skipped } = await withStore(this.mirrorWorker, context, definition, async (objects) => {
+    const rescue = stored === environment ? await this.#strongly(context, (snapshot) => rescueOf(snapshot, namespace, definition, environment)) : null;
+    const { content: all, skipped, labels, hasLost } = await withStore(this.mirrorWorker, context, definition, async (objects) => {
       const read = await this.#contentOf(context, { definition, clusterId }, stored, objects);
-      return adopted === null ? { content: read, skipped: [] } : await adoptedContentOf(read, adopted, 'import');
+      const own = adopted === null ? { content: read, skipped: [] } : await adoptedContentOf(read, adopted, 'import');
+      return { ...own, labels: {}, hasLost: false, ...(rescue && (await rescuedContentOf(own.content, rescue, clusterId))) };
     });
     const { content: fit, unfitObjects } = request.skipUnfit ? withoutUnfit(all) : { content: all, unfitObjects: [] };
     const { content, skippedKeys } = withoutReferences(fit);
@@ -227,7 +230,7 @@ export class CloudsController {
         ...selected,
         differences: compared,
         lost: request.allowEmpty ? [] : lostNamesOf(selected.variables, found, snapshot),
-        modifyRevision: (adopted ?? found)?.modifyRevision ?? 0,
+        modifyRevision: (adopted ?? rescue ?? found)?.modifyRevision ?? 0,
         header: snapshot.header,
       };
     });
@@ -244,7 +247,7 @@ export class CloudsController {
     }
     if (lost.length > 0) throw new Refused({ code: 'import-overwrites', environment, variables: lost, areMissing: true });
     const isEqual = !differences.some(({ difference }) => difference === CloudDifference.ONLY_IN_STORE) && changed.length === 0;
-    if (isEqual && (modifyRevision > 0 || fit.objects.length === 0))
+    if (isEqual && Object.keys(labels).length === 0 && (modifyRevision > 0 || fit.objects.length === 0))
       return responseOf(CloudsImportResponseSchema, header, { ...result, written: false });
     const write = importWriteOf({
       namespace,
@@ -252,9 +255,10 @@ export class CloudsController {
       modifyRevision,
       variables,
       differences,
+      labels,
       reason: request.reason,
       // A mirror of plain variables would delete the object of a new secret.
-      marksSecrets: adopted !== null && definition.variables !== 'plain',
+      marksSecrets: (adopted !== null || hasLost) && definition.variables !== 'plain',
     });
     const done = await this.writes.write(context, write);
     return responseOf(CloudsImportResponseSchema, headerOf(this.member, done.appliedIndex, done.revision), {

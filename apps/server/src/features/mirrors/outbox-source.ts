@@ -29,6 +29,7 @@ import {
   readOutbox,
   newSecretsOf,
   readOutboxRow,
+  reportedContentOf,
   scopesOver,
   selects,
   selectsVariable,
@@ -43,6 +44,7 @@ import type {
   OtherDelivery,
   OutboxSource,
   PlainVariable,
+  ReportedContent,
 } from '@env-cli/outbox';
 import { type Federation, FederationReader } from '@env-cli/regions';
 
@@ -54,6 +56,7 @@ import { OwnerRights } from './owner-rights.ts';
 import { type NamePage, selectedPage } from './plan.ts';
 import { protectedScopesOf } from './protected-mirrors.ts';
 import { isDeletedByClient, recentNamesOf, revisionsBefore, unbrokenSince, wasEverPlaced } from './removals.ts';
+import { restoreFactsOf } from './restores.ts';
 
 /** Time limit for reads of the outbox worker, in milliseconds. The worker repeats them. */
 const readTimeoutMs = 5_000;
@@ -101,7 +104,7 @@ export class MemberOutboxSource implements OutboxSource {
   async mirrors(expected?: 'none'): Promise<readonly MirrorRecord[]> {
     if (expected === 'none' && !(await this.#hasPublishedMirror())) return [];
     return await this.#read((tables) => {
-      const { accessVersion } = readProgress(tables);
+      const { accessVersion, revision, gaps } = readProgress(tables);
       const federation = this.#federation.read(tables);
       const active = this.#rows(tables).filter((mirror) => !isStandby(mirror, federation));
       return active.map((mirror) => {
@@ -117,6 +120,7 @@ export class MemberOutboxSource implements OutboxSource {
           deleting,
           sinceMs,
           ...(takenEpoch > 0 && { takenEpoch }),
+          ...(gaps.at(-1)?.above === revision && { isRestored: true as const }),
           ...(home && { home }),
           ...(missingRight === '' ? {} : { missingRight }),
         };
@@ -167,6 +171,7 @@ export class MemberOutboxSource implements OutboxSource {
           : null;
         const isInherited = homeSinceMs !== undefined && (delivery?.delivered?.timeMs ?? -1) < homeSinceMs;
         const needsHistory = isInherited && content?.kind === 'present' && row?.definition.onDrift === 'report';
+        const restore = row && gaps.length > 0 && restoreFactsOf(tables, federation, row, environment);
         snapshots.push({
           revision,
           due: due === null ? null : { environment, ...due },
@@ -177,6 +182,7 @@ export class MemberOutboxSource implements OutboxSource {
             : content,
           ...(row && { definition: row.definition }),
           ...(protections.length > 0 && { protections }),
+          ...(restore && { restore }),
           ...(isUnrecorded && { isUnrecorded }),
           ...(homeSinceMs !== undefined && { isInherited }),
         });
@@ -189,15 +195,15 @@ export class MemberOutboxSource implements OutboxSource {
   earlier(mirror: number, environment: string, revision: number): Promise<readonly PlainVariable[] | null> {
     return this.#read((tables) => {
       const row = this.#rows(tables).find(({ id }) => id === mirror);
-      if (row === undefined) return null;
-      const { floor, gaps } = readProgress(tables);
-      if (gaps.some(({ below, above }) => revision > below && revision < above)) return null;
-      // The delivered revision of an environment that rarely changes is often compacted. Its content is then still at the floor.
-      const request = { namespace: row.namespace, name: environment, revision: toRevision(Math.max(revision, floor)) };
-      const result = getEnvironment(tables, request);
-      if (result.kind !== 'found' || result.environment.modifyRevision > revision) return null;
-      const content = presentOf(row, result.environment, this.#secrets);
-      return content.kind === 'present' ? content.variables : null;
+      return row === undefined ? null : this.#variablesAt(tables, row, environment, revision);
+    });
+  }
+
+  reported(mirror: number, environment: string): Promise<readonly ReportedContent[]> {
+    return this.#read((tables) => {
+      const row = this.#rows(tables).find(({ id }) => id === mirror);
+      if (row === undefined) return [];
+      return reportedContentOf(readDelivery(tables, mirror, environment), (revision) => this.#variablesAt(tables, row, environment, revision));
     });
   }
 
@@ -242,6 +248,17 @@ export class MemberOutboxSource implements OutboxSource {
     }
     const tracked = await this.#read((tables) => trackedNames(tables, mirror, range, limit));
     return { names: [...new Set([...names, ...tracked])], isComplete: tracked.length < limit };
+  }
+
+  #variablesAt(tables: ReadTables, row: MirrorRow, environment: string, revision: number): readonly PlainVariable[] | null {
+    const { floor, gaps } = readProgress(tables);
+    if (gaps.some(({ below, above }) => revision > below && revision < above)) return null;
+    // The delivered revision of an environment that rarely changes is often compacted. Its content is then still at the floor.
+    const request = { namespace: row.namespace, name: environment, revision: toRevision(Math.max(revision, floor)) };
+    const result = getEnvironment(tables, request);
+    if (result.kind !== 'found' || result.environment.modifyRevision > revision) return null;
+    const content = presentOf(row, result.environment, this.#secrets);
+    return content.kind === 'present' ? content.variables : null;
   }
 
   #rows(tables: ReadTables): readonly MirrorRow[] {

@@ -111,13 +111,19 @@ const aboutDrill =
 function aboutTargets(mirrors: readonly MirrorRow[]): string {
   if (mirrors.length === 0) return '';
   return [
-    'After its start, the cluster takes these targets from the old cluster, and overwrites them with the values of the backup:',
-    ...mirrors.map(({ namespace, deleting, definition: { name, provider, targetKey, paused } }) => {
-      const state = `${paused ? ', paused' : ''}${deleting ? ', being deleted' : ''}`;
+    'After its start, the cluster takes these targets from the old cluster:',
+    ...mirrors.map(({ namespace, deleting, definition: { name, provider, targetKey, paused, regions } }) => {
+      const state = `${paused ? ', paused' : ''}${deleting ? ', being deleted' : ''}${regions === 'follow-home' ? ', overwrites newer values' : ''}`;
       // A key starts with its provider. For files, the slash after it belongs to the path.
       const place = targetKey.slice(provider.length + (provider === 'file' ? 0 : 1));
       return `  ${provider} ${JSON.stringify(place)} (mirror ${name} of the namespace ${namespace}${state})`;
     }),
+    'The mirrors keep values that are newer than the backup, and report them as unsynced. To bring them back after the start, run:',
+    ...Array.from(Map.groupBy(mirrors, ({ namespace }) => namespace), ([namespace, own]) => {
+      const names = own.map(({ definition }) => definition.name).join(',');
+      return `  env-cli cloud sync pull --mirrors ${names}${namespace === 'default' ? '' : ` -n ${namespace}`} --overwrite --yes`;
+    }),
+    "Without --yes, it lists the changes. 'env-cli doctor' names the environments. To discard those values, run 'env-cli cloud sync push --overwrite'.",
     'For a test, do not start it. Delete the data directory, and restore with --drill.\n',
   ].join('\n');
 }

@@ -25,7 +25,7 @@ export function describeStore(store: keyof typeof emulators, layout: 'per-variab
     const found = real === null ? emulatorOrSkip(emulated) : null;
     const against = real === null ? `the emulator ${emulated}` : `AWS itself, account ${real.account}, ${real.region}`;
     const inUse = [
-      ...inUseCases('adoption', 'manage', 'addOddObjects', 'denyWrites'),
+      ...inUseCases('adoption', 'tags', 'manage', 'addOddObjects', 'denyWrites'),
       ...(store === 'aws-ssm' ? [] : inUseCases('delayLists')),
     ];
     const timeoutMs = real === null ? 60_000 : 3_600_000;

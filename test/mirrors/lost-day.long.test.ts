@@ -1,0 +1,65 @@
+import { join } from 'node:path';
+
+import { connect } from '@env-cli/client';
+import { eventually } from '@env-cli/support/testing';
+import { expect, test } from '@jest/globals';
+
+import { emulatorOrSkip } from '../support/aws-emulators.ts';
+import { startClouds } from './adopted-stores/clouds.ts';
+import { cli } from './adopted-stores/command-line.ts';
+import { loseAndRestore } from './adopted-stores/lost-cluster.ts';
+
+const ministack = emulatorOrSkip('ministack');
+
+(ministack === null ? test.skip : test)(
+  'after the loss of a cluster, the printed commands bring back each value that had reached a store (ministack, our fakes) or a file',
+  async () => {
+    await using stack = new AsyncDisposableStack();
+    const { cluster, open, aws } = stack.adopt(await startClouds(ministack!, 1), (clouds) => clouds.close());
+    const command = async (line: string, exitCode = 0): Promise<string> => (await cli(cluster, `${line} --timeout 2m`, exitCode)).stdout;
+    const targets = {
+      files: `--file ${join(cluster.directory, 'files')}`,
+      params: `${open['Parameter Store'](aws.region).flags} --target-prefix /acme/`,
+      secrets: `${open['Secrets Manager'](aws.region).flags} --target-prefix acme/`,
+      vault: open['Key Vault']('lost-day').flags,
+      google: open['Secret Manager']('lost-day').flags,
+    };
+    const names = Object.keys(targets);
+    const forAll = (line: string): Promise<string[]> => Promise.all(names.map((name) => command(line.replaceAll('@', name))));
+    for (const [name, flags] of Object.entries(targets))
+      await command(`mirror create ${name} ${flags} --prefix ${name}/ --selector mirrored=yes`);
+    for (const name of ['prod', 'same', 'discarded']) await forAll(`create @/${name} KEY=old LATER=old --label mirrored=yes --wait mirrored`);
+    const backup = join(cluster.directory, 'backup');
+    await command(`backup ${backup}`);
+    await forAll('set @/prod --secret KEY=new LATER=new SIGNING_KEY=only-copy --wait mirrored');
+    await forAll('set @/discarded KEY=wrong --wait mirrored');
+    await forAll('create @/new DB_PASSWORD=only-copy --label mirrored=yes --wait mirrored');
+
+    const output = await loseAndRestore(cluster, backup);
+    const proposals = await eventually('the findings of doctor', async () => {
+      const found = (await command('doctor -o json', 1)).match(/cloud sync pull [^"]*/g) ?? [];
+      expect(found).toEqual(names.toSorted().map((name) => 'cloud sync pull @/discarded @/new @/prod --mirrors @ --overwrite --yes'.replaceAll('@', name)));
+      return found;
+    }, 120_000);
+    await forAll('set @/prod LATER=after-the-restore');
+    await command('cloud sync push', 1);
+    await forAll('cloud sync push @/discarded --mirrors @ --overwrite');
+    await command(proposals[0]!);
+    await command(/^ {2}env-cli (.*)$/m.exec(output)![1]!);
+    await command('mirror wait');
+    await command('cloud sync check');
+
+    const client = stack.adopt(await connect(cluster.addresses), (each) => each.close());
+    const values: Record<string, string> = {};
+    for await (const { name, variables } of client.environments.list({ view: 'full', selector: 'mirrored=yes' }))
+      values[name] = variables.map((each) => `${each.name}=${each.value}${each.secret ? '*' : ''}`).join(' ');
+    for (const name of names)
+      expect(values).toMatchObject({
+        [`${name}/prod`]: 'KEY=new* LATER=after-the-restore SIGNING_KEY=only-copy*',
+        [`${name}/new`]: 'DB_PASSWORD=only-copy*',
+        [`${name}/same`]: 'KEY=old LATER=old',
+        [`${name}/discarded`]: 'KEY=old LATER=old',
+      });
+  },
+  600_000,
+);
