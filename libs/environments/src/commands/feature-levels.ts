@@ -31,6 +31,7 @@ const kindsOfLevel = {
     'redact',
   ],
   6: [],
+  7: [],
 } as const satisfies Readonly<Record<number, readonly Kind[]>>;
 
 const levelOfKind: ReadonlyMap<Kind, number> = new Map(
