@@ -103,6 +103,11 @@ export interface StoredObject {
   readonly stamps: () => Promise<readonly Stamp[]>;
   /** Why a mirror should not or cannot adopt the object; null if it can. `problem` is a phrase after the key. Can need a call. */
   readonly obstacle?: () => Promise<{ readonly manager: Manager } | { readonly problem: string } | null>;
+  /**
+   * What a new object needs to be like this one. `tags` has only those that the target option `tags` accepts, which is one string such as
+   * `team=shop,tier=1`. `kmsKeyId` is empty for the default key, for an unencrypted object, and outside AWS. Can need a call.
+   */
+  readonly settings?: () => Promise<{ readonly tags: Readonly<Record<string, string>>; readonly kmsKeyId: string }>;
 }
 
 /** Opens the target of a mirror. Throws {@link TargetError} (class `refused`) if the options are not valid. */
@@ -283,14 +288,17 @@ export class TargetError extends Error {
 export class TargetDenial extends TargetError {
   /** The permission that the call needs, in the words of the vendor, such as `ssm:PutParameter`. */
   readonly permission: string;
+  /** Whether a policy forbids the call, so that allowing the permission cannot help. */
+  readonly isExplicit: boolean;
 
-  constructor(error: TargetError, permission: string) {
+  constructor(error: TargetError, permission: string, { isExplicit = false } = {}) {
     const { message } = error;
     super(error.class, message.includes(permission) ? message : `${message} (the call needs ${permission})`, error.retryAfterMs);
     this.permission = permission;
+    this.isExplicit = isExplicit;
   }
 
   override get failure(): Failure {
-    return { ...super.failure, permission: this.permission };
+    return this.isExplicit ? super.failure : { ...super.failure, permission: this.permission };
   }
 }

@@ -1,4 +1,4 @@
-import type { ObjectOptions } from './mirror-objects.ts';
+import type { TaggedObjectOptions } from './mirror-objects.ts';
 import type { WorkloadOptions } from './mirror-workloads.ts';
 
 /** The AWS account of a mirror, and the access to it. The cluster sets defaults for omitted options. */
@@ -14,7 +14,7 @@ export interface AwsAccountOptions {
 }
 
 /** Options of mirrors to both AWS stores. The cluster sets defaults for omitted options. */
-export interface AwsOptions extends AwsAccountOptions, ObjectOptions {
+export interface AwsOptions extends AwsAccountOptions, TaggedObjectOptions {
   /** Defaults to the prefix in the configuration of the member that handles the call. */
   readonly prefix?: string;
   readonly kmsKeyId?: string;

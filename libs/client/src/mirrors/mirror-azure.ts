@@ -1,4 +1,4 @@
-import type { ObjectOptions } from './mirror-objects.ts';
+import type { TaggedObjectOptions } from './mirror-objects.ts';
 import type { WorkloadOptions } from './mirror-workloads.ts';
 
 /** The identity that a mirror uses for Azure. The cluster sets defaults for omitted options. */
@@ -20,7 +20,7 @@ export interface AzureIdentityOptions {
 }
 
 /** Options of mirrors to all Azure stores. The cluster sets defaults for omitted options. */
-export interface AzureOptions extends ObjectOptions, AzureIdentityOptions {
+export interface AzureOptions extends TaggedObjectOptions, AzureIdentityOptions {
   /** Prefix of all names. Defaults to none. */
   readonly prefix?: string;
 }

@@ -1,8 +1,8 @@
-import type { ObjectOptions } from './mirror-objects.ts';
+import type { TaggedObjectOptions } from './mirror-objects.ts';
 import type { WorkloadOptions } from './mirror-workloads.ts';
 
 /** Options of mirrors to Google Cloud. The cluster sets defaults for omitted options. */
-export interface GoogleOptions extends ObjectOptions {
+export interface GoogleOptions extends TaggedObjectOptions {
   /** The ID of the project. Defaults to the project in the configuration of the member that handles the call. */
   readonly projectId?: string;
   /** The region of regional objects, such as `europe-west1`. Defaults to none: the objects are global. */

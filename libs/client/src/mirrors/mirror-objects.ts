@@ -14,3 +14,9 @@ export interface ObjectOptions {
   /** How to handle other values and names that the store rejects. Defaults to `refuse`. */
   readonly unfitValues?: 'refuse' | 'skip';
 }
+
+/** Options of stores with tags or labels. */
+export interface TaggedObjectOptions extends ObjectOptions {
+  /** The tags or labels of the objects that the mirror creates, such as `team=shop,tier=1`. Defaults to none. Needs feature level 7. */
+  readonly tags?: string;
+}

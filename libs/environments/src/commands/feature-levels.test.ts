@@ -57,6 +57,7 @@ describe('the feature level of a command', () => {
     ['location', 'europe-west1', 1],
     ['location', 'eu', 4],
     ['replica_locations', 'europe-west1', 4],
+    ['tags', 'team=shop', 7],
   ])('a mirror to Secret Manager with the %s %s needs feature level %i', (key, value, level) => {
     const definition = { provider: 'gcp-secret-manager', options: [{ key, value }] } as unknown as MirrorDefinition;
     expect(commandLevel({ kind: 'create-mirror', definition })).toBe(level);

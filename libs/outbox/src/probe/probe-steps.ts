@@ -79,7 +79,7 @@ export class ProbeSteps {
     try {
       return await call;
     } catch (error) {
-      if (error instanceof TargetDenial) this.#denied.add(error.permission);
+      if (error instanceof TargetDenial && !error.isExplicit) this.#denied.add(error.permission);
       throw error;
     }
   }

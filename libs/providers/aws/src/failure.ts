@@ -66,6 +66,13 @@ const credentialErrors: Readonly<Record<string, string>> = {
 /** The action in the message of a denial. It can differ from the call, which also needs actions for its tags and its KMS key. */
 const deniedAction = /not authorized to perform:? ((?:ssm|secretsmanager|kms|sts|lambda|ecs|iam):[A-Za-z]{1,64})\b/;
 
+/** IAM User Guide, "Troubleshoot access denied error messages". */
+export const denyingPolicy =
+  /explicit deny in (an? (?:resource-based|identity-based|service control|resource control|session|VPC endpoint) policy)/;
+
+/** The actions for which organizations often require tags or a KMS key. */
+const creations = ['secretsmanager:CreateSecret', 'ssm:PutParameter'];
+
 /** The explanation for an incomplete or invalid response. */
 export const unreadableResponse = 'the response could not be read';
 
@@ -95,7 +102,9 @@ export function targetErrorOf(error: unknown, doing: string): unknown {
   if (row !== undefined) {
     const known = failed(row[0], `${name}: ${row[1]}`);
     const action = name.startsWith('AccessDenied') ? deniedAction.exec(error.message)?.[1] : undefined;
-    return action === undefined ? known : new TargetDenial(known, action);
+    if (action === undefined) return known;
+    if (!error.message.includes('explicit deny')) return new TargetDenial(known, action);
+    return new TargetDenial(failed('refused', `${name}: ${explicitDenialOf(action, error)}`), action, { isExplicit: true });
   }
   if (isCredentialError(error)) return failed('unavailable', `${name}: ${credentialErrors[name]}`);
   if (isThrottlingError(error)) return failed('throttled', `${name}: AWS requests fewer calls`);
@@ -118,6 +127,11 @@ export function targetErrorOf(error: unknown, doing: string): unknown {
   // The response was truncated, or another program sent it.
   if (name === 'SyntaxError' || status > 0) return failed('connection-lost', unreadableResponse);
   return error;
+}
+
+function explicitDenialOf(action: string, { message }: SdkError): string {
+  const next = creations.includes(action) ? '. If it requires tags or a KMS key, give the mirror --tag or --kms-key-id' : '';
+  return `${denyingPolicy.exec(message)?.[1] ?? 'a policy'} explicitly denies ${action}${next}`;
 }
 
 /** Returns an error that another attempt would not change, such as a denial. Throws all others. */

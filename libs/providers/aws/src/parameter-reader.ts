@@ -96,6 +96,13 @@ export class ParameterReader {
     return names;
   }
 
+  /** The KMS keys of the selected parameters by name. */
+  async keyIds(selection: Selection): Promise<ReadonlyMap<string, string | undefined>> {
+    const ids = new Map<string, string | undefined>();
+    for await (const { Name, KeyId } of this.withTags(selection, [])) ids.set(Name!, KeyId);
+    return ids;
+  }
+
   /** The settings of the selected parameters that have all of these tags. */
   withTags(selection: Selection, tags: readonly Tag[]): AsyncGenerator<ParameterMetadata> {
     const filters: ParameterStringFilter[] = tags.map(({ Key, Value }) => ({

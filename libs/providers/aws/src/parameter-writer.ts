@@ -16,6 +16,7 @@ import { decodeUtf8 } from '@env-cli/support';
 
 import type { AwsTarget } from './aws-target.ts';
 import { nameOfError } from './failure.ts';
+import { newTagsOf } from './object-settings.ts';
 import { batchMax, ParameterReader } from './parameter-reader.ts';
 import { standardBytesMax } from './preflight.ts';
 import { writeCall } from './sdk-call.ts';
@@ -59,7 +60,7 @@ export class ParameterWriter {
   async #create(step: StepOf<'write'>): Promise<string> {
     if ((await this.#reader.named([step.key])).length > 0) throw changedMeanwhile(step.key);
     const request = this.#requestOf(step, {});
-    const Tags = [...tagsOf(step.stamp, null), ...tierTags(step, request)];
+    const Tags = [...newTagsOf(this.#target), ...tagsOf(step.stamp, null), ...tierTags(step, request)];
     return this.#put(step, { ...request, DataType: 'text', Overwrite: false, Tags });
   }
 

@@ -1,7 +1,7 @@
 import type { S3ServiceException } from '@aws-sdk/client-s3';
 import { bucketError } from '@env-cli/provider-common';
 
-import { isCredentialError, nameOfError, targetErrorOf } from './failure.ts';
+import { denyingPolicy, isCredentialError, nameOfError, targetErrorOf } from './failure.ts';
 
 const seePermissions = 'See docs/backup.md, Permissions';
 
@@ -13,8 +13,6 @@ const causesByName: Readonly<Record<string, string>> = {
 
 /** IAM User Guide, "Troubleshoot access denied error messages". Other accounts and compatible stores get only "Access Denied". */
 const deniedAction = /not authorized to perform:? ((?:s3|kms):[A-Za-z]{1,64})\b/;
-const denyingPolicy =
-  /explicit deny in (an? (?:resource-based|identity-based|service control|resource control|session|VPC endpoint) policy)/;
 
 /** Converts the error of a call. `otherCause` is what else can deny it, besides a missing `permission`. */
 export async function explained<T>(permission: string, call: Promise<T>, otherCause = ''): Promise<T> {

@@ -13,6 +13,7 @@ import { changedMeanwhile, executeSteps, stampOfValue, type StepOf } from '@env-
 import { decodeUtf8 } from '@env-cli/support';
 
 import type { AwsTarget } from './aws-target.ts';
+import { newTagsOf } from './object-settings.ts';
 import { requestToken } from './request-token.ts';
 import { writeCall } from './sdk-call.ts';
 import { SecretReader } from './secret-reader.ts';
@@ -49,7 +50,7 @@ export class SecretWriter {
       Name: key,
       SecretString: decodeUtf8(bytes),
       ClientRequestToken: requestToken(key, stamp),
-      Tags: tagsOf(stamp, null),
+      Tags: [...newTagsOf(this.#target), ...tagsOf(stamp, null)],
       ...(kmsKeyId === '' ? {} : { KmsKeyId: kmsKeyId }),
     });
     const response = await writeCall('write', calls, `writing ${key}`, (abortSignal) =>

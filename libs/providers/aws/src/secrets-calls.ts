@@ -22,6 +22,7 @@ import {
 import type { AwsTarget } from './aws-target.ts';
 import type { AwsClients } from './clients.ts';
 import { refusalOf } from './failure.ts';
+import { settingsOf } from './object-settings.ts';
 import { managerOfSecret, obstacleOf, unreadableKey, unreadableProblem } from './obstacles.ts';
 import { canBeRequestToken, requestToken } from './request-token.ts';
 import { SecretReader } from './secret-reader.ts';
@@ -137,6 +138,7 @@ export class SecretsCalls implements StoreCalls {
           secret: true,
           ...(values === null ? { variables: null } : this.#storedValueOf(Name!, values.get(Name!))),
           stamps: async () => readTags(Tags).stamps,
+          settings: async () => settingsOf(Tags, secret.KmsKeyId),
           obstacle: async () => obstacleOf(Tags, managerOfSecret(secret, this.#target.region)),
         };
       }

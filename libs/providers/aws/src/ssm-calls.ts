@@ -24,6 +24,7 @@ import { encodeUtf8 } from '@env-cli/support';
 import type { AwsTarget } from './aws-target.ts';
 import type { AwsClients } from './clients.ts';
 import { refusalOf } from './failure.ts';
+import { settingsOf } from './object-settings.ts';
 import { managerInTags, obstacleOf, unreadableKey, unreadableProblem } from './obstacles.ts';
 import { copySuffix, fitsStandardTier, inPhase, ordinaryStepOf, originalOf, ParameterDowngrade } from './parameter-downgrade.ts';
 import { billedParameters } from './parameter-billing.ts';
@@ -135,6 +136,7 @@ export class SsmCalls implements StoreCalls {
     }
     const selection = this.#selectionOf(environment);
     const tagsOf = reader.tagsIn(selection);
+    let keyIds: ReturnType<typeof reader.keyIds> | undefined;
     for await (const parameter of withValues ? reader.withValues(selection) : reader.withoutValues(selection)) {
       const key = parameter.Name!;
       if (key.endsWith(copySuffix)) continue;
@@ -151,6 +153,11 @@ export class SsmCalls implements StoreCalls {
         stamps: async () => {
           const tags = await tagsOnce();
           return tags instanceof TargetError ? [] : readTags(tags).stamps;
+        },
+        settings: async () => {
+          const tags = await tagsOnce();
+          const keyId = parameter.Type === 'SecureString' ? (await (keyIds ??= reader.keyIds(selection))).get(key) : '';
+          return settingsOf(tags instanceof TargetError ? [] : tags, keyId);
         },
         obstacle: async () => {
           const tags = await tagsOnce();

@@ -1,4 +1,4 @@
-import { matching, objectOptions, oneOf, type TargetOption, targetPrefixOption } from '@env-cli/provider-common';
+import { matching, objectOptions, oneOf, type TagRules, tagsOption, type TargetOption, targetPrefixOption } from '@env-cli/provider-common';
 
 /** The names of regions, such as eu-west-1. */
 export const regionNames = /^(?=.{1,63}$)[a-z]+(-[a-z0-9]+)+-\d+$/;
@@ -58,6 +58,13 @@ export const accountOptions: readonly TargetOption[] = [
   },
 ];
 
+/** An object has at most 50 tags, and AWS reserves the prefix `aws:` (API references, "Tag"). */
+export const tagRules: TagRules = {
+  pair: /^(?!aws:)[\p{L}\p{N} _.:/+@-]{1,128}=[\p{L}\p{N} _.:/=+@-]{0,256}$/iu,
+  characters: 'letters, digits, spaces and _.:/+@- without the prefix aws:',
+  countMax: 40,
+};
+
 /** Options of both stores. */
 const common: readonly TargetOption[] = [
   ...accountOptions,
@@ -67,6 +74,7 @@ const common: readonly TargetOption[] = [
     ...matching(/^[A-Za-z0-9_.+=@/-]{0,512}$/, 'a prefix of names'),
   },
   ...objectOptions,
+  tagsOption(tagRules),
   {
     key: 'kms_key_id',
     property: 'kmsKeyId',

@@ -187,7 +187,7 @@ export class AppConfigurationCalls implements StoreCalls {
     const before = found === null ? null : await this.#unchanged(key, found, calls);
     const contentType = this.#contentTypeOf(step, secretHash, before);
     const tags = {
-      ...tagsOf(step.stamp, step.variables, before?.tags),
+      ...tagsOf(step.stamp, step.variables, before === null ? this.#target.tags : before.tags),
       ...(secretHash === null ? {} : { [secretTag]: secretHash }),
     };
     return this.#set(key, before, { value, tags, contentType }, calls);

@@ -7,6 +7,7 @@ import {
   optionValuesOf,
   storedOptionsOf,
   type StoreRules,
+  tagsIn,
   type TargetDefinition,
 } from '@env-cli/provider-common';
 
@@ -26,6 +27,8 @@ export interface AppConfigurationTarget extends ObjectTarget {
   /** The prefix of all keys, with a `/` at its end unless it is empty. */
   readonly prefix: string;
   readonly identity: AzureIdentityOptions;
+  /** The tags of new key-values. */
+  readonly tags: Readonly<Record<string, string>>;
   /** The vault with the secrets; null if the mirror refuses secrets. */
   readonly secrets: KeyVaultTarget | null;
   /** The key that is written last; empty if there is none. */
@@ -70,6 +73,7 @@ export function appConfigurationTargetOf({
     ...objectPoliciesOf(layout, values),
     names: new SettingNames(flat),
     identity: identityOf(values),
+    tags: tagsIn(values['tags']!),
     secrets: values['secrets'] === 'reference' ? vaultOf(values) : null,
     sentinel: values['sentinel'] === '' ? '' : `${prefix}${values['sentinel']}`,
   };

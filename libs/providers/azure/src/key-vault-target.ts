@@ -9,6 +9,7 @@ import {
   optionValuesOf,
   storedOptionsOf,
   type StoreRules,
+  tagsIn,
   type TargetDefinition,
 } from '@env-cli/provider-common';
 
@@ -26,6 +27,8 @@ export interface KeyVaultTarget extends ObjectTarget {
   /** The prefix of all names, with a `-` at its end unless it is empty. */
   readonly prefix: string;
   readonly identity: AzureIdentityOptions;
+  /** The tags of new secrets. */
+  readonly tags: Readonly<Record<string, string>>;
   /** How long each version is valid, in milliseconds. Null: the mirror adds no expiry. */
   readonly validityMs: number | null;
 }
@@ -63,6 +66,7 @@ export function keyVaultTargetOf({ options, layout }: Pick<TargetDefinition, 'op
     ...objectPoliciesOf(layout, values),
     names: new FlatNames(prefix, values['name_template']!, layout, nameRules),
     identity: identityOf(values),
+    tags: tagsIn(values['tags']!),
     validityMs: Number(values['validity_ms']) || null,
   };
 }

@@ -1,11 +1,12 @@
 import type { ConfigurationSetting } from '@azure/app-configuration';
 import type { StoredObject } from '@env-cli/outbox';
-import { managerOfTags, storedValueOf } from '@env-cli/provider-common';
+import { managerOfTags, reusableTagsOf, storedValueOf } from '@env-cli/provider-common';
 import { encodeUtf8 } from '@env-cli/support';
 
 import type { AppConfigurationTarget } from './app-configuration-target.ts';
 import { noLabel, SettingNames } from './setting-names.ts';
 import { foreignTagsOf, stampOf } from './stamp-tags.ts';
+import { tagRules } from './target-options.ts';
 
 export const referenceMediaType = 'application/vnd.microsoft.appconfig.keyvaultref+json';
 /** The tag with the hash of the secret to which a key-value refers. */
@@ -39,6 +40,7 @@ export function objectOf(
       : { variables: null, problem }),
     ...(variable === null ? {} : { reference: { variable, valueHash } }),
     stamps: async () => (stamp === null ? [] : [stamp]),
+    settings: async () => ({ tags: reusableTagsOf(tags, tagRules), kmsKeyId: '' }),
     obstacle: async () => {
       const obstacle = stampProblemOf(target, setting);
       if (obstacle !== null) return { problem: obstacle };

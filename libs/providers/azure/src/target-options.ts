@@ -1,4 +1,4 @@
-import { matching, objectOptions, oneOf, type TargetOption, targetPrefixOption, workloadOptions } from '@env-cli/provider-common';
+import { matching, objectOptions, oneOf, type TagRules, tagsOption, type TargetOption, targetPrefixOption, workloadOptions } from '@env-cli/provider-common';
 
 const uuid = /^([0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12})?$/;
 
@@ -57,6 +57,13 @@ const vaultPattern = /^[a-z][a-z0-9-]{1,22}[a-z0-9]\.vault\.(azure\.net|azure\.c
 /** As {@link vaultPattern}. */
 const storePattern = /^[a-z0-9][a-z0-9-]{3,48}[a-z0-9]\.(azconfig\.io|(azconfig|appconfig)\.azure\.(com|us|cn))$/;
 
+/** A secret has at most 15 tags. The stamp of a new one needs 7 with its origin. */
+export const tagRules: TagRules = {
+  pair: /^[^=\p{C}]{1,256}=\P{C}{0,256}$/u,
+  characters: 'up to 256 printable characters without commas',
+  countMax: 8,
+};
+
 const keyVault: readonly TargetOption[] = [
   {
     key: 'vault',
@@ -69,6 +76,7 @@ const keyVault: readonly TargetOption[] = [
   },
   { ...targetPrefixOption, defaultText: 'none', ...matching(/^[a-z0-9-]{0,100}$/, 'at most 100 letters, digits and -') },
   ...objectOptions,
+  tagsOption(tagRules),
   {
     key: 'validity_ms',
     property: 'validityMs',
@@ -97,6 +105,7 @@ const appConfiguration: readonly TargetOption[] = [
   },
   { ...targetPrefixOption, defaultText: 'none', ...matching(/^[A-Za-z0-9_./-]{0,100}$/, 'at most 100 letters, digits and _./-') },
   ...objectOptions,
+  tagsOption(tagRules),
   {
     key: 'secrets',
     property: 'secrets',

@@ -1,10 +1,11 @@
 import type { SecretProperties } from '@azure/keyvault-secrets';
 import { type ObjectsRequest, type ReadCalls, type StoredObject, TargetDenial } from '@env-cli/outbox';
-import { storedValueOf } from '@env-cli/provider-common';
+import { reusableTagsOf, storedValueOf } from '@env-cli/provider-common';
 
 import type { KeyVaultTarget } from './key-vault-target.ts';
 import { managerOf } from './secret-properties.ts';
 import { secretTagsProblem, stampOf } from './stamp-tags.ts';
+import { tagRules } from './target-options.ts';
 import { denialOf, updatedMsOf, type VaultReader } from './vault-reader.ts';
 
 /** The secrets of all programs below the prefix of a mirror. */
@@ -74,6 +75,7 @@ export class VaultObjects {
       ...storedValueOf(this.#target, key, value),
       ...(secret.enabled === false && { problem: 'is disabled' }),
       stamps: async () => (stamp === null ? [] : [stamp]),
+      settings: async () => ({ tags: reusableTagsOf(secret.tags, tagRules), kmsKeyId: '' }),
       obstacle: () => this.#obstacleOf(key, secret, calls),
     };
   }

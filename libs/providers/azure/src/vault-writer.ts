@@ -58,7 +58,8 @@ export class VaultWriter {
     const current = await this.current(key, calls);
     const expected = found === null ? null : found.version;
     if (expected !== '' && (current?.version ?? null) !== expected) throw changedMeanwhile(key);
-    const options = { tags: checkedTagsOf(step, current), ...nextPropertiesOf(this.#target, stamp.origin, current?.properties) };
+    const tags = checkedTagsOf(step, current?.properties ?? this.#target);
+    const options = { tags, ...nextPropertiesOf(this.#target, stamp.origin, current?.properties) };
     // Programs that list the vault can depend on the case of a name.
     const name = current === null ? key : ((await this.#listing.nameOf(key, calls)) ?? current.properties.name);
     const written = await writeCall(
@@ -82,7 +83,7 @@ export class VaultWriter {
     if (current.value !== null && this.#overwritten.get(key)?.by === current.version) {
       return this.write({ ...step, kind: 'write', bytes: current.value, attributes: '' }, calls);
     }
-    await this.#tag(key, current, checkedTagsOf(step, current), calls);
+    await this.#tag(key, current, checkedTagsOf(step, current.properties), calls);
     return found.version;
   }
 
@@ -182,8 +183,8 @@ export class VaultWriter {
   }
 }
 
-function checkedTagsOf({ key, stamp, variables }: StepOf<'write' | 'mark'>, before: Current | null): Tags {
-  const problem = secretTagsProblem(before?.properties.tags);
+function checkedTagsOf({ key, stamp, variables }: StepOf<'write' | 'mark'>, { tags }: Pick<SecretProperties, 'tags'>): Tags {
+  const problem = secretTagsProblem(tags);
   if (problem !== null) throw new TargetError('refused', `${key} ${problem}`);
-  return tagsOf(stamp, variables, before?.properties.tags, secretTagsMax);
+  return tagsOf(stamp, variables, tags, secretTagsMax);
 }

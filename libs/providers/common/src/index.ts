@@ -35,6 +35,7 @@ export {
 export { managerOfTags } from './managers.ts';
 export { formOf, storedValueOf, variablesOf } from './stored-variables.ts';
 export { optionOf, optionValuesOf, storedOptionsOf, upkeepOption } from './stored-options.ts';
+export { reusableTagsOf, type TagRules, tagsIn, tagsOption } from './tags-option.ts';
 export { matching, oneOf, type TargetOption } from './target-option.ts';
 export { rolloutOptions, type RolloutPolicy, rolloutPolicyOf } from './rollout-options.ts';
 export { renderWorkloads, type WorkloadRules } from './workloads/render-workloads.ts';

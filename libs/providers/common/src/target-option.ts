@@ -17,8 +17,8 @@ export interface TargetOption {
   readonly allowed: string;
   /** A switch has two: the stored values for off and for on. */
   readonly choices?: readonly string[];
-  /** How the command line reads the argument. Defaults to a string, or to a switch if the flag has no argument. */
-  readonly argument?: 'integer' | 'duration' | 'path';
+  /** How the command line reads the argument. Defaults to a string, or to a switch if the flag has no argument. A `list` joins repeated flags with commas. */
+  readonly argument?: 'integer' | 'duration' | 'path' | 'list';
   /** The shortest duration that a request can set. Stored definitions can have a shorter one. Defaults to 0. */
   readonly requestedMsMin?: number;
   /** The longest duration that a request can set. Defaults to 24 hours. */

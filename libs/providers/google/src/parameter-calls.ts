@@ -24,6 +24,7 @@ import {
   forEachConcurrently,
   formOf,
   managerOfTags,
+  reusableTagsOf,
   type StepOf,
   type StoreCalls,
   storedValueOf,
@@ -51,6 +52,7 @@ import {
 } from './parameter-labels.ts';
 import { destroysSurplus, surplusOf } from './old-versions.ts';
 import { idOf, type Parameter, Parameters, stateOf, type Version } from './parameters.ts';
+import { labelRules } from './target-options.ts';
 
 type WriteStep = StepOf<'write'>;
 
@@ -154,6 +156,7 @@ export class ParameterCalls implements StoreCalls {
         variables: null,
         ...(problem === undefined ? withValues && (await this.#valueOf(key, parameter, calls).catch(problemOf)) : { problem }),
         stamps: async () => (stamp === null ? [] : [stamp]),
+        settings: async () => ({ tags: reusableTagsOf(parameter.labels, labelRules), kmsKeyId: '' }),
         obstacle: async () =>
           labelsProblem(foreignLabelsOf(parameter.labels ?? {}), stampLabelsMax) ?? (manager === undefined ? null : { manager }),
       };

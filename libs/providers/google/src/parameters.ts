@@ -3,7 +3,7 @@ import type { protos } from '@google-cloud/parametermanager';
 import { ParameterManagerClient } from '@google-cloud/parametermanager/build/src/v1/index.js';
 import type { Stamp } from '@env-cli/mirroring';
 import { type ReadCalls, TargetError, type WriteCalls } from '@env-cli/outbox';
-import type { StepOf } from '@env-cli/provider-common';
+import { type StepOf, tagsIn } from '@env-cli/provider-common';
 
 import { Connection, type GoogleCall, type Outcome } from './connection.ts';
 import { alreadyExists, creationRefused, notFound, versionRefused } from './failure.ts';
@@ -89,7 +89,8 @@ export class Parameters {
   async create(key: string, stamp: Stamp, calls: WriteCalls): Promise<Parameter> {
     const { kmsKey } = this.#target;
     const parent = this.#parent;
-    const parameter = { format: 'JSON', labels: ownerLabelsOf(stamp, null), ...(kmsKey === '' ? {} : { kmsKey }) };
+    const labels = { ...tagsIn(this.#target.optionValues['tags']!), ...ownerLabelsOf(stamp, null) };
+    const parameter = { format: 'JSON', labels, ...(kmsKey === '' ? {} : { kmsKey }) };
     const call = {
       method: 'createParameter',
       request: { parent, parameterId: key, parameter },

@@ -1,12 +1,13 @@
 import type { Manager } from '@env-cli/mirroring';
 import type { ObjectsRequest, ReadCalls, StoredObject } from '@env-cli/outbox';
-import { managerOfTags, storedValueOf } from '@env-cli/provider-common';
+import { managerOfTags, reusableTagsOf, storedValueOf } from '@env-cli/provider-common';
 
 import type { GoogleTarget } from './google-target.ts';
 import { labelsProblem, type Problem, problemOf } from './obstacles.ts';
 import { billedSecrets } from './secret-billing.ts';
 import { foreignMarksOf, readAnnotation } from './secret-stamp.ts';
 import { keyOf, type Secret, type Secrets } from './secrets.ts';
+import { labelRules } from './target-options.ts';
 
 /** All annotations of a secret have less than 16 KiB (Secret.annotations in resources.proto). This leaves 2 KiB for a stamp. */
 const foreignAnnotationBytesMax = 14_336;
@@ -51,6 +52,7 @@ export async function* storedSecrets(
       variables: null,
       ...(problem === undefined ? withValues && (await valueOf(key, variable)) : { problem }),
       stamps: async () => stamps,
+      settings: async () => ({ tags: reusableTagsOf(secret.labels, labelRules), kmsKeyId: '' }),
       obstacle: async () => obstacleOf(secret),
     };
   }

@@ -1,6 +1,6 @@
 import { isOwnFor, type ObservedKey } from '@env-cli/mirroring';
 import { contentHash, type ProviderContext, type ReadCalls, TargetError, type WriteCalls } from '@env-cli/outbox';
-import { changedMeanwhile, stampOfValue, type StepOf } from '@env-cli/provider-common';
+import { changedMeanwhile, stampOfValue, type StepOf, tagsIn } from '@env-cli/provider-common';
 import { EvictingMap } from '@env-cli/support';
 
 import { creationRefused, notFound } from './failure.ts';
@@ -47,9 +47,10 @@ export class SecretWrites {
   async create(step: WriteStep, calls: WriteCalls): Promise<string> {
     const { key, bytes } = step;
     const parent = this.#secrets.parent;
+    const labels = tagsIn(this.#target.optionValues['tags']!);
     const secret = {
       ...storageOf(this.#target),
-      ...this.#stamped({}, step, { before: null, oldVersions: [], adoptedVersion: 0, expectedVersion: 1, keptCount: 1 }),
+      ...this.#stamped({ labels }, step, { before: null, oldVersions: [], adoptedVersion: 0, expectedVersion: 1, keptCount: 1 }),
     };
     const call = {
       method: 'createSecret',

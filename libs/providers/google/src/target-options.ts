@@ -1,4 +1,4 @@
-import { matching, objectOptions, type TargetOption, targetPrefixOption, workloadOptions } from '@env-cli/provider-common';
+import { matching, objectOptions, type TagRules, tagsOption, type TargetOption, targetPrefixOption, workloadOptions } from '@env-cli/provider-common';
 
 /** The names of regions, such as europe-west1. */
 export const regionNames = /^[a-z]+(-[a-z]+)+\d{1,2}$/;
@@ -64,6 +64,13 @@ const replicaLocations: TargetOption = {
   allowed: `at most ${replicasMax} different regions, separated by commas, such as europe-west1,europe-west4`,
 };
 
+/** An object has at most 64 labels (Secret.labels in resources.proto). */
+export const labelRules: TagRules = {
+  pair: /^[\p{Ll}\p{Lo}][\p{Ll}\p{Lo}\p{N}_-]{0,62}=[\p{Ll}\p{Lo}\p{N}_-]{0,63}$/u,
+  characters: 'up to 63 lower-case letters, digits and _-',
+  countMax: 40,
+};
+
 /** Options of all stores of Google Cloud. */
 const common: readonly TargetOption[] = [
   {
@@ -72,6 +79,7 @@ const common: readonly TargetOption[] = [
     ...matching(/^([A-Za-z0-9_-]{0,127}-)?$/, 'letters, digits, _ and - with a - at the end'),
   },
   ...objectOptions,
+  tagsOption(labelRules),
   {
     key: 'kms_key',
     property: 'kmsKey',

@@ -49,7 +49,7 @@ function defaultOf({ default: value, defaultText, argument }: TargetOption): str
 function inputOf({ flag, choices, argument }: TargetOption): FormField['input'] {
   if (!flag.includes('<')) return 'switch';
   if (flag.endsWith('<mirror>')) return 'mirror';
-  return choices ?? (argument === undefined || argument === 'path' ? 'text' : argument);
+  return choices ?? (argument === 'integer' || argument === 'duration' ? argument : 'text');
 }
 
 function fieldOf(option: TargetOption, siblings: readonly TargetOption[]): FormField {

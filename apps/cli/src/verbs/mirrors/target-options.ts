@@ -118,6 +118,7 @@ function flagOf({ flag, text, choices, argument, isValid, allowed }: TargetOptio
   const option = new Option(flag, text);
   if (!flag.includes('<')) return option;
   if (choices !== undefined) return option.choices(choices);
+  if (argument === 'list') return option.argParser((given, earlier?: string) => (earlier ? `${earlier},${given}` : given));
   if (argument !== 'integer' && argument !== 'duration') return option;
   return option.argParser((given) => {
     const value = argument === 'duration' ? Math.ceil(parseDurationMs(given) ?? Number.NaN) : Number(given);
