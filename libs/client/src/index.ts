@@ -146,7 +146,7 @@ export type { Lag } from './environments/lag.ts';
 export type { MirrorChange, MirrorForecast, MirrorProgress, MirrorRepair, MirrorRepairOptions } from './mirrors/mirror-run.ts';
 export type { MirrorTestAnswer, MirrorTestStep } from './mirrors/mirror-test.ts';
 export type { FileFormat, MirrorTarget } from './mirrors/mirror-target.ts';
-export type { MirrorLayout, ObjectOptions } from './mirrors/mirror-objects.ts';
+export type { MirrorLayout, ObjectOptions, TaggedObjectOptions } from './mirrors/mirror-objects.ts';
 export type {
   MirrorAnswer,
   MirrorPlanAnswer,

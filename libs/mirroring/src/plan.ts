@@ -45,7 +45,9 @@ export type Step =
       readonly isUpkeep?: true;
     }
   /** `isUrgent`: the value has become a secret, which the target must not have. Neither the delete brake nor a failed write stops it. */
-  | { readonly kind: 'delete'; readonly key: string; readonly found: ObservedKey; readonly isUrgent?: true }
+  | { readonly kind: 'delete'; readonly key: string; readonly found: ObservedKey; readonly isUrgent?: true;
+      /** Set if the stamp has no origin, and the store shows that the mirror created the key. */
+      readonly isCreated?: true }
   /** Removes the stamp, and changes nothing else. It does not depend on the value. */
   | { readonly kind: 'release'; readonly key: string; readonly found: ObservedKey };
 
@@ -193,8 +195,8 @@ function planWanted(request: PlanRequest, wanted: WantedKey, found: ObservedKey 
     };
   }
   const origin = originOf(found, request);
-  const stamp = { ...writer, valueHash: content.hash, ...(origin && { origin }) };
-  const { missing } = content;
+  const { missing, fieldTypes } = content;
+  const stamp = { ...writer, valueHash: content.hash, ...(origin && { origin }), ...(fieldTypes && { fieldTypes }) };
   const hold: Hold | null =
     missing === undefined ? null : { ...blocked(missing.reason), refusals: missing.refusals, partial: true };
   const isRenewed = ownership === 'ours' && found?.needsRenewal === true && !manager?.writesValue;
@@ -248,7 +250,9 @@ function planOrphan(request: PlanRequest, found: ObservedKey, complete: boolean)
   if (changed && request.drift !== 'overwrite') return { ...item, action, step: null, hold: changedByOthers };
   if (!complete && !isSecret)
     return { ...item, action, step: null, hold: blocked('it is deleted after all other keys are written') };
-  return { ...item, action, step: { kind: 'delete', key, found, ...(isSecret && isMoved && { isUrgent: true }) }, hold: null };
+  const step: Step = {
+    kind: 'delete', key, found, ...(isSecret && isMoved && { isUrgent: true }), ...(request.createdKeys?.has(key) && { isCreated: true }) };
+  return { ...item, action, step, hold: null };
 }
 
 /** A key that the mirror did not create is deleted only if a client has removed its variable or its environment, or has moved the variable. */

@@ -12,6 +12,8 @@ export interface Stamp extends StampOwner {
   readonly valueHash: string;
   /** Whether the mirror created the key, or found it with the wanted value. Versions up to 0.5.0 did not record this. */
   readonly origin?: 'created' | 'adopted';
+  /** Says which fields of an adopted JSON object are or were numbers and booleans. A store without space for it omits it. */
+  readonly fieldTypes?: string;
 }
 
 /** The owner of a key: one mirror of one cluster, in any epoch. */

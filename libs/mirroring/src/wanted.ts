@@ -30,6 +30,8 @@ export type WantedContent =
       readonly bytes: Uint8Array;
       readonly attributes: string;
       readonly hash: string;
+      /** For the stamp. */
+      readonly fieldTypes?: string;
       readonly missing?: { readonly reason: string; readonly refusals: readonly VariableRefusal[] };
     }
   | {

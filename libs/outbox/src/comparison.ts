@@ -179,8 +179,8 @@ async function createdKeysOf(
   const created = new Set<string>();
   if (mirror.definition.onLeave === 'release') return created;
   for (const { step, found } of items) {
-    if (step === null || found === null || step.kind === 'delete') continue;
-    if ((step.kind === 'release' ? found.stamps.at(-1) : step.stamp)?.origin !== undefined) continue;
+    if (step === null || found === null) continue;
+    if (('stamp' in step ? step.stamp : found.stamps.at(-1))?.origin !== undefined) continue;
     if (await provider.wasCreated?.(found, mirror.sinceMs ?? Infinity, calls)) created.add(found.key);
   }
   return created;

@@ -1,9 +1,8 @@
 import type { ObservedKey, StoredForm, VariableRefusal, WantedKey } from '@env-cli/mirroring';
 import { decodeUtf8, encodeUtf8 } from '@env-cli/support';
 
+import { fieldTypesOf, literals, returningFieldsOf } from './field-types.ts';
 import { contentHash, type KeyedHash } from './provider.ts';
-
-const literals = { number: /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?$/, boolean: /^(?:true|false)$/ } as const;
 
 const unencrypted =
   'it is a secret, and programs read its key unencrypted: let them ask for decryption, and then update the mirror with --encrypt-adopted';
@@ -31,16 +30,19 @@ export function inStoredForm(
   { hash, secrets, encrypts, adoptsOtherForms }: FormRules,
 ): WantedKey {
   const { content } = wanted;
-  if (found?.form === undefined || found.valueHash === null || content.kind !== 'value') return wanted;
-  const { form } = found;
+  if (found === undefined || content.kind !== 'value') return wanted;
+  const recorded = found.stamps.at(-1)?.fieldTypes;
+  // The value of a disabled object cannot be read, so only its stamp has the types.
+  const form = found.form ?? (found.isDisabled && recorded !== undefined ? { variablesHash: '', fields: [] } : undefined);
+  if (form === undefined || found.valueHash === null) return wanted;
   const exposed = form.isPlain ? wanted.variables.filter((name) => secrets.has(name)) : [];
   if (exposed.length > 0 && !encrypts)
     return refused(
       wanted,
       exposed.map((variable) => ({ variable, reason: unencrypted })),
     );
-  const { bytes, refusals } =
-    form.fields === undefined ? { bytes: content.bytes, refusals: [] } : withFields(content.bytes, form.fields);
+  const { bytes, refusals, ...types } =
+    form.fields === undefined ? { bytes: content.bytes, refusals: [] } : withFields(content.bytes, form.fields, recorded, hash);
   if (refusals.length > 0) return refused(wanted, refusals);
   const attributes = (exposed.length === 0 ? form.attributes : undefined) ?? content.attributes;
   // Other spaces or escapes are no reason for a write. A renewal writes the bytes, so it needs their own hash.
@@ -53,7 +55,7 @@ export function inStoredForm(
   const isKept = isEqual && !(found.needsRenewal && found.stamps.at(-1)?.valueHash === found.valueHash);
   return {
     ...wanted,
-    content: { ...content, bytes, attributes, hash: isKept ? found.valueHash : contentHash(hash, bytes, attributes) },
+    content: { ...content, ...types, bytes, attributes, hash: isKept ? found.valueHash : contentHash(hash, bytes, attributes) },
   };
 }
 
@@ -65,16 +67,19 @@ export function withoutExposure(wanted: WantedKey, found: ObservedKey | undefine
   return { ...wanted, content: { kind: 'refused', reason: found.exposure, refusals: [], skipped: false } };
 }
 
-/** Gives a JSON object of strings the order and the types of existing fields. New fields follow as strings. */
+/** Gives a JSON object of strings the order and the types of existing fields. Returning fields get their `recorded` types. New fields follow as strings. */
 function withFields(
   rendered: Uint8Array,
-  fields: NonNullable<StoredForm['fields']>,
-): { readonly bytes: Uint8Array; readonly refusals: readonly VariableRefusal[] } {
+  existing: NonNullable<StoredForm['fields']>,
+  recorded: string | undefined,
+  hash: KeyedHash,
+): { readonly bytes: Uint8Array; readonly refusals: readonly VariableRefusal[]; readonly fieldTypes?: string } {
   const values = new Map(Object.entries(JSON.parse(decodeUtf8(rendered)) as Record<string, string>));
-  const types = new Map(fields.map(({ name, type }) => [name, type]));
+  const names = new Set(existing.map(({ name }) => name));
+  const fields = [...existing, ...returningFieldsOf([...values].filter(([name]) => !names.has(name)), recorded, hash)];
   const refusals: VariableRefusal[] = [];
-  const written = [...new Set([...types.keys(), ...values.keys()])].flatMap((variable) => {
-    const [value, type = 'string'] = [values.get(variable), types.get(variable)];
+  const written = fields.flatMap(({ name: variable, type }) => {
+    const value = values.get(variable);
     if (value === undefined) return [];
     if (type !== 'string' && !literals[type].test(value)) {
       const next = `set a ${type}, or unset the variable and set it again after the delivery`;
@@ -82,7 +87,7 @@ function withFields(
     }
     return `${jsonString(variable)}:${type === 'string' ? jsonString(value) : value}`;
   });
-  return { bytes: encodeUtf8(`{${written.join(',')}}`), refusals };
+  return { bytes: encodeUtf8(`{${written.join(',')}}`), refusals, ...fieldTypesOf(fields, recorded, hash) };
 }
 
 /** A string of JSON. `{{` is escaped, because Parameter Store would interpret it as a reference. */

@@ -10,6 +10,7 @@
  * - the order of versions by their random IDs: nagyesta/lowkey-vault#467
  * - a new version has none of the tags, content type and times of the one before: Azure/AzureKeyVault#17, "Set Secret" in the REST reference
  * - the secret of a certificate is `managed` and read-only: "About Azure Key Vault certificates"
+ * - no empty `tags`, no value in a recovery, short pages, no versions of a missing secret: test recordings of azure-sdk-for-cpp and azure-sdk-for-js
  * - policies that require a content type and a limited validity: Azure/Azure-Landing-Zones#188 and #217
  */
 import { randomBytes } from 'node:crypto';
@@ -103,7 +104,7 @@ export class KeyVaultFake {
   }
 
   disable(name: string): void {
-    this.#secrets.get(name.toLowerCase())!.versions.at(-1)!.enabled = false;
+    Object.assign(this.versions(name).at(-1)!, { enabled: false, updated: seconds() });
   }
 
   handle(request: FakeRequest): FakeResponse {
@@ -130,6 +131,8 @@ export class KeyVaultFake {
         return this.#patch(request, secret, version);
       case 'DELETE secrets/name':
         return this.#delete(secret);
+      case 'GET deletedsecrets':
+        return this.#listDeleted(request);
       case 'GET deletedsecrets/name':
         return this.#getDeleted(secret);
       case 'POST deletedsecrets/name/recover':
@@ -141,16 +144,21 @@ export class KeyVaultFake {
   }
 
   #list({ query, host }: FakeRequest): FakeResponse {
-    const live = [...this.#secrets.values()].filter(isReadable).toSorted((a, b) => (a.name < b.name ? -1 : 1));
+    const all = [...this.#secrets.values()].toSorted((a, b) => (a.name < b.name ? -1 : 1));
     return page(
-      live.map((secret) => ({ ...this.#item(secret.versions.at(-1)!), id: this.#id('secrets', secret.name) })),
+      all.map((secret) => isReadable(secret) ? { ...this.#item(secret.versions.at(-1)!), id: this.#id('secrets', secret.name) } : null),
       query,
       `https://${host}/secrets`,
     );
   }
 
+  #listDeleted({ query, host }: FakeRequest): FakeResponse {
+    const items = [...this.#secrets.values()].map((secret) => (secret.deletedAtMs === null ? null : this.#deletedBundle(secret)));
+    return page(items, query, `https://${host}/deletedsecrets`);
+  }
+
   #listVersions({ query, host }: FakeRequest, secret: Secret | undefined): FakeResponse {
-    if (secret === undefined || !isReadable(secret)) return notFound;
+    if (secret === undefined || !isReadable(secret)) return page([], query, '');
     const sorted = secret.versions.toSorted((a, b) => (a.id < b.id ? -1 : 1));
     const items = sorted.map((version) => ({ ...this.#item(version), id: this.#id('secrets', secret.name, version.id) }));
     return page(items, query, `https://${host}/secrets/${secret.name}/versions`);
@@ -221,7 +229,7 @@ export class KeyVaultFake {
     if (secret.pendingReads > 0) return azureError(409, 'Conflict', 'Secret is being deleted.', 'ObjectIsBeingDeleted');
     secret.deletedAtMs = null;
     secret.pendingReads = this.pendingReads;
-    return { status: 200, body: this.#bundle(secret, secret.versions.at(-1)!) };
+    return { status: 200, body: { ...this.#bundle(secret, secret.versions.at(-1)!), value: undefined } };
   }
 
   #add(name: string, parts: Pick<Version, 'value' | 'tags'> & Properties): Version {
@@ -264,7 +272,7 @@ export class KeyVaultFake {
       recoveryLevel: 'Recoverable+Purgeable',
       recoverableDays: retentionDays,
     };
-    return { attributes, tags, managed, ...(contentType === undefined ? {} : { contentType }) };
+    return { attributes, ...(Object.keys(tags).length > 0 && { tags }), managed, ...(contentType === undefined ? {} : { contentType }) };
   }
 
   #id(...parts: readonly string[]): string {
@@ -289,7 +297,8 @@ function validTags(tags: Readonly<Record<string, string>>): boolean {
   return entries.length <= 15 && entries.every(([name, value]) => name.length <= 512 && value.length <= 512);
 }
 
-function page(items: readonly object[], query: URLSearchParams, url: string): FakeResponse {
+/** Null stands for an entry that the list omits, so that a page before the last can be short or empty. */
+function page(items: readonly (object | null)[], query: URLSearchParams, url: string): FakeResponse {
   const from = Number(query.get('$skiptoken') ?? 0);
   const size = Math.min(pageMax, Number(query.get('maxresults') ?? pageMax));
   const rest = new URLSearchParams({
@@ -298,7 +307,7 @@ function page(items: readonly object[], query: URLSearchParams, url: string): Fa
     maxresults: String(size),
   });
   const nextLink = from + size < items.length ? `${url}?${rest}` : null;
-  return { status: 200, body: { value: items.slice(from, from + size), nextLink } };
+  return { status: 200, body: { value: items.slice(from, from + size).filter((item) => item !== null), nextLink } };
 }
 
 function seconds(): number {

@@ -4,13 +4,12 @@ import type { ObservedKey } from '@env-cli/mirroring';
 import { type StoredObject, TargetDenial, type TargetError } from '@env-cli/outbox';
 import { managerOfTags } from '@env-cli/provider-common';
 
-import { type FoundTags, tagNames } from './stamp-tags.ts';
+import { type FoundTags, neededTagCount, otherTagCountOf, tagsMax } from './stamp-tags.ts';
 
 type Managed = Pick<ObservedKey, 'manager'>;
 type Obstacle = Awaited<ReturnType<NonNullable<StoredObject['obstacle']>>>;
 
-/** Maximum number of tags of a parameter or secret. Those that start with `aws:` do not count. */
-const tagsMax = 50;
+
 
 export function managerInTags(tags: FoundTags): Managed {
   const manager = managerOfTags(Object.fromEntries(tags.map(({ Key = '', Value = '' }) => [Key, Value])));
@@ -30,10 +29,9 @@ function writerOf({ OwningService = '', RotationEnabled, PrimaryRegion = '' }: S
 }
 
 export function obstacleOf(tags: FoundTags, { manager }: Managed): Obstacle {
-  const needed: readonly string[] = Object.values(tagNames);
-  const used = tags.filter(({ Key = '' }) => !Key.startsWith('aws:') && !needed.includes(Key)).length;
-  if (used + needed.length > tagsMax)
-    return { problem: `has ${used} of at most ${tagsMax} tags, and a stamp needs ${needed.length}` };
+  const used = otherTagCountOf(tags);
+  if (used + neededTagCount > tagsMax)
+    return { problem: `has ${used} of at most ${tagsMax} tags, and a stamp needs ${neededTagCount}` };
   return manager === undefined ? null : { manager };
 }
 

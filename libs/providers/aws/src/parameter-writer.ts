@@ -73,7 +73,7 @@ export class ParameterWriter {
     }
     const isAdvanced = tags.some(({ Key }) => Key === advancedTag.Key);
     const request = this.#requestOf(step, settings ?? (isAdvanced ? { Tier: 'Advanced' } : {}));
-    await this.#addTags(key, [...tagsOf(stamp, stampOfValue(found)), ...tierTags(step, request)]);
+    await this.#addTags(key, [...tagsOf(stamp, stampOfValue(found), tags), ...tierTags(step, request)]);
     const version = await this.#put(step, { ...request, DataType: parameter.DataType, Overwrite: true });
     if (parameter.DataType === imageDataType && (await this.#reader.named([key]))[0]?.Version === parameter.Version) {
       throw new TargetError(
@@ -131,8 +131,8 @@ export class ParameterWriter {
   }
 
   async #mark({ key, found, stamp }: StepOf<'mark'>): Promise<string> {
-    await this.#unchanged(found);
-    await this.#addTags(key, tagsOf(stamp, null));
+    const { tags } = await this.#unchanged(found);
+    await this.#addTags(key, tagsOf(stamp, null, tags));
     return found.version;
   }
 

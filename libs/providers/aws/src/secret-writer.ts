@@ -9,7 +9,7 @@ import {
 } from '@aws-sdk/client-secrets-manager';
 import type { ObservedKey, Step, StepResult } from '@env-cli/mirroring';
 import { type KeyedHash, type ReadCalls, TargetError, type WriteCalls } from '@env-cli/outbox';
-import { changedMeanwhile, executeSteps, stampOfValue, type StepOf } from '@env-cli/provider-common';
+import { changedMeanwhile, executeSteps, needsWriteAfterRestore, stampOfValue, type StepOf } from '@env-cli/provider-common';
 import { decodeUtf8 } from '@env-cli/support';
 
 import type { AwsTarget } from './aws-target.ts';
@@ -17,19 +17,21 @@ import { newTagsOf } from './object-settings.ts';
 import { requestToken } from './request-token.ts';
 import { writeCall } from './sdk-call.ts';
 import { SecretReader } from './secret-reader.ts';
-import { currentVersionOf, SecretVersions } from './secret-versions.ts';
-import { checkStamp, deletingTag, releasedTagNames, type Tag, tagsOf } from './stamp-tags.ts';
+import { bytesOf, currentVersionOf, SecretVersions } from './secret-versions.ts';
+import { checkStamp, deletingTag, releasedTagNames, type Tag, tagsOf, writtenTag } from './stamp-tags.ts';
 
 /** Executes steps at Secrets Manager. */
 export class SecretWriter {
   readonly #target: AwsTarget;
   readonly #client: SecretsManagerClient;
+  readonly #hash: KeyedHash;
   readonly #reader: SecretReader;
   readonly #versions: SecretVersions;
 
   constructor(target: AwsTarget, client: SecretsManagerClient, hash: KeyedHash) {
     this.#target = target;
     this.#client = client;
+    this.#hash = hash;
     this.#reader = new SecretReader(client);
     this.#versions = new SecretVersions(client, hash);
   }
@@ -67,16 +69,21 @@ export class SecretWriter {
         this.#client.send(new RestoreSecretCommand({ SecretId: key }), { abortSignal }),
       );
       secret = (await this.#reader.describe(key, calls)) ?? secret;
+      await this.#tag(key, [writtenTag], calls);
+      const value = (await this.#reader.values([key], calls)).get(key);
+      if (value instanceof TargetError) throw value;
+      if (!needsWriteAfterRestore(this.#target, step, value === undefined ? null : this.#hash(bytesOf(value))))
+        return this.#mark({ ...step, kind: 'mark', found: { ...found, version: currentVersionOf(secret) } }, calls);
     }
     const before = stampOfValue(found);
-    await this.#tag(key, tagsOf(stamp, before), calls);
+    await this.#tag(key, tagsOf(stamp, before, secret.Tags), calls);
     return this.#versions.write(step, secret, calls);
   }
 
   async #mark(step: StepOf<'mark'>, calls: WriteCalls): Promise<string> {
     const { key, found, stamp } = step;
-    await this.#describeUnchanged(key, found, calls);
-    await this.#tag(key, tagsOf(stamp, null), calls);
+    const { Tags } = await this.#describeUnchanged(key, found, calls);
+    await this.#tag(key, tagsOf(stamp, null, Tags), calls);
     return found.version;
   }
 

@@ -12,7 +12,13 @@ export const tagNames = {
   before: 'env-cli:before',
   origin: 'env-cli:origin',
   state: 'env-cli:state',
+  types: 'env-cli:types',
 } as const;
+
+/** Maximum number of tags of a parameter or secret. Those that start with `aws:` do not count. */
+export const tagsMax = 50;
+/** The tag with the types is optional. */
+export const neededTagCount = Object.keys(tagNames).length - 1;
 
 /** A tag in the format of both stores. */
 export interface Tag {
@@ -35,9 +41,17 @@ export interface TagReading {
  * Creates the tags for a new value. An update cannot contain tags, so the tags are written first and also contain the stamp of
  * the old value. After a crash, the mirror recognises both values as its own.
  */
-export function tagsOf(stamp: Stamp, before: Stamp | null): Tag[] {
-  const fields = Object.entries(stampFieldsOf(stamp, before)) as [StampField, string][];
+export function tagsOf(stamp: Stamp, before: Stamp | null, existing: FoundTags = []): Tag[] {
+  const { types, ...needed } = stampFieldsOf(stamp, before);
+  const hasSpace = otherTagCountOf(existing) + neededTagCount < tagsMax;
+  const fields = Object.entries({ ...needed, ...(types && hasSpace && { types }) }) as [StampField, string][];
   return [...fields.map(([field, value]) => ({ Key: tagNames[field], Value: value })), writtenTag];
+}
+
+/** Number of tags beside the stamp that count for {@link tagsMax}. */
+export function otherTagCountOf(tags: FoundTags): number {
+  const own: readonly string[] = Object.values(tagNames);
+  return tags.filter(({ Key = '' }) => !Key.startsWith('aws:') && !own.includes(Key)).length;
 }
 
 /** Part of every new stamp. */

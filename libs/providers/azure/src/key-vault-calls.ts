@@ -16,6 +16,7 @@ import {
   forEachConcurrently,
   formOf,
   ListedKeys,
+  reclaimedStampOf,
   type StoreCalls,
   variablesOf,
 } from '@env-cli/provider-common';
@@ -24,7 +25,7 @@ import { shellWord } from '@env-cli/support';
 import type { KeyVaultTarget } from './key-vault-target.ts';
 import type { RenewedClient } from './renewed-client.ts';
 import { isAsWritten, managerOf, renewalMsOf, renewedValidityMsOf } from './secret-properties.ts';
-import { deletionTag, marks, stampOf, type Tags } from './stamp-tags.ts';
+import { marks, showsDeletion, stampOf, type Tags } from './stamp-tags.ts';
 import { VaultObjects } from './vault-objects.ts';
 import { createdMsOf, denialOf, disabled, updatedMsOf, VaultReader } from './vault-reader.ts';
 import { VaultWriter } from './vault-writer.ts';
@@ -34,6 +35,8 @@ const deletedByOthers = 'deleted-by-others';
 
 /** Stands for the hash of a secret that the identity may not read. */
 const denied = 'denied';
+
+const disabledValue = { landed: true, valueHash: disabled, isDisabled: true, remark: 'its newest version is disabled' } as const;
 
 /** Maximum age of a listing that replaces reads of values, in milliseconds. A scan lists the vault and then compares all environments. */
 const listingMsMax = 60_000;
@@ -74,7 +77,7 @@ export class KeyVaultCalls implements StoreCalls {
   constructor(target: KeyVaultTarget, context: ProviderContext, clients: RenewedClient<SecretClient>) {
     this.#target = target;
     this.#context = context;
-    this.#writer = new VaultWriter(target, context.owner, clients, {
+    this.#writer = new VaultWriter(target, context, clients, {
       nameOf: async (key, calls) => (await this.#listed.group(target.names.environmentPart(key), calls)).get(key)?.name,
       changed: (key, newest) => {
         this.#listed.changed(key, newest === null ? null : listedOf(newest));
@@ -120,9 +123,9 @@ export class KeyVaultCalls implements StoreCalls {
   }
 
   /** The mirror created a secret if the first version was written with its stamp. An adoption adds the stamp later. */
-  async wasCreated({ key, valueHash }: ObservedKey, _sinceMs: number, calls: ReadCalls): Promise<boolean> {
+  async wasCreated({ key, version }: ObservedKey, _sinceMs: number, calls: ReadCalls): Promise<boolean> {
     // The versions of a deleted secret cannot be listed.
-    const versions = valueHash === null ? [] : await this.#vault.versions(key, calls).catch(denialOf);
+    const versions = version === '' ? [] : await this.#vault.versions(key, calls).catch(denialOf);
     if (versions instanceof TargetDenial || versions.length === 0) return false;
     const first = versions.filter((each) => createdMsOf(each) === createdMsOf(versions.at(-1)!));
     return first.every((each) => marks(each.tags, this.#context.owner) && isAsWritten(each));
@@ -196,19 +199,18 @@ export class KeyVaultCalls implements StoreCalls {
   /** Reads a key. Null if it does not exist, or if no variable needs it and it does not belong to the environment. */
   async #observe(key: string, environment: string, wanted: boolean, calls: ReadCalls): Promise<ObservedKey | null> {
     const { owner, hash } = this.#context;
-    const isOurs = (stamp: Stamp | null) => isOwnFor(stamp, owner, environment);
     const current = await this.#writer.current(key, calls);
-    if (current === null) return wanted ? this.#observeDeleted(key, isOurs, calls) : null;
+    if (current === null) return wanted ? this.#observeDeleted(key, environment, calls) : null;
     const { version, value, properties } = current;
     const written = stampOf(properties.tags);
     const updatedMs = updatedMsOf(properties);
     const stamp = written ?? (await this.#lastStamp(key, updatedMs, calls));
-    if (!isOurs(stamp) && !wanted) return null;
+    if (!isOwnFor(stamp, owner, environment) && !wanted) return null;
     const manager = managerOf(properties);
     const secret = { key, stamps: stamp === null ? [] : [stamp], version, ...(manager && { manager }) };
-    if (value === null) return { ...secret, landed: true, valueHash: disabled, remark: 'its newest version is disabled' };
+    if (value === null) return { ...secret, ...disabledValue };
     const valueHash = contentHash(hash, value, '');
-    const isMarked = written !== null && properties.tags?.[deletionTag] === undefined;
+    const isMarked = written !== null && !showsDeletion(properties.tags);
     // Another program wrote the value of the mirror again without its tags, or a deletion did not happen. The mirror corrects the tags.
     const landed = isMarked || stamp?.valueHash !== valueHash;
     const renewedValidityMs = renewedValidityMsOf(this.#target, properties);
@@ -226,19 +228,19 @@ export class KeyVaultCalls implements StoreCalls {
   }
 
   /** Reads a key that is wanted and has no value. Null: its name is free. */
-  async #observeDeleted(key: string, isOurs: (stamp: Stamp | null) => boolean, calls: ReadCalls): Promise<ObservedKey | null> {
+  async #observeDeleted(key: string, environment: string, calls: ReadCalls): Promise<ObservedKey | null> {
     const found = await this.#vault.deleted(key, calls);
     if (found === null) return null;
-    const stamp = stampOf(found.properties.tags);
-    const isOfCluster = stamp?.clusterId === this.#context.owner.clusterId;
-    if (isOfCluster && found.properties.tags?.[deletionTag] !== undefined) {
-      // The mirror recovers the secret. Another mirror of this cluster can have deleted it.
-      return { key, stamps: isOurs(stamp) ? [stamp] : [], landed: false, valueHash: null, version: '' };
+    const { tags, enabled } = found.properties;
+    const stamp = reclaimedStampOf(stampOf(tags), this.#context.owner, environment);
+    if (stamp !== null && showsDeletion(tags)) {
+      // A write recovers the secret.
+      return { key, stamps: [stamp], version: '', ...(enabled === false ? disabledValue : { landed: false, valueHash: null }) };
     }
     const day = found.scheduledPurgeDate?.toISOString().slice(0, 10);
     const when = day === undefined ? 'when the vault purges it' : `on ${day}, or earlier if you purge or recover it`;
     const id = shellWord(`https://${this.#target.host}/deletedsecrets/${key}`);
-    const next = isOfCluster
+    const next = stamp !== null
       ? `. To get it back with all its versions, run 'az keyvault secret recover --id ${shellWord(id)}'`
       : '';
     const remark = `it deleted the secret, and the name is free ${when}${next}`;

@@ -3,7 +3,7 @@ const keyValues = 'Microsoft.AppConfiguration/configurationStores/keyValues';
 
 /** The data actions of Key Vault and App Configuration, by method and path. The first match counts. */
 const dataActions: readonly (readonly [RegExp, string])[] = [
-  [/^GET \/(secrets(\/[^/]+\/versions)?\/?$|deletedsecrets\/)/, `${secrets}/readMetadata/action`],
+  [/^GET \/(secrets(\/[^/]+\/versions)?\/?$|deletedsecrets\b)/, `${secrets}/readMetadata/action`],
   [/^GET \/secrets\//, `${secrets}/getSecret/action`],
   [/^PUT \/secrets\//, `${secrets}/setSecret/action`],
   [/^PATCH \/secrets\//, `${secrets}/update/action`],

@@ -43,6 +43,16 @@ export function nextPropertiesOf(
   return { ...kept, ...(before?.notBefore && { notBefore: new Date(startMs) }), expiresOn };
 }
 
+/** The times for a new version with the same value as `before`. The credential in it expires no later than it did. */
+export function keptTimesOf({ notBefore, expiresOn }: SecretProperties): Pick<SetSecretOptions, 'expiresOn' | 'notBefore'> {
+  return { ...(notBefore && { notBefore }), ...(expiresOn && { expiresOn }) };
+}
+
+/** Whether the expiry of a version can be the mirror's own. After a change of its tags, the mirror would no longer renew it. */
+export function mayBeRenewed({ validityMs }: Pick<KeyVaultTarget, 'validityMs'>, { tags, expiresOn }: SecretProperties): boolean {
+  return validityMs !== null || (stampOf(tags)?.origin === 'created' && expiresOn !== undefined);
+}
+
 /** The validity of a version that the mirror renews, in milliseconds. Null: it does not renew this one. */
 export function renewedValidityMsOf(
   { validityMs }: Pick<KeyVaultTarget, 'validityMs'>,

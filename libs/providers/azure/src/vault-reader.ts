@@ -56,7 +56,8 @@ export class VaultReader {
     const secret = await this.get(key, '', calls);
     if (secret === null) return null;
     if (secret === disabled) {
-      const [newest] = await this.versions(key, calls);
+      // An earlier version can be of the same second.
+      const newest = (await this.versions(key, calls)).find(({ enabled }) => enabled === false);
       if (newest === undefined) throw changedMeanwhile(key);
       return { version: newest.version ?? '', value: null, properties: newest };
     }
@@ -71,17 +72,24 @@ export class VaultReader {
 
   /** A deleted secret without its value. Null: there is none with this name. */
   async deleted(key: string, calls: ReadCalls): Promise<Pick<DeletedSecret, 'properties' | 'scheduledPurgeDate'> | null> {
-    return readCall(calls, `reading the deleted secret ${key}`, async (abortSignal) => {
+    const found = await readCall(calls, `reading the deleted secret ${key}`, async (abortSignal) => {
       try {
         return await this.#clients.current.getDeletedSecret(key, { abortSignal });
       } catch (error) {
         const reason = reasonOf(error);
         if (reason === 'SecretNotFound') return null;
-        // The value of a deleted secret that is disabled cannot be read, and neither can its tags.
-        if (reason === 'SecretDisabled') return { properties: { name: key, vaultUrl: '' } };
+        if (reason === 'SecretDisabled') return disabled;
         throw error;
       }
     });
+    if (found !== disabled) return found;
+    // Only the list shows the tags of a deleted secret that is disabled.
+    const list = (abortSignal: AbortSignal) => this.#clients.current.listDeletedSecrets({ abortSignal }).byPage();
+    for await (const page of pagesOf(calls, `listing the deleted secrets of ${this.#host}`, list)) {
+      const listed = page.find(({ name }) => name.toLowerCase() === key);
+      if (listed !== undefined) return listed;
+    }
+    throw changedMeanwhile(key);
   }
 
   /** The versions of a secret, newest first. Key Vault sorts them by their random IDs and knows their time to the second. */

@@ -1,15 +1,15 @@
 import type { SecretClient, SecretProperties } from '@azure/keyvault-secrets';
-import { isOwn, isOwnFor, type StampOwner } from '@env-cli/mirroring';
-import { type ReadCalls, TargetError, type WriteCalls } from '@env-cli/outbox';
-import { changedMeanwhile, type StepOf } from '@env-cli/provider-common';
+import { isOwn, isOwnFor, type Stamp, type StampOwner } from '@env-cli/mirroring';
+import { type KeyedHash, type ProviderContext, type ReadCalls, TargetError, type WriteCalls } from '@env-cli/outbox';
+import { changedMeanwhile, needsWriteAfterRestore, type StepOf } from '@env-cli/provider-common';
 import { decodeUtf8, encodeUtf8 } from '@env-cli/support';
 
 import type { KeyVaultTarget } from './key-vault-target.ts';
 import { finished } from './poll.ts';
 import type { RenewedClient } from './renewed-client.ts';
 import { writeCall } from './sdk-call.ts';
-import { nextPropertiesOf } from './secret-properties.ts';
-import { deletionTag, foreignTagsOf, secretTagsMax, secretTagsProblem, stampOf, type Tags, tagsOf } from './stamp-tags.ts';
+import { keptTimesOf, mayBeRenewed, nextPropertiesOf } from './secret-properties.ts';
+import { deletionTagsOf, foreignTagsOf, secretTagsMax, secretTagsProblem, stampOf, type Tags, tagsOf } from './stamp-tags.ts';
 import { createdMsOf, type Current, disabled, VaultReader } from './vault-reader.ts';
 
 /** The listing of the vault that a mirror keeps. */
@@ -24,15 +24,17 @@ interface Listing {
 export class VaultWriter {
   readonly #target: KeyVaultTarget;
   readonly #owner: StampOwner;
+  readonly #hash: KeyedHash;
   readonly #clients: RenewedClient<SecretClient>;
   readonly #vault: VaultReader;
   readonly #listing: Listing;
   /** Versions of other programs that the mirror replaced without having seen them, by key. The drift policy decides about them. */
   readonly #overwritten = new Map<string, { readonly by: string; readonly version: string }>();
 
-  constructor(target: KeyVaultTarget, owner: StampOwner, clients: RenewedClient<SecretClient>, listing: Listing) {
+  constructor(target: KeyVaultTarget, { owner, hash }: ProviderContext, clients: RenewedClient<SecretClient>, listing: Listing) {
     this.#target = target;
     this.#owner = owner;
+    this.#hash = hash;
     this.#clients = clients;
     this.#vault = new VaultReader(clients, target.host);
     this.#listing = listing;
@@ -54,12 +56,15 @@ export class VaultWriter {
 
   async write(step: StepOf<'write'>, calls: WriteCalls): Promise<string> {
     const { key, stamp, bytes, found } = step;
-    if (found !== null && found.valueHash === null) await this.#recover(key, calls);
-    const current = await this.current(key, calls);
-    const expected = found === null ? null : found.version;
-    if (expected !== '' && (current?.version ?? null) !== expected) throw changedMeanwhile(key);
+    const isDeleted = found?.version === '';
+    const current = await (isDeleted ? this.#recover(key, found.stamps.at(-1), calls) : this.current(key, calls));
+    if (!isDeleted && current?.version !== found?.version) throw changedMeanwhile(key);
+    const keepsTimes = current !== null && !mayBeRenewed(this.#target, current.properties);
+    if (isDeleted && current?.value && !needsWriteAfterRestore(this.#target, step, this.#hash(current.value)) && keepsTimes)
+      return this.mark({ ...step, kind: 'mark', found: { ...found, version: current.version } }, calls);
+    const isSameValue = found?.stamps.at(-1)?.valueHash === stamp.valueHash && found.isDisabled;
     const tags = checkedTagsOf(step, current?.properties ?? this.#target);
-    const options = { tags, ...nextPropertiesOf(this.#target, stamp.origin, current?.properties) };
+    const options = { tags, ...nextPropertiesOf(this.#target, stamp.origin, current?.properties), ...(keepsTimes && isSameValue && keptTimesOf(current.properties)) };
     // Programs that list the vault can depend on the case of a name.
     const name = current === null ? key : ((await this.#listing.nameOf(key, calls)) ?? current.properties.name);
     const written = await writeCall(
@@ -94,9 +99,8 @@ export class VaultWriter {
       if (current.version !== found.version) throw changedMeanwhile(key);
       const stamp = found.stamps.at(-1);
       // Only the tags of the newest version show later that the mirror can recover the secret.
-      const tags =
-        stamp === undefined ? null : { ...tagsOf(stamp, [], current.properties.tags, secretTagsMax - 1), [deletionTag]: 'true' };
-      // Without space for the tag, the secret counts as deleted by another program.
+      const tags = stamp === undefined ? null : deletionTagsOf(stamp, current.properties.tags);
+      // Without space for a stamp, the secret counts as deleted by another program.
       if (tags !== null && Object.keys(tags).length <= secretTagsMax) await this.#tag(key, current, tags, calls);
       const doing = `deleting ${key}`;
       const poller = await writeCall(calls, doing, (abortSignal) =>
@@ -163,12 +167,17 @@ export class VaultWriter {
     return lost?.version ?? null;
   }
 
-  async #recover(key: string, calls: WriteCalls): Promise<void> {
+  /** Recovers a deleted secret, and returns its newest version. */
+  async #recover(key: string, stamp: Stamp | undefined, calls: WriteCalls): Promise<Current> {
     const doing = `recovering ${key}`;
     const poller = await writeCall(calls, doing, (abortSignal) =>
       this.#clients.current.beginRecoverDeletedSecret(key, { abortSignal }),
     );
     await finished(poller, calls, doing);
+    const current = await this.current(key, calls);
+    if (current === null) throw changedMeanwhile(key);
+    if (stamp !== undefined) await this.#tag(key, current, tagsOf(stamp, [], current.properties.tags, secretTagsMax), calls);
+    return current;
   }
 
   async #tag(key: string, { properties }: Current, tags: Tags, calls: WriteCalls): Promise<void> {

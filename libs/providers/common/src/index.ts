@@ -32,6 +32,7 @@ export {
   type StepOf,
   stepResults,
 } from './steps.ts';
+export { needsWriteAfterRestore, reclaimedStampOf } from './restored-objects.ts';
 export { managerOfTags } from './managers.ts';
 export { formOf, storedValueOf, variablesOf } from './stored-variables.ts';
 export { optionOf, optionValuesOf, storedOptionsOf, upkeepOption } from './stored-options.ts';

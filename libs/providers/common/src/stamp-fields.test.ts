@@ -7,15 +7,15 @@ const before = { ...stamp, epoch: 1, revision: 9, valueHash: 'cd34' };
 
 test('a stamp is read as it was written, with the stamp of the value before it', () => {
   const alone = stampFieldsOf(stamp);
-  expect(stampsOf((name) => alone[name])).toEqual([stamp]);
+  expect(stampsOf((name) => alone[name] ?? '')).toEqual([stamp]);
   const both = stampFieldsOf(stamp, before);
-  expect(stampsOf((name) => both[name])).toEqual([before, stamp]);
+  expect(stampsOf((name) => both[name] ?? '')).toEqual([before, stamp]);
 });
 
 test.each(['cluster', 'epoch', 'mirror', 'environment', 'revision', 'hash'] as const)(
   'fields without %s contain no stamp',
   (missing) => {
     const fields = { ...stampFieldsOf(stamp, before), [missing]: '' };
-    expect(stampsOf((name) => fields[name])).toEqual([]);
+    expect(stampsOf((name) => fields[name] ?? '')).toEqual([]);
   },
 );

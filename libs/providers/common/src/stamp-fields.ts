@@ -1,13 +1,16 @@
 import type { Stamp } from '@env-cli/mirroring';
 
 /** The fields of an ownership stamp. A provider stores each in a tag, a label or an annotation. */
-export type StampField = 'cluster' | 'epoch' | 'mirror' | 'environment' | 'revision' | 'hash' | 'before' | 'origin';
+export type StampField = 'cluster' | 'epoch' | 'mirror' | 'environment' | 'revision' | 'hash' | 'before' | 'origin' | 'types';
+
+/** Most stamps have no types. */
+type StampFields = Readonly<Record<Exclude<StampField, 'types'>, string>> & { readonly types?: string };
 
 /**
  * The fields of the stamp of a new value. A store that cannot write a value and its stamp in one call gets the stamp first. It then also
  * contains the stamp of the value `before`, so that the mirror recognises both values as its own after a crash.
  */
-export function stampFieldsOf(stamp: Stamp, before: Stamp | null = null): Readonly<Record<StampField, string>> {
+export function stampFieldsOf(stamp: Stamp, before: Stamp | null = null): StampFields {
   return {
     cluster: stamp.clusterId,
     epoch: String(stamp.epoch),
@@ -17,6 +20,7 @@ export function stampFieldsOf(stamp: Stamp, before: Stamp | null = null): Readon
     hash: stamp.valueHash,
     before: before === null ? '-' : `${before.epoch} ${before.revision} ${before.valueHash}`,
     origin: stamp.origin ?? '-',
+    ...(stamp.fieldTypes && { types: stamp.fieldTypes }),
   };
 }
 
@@ -38,6 +42,7 @@ export function stampsOf(field: (name: StampField) => string): readonly Stamp[] 
     environment,
     ...age,
     ...(origin && { origin }),
+    ...(field('types') && { fieldTypes: field('types') }),
   }));
 }
 

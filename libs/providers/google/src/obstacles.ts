@@ -1,7 +1,7 @@
 import { TargetDenial, TargetError } from '@env-cli/outbox';
 
 /** Maximum number of labels of a resource (Secret.labels in resources.proto). */
-const labelsMax = 64;
+export const labelsMax = 64;
 
 /** Why a mirror cannot read or stamp one object, as a phrase after its name. */
 export interface Problem {

@@ -6,6 +6,7 @@ import {
   type Stamp,
   type Step,
   type StepResult,
+  type WantedKey,
 } from '@env-cli/mirroring';
 import {
   contentHash,
@@ -24,6 +25,8 @@ import {
   forEachConcurrently,
   formOf,
   managerOfTags,
+  needsWriteAfterRestore,
+  reclaimedStampOf,
   reusableTagsOf,
   type StepOf,
   type StoreCalls,
@@ -51,7 +54,9 @@ import {
   versionIdOf,
 } from './parameter-labels.ts';
 import { destroysSurplus, surplusOf } from './old-versions.ts';
+import { hasRemoval, isRecorded, isRemoved, labelsBeforeRemoval, removableParameter } from './parameter-removal.ts';
 import { idOf, type Parameter, Parameters, stateOf, type Version } from './parameters.ts';
+import { isFinal, removeReversibly, undoRemoval } from './reversible-removal.ts';
 import { labelRules } from './target-options.ts';
 
 type WriteStep = StepOf<'write'>;
@@ -61,7 +66,7 @@ const deletedMax = 5;
 
 /** Stand for the hash of a value that cannot be read. No real hash is equal to them. */
 const unreadable = {
-  disabled: { valueHash: 'disabled', remark: 'a parameter whose version is disabled' },
+  disabled: { valueHash: 'disabled', remark: 'a parameter whose version is disabled', isDisabled: true },
   none: { valueHash: 'no-value', remark: 'a parameter without a version' },
 } as const;
 
@@ -72,6 +77,8 @@ export class ParameterCalls implements StoreCalls {
   readonly #parameters: Parameters;
   /** False after Google has refused to delete an old version. Scans do not repeat the call. */
   #mayDelete = true;
+  /** The results of reads whose removal a write must undo first. */
+  readonly #removed = new WeakSet<ObservedKey>();
 
   constructor(target: GoogleTarget, context: ProviderContext, settings: GoogleSettings) {
     this.#target = target;
@@ -79,13 +86,16 @@ export class ParameterCalls implements StoreCalls {
     this.#parameters = new Parameters(target, settings);
   }
 
-  async read(environment: string, keys: readonly string[], calls: ReadCalls): Promise<ObservedTarget> {
+  async read(environment: string, keys: readonly string[], calls: ReadCalls, wanted?: readonly WantedKey[]): Promise<ObservedTarget> {
     const observed: ObservedKey[] = [];
     const own = this.#target.names.key(environment, '');
     await forEachConcurrently([...new Set([...keys, own])], async (key) => {
       const parameter = await this.#parameters.get(key, calls);
-      if (parameter === null) return;
-      const found = await this.#observe(key, parameter, environment, calls);
+      const content = wanted?.find((each) => each.key === key)?.content;
+      const isWanted = wanted === undefined ? keys.includes(key) : content !== undefined;
+      if (parameter === null || (isRemoved(parameter) && !isWanted)) return;
+      const found = await this.#observe(parameter, environment, content?.kind === 'value' ? content.hash : null, calls);
+      if (hasRemoval(parameter) && found.stamps.length > 0) this.#removed.add(found);
       const newest = found.stamps.at(-1);
       const isOurs = isOwnFor(newest, this.#context.owner, environment);
       if (isOurs || keys.includes(key)) observed.push(found);
@@ -95,8 +105,14 @@ export class ParameterCalls implements StoreCalls {
 
   async apply(steps: readonly Step[], calls: WriteCalls): Promise<readonly StepResult[]> {
     return executeSteps(steps, {
-      write: (step) => this.#write(step, calls),
-      mark: (step) => this.#mark(step, calls),
+      write: async (step) => {
+        if (step.found === null || !this.#removed.has(step.found)) return this.#write(step, calls);
+        const found = await this.#restore(step.found, calls);
+        return needsWriteAfterRestore(this.#target, step, found.isDisabled ? null : found.valueHash)
+          ? this.#write({ ...step, found }, calls)
+          : this.#mark({ ...step, kind: 'mark', found }, calls);
+      },
+      mark: async (step) => this.#mark(this.#removed.has(step.found) ? { ...step, found: await this.#restore(step.found, calls) } : step, calls),
       delete: (step) => this.#delete(step, calls),
       release: async ({ key, found }) => {
         await this.#parameters.label(key, await this.#unchanged(key, found, calls), {}, calls);
@@ -139,7 +155,9 @@ export class ParameterCalls implements StoreCalls {
     for await (const { problem, ...parameter } of found) {
       const key = idOf(parameter.name);
       if (!key.startsWith(optionValues['prefix']!) || (wanted !== null && key !== wanted)) continue;
-      const stamp = stampOf(parameter.labels ?? {}, this.#context.owner, null);
+      // A removed parameter still has a price, and a person can have enabled it again.
+      if (!billing && isRemoved(parameter) && (await this.#parameters.versions(key, calls))[0]?.disabled !== false) continue;
+      const stamp = stampOf(billing ? labelsBeforeRemoval(parameter) : (parameter.labels ?? {}), this.#context.owner, null);
       const isShared = wanted !== null && names.environmentPart(wanted) === '';
       if (isShared && (stamp?.environment ?? environment) !== environment) continue;
       // The labels contain only a hash of the mirror.
@@ -198,27 +216,41 @@ export class ParameterCalls implements StoreCalls {
     return liveOf(parameter, await this.#parameters.versionIds(key, calls));
   }
 
-  async #observe(key: string, parameter: Parameter, environment: string, calls: ReadCalls): Promise<ObservedKey> {
+  /** Undoes the removal of a parameter and reads it again. */
+  async #restore(found: ObservedKey, calls: WriteCalls): Promise<ObservedKey> {
+    const { key } = found;
+    const stamp = found.stamps.at(-1)!;
+    await undoRemoval(await removableParameter(this.#parameters, await this.#unchanged(key, found, calls), stamp, calls));
+    const parameter = await this.#parameters.get(key, calls);
+    if (parameter === null) throw changedMeanwhile(key);
+    return this.#observe(parameter, stamp.environment, null, calls);
+  }
+
+  /** `wantedHash` completes the hash in the stamp of a disabled value. */
+  async #observe(parameter: Parameter, environment: string, wantedHash: string | null, calls: ReadCalls): Promise<ObservedKey> {
+    const { owner } = this.#context;
+    const key = idOf(parameter.name);
     const labels = parameter.labels ?? {};
     const ids = await this.#parameters.versionIds(key, calls);
     const live = liveOf(parameter, ids);
     const found = await this.#parameters.version(key, live, calls);
     const isReadable = found !== null && found.disabled !== true;
     const valueHash = isReadable ? contentHash(this.#context.hash, bytesOf(found), '') : null;
-    const stamp = stampOf(labels, this.#context.owner, valueHash);
-    const ours = stamp !== null && isOwn(stamp, this.#context.owner);
+    const written = stampOf(isReadable ? labels : labelsBeforeRemoval(parameter), owner, valueHash ?? wantedHash);
+    const stamp = isRemoved(parameter) ? reclaimedStampOf(written, owner, environment) : written;
+    const ours = stamp !== null && isOwn(stamp, owner);
     const manager = managerOfTags(labels);
     const base = { key, stamps: stamp === null ? [] : [stamp], version: stateOf(parameter), ...(manager && { manager }) };
     const remark = stamp?.mirror === '' ? { remark: 'another mirror wrote it' } : {};
     // The mirror did not finish a write if there is no label, or if a version without the label follows its value.
     const isFinished = labelledVersionOf(labels, ids) !== undefined && (live === ids[0] || valueHash !== stamp?.valueHash);
-    const landed = !ours || isFinished || stamp.environment !== environment;
+    const landed = !ours || (isFinished && !hasRemoval(parameter)) || stamp.environment !== environment;
     const hasUpkeep = ours && live === ids[0] && this.#mayDelete && destroysSurplus(this.#target);
     const surplusVersions = hasUpkeep ? this.#surplusOf(ids.slice(1)).length : 0;
     const upkeep = surplusVersions > 0 && { needsUpkeep: true as const, surplusVersions };
     if (isReadable)
       return { ...base, ...remark, ...upkeep, landed, valueHash, ...formOf(this.#target, this.#context.hash, bytesOf(found)) };
-    if (found !== null) return { ...base, landed: true, ...unreadable.disabled };
+    if (found !== null && !(ours && isRecorded(parameter, live))) return { ...base, landed: true, ...unreadable.disabled };
     return ours ? { ...base, landed, valueHash: null } : { ...base, landed, ...unreadable.none, ...remark };
   }
 
@@ -257,9 +289,14 @@ export class ParameterCalls implements StoreCalls {
   }
 
   /** Deletes a parameter. If it has versions of other programs, a mirror deletes only its own versions and labels. */
-  async #delete({ key, found }: StepOf<'delete'>, calls: WriteCalls): Promise<string> {
+  async #delete(step: StepOf<'delete'>, calls: WriteCalls): Promise<string> {
+    const { key, found } = step;
     if ((await this.#parameters.get(key, calls)) === null) return '';
     const parameter = await this.#unchanged(key, found, calls);
+    if (!isFinal(step, this.#context.owner)) {
+      await removeReversibly(await removableParameter(this.#parameters, parameter, found.stamps.at(-1)!, calls));
+      return '';
+    }
     const ids = await this.#parameters.versionIds(key, calls);
     // A user deletes the whole parameter.
     const isUser = this.#context.owner.mirror === userOwner;

@@ -4,12 +4,13 @@ import type { Stamp, StampOwner } from '@env-cli/mirroring';
 import { userOwner } from '@env-cli/outbox';
 
 import { labelHash } from './label-hash.ts';
+import { labelsMax } from './obstacles.ts';
 
 /**
  * The labels of a parameter. Parameters have no annotations and no etag. Values of labels are short and in lower case, so they contain hashes
  * and hexadecimal digits.
  */
-const mirrorLabel = 'env-cli-mirror';
+export const mirrorLabel = 'env-cli-mirror';
 const stampLabel = 'env-cli-stamp';
 /** The ID of the version with the value of the mirror. Readers use this label, or `latest`. */
 export const liveLabel = 'env-cli-live';
@@ -20,6 +21,8 @@ const nameLabel = 'env-cli-name-';
 /** Followed by a number: a part of the cluster and the mirror. Versions up to 0.5.0 wrote only their hash. */
 const ownerLabel = 'env-cli-owner-';
 const originLabel = 'env-cli-origin';
+/** Followed by a number: a part of the types of the fields. These labels are optional. */
+const typesLabel = 'env-cli-types-';
 
 /** Maximum number of labels of a mirror: 5 single ones, 3 for an environment that fits the name of a parameter, and 6 for the owner. */
 export const stampLabelsMax = 14;
@@ -58,6 +61,7 @@ export function ownerLabelsOf(stamp: Stamp, live: string | null): Labels {
     [stampLabel]: versionIdOf(stamp),
     ...partsOf(nameLabel, stamp.environment),
     ...partsOf(ownerLabel, `${stamp.clusterId} ${stamp.mirror}`),
+    ...partsOf(typesLabel, stamp.fieldTypes ?? ''),
     ...(stamp.origin && { [originLabel]: stamp.origin }),
     ...(live === null ? {} : { [liveLabel]: live }),
   };
@@ -85,6 +89,12 @@ export function hasAdopted(labels: Labels): boolean {
   return labels[adoptedLabel] !== undefined;
 }
 
+/** The labels of other programs, and as many of those of the owner as Google accepts. */
+export function mergedLabelsOf(existing: Labels, owner: Labels): Labels {
+  const all = Object.entries({ ...foreignLabelsOf(existing), ...owner });
+  return Object.fromEntries(all.length <= labelsMax ? all : all.filter(([name]) => !name.startsWith(typesLabel)));
+}
+
 /** Removes the labels of mirrors, so that those of other programs are left. */
 export function foreignLabelsOf(labels: Labels): Labels {
   return Object.fromEntries(Object.entries(labels).filter(([name]) => !name.startsWith('env-cli-')));
@@ -105,6 +115,7 @@ export function stampOf(labels: Labels, owner: StampOwner, valueHash: string | n
     clusterId: known?.clusterId ?? '',
     mirror: known?.mirror ?? '',
     ...((origin === 'created' || origin === 'adopted') && { origin }),
+    ...(joined(typesLabel, labels) && { fieldTypes: joined(typesLabel, labels) }),
     epoch: Number(epoch),
     revision: Number(revision),
     environment: joined(nameLabel, labels),

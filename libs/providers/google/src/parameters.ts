@@ -9,7 +9,7 @@ import { Connection, type GoogleCall, type Outcome } from './connection.ts';
 import { alreadyExists, creationRefused, notFound, versionRefused } from './failure.ts';
 import type { GoogleSettings } from './google-settings.ts';
 import type { GoogleTarget } from './google-target.ts';
-import { foreignLabelsOf, type Labels, ownerLabelsOf } from './parameter-labels.ts';
+import { type Labels, mergedLabelsOf, ownerLabelsOf } from './parameter-labels.ts';
 import { requestIdOf } from './request-id.ts';
 
 export type Parameter = protos.google.cloud.parametermanager.v1.IParameter;
@@ -74,6 +74,11 @@ export class Parameters {
 
   /** The IDs of all versions, the newest first. */
   async versionIds(key: string, calls: ReadCalls): Promise<readonly string[]> {
+    return (await this.versions(key, calls)).map(({ name }) => idOf(name));
+  }
+
+  /** All versions without their values, the newest first. */
+  async versions(key: string, calls: ReadCalls): Promise<readonly Version[]> {
     const parent = this.#nameOf(key);
     const call = {
       method: 'listParameterVersions',
@@ -83,7 +88,7 @@ export class Parameters {
     };
     const versions: Version[] = [];
     for await (const page of this.#pages<VersionPage>(call, calls)) versions.push(...(page.parameterVersions ?? []));
-    return versions.toSorted((a, b) => secondsOf(b.createTime) - secondsOf(a.createTime)).map(({ name }) => idOf(name));
+    return versions.toSorted((a, b) => secondsOf(b.createTime) - secondsOf(a.createTime));
   }
 
   async create(key: string, stamp: Stamp, calls: WriteCalls): Promise<Parameter> {
@@ -120,14 +125,18 @@ export class Parameters {
     };
     if ((await this.#change(call, calls)).code !== alreadyExists) return;
     // Another program can have disabled it.
-    const name = `${parent}/versions/${parameterVersionId}`;
-    const enable = {
+    await this.setEnabled(key, parameterVersionId, true, calls);
+  }
+
+  async setEnabled(key: string, id: string, isEnabled: boolean, calls: WriteCalls): Promise<void> {
+    const name = `${this.#nameOf(key)}/versions/${id}`;
+    const call = {
       method: 'updateParameterVersion',
-      request: { parameterVersion: { name, disabled: false }, updateMask: { paths: ['disabled'] } },
+      request: { parameterVersion: { name, disabled: !isEnabled }, updateMask: { paths: ['disabled'] } },
       routing: { 'parameter_version.name': name },
-      doing: `writing ${key}`,
+      doing: `${isEnabled ? 'enabling' : 'disabling'} version ${id} of ${key}`,
     };
-    await this.#change(enable, calls);
+    await this.#change(call, calls);
   }
 
   async deleteVersion(key: string, id: string, calls: WriteCalls): Promise<void> {
@@ -144,7 +153,7 @@ export class Parameters {
     const name = this.#nameOf(key);
     const call = {
       method: 'updateParameter',
-      request: { parameter: { name, labels: { ...foreignLabelsOf(labels ?? {}), ...owner } }, updateMask: { paths: ['labels'] } },
+      request: { parameter: { name, labels: mergedLabelsOf(labels ?? {}, owner) }, updateMask: { paths: ['labels'] } },
       routing: { 'parameter.name': name },
       doing: `marking ${key}`,
     };

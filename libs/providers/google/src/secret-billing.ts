@@ -1,16 +1,12 @@
-import type { protos } from '@google-cloud/secret-manager';
 import { type Billing, type BillingRequest, type ReadCalls, type StoredObject, TargetDenial } from '@env-cli/outbox';
 
-import { notFound } from './failure.ts';
 import type { GoogleTarget } from './google-target.ts';
 import { hasAlias, keptVersionsOf } from './old-versions.ts';
+import { beforeRemoval } from './secret-removal.ts';
 import { readAnnotation } from './secret-stamp.ts';
 import { keyOf, type Secret, type Secrets } from './secrets.ts';
 
-type VersionPage = protos.google.cloud.secretmanager.v1.IListSecretVersionsResponse;
 
-/** Maximum number of versions in a page (ListSecretVersionsRequest.page_size in service.proto). */
-const pageMax = 25_000;
 
 /** The secrets of a mirror, or all below the prefix, with their versions. It makes one call at a time, because deliveries share the quota. */
 export async function* billedSecrets(
@@ -20,7 +16,9 @@ export async function* billedSecrets(
   calls: ReadCalls,
 ): AsyncGenerator<StoredObject> {
   let isDenied = false;
-  for await (const secret of secrets.listed(calls, '')) {
+  for await (const listed of secrets.listed(calls, '')) {
+    // Google also charges for disabled versions.
+    const secret = beforeRemoval(listed);
     const key = keyOf(secret);
     const { stamps } = readAnnotation(secret);
     if (mirror !== null && stamps.at(-1)?.mirror !== mirror) continue;
@@ -51,30 +49,13 @@ function billingOf(secret: Secret, live: readonly number[], isAssumed: boolean):
 
 /** The numbers of the enabled and the disabled versions, in ascending order. Null if the credentials may not list them. */
 async function liveVersionsOf(secrets: Secrets, key: string, calls: ReadCalls): Promise<readonly number[] | null> {
-  const parent = secrets.nameOf(key);
-  const numbers: number[] = [];
-  let pageToken = '';
   try {
-    do {
-      const call = {
-        method: 'listSecretVersions',
-        request: { parent, pageSize: pageMax, pageToken },
-        routing: { parent },
-        doing: `listing the versions of ${key}`,
-        isPage: true,
-        expected: [notFound],
-      } as const;
-      const { response } = await calls.read((signal) => secrets.connection.attempt<VersionPage>(call, signal), 'read');
-      for (const { name, state } of response?.versions ?? [])
-        if (state !== 'DESTROYED') numbers.push(Number(name?.split('/').at(-1)));
-      pageToken = response?.nextPageToken ?? '';
-    } while (pageToken !== '');
+    return (await secrets.versions.live(secrets.nameOf(key), key, calls)).map(({ number }) => number);
   } catch (error) {
     // Mirrors work without this permission.
     if (error instanceof TargetDenial) return null;
     throw error;
   }
-  return numbers.toSorted((a, b) => a - b);
 }
 
 /** The versions that the stamp names. It does not know those of other programs. */

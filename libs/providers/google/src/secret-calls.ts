@@ -14,6 +14,9 @@ import {
   executeSteps,
   forEachConcurrently,
   formOf,
+  needsWriteAfterRestore,
+  reclaimedStampOf,
+  type StepOf,
   type StoreCalls,
   variablesOf,
 } from '@env-cli/provider-common';
@@ -22,6 +25,7 @@ import type { GoogleSettings } from './google-settings.ts';
 import type { GoogleTarget } from './google-target.ts';
 import { problemOf } from './obstacles.ts';
 import { managerOf, storedSecrets } from './secret-objects.ts';
+import { beforeRemoval, hasRemoval, isRecorded, isRemoved } from './secret-removal.ts';
 import { readAnnotation } from './secret-stamp.ts';
 import { SecretWrites } from './secret-writes.ts';
 import { keyOf, type Secret, Secrets, stampsOf, versionOf } from './secrets.ts';
@@ -30,7 +34,7 @@ import { keyOf, type Secret, Secrets, stampsOf, versionOf } from './secrets.ts';
 const unreadable = {
   none: { valueHash: 'no-value', remark: 'a secret without a value' },
   destroyed: { valueHash: 'no-value', remark: 'a secret whose newest version is destroyed' },
-  disabled: { valueHash: 'disabled', remark: 'a secret whose newest version is disabled' },
+  disabled: { valueHash: 'disabled', remark: 'a secret whose newest version is disabled', isDisabled: true },
 } as const;
 
 /** Time between two checks whether Google lists a new secret, in milliseconds. */
@@ -74,8 +78,8 @@ export class SecretCalls implements StoreCalls {
 
   async apply(steps: readonly Step[], calls: WriteCalls): Promise<readonly StepResult[]> {
     return executeSteps(steps, {
-      write: (step) => (step.found === null ? this.#writes.create(step, calls) : this.#writes.update(step, step.found, calls)),
-      mark: (step) => this.#writes.mark(step, calls),
+      write: (step) => this.#write(step, calls),
+      mark: async (step) => this.#writes.mark({ ...step, found: await this.#restored(step.found, calls) }, calls),
       delete: (step) => this.#writes.delete(step, calls),
       release: (step) => this.#writes.release(step, calls),
     });
@@ -128,6 +132,37 @@ export class SecretCalls implements StoreCalls {
     await this.#secrets.connection.close();
   }
 
+  async #write(step: StepOf<'write'>, calls: WriteCalls): Promise<string> {
+    if (step.found === null) return this.#writes.create(step, calls);
+    const found = await this.#restored(step.found, calls);
+    return found === step.found || needsWriteAfterRestore(this.#target, step, found.isDisabled ? null : found.valueHash)
+      ? this.#writes.update(step, found, calls)
+      : this.#writes.mark({ ...step, kind: 'mark', found }, calls);
+  }
+
+  /** Undoes the removal of a secret and reads it again. Returns `found` if there is nothing to undo. */
+  async #restored(found: ObservedKey, calls: WriteCalls): Promise<ObservedKey> {
+    const stamp = found.stamps.at(-1);
+    if (stamp === undefined || !hasRemoval(this.#secrets.metadata.get(found) ?? {})) return found;
+    const restored = await this.#observe(found.key, await this.#writes.restore(found, calls), stamp.environment, true, calls);
+    if (restored === null || versionOf(restored).number !== versionOf(found).number) throw changedMeanwhile(found.key);
+    return restored;
+  }
+
+  /** A secret whose newest version a removal has left unreadable. Null if it has a value again, or if this mirror may not restore it. */
+  async #observeRemoved(key: string, secret: Secret, environment: string, calls: ReadCalls): Promise<ObservedKey | null> {
+    const stamp = reclaimedStampOf(stampsOf(beforeRemoval(secret)).at(-1), this.#context.owner, environment);
+    if (stamp === null) return null;
+    const { number } = await this.#secrets.newest(key, calls);
+    // Google can return the state of `latest` from before the removal.
+    const { kind } = await this.#secrets.versions.read(this.#secrets.nameOf(key), key, String(number || 'latest'), calls);
+    if (kind === 'value') return null;
+    const content = kind === 'disabled' && !isRecorded(secret, number) ? { landed: true, ...unreadable.disabled } : { landed: false, valueHash: null };
+    const found = { key, stamps: [stamp], version: `${number} ${secret.etag ?? ''}`, ...content };
+    this.#secrets.metadata.set(found, secret);
+    return found;
+  }
+
   /** Rejects if a secret of an earlier revision exists, although Google reports that it does not. A withdrawal would miss it. */
   async #checkDeleted(key: string, calls: ReadCalls): Promise<void> {
     const first = await this.#secrets.versions.newest(this.#secrets.nameOf(key), key, 1, calls);
@@ -141,6 +176,11 @@ export class SecretCalls implements StoreCalls {
     wanted: boolean,
     calls: ReadCalls,
   ): Promise<ObservedKey | null> {
+    if (isRemoved(secret)) {
+      if (!wanted) return null;
+      const removed = await this.#observeRemoved(key, secret, environment, calls);
+      if (removed !== null) return removed;
+    }
     const stamps = stampsOf(secret);
     const owner = stamps.at(-1);
     const ours = isOwnFor(owner, this.#context.owner, environment);
@@ -150,7 +190,7 @@ export class SecretCalls implements StoreCalls {
     const newest = await (ours && (wanted || owner.origin !== 'adopted') ? reading : reading.catch(problemOf));
     const manager = managerOf(secret);
     const version = `${'problem' in newest ? 0 : newest.number} ${secret.etag ?? ''}`;
-    const observed = (rest: Omit<ObservedKey, 'key' | 'stamps' | 'version'>): ObservedKey => {
+    const observed = (rest: Omit<ObservedKey, 'key' | 'stamps' | 'version'> & Partial<ObservedKey>): ObservedKey => {
       const found = { key, stamps, version, ...(manager && { manager }), ...rest };
       this.#secrets.metadata.set(found, secret);
       return found;
@@ -163,7 +203,7 @@ export class SecretCalls implements StoreCalls {
       if (!ours) return observed({ landed: true, valueHash, ...form });
       if (stamps.some((stamp) => stamp.valueHash === valueHash))
         return observed({
-          landed: true,
+          landed: !hasRemoval(secret),
           valueHash,
           ...form,
           ...(await this.#writes.upkeepOf(key, secret, newest.number, calls)),
@@ -173,7 +213,12 @@ export class SecretCalls implements StoreCalls {
       // The mirror created the secret and wrote no value. The first value is of another program.
       return observed({ landed: newest.number > 1 || stamps.length > 1, valueHash, ...form });
     }
-    if (!ours || newest.kind === 'disabled') return observed({ landed: true, ...unreadable[newest.kind] });
+    if (!ours) return observed({ landed: true, ...unreadable[newest.kind] });
+    if (newest.kind === 'disabled' && !isRecorded(secret, newest.number)) {
+      // After an interrupted write, the earlier stamp describes the disabled value.
+      const isInterrupted = (readAnnotation(secret).expectedVersion ?? 0) > newest.number;
+      return observed({ landed: true, ...unreadable.disabled, ...(isInterrupted && { stamps: stamps.slice(0, 1) }) });
+    }
     if (newest.kind === 'none' && (await this.#secrets.get(key, calls)) === null) return null;
     return observed({ landed: newest.kind === 'destroyed', valueHash: null });
   }

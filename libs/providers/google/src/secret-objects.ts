@@ -5,6 +5,7 @@ import { managerOfTags, reusableTagsOf, storedValueOf } from '@env-cli/provider-
 import type { GoogleTarget } from './google-target.ts';
 import { labelsProblem, type Problem, problemOf } from './obstacles.ts';
 import { billedSecrets } from './secret-billing.ts';
+import { isRemoved } from './secret-removal.ts';
 import { foreignMarksOf, readAnnotation } from './secret-stamp.ts';
 import { keyOf, type Secret, type Secrets } from './secrets.ts';
 import { labelRules } from './target-options.ts';
@@ -42,6 +43,8 @@ export async function* storedSecrets(
   for await (const { problem, ...secret } of found) {
     const key = keyOf(secret);
     if (part !== null && names.environmentPart(key) !== part) continue;
+    // A person can have enabled a removed secret again.
+    if (isRemoved(secret) && !(await secrets.versions.isEnabled(secrets.nameOf(key), key, calls))) continue;
     const { stamps, variable } = readAnnotation(secret);
     if (part === '' && (stamps.at(-1)?.environment ?? environment) !== environment) continue;
     yield {

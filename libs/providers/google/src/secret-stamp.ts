@@ -5,6 +5,9 @@ import { labelHash } from './label-hash.ts';
 
 /** The annotation with the ownership stamp, as JSON. Other programs can have further annotations. */
 export const stampAnnotation = 'env-cli.stamp';
+/** The stamp of a secret that a mirror has removed in a reversible way, and the versions that it has disabled for that. */
+export const removedAnnotation = 'env-cli.removed';
+export const disabledAnnotation = 'env-cli.disabled';
 
 /** Labels that find the secrets of a mirror and of an environment. Values of labels are short, so they contain hashes. */
 const mirrorLabel = 'env-cli-mirror';
@@ -96,7 +99,7 @@ export function labelsOf({ clusterId, mirror, environment }: StampOwner & { read
 /** The labels and annotations of other programs. */
 export function foreignMarksOf(marks: Marks) {
   const { [mirrorLabel]: _mirror, [environmentLabel]: _environment, ...labels } = marks.labels ?? {};
-  const { [stampAnnotation]: _stamp, ...annotations } = marks.annotations ?? {};
+  const { [stampAnnotation]: _stamp, [removedAnnotation]: _removed, [disabledAnnotation]: _disabled, ...annotations } = marks.annotations ?? {};
   return { labels, annotations };
 }
 
@@ -109,7 +112,7 @@ export function filterOf(owner: StampOwner, environment: string | null): string 
     .join(' AND ');
 }
 
-function fieldsOf(text: string): Readonly<Record<string, unknown>> {
+export function fieldsOf(text: string): Readonly<Record<string, unknown>> {
   try {
     const parsed: unknown = JSON.parse(text);
     return typeof parsed === 'object' && parsed !== null ? (parsed as Record<string, unknown>) : {};

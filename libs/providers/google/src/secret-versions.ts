@@ -8,6 +8,10 @@ import { KeyUnusable } from './obstacles.ts';
 
 type Access = protos.google.cloud.secretmanager.v1.IAccessSecretVersionResponse;
 type Version = protos.google.cloud.secretmanager.v1.ISecretVersion;
+type VersionPage = protos.google.cloud.secretmanager.v1.IListSecretVersionsResponse;
+
+/** Maximum number of versions in a page (ListSecretVersionsRequest.page_size in service.proto). */
+const pageMax = 25_000;
 
 /**
  * The newest version of a secret. Readers get it as `latest`, even if it is disabled or destroyed: then their calls fail
@@ -33,7 +37,8 @@ export class SecretVersions {
    */
   async newest(name: string, key: string, knownNumber: number, calls: ReadCalls): Promise<NewestVersion> {
     const latest = await this.read(name, key, 'latest', calls);
-    if (latest.number >= knownNumber) return latest;
+    // After an undone removal, the state of `latest` can be old too.
+    if (latest.number > knownNumber || (latest.number === knownNumber && latest.kind !== 'disabled')) return latest;
     const known = await this.read(name, key, String(knownNumber), calls);
     // The secret was deleted and created again, so its numbers started again.
     return known.kind === 'none' ? latest : known;
@@ -65,12 +70,54 @@ export class SecretVersions {
     await calls.write((signal) => this.#connection.attempt(call, signal), 'write');
   }
 
+  async setEnabled(name: string, key: string, number: number, isEnabled: boolean, calls: WriteCalls): Promise<void> {
+    const request = { name: `${name}/versions/${number}` };
+    const call = {
+      method: isEnabled ? 'enableSecretVersion' : 'disableSecretVersion',
+      request,
+      routing: request,
+      doing: `${isEnabled ? 'enabling' : 'disabling'} version ${number} of ${key}`,
+    };
+    await calls.write((signal) => this.#connection.attempt(call, signal), 'write');
+  }
+
+  /** The enabled and the disabled versions, oldest first. Reads no value. */
+  async live(parent: string, key: string, calls: ReadCalls): Promise<readonly (Version & { readonly number: number })[]> {
+    const versions = [];
+    let pageToken = '';
+    do {
+      const call = {
+        method: 'listSecretVersions',
+        request: { parent, pageSize: pageMax, pageToken },
+        routing: { parent },
+        doing: `listing the versions of ${key}`,
+        isPage: true,
+        expected: [notFound],
+      } as const;
+      const { response } = await calls.read((signal) => this.#connection.attempt<VersionPage>(call, signal), 'read');
+      for (const version of response?.versions ?? [])
+        if (version.state !== 'DESTROYED') versions.push({ ...version, number: numberOf(version.name) });
+      pageToken = response?.nextPageToken ?? '';
+    } while (pageToken !== '');
+    return versions.toSorted((a, b) => a.number - b.number);
+  }
+
   /** Whether a version exists and is not destroyed. Reads no value. */
   async exists(name: string, key: string, number: number, calls: ReadCalls): Promise<boolean> {
+    return (await this.#stateOf(name, key, number, calls)) !== 'DESTROYED';
+  }
+
+  /** Whether the newest version is enabled. Reads no value. */
+  async isEnabled(name: string, key: string, calls: ReadCalls): Promise<boolean> {
+    return (await this.#stateOf(name, key, 'latest', calls)) === 'ENABLED';
+  }
+
+  /** A missing version counts as destroyed. */
+  async #stateOf(name: string, key: string, number: number | 'latest', calls: ReadCalls): Promise<Version['state']> {
     const request = { name: `${name}/versions/${number}` };
     const call = { method: 'getSecretVersion', request, routing: request, doing: `reading ${key}`, expected: [notFound] };
     const { response } = await calls.read((signal) => this.#connection.attempt<Version>(call, signal), 'read');
-    return response !== null && response.state !== 'DESTROYED';
+    return response?.state ?? 'DESTROYED';
   }
 
   /** Reads a version by its number, or `latest`. */

@@ -6,6 +6,8 @@ import { EvictingMap } from '@env-cli/support';
 import { creationRefused, notFound } from './failure.ts';
 import type { GoogleTarget } from './google-target.ts';
 import { destroysSurplus, hasAlias, keptVersionsOf, surplusOf } from './old-versions.ts';
+import { isFinal, type Removable, removeReversibly, undoRemoval } from './reversible-removal.ts';
+import { isRecorded, withRecord } from './secret-removal.ts';
 import {
   annotationOf,
   foreignMarksOf,
@@ -69,7 +71,7 @@ export class SecretWrites {
     const { key, stamp, bytes } = step;
     const name = this.#secrets.nameOf(key);
     const secret = await this.#unchanged(key, found, calls);
-    const before = stampOfValue(found);
+    const before = found.isDisabled ? (found.stamps.at(-1) ?? null) : stampOfValue(found);
     const oldVersions = await this.#ownVersions(step, secret, found, calls);
     const { adoptedVersion } = readAnnotation(secret);
     const marks = this.#stamped(secret, step, {
@@ -117,11 +119,22 @@ export class SecretWrites {
     return '';
   }
 
-  async delete({ key, found }: StepOf<'delete'>, calls: WriteCalls): Promise<string> {
+  /** Undoes a removal, and returns the new metadata. */
+  async restore(found: ObservedKey, calls: WriteCalls): Promise<Secret> {
+    await undoRemoval(await this.#removable(found, calls));
+    return this.#secrets.recent.get(found.key)!.metadata!;
+  }
+
+  async delete(step: StepOf<'delete'>, calls: WriteCalls): Promise<string> {
+    const { key, found } = step;
     const { number, etag } = versionOf(found);
     // The etag does not change with a new value, and a deletion is final.
     const newest = await this.#secrets.newest(key, calls);
     if (newest.kind !== 'none' && newest.number !== number) throw changedMeanwhile(key);
+    if (!isFinal(step, this.#context.owner)) {
+      await removeReversibly(await this.#removable(found, calls));
+      return '';
+    }
     const name = this.#secrets.nameOf(key);
     const call = {
       method: 'deleteSecret',
@@ -180,6 +193,29 @@ export class SecretWrites {
     return `${number} ${metadata.etag ?? ''}`;
   }
 
+  async #removable(found: ObservedKey, calls: WriteCalls): Promise<Removable<number>> {
+    const { key, stamps } = found;
+    const { versions, recent } = this.#secrets;
+    const name = this.#secrets.nameOf(key);
+    const version = versionOf(found).number;
+    let secret = await this.#unchanged(key, found, calls);
+    const live = await versions.live(name, key, calls);
+    // The list can be older than the latest write, or have a value that the mirror has not seen.
+    if (found.valueHash !== null && live.at(-1)?.number !== version) throw changedMeanwhile(key);
+    return {
+      // Enabling a version would cancel its delayed destruction.
+      versions: live
+        .filter(({ scheduledDestroyTime }) => scheduledDestroyTime == null)
+        .map(({ number, state }) => ({ id: number, isEnabled: state === 'ENABLED', isRecorded: isRecorded(secret, number) })),
+      setEnabled: (number, isEnabled) => versions.setEnabled(name, key, number, isEnabled, calls),
+      record: async (numbers, state) => {
+        const { etag } = secret;
+        secret = await this.#annotate(key, secret, withRecord(secret, stamps, numbers, state), calls);
+        recent.set(key, etag ?? '', { destroyedVersion: 0, ...recent.get(key), metadata: secret, version });
+      },
+    };
+  }
+
   get #keepVersions(): number {
     return Number(this.#target.optionValues['keep_versions']);
   }
@@ -208,7 +244,8 @@ export class SecretWrites {
   }
 
   /** Adds the stamp to the labels and annotations of a secret. */
-  #stamped({ labels, annotations }: Marks, { stamp, variables }: WriteStep | MarkStep, more: StampDetails): Marks {
+  #stamped(marks: Marks, { stamp, variables }: WriteStep | MarkStep, more: StampDetails): Marks {
+    const { labels, annotations } = foreignMarksOf(marks);
     const annotation = annotationOf({ stamp, variables: this.#target.layout === 'blob' ? [] : variables, ...more });
     return { labels: { ...labels, ...labelsOf(stamp) }, annotations: { ...annotations, [stampAnnotation]: annotation } };
   }

@@ -85,6 +85,12 @@ export class FakeParameterManager extends FakeGoogle {
     };
   }
 
+  /** Names of parameters have the ID of their project (recordings of GoogleCloudPlatform/k8s-config-connector). */
+  protected override canonical(name: string): string {
+    const [, number, ...rest] = super.canonical(name).split('/');
+    return ['projects', [...this.projects].find(([, each]) => each === number)![0], ...rest].join('/');
+  }
+
   #create({ parent, parameterId, parameter }: Request): object {
     checkId(parameterId);
     checkLabels(parameter.labels);
