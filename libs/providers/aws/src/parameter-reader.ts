@@ -46,7 +46,7 @@ export class ParameterReader {
       }
     } catch (error) {
       refusalOf(error);
-      for await (const page of this.#pages(selection, false)) yield* this.#decrypted(page.filter(({ Name }) => !seen.has(Name!)));
+      for await (const page of this.#pages(selection, false)) yield* this.decrypted(page.filter(({ Name }) => !seen.has(Name!)));
     }
   }
 
@@ -131,13 +131,14 @@ export class ParameterReader {
     return found;
   }
 
-  async *#decrypted(page: readonly Parameter[]): AsyncGenerator<FoundParameter> {
+  /** Reads at most {@link batchMax} listed parameters again, with their values. */
+  async *decrypted(page: readonly Parameter[]): AsyncGenerator<FoundParameter> {
     if (page.length === 0) return;
     const names = page.map(({ Name }) => Name!);
     const result = await this.named(names, { isDecrypted: true }).catch(refusalOf);
     if (!(result instanceof TargetError)) yield* result;
     else if (page.length === 1) yield { ...page[0], Value: undefined, refusal: result };
-    else for (const parameter of page) yield* this.#decrypted([parameter]);
+    else for (const parameter of page) yield* this.decrypted([parameter]);
   }
 
   async *#pages(selection: Selection, isDecrypted: boolean): AsyncGenerator<readonly Parameter[]> {

@@ -1,7 +1,6 @@
 import type { Parameter } from '@aws-sdk/client-ssm';
 import { isOwnFor, type ObservedKey, type ObservedTarget, type Step, type StepResult } from '@env-cli/mirroring';
 import {
-  contentHash,
   type ImportedVariable,
   type ObjectsRequest,
   type ProviderContext,
@@ -13,7 +12,6 @@ import {
 import {
   changedMeanwhile,
   forEachConcurrently,
-  formOf,
   type StoreCalls,
   storedValueOf,
   upkeepOption,
@@ -26,9 +24,10 @@ import type { AwsClients } from './clients.ts';
 import { refusalOf } from './failure.ts';
 import { settingsOf } from './object-settings.ts';
 import { managerInTags, obstacleOf, unreadableKey, unreadableProblem } from './obstacles.ts';
-import { copySuffix, fitsStandardTier, inPhase, ordinaryStepOf, originalOf, ParameterDowngrade } from './parameter-downgrade.ts';
+import { copySuffix, inPhase, ordinaryStepOf, originalOf, ParameterDowngrade } from './parameter-downgrade.ts';
 import { billedParameters } from './parameter-billing.ts';
-import { type FoundParameter, ParameterReader, type Selection } from './parameter-reader.ts';
+import { ParameterContents } from './parameter-contents.ts';
+import { ParameterReader, type Selection } from './parameter-reader.ts';
 import { ParameterWriter } from './parameter-writer.ts';
 import { readTags, tagNames } from './stamp-tags.ts';
 
@@ -37,43 +36,44 @@ export class SsmCalls implements StoreCalls {
   readonly #target: AwsTarget;
   readonly #context: ProviderContext;
   readonly #clients: AwsClients;
+  readonly #contents: ParameterContents;
 
   constructor(target: AwsTarget, context: ProviderContext, clients: AwsClients) {
     this.#target = target;
     this.#context = context;
     this.#clients = clients;
+    this.#contents = new ParameterContents(target, context.hash);
   }
 
   async read(environment: string, keys: readonly string[], calls: ReadCalls): Promise<ObservedTarget> {
     const reader = this.#reader(calls);
     const selection = this.#selectionOf(environment);
     // Values are read before tags, because writers change the tags first. The tags are therefore never older than the value.
-    const found = new Map<string, FoundParameter>();
-    for await (const parameter of reader.withValues(selection)) found.set(parameter.Name!, parameter);
+    const found = await this.#contents.read(reader, environment, selection);
     if ('key' in selection && (await this.#mayHaveCopy(environment, found.size > 0))) {
       const copies = await reader.named([`${selection.key}${copySuffix}`], { isDecrypted: true }).catch(refusalOf);
-      for (const copy of copies instanceof TargetError ? [] : copies) found.set(copy.Name!, copy);
+      for (const copy of copies instanceof TargetError ? [] : copies) found.set(copy.Name!, this.#contents.of(copy));
     }
     const tagsOf = reader.tagsIn(selection);
     const observed: ObservedKey[] = [];
     const copies = new Map<string, ObservedKey>();
     const small: string[] = [];
-    await forEachConcurrently([...found], async ([key, parameter]) => {
+    await forEachConcurrently([...found], async ([key, content]) => {
       const tags = await tagsOf(key);
       const stamps = tags === null || tags instanceof TargetError ? [] : readTags(tags).stamps;
       const ours = isOwnFor(stamps.at(-1), this.#context.owner, environment);
       if (!ours && !keys.includes(key)) return;
       if (tags === null) throw changedMeanwhile(key);
       if (tags instanceof TargetError) observed.push(unreadableKey(key, tags));
-      else if (parameter.refusal === undefined) {
+      else if (!(content instanceof TargetError)) {
         const original = ours ? originalOf(key, tags) : null;
-        const each = { key: original ?? key, stamps, ...this.#contentOf(parameter), ...managerInTags(tags) };
+        const each = { key: original ?? key, stamps, ...content.observed, ...managerInTags(tags) };
         if (original !== null) copies.set(original, each);
         else observed.push(each);
-        if (this.#downgrades && ours && original === null && each.manager === undefined && fitsStandardTier(parameter))
+        if (this.#downgrades && ours && original === null && each.manager === undefined && content.isSmall)
           small.push(key);
-      } else if (ours) throw parameter.refusal;
-      else observed.push(unreadableKey(key, parameter.refusal));
+      } else if (ours) throw content;
+      else observed.push(unreadableKey(key, content));
     });
     const settings = await reader.settings(small);
     const withPhases = observed.map((each) => {
@@ -200,17 +200,7 @@ export class SsmCalls implements StoreCalls {
     ]);
   }
 
-  #contentOf(parameter: Parameter): Omit<ObservedKey, 'key' | 'stamps'> {
-    const { hash } = this.#context;
-    const bytes = bytesOf(parameter);
-    const attributes = parameter.Type ?? '';
-    return {
-      landed: true,
-      valueHash: contentHash(hash, bytes, attributes),
-      version: String(parameter.Version),
-      ...formOf(this.#target, hash, bytes, { attributes, isPlain: attributes !== 'SecureString' }),
-    };
-  }
+
 }
 
 function bytesOf(parameter: Parameter): Uint8Array {

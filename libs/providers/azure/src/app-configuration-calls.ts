@@ -25,6 +25,7 @@ import { decodeUtf8, encodeUtf8 } from '@env-cli/support';
 import type { AppConfigurationTarget } from './app-configuration-target.ts';
 import { reasonOf } from './failure.ts';
 import type { RenewedClient } from './renewed-client.ts';
+import { ScannedSettings } from './scanned-settings.ts';
 import { readCall, writeCall } from './sdk-call.ts';
 import { SettingNames } from './setting-names.ts';
 import { objectOf, referenceMediaType, secretTag } from './setting-objects.ts';
@@ -35,8 +36,7 @@ import { foreignTagsOf, marks, stampOf, tagsOf } from './stamp-tags.ts';
 const referenceType = `${referenceMediaType};charset=utf-8`;
 const blobType = 'application/json';
 
-/** Time for which the number of keys is kept, in milliseconds. The store allows few calls, and each deletion asks for the number. */
-const countMsMax = 60_000;
+
 
 /** What a write changes in a key-value. An empty content type removes it. */
 type Change = Pick<ConfigurationSetting, 'value' | 'tags' | 'contentType'>;
@@ -49,8 +49,7 @@ export class AppConfigurationCalls implements StoreCalls {
   readonly #store: SettingReader;
   /** The vault with the secrets; null if the mirror refuses secrets. */
   readonly #vaults: RenewedClient<SecretClient> | null;
-  /** The number of keys with the stamp of this mirror, and when they were counted on the clock of `performance.now`. */
-  #counted: { keys: number; readonly atMs: number } | null = null;
+  readonly #scanned: ScannedSettings;
   /** The key-values behind the results of `read`. A write is conditional on their ETag, so it needs no second read. */
   readonly #listed = new WeakMap<ObservedKey, ConfigurationSetting>();
 
@@ -64,6 +63,7 @@ export class AppConfigurationCalls implements StoreCalls {
     this.#context = context;
     this.#clients = clients;
     this.#store = new SettingReader(target, clients);
+    this.#scanned = new ScannedSettings(this.#store);
     this.#vaults = vaults;
   }
 
@@ -71,7 +71,7 @@ export class AppConfigurationCalls implements StoreCalls {
     const { owner, hash } = this.#context;
     const wanted = new Set(keys);
     const observed: ObservedKey[] = [];
-    for await (const settings of this.#store.pages(environment, calls)) {
+    for await (const settings of this.#scanned.pages(environment, calls)) {
       for (const setting of settings) {
         const key = SettingNames.nameOf(environment, setting.key);
         const stamp = stampOf(setting.tags);
@@ -127,23 +127,13 @@ export class AppConfigurationCalls implements StoreCalls {
   }
 
   async countOwned(calls: ReadCalls): Promise<number> {
-    if (this.#counted !== null && performance.now() - this.#counted.atMs <= countMsMax) return this.#counted.keys;
-    const counted = { keys: 0, atMs: performance.now() };
-    for await (const settings of this.#owned(calls)) counted.keys += settings.length;
-    this.#counted = counted;
-    return counted.keys;
+    let count = 0;
+    for await (const page of this.#store.pages(null, calls)) count += page.filter(({ tags }) => marks(tags, this.#context.owner)).length;
+    return count;
   }
 
-  async *ownedEnvironments(calls: ReadCalls): AsyncGenerator<string> {
-    const seen = new Set<string>();
-    for await (const settings of this.#owned(calls)) {
-      for (const { tags } of settings) {
-        const environment = stampOf(tags)?.environment;
-        if (environment === undefined || seen.has(environment)) continue;
-        seen.add(environment);
-        yield environment;
-      }
-    }
+  ownedEnvironments(calls: ReadCalls): AsyncIterable<string> {
+    return this.#scanned.environmentsOf(this.#context.owner, calls);
   }
 
   async *objects({ environment, withValues }: ObjectsRequest, calls: ReadCalls): AsyncGenerator<StoredObject> {
@@ -156,10 +146,6 @@ export class AppConfigurationCalls implements StoreCalls {
   }
 
   async close(): Promise<void> {}
-
-  async *#owned(calls: ReadCalls): AsyncGenerator<readonly ConfigurationSetting[]> {
-    for await (const page of this.#store.pages(null, calls)) yield page.filter(({ tags }) => marks(tags, this.#context.owner));
-  }
 
   #isSentinel(name: string): boolean {
     return this.#target.sentinel !== '' && SettingNames.partsOf(name).key === this.#target.sentinel;
@@ -230,9 +216,7 @@ export class AppConfigurationCalls implements StoreCalls {
             { ...written, etag: before.etag ?? '' },
             { abortSignal, onlyIfUnchanged: true },
           ),
-    );
-    const { owner } = this.#context;
-    if (this.#counted !== null) this.#counted.keys += Number(marks(tags, owner)) - Number(marks(before?.tags, owner));
+    ).finally(() => this.#scanned.forget(SettingNames.partsOf(name).label));
     return etag ?? '';
   }
 
@@ -242,8 +226,7 @@ export class AppConfigurationCalls implements StoreCalls {
         { ...SettingNames.idOf(name), etag: version },
         { abortSignal, onlyIfUnchanged: true },
       ),
-    );
-    if (this.#counted !== null) this.#counted.keys--;
+    ).finally(() => this.#scanned.forget(SettingNames.partsOf(name).label));
     return '';
   }
 

@@ -143,9 +143,7 @@ export class KeyVaultCalls implements StoreCalls {
   }
 
   async countOwned(calls: ReadCalls): Promise<number> {
-    // Each deletion asks for this number. The listing contains the changes of the mirror since then.
-    const isFresh = performance.now() - this.#listedAtMs <= listingMsMax;
-    return (isFresh ? this.#ownedIn(this.#listed.known) : await this.#owned(calls)).length;
+    return (await this.#owned(calls)).length;
   }
 
   async *ownedEnvironments(calls: ReadCalls): AsyncGenerator<string> {
@@ -161,13 +159,7 @@ export class KeyVaultCalls implements StoreCalls {
 
   /** Lists the vault again, and returns the keys with the tags of this mirror. */
   async #owned(calls: ReadCalls): Promise<readonly (readonly [key: string, secret: ListedSecret])[]> {
-    return this.#ownedIn(await this.#listed.refresh(calls));
-  }
-
-  #ownedIn(
-    secrets: readonly (readonly [key: string, secret: ListedSecret])[],
-  ): readonly (readonly [key: string, secret: ListedSecret])[] {
-    return secrets.filter(([, { tags }]) => marks(tags, this.#context.owner));
+    return (await this.#listed.refresh(calls)).filter(([, { tags }]) => marks(tags, this.#context.owner));
   }
 
   /** All secrets below the prefix. Deleted secrets are not included. */

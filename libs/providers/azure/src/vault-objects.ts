@@ -1,12 +1,15 @@
 import type { SecretProperties } from '@azure/keyvault-secrets';
 import { type ObjectsRequest, type ReadCalls, type StoredObject, TargetDenial } from '@env-cli/outbox';
-import { reusableTagsOf, storedValueOf } from '@env-cli/provider-common';
+import { batchesOf, forEachConcurrently, reusableTagsOf, storedValueOf } from '@env-cli/provider-common';
 
 import type { KeyVaultTarget } from './key-vault-target.ts';
 import { managerOf } from './secret-properties.ts';
 import { secretTagsProblem, stampOf } from './stamp-tags.ts';
 import { tagRules } from './target-options.ts';
-import { denialOf, updatedMsOf, type VaultReader } from './vault-reader.ts';
+import { type Current, denialOf, updatedMsOf, type VaultReader } from './vault-reader.ts';
+
+/** Number of secrets that are read by name before the first is yielded. A page of a list has as many. */
+const batchMax = 25;
 
 /** The secrets of all programs below the prefix of a mirror. */
 export class VaultObjects {
@@ -26,12 +29,16 @@ export class VaultObjects {
     let denial: TargetDenial | null = null;
     let hasReadOne = false;
     for await (const secrets of this.#vault.secrets(calls)) {
+      const selected = new Map<string, SecretProperties>();
       for (const secret of secrets) {
         const key = secret.name.toLowerCase();
         if (!key.startsWith(prefix)) billing?.onOutside();
         if (!key.startsWith(prefix) || (part !== null && names.environmentPart(key) !== part)) continue;
-        if (part === '' && (stampOf(secret.tags)?.environment ?? environment) !== environment) continue;
-        const current = withValues ? await this.#vault.current(key, calls).catch(denialOf) : null;
+        if (part !== '' || (stampOf(secret.tags)?.environment ?? environment) === environment) selected.set(key, secret);
+      }
+      const values = await this.#read(withValues ? [...selected.keys()] : [], calls);
+      for (const [key, secret] of selected) {
+        const current = values.get(key);
         if (current instanceof TargetDenial) {
           denial = current;
           yield { ...this.#objectOf(secret, null, calls), problem: problemOf(current) };
@@ -46,9 +53,8 @@ export class VaultObjects {
   }
 
   async *named(keys: readonly string[], withValues: boolean, calls: ReadCalls): AsyncGenerator<StoredObject> {
-    for (const key of keys.map((each) => each.toLowerCase())) {
-      if (!key.startsWith(this.#target.prefix)) continue;
-      const current = await this.#vault.current(key, calls).catch(denialOf);
+    const selected = keys.map((key) => key.toLowerCase()).filter((key) => key.startsWith(this.#target.prefix));
+    for (const batch of batchesOf(selected, batchMax)) for (const [key, current] of await this.#read(batch, calls)) {
       if (current instanceof TargetDenial) {
         const environment = this.#target.names.environmentOf(key);
         yield {
@@ -62,6 +68,13 @@ export class VaultObjects {
         };
       } else if (current !== null) yield this.#objectOf(current.properties, withValues ? current.value : null, calls);
     }
+  }
+
+  /** Reads several secrets at a time. The result has the order of the keys. */
+  async #read(keys: readonly string[], calls: ReadCalls): Promise<ReadonlyMap<string, Current | TargetDenial | null>> {
+    const found = new Map<string, Current | TargetDenial | null>(keys.map((key) => [key, null]));
+    await forEachConcurrently(keys, async (key) => void found.set(key, await this.#vault.current(key, calls).catch(denialOf)));
+    return found;
   }
 
   #objectOf(secret: SecretProperties, value: Uint8Array | null, calls: ReadCalls): StoredObject {

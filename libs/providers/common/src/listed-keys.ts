@@ -31,11 +31,6 @@ export class ListedKeys<Entry> {
   async refresh(calls: ReadCalls): Promise<readonly (readonly [key: string, entry: Entry])[]> {
     this.#listing ??= this.#listed(calls).finally(() => (this.#listing = null));
     await this.#listing;
-    return this.known;
-  }
-
-  /** All keys of the newest listing, with the changes of the mirror since then. */
-  get known(): readonly (readonly [key: string, entry: Entry])[] {
     return [...(this.#groups?.values() ?? [])].flatMap((group) => [...group]);
   }
 

@@ -49,6 +49,8 @@ export interface CostInput {
   readonly scanIntervalMs: number | null;
   /** The charged calls of the deliveries of the last 30 days. They are never scaled from a shorter time. Defaults to 0. */
   readonly deliveryCalls?: number;
+  /** Number of changes of objects in those deliveries. Absent: the cost omits the calls to KMS. */
+  readonly deliveredChanges?: number;
   /** Number of further objects in the lists of a scan. Key Vault cannot filter its lists. Defaults to 0. */
   readonly otherObjects?: number;
   /**

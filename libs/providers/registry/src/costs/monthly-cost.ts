@@ -3,7 +3,7 @@ import type { TargetDefinition } from '@env-cli/provider-common';
 import type { mirrorProviders } from '../providers.ts';
 import type { CostInput, InventoryObject } from './inventory.ts';
 import knownPrices from './prices.json' with { type: 'json' };
-import { monthDays, monthlyCallsOf } from './scan-calls.ts';
+import { kmsCallsOf, monthDays, monthlyCallsOf } from './scan-calls.ts';
 
 /** The price of a number of units in a month. */
 interface Price {
@@ -87,6 +87,7 @@ const quantities: Readonly<Record<ProviderName, QuantitiesOf>> = {
         ? callsOf(input, 'aws-ssm charged interaction')
         : // The reads that higher throughput would charge for.
           callsOf({ ...input, target: { ...target, highThroughput: true }, deliveryCalls: 0 }, 'aws-ssm call'),
+      ...(input.deliveredChanges === undefined || input.scanIntervalMs === null ? [] : [{ item: 'aws-kms call', quantity: kmsCallsOf(input), basis: 'calculated' } as const]),
     ];
   },
   'aws-secrets-manager': (input) => [objectsOf(input, 'aws-secrets-manager secret'), callsOf(input, 'aws-secrets-manager call')],

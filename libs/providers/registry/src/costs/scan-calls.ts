@@ -25,8 +25,7 @@ const chargedCalls: Readonly<Record<string, (input: CostInput) => number>> = {
   // The list shows that a secret is unchanged, so its value is not read.
   'azure-key-vault': ({ objects, otherObjects = 0 }) => pagesOf(objects.length + otherObjects, pageSizes.vaultList),
   'azure-app-configuration': ({ objects, otherObjects = 0 }) =>
-    pagesOf(objects.length + otherObjects, pageSizes.settingList) +
-    sumByEnvironment(objects, (count) => pagesOf(count, pageSizes.settingList)),
+    pagesOf(objects.length + otherObjects, pageSizes.settingList),
   // Only an access to a value has a price.
   'gcp-secret-manager': ({ objects }) => objects.filter(isRead).length,
   'gcp-parameter-manager': ({ objects }) => objects.filter(isRead).length,
@@ -58,9 +57,17 @@ export function deliveryCallsOf(target: CostInput['target'], { calls, steps, obj
   // The call that finds the end of the list sends no request.
   if (target.provider === 'azure-key-vault') return all - 1;
   if (target.provider !== 'aws-ssm') return all;
-  // A delivery reads all parameters of its environment, and each one again before its write. It does not report which it has written.
+  // A delivery reads all parameters of its environment, and each one again before its write and for its decryption. It does not report which it has written.
   const reads = chargedCalls['aws-ssm']!({ target, objects, scanIntervalMs: null });
-  return reads + (2 * steps * reads) / Math.max(1, objects.length);
+  return reads + (3 * steps * reads) / Math.max(1, objects.length);
+}
+
+/**
+ * The calls to KMS of a mirror to Parameter Store in a month. Each change is encrypted and decrypted once, and a new leader decrypts all
+ * parameters. This assumes one new leader, and that all parameters are encrypted.
+ */
+export function kmsCallsOf({ objects, deliveredChanges = 0 }: CostInput): number {
+  return objects.filter(isRead).length + 2 * deliveredChanges;
 }
 
 function isRead({ owner }: InventoryObject): boolean {

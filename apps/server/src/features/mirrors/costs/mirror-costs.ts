@@ -53,7 +53,7 @@ export class MirrorCosts {
   readonly #federation = new FederationReader();
   readonly #inventories = new Map<number, MirrorInventory>();
   /** The charged calls of deliveries, by mirror. The first ones come before the mirror is tracked. */
-  readonly #deliveryCalls = new Map<number, RecentCalls>();
+  readonly #deliveryCalls = new Map<number, { readonly calls: RecentCalls; readonly changes: RecentCalls }>();
   readonly #timer = setInterval(() => void this.tick(), tickMs).unref();
   /** Mirrors that wait for the home to move to this region. */
   #standby: ReadonlySet<number> = new Set();
@@ -78,8 +78,9 @@ export class MirrorCosts {
     if (steps > 0) inventory?.changed();
     if (calls === undefined || !hasPrices(mirror.definition.provider)) return;
     const objects = inventory?.objectsByEnvironment.get(environment) ?? [];
-    const recent = this.#deliveryCalls.get(mirror.id) ?? new RecentCalls();
-    recent.add(deliveryCallsOf(pricedTargetOf(mirror.definition), { calls, steps, objects }));
+    const recent = this.#deliveryCalls.get(mirror.id) ?? { calls: new RecentCalls(), changes: new RecentCalls() };
+    recent.changes.add(steps);
+    recent.calls.add(deliveryCallsOf(pricedTargetOf(mirror.definition), { calls, steps, objects }));
     this.#deliveryCalls.set(mirror.id, recent);
   }
 
@@ -198,7 +199,8 @@ export class MirrorCosts {
       objects,
       environmentCount,
       scanIntervalMs: this.#scanIntervalMsOf(mirror),
-      deliveryCalls: this.#deliveryCalls.get(mirror.id)?.total ?? 0,
+      deliveryCalls: this.#deliveryCalls.get(mirror.id)?.calls.total ?? 0,
+      deliveredChanges: this.#deliveryCalls.get(mirror.id)?.changes.total ?? 0,
       otherObjects: list?.otherObjects ?? 0,
     };
   }
