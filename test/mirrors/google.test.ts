@@ -160,7 +160,7 @@ describe('a mirror of a real member to Google Cloud (our fakes)', () => {
     services.deploy('shop-prod', {}, { template: { containers: [{ image: 'app', env }] } });
     const replicas = ['--gcp-secret-manager', '--replica-locations', 'europe-west1,europe-west4'];
     await expect(cli('mirror', 'create', 'secrets', ...replicas, '--location', 'eu')).rejects.toThrow('only global secrets');
-    await cli('mirror', 'create', 'secrets', ...replicas);
+    await cli('mirror', 'create', 'secrets', ...replicas, '--tag', 'team=shop', '--tag', 'tier=1');
     await cli(
       'mirror',
       'create',
@@ -178,6 +178,7 @@ describe('a mirror of a real member to Google Cloud (our fakes)', () => {
     expect(services.contentOf('shop-prod')).toEqual({ PASSWORD: JSON.stringify({ secretKeyRef }), MODE: 'fast' });
     expect(fake.value('env-cli-shop-prod--PASSWORD')).toBe('s3cret');
     const created = fake.calls.findLast(({ method }) => method === 'createSecret')?.request;
+    expect(created?.secret.labels).toMatchObject({ team: 'shop', tier: '1' });
     expect(created?.secret.replication.userManaged.replicas).toMatchObject([
       { location: 'europe-west1' },
       { location: 'europe-west4' },

@@ -1,5 +1,5 @@
 import type { ObservedKey, WantedKey } from '@env-cli/mirroring';
-import { decodeUtf8, encodeUtf8 } from '@env-cli/support';
+import { assert, decodeUtf8, encodeUtf8 } from '@env-cli/support';
 import { expect, test } from '@jest/globals';
 
 import { inStoredForm } from './stored-form.ts';
@@ -48,4 +48,21 @@ test.each(['', '007', '1\n', '1,"admin":true'])('the value %j does not replace a
 test('an object of another form is not adopted while an earlier version could replace it', () => {
   const { content } = inStoredForm(wanted(equal), found, { ...rules, adoptsOtherForms: false });
   expect(content).toHaveProperty('refusals.0.reason', expect.stringContaining('feature level 6'));
+});
+
+test.each([
+  [['2'], '{"port":2}'],
+  [['true'], '{"port":"true"}'],
+  [['none', '2'], '{"port":"2"}'],
+])('a number that is removed and returns as %j becomes %s', (ports, expected) => {
+  const stamp = { clusterId: 'c', mirror: 'm', environment: 'db', epoch: 1, revision: 1, valueHash: '' };
+  let object = found;
+  for (const variables of ports.flatMap((port) => [{}, { port }])) {
+    const { content } = inStoredForm(wanted(variables), object, rules);
+    assert(content.kind === 'value', 'the value fits');
+    const fields = Object.entries(JSON.parse(content.hash)).map(([name, value]) => ({ name, type: typeof value as 'string' }));
+    const stamps = [{ ...stamp, fieldTypes: content.fieldTypes! }];
+    object = { ...found, stamps, valueHash: content.hash, form: { variablesHash: '', fields } };
+  }
+  expect(object.valueHash).toBe(expected);
 });

@@ -30,6 +30,9 @@ const agreement = { sum: expect.closeTo(1, 1), calls: expect.closeTo(1, 1), stor
 const testMs = 400_000;
 /** The price of 400 calls, which is more than the deliveries of a mirror make here. */
 const deliveriesUsdMax = 0.002;
+/** The calls to the store itself. */
+const callsLineOf = ({ lines }: { readonly lines: readonly { item: string; quantity: number; usd: number }[] }) =>
+  lines.findLast(({ item }) => item !== 'aws-kms call')!;
 const variables = (count: number, value = 'a') => Object.fromEntries(Array.from({ length: count }, (_, i) => [`V${i}`, value]));
 
 (moto === null ? describe.skip : describe)('the costs of a real member, and the bills of moto and our fakes', () => {
@@ -70,8 +73,8 @@ const variables = (count: number, value = 'a') => Object.fromEntries(Array.from(
       expect(await cli(`mirror update ${name} --scan-interval ${intervalSeconds}s`)).toMatchObject({ exitCode: 0 });
       const [cost] = (await costOf(`--mirror ${name}`)).mirrors;
       usd += cost.usd;
-      calls += cost.lines.at(-1).quantity;
-      callsUsd += cost.lines.at(-1).usd;
+      calls += callsLineOf(cost).quantity;
+      for (const line of cost.lines) if (line.basis === 'calculated') callsUsd += line.usd;
     }
     for (const name of names) await cli(`mirror update ${name} --scan-interval default`);
     const difference = `${((100 * (usd - bill.usd)) / bill.usd).toFixed(1)} %`;
@@ -199,7 +202,7 @@ const variables = (count: number, value = 'a') => Object.fromEntries(Array.from(
       azure.vault('busy');
       await mirror(name, target);
       await write(`${name}/prod`, variables(3));
-      const callsLine = async () => (await costOf(`--mirror ${name}`)).mirrors[0].lines.at(-1);
+      const callsLine = async () => callsLineOf((await costOf(`--mirror ${name}`)).mirrors[0]);
       const before = await callsLine();
       // These changes are the only ones of the month.
       const changes = {
@@ -226,8 +229,10 @@ const variables = (count: number, value = 'a') => Object.fromEntries(Array.from(
   test(
     'two mirrors share the price and the included calls of one App Configuration store',
     async () => {
-      azure.store('settings');
+      const store = azure.store('settings');
       for (const name of ['one', 'two']) {
+        // With four pages for each scan, the calls exceed the included ones.
+        for (let i = 0; i < 300; i++) store.put('other', `${name}/K${i}`, 'x');
         await mirror(name, { provider: 'azure-app-configuration', store: 'settings', prefix: `${name}/` });
         for (const environment of ['a', 'b', 'c'])
           await client.environments.set(`${name}/${environment}`, { A: { value: '1', secret: false } }, { createIfAbsent: true });

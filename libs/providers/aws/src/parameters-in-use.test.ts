@@ -7,7 +7,7 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } fr
 import { emulatorOrSkip } from '../../../../test/support/aws-emulators.ts';
 import { AwsHarness } from './testing/aws-harness.ts';
 import { RawParameters } from './testing/aws-stores.ts';
-import { DirectKey, obstaclesOf, owner } from './testing/direct-calls.ts';
+import { DirectKey, obstaclesOf, owner, settingsIn } from './testing/direct-calls.ts';
 import { type EmulatedAccount, startAccount } from './testing/emulated-account.ts';
 import { denial, manualPolicy } from './testing/policy.ts';
 
@@ -82,6 +82,13 @@ const policy = manualPolicy({ 'env-cli': 'env-cli-test' });
       expect(await raw.describe(name('A'))).toEqual({ ...before, version: '2' });
     },
   );
+
+  test('new parameters get the tags and the key of the options, and a list has these settings', async () => {
+    await create('A', { Type: 'SecureString' });
+    await start({ tags: 'Project=web shop', kms_key_id: 'alias/shop' });
+    await deliver({ A: '1', B: '1' });
+    expect(await settingsIn(provider)).toEqual([{ tags: {}, kmsKeyId: '' }, { tags: { Project: 'web shop' }, kmsKeyId: 'alias/shop' }]);
+  });
 
   test('one DescribeParameters serves 50 writes to adopted parameters, and other steps need none', async () => {
     const variables = Array.from({ length: 51 }, (_, at) => `V${at}`);

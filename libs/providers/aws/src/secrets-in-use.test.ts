@@ -5,16 +5,17 @@ import {
   ReplicateSecretToRegionsCommand,
 } from '@aws-sdk/client-secrets-manager';
 import type { CloudProvider } from '@env-cli/outbox';
-import { hash } from '@env-cli/provider-common/testing';
+import { hash, undoRules } from '@env-cli/provider-common/testing';
 import { decodeUtf8, encodeUtf8 } from '@env-cli/support';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
 
 import { emulatorOrSkip } from '../../../../test/support/aws-emulators.ts';
 import { AwsHarness } from './testing/aws-harness.ts';
 import { RawSecrets } from './testing/aws-stores.ts';
-import { calls, DirectKey, obstaclesOf, owner } from './testing/direct-calls.ts';
+import { calls, DirectKey, obstaclesOf, owner, settingsIn } from './testing/direct-calls.ts';
 import { type EmulatedAccount, startAccount } from './testing/emulated-account.ts';
 import { denial, manualPolicy } from './testing/policy.ts';
+import { storeUnderTest } from './testing/store-under-test.ts';
 
 const ministack = emulatorOrSkip('ministack');
 const moto = emulatorOrSkip('moto');
@@ -57,6 +58,17 @@ const policy = manualPolicy({ 'env-cli': 'env-cli-test' });
   };
   const create = (variable: string, more: Partial<CreateSecretRequest> = { SecretString: '1' }) =>
     raw.client.send(new CreateSecretCommand({ Name: name(variable), ...more }));
+
+  describe.each(['per-variable', 'blob'] as const)('in the layout %s', (layout) => {
+    test.each(undoRules)('$title', ({ run }) => expect(run(storeUnderTest('aws-secrets-manager', layout, aws))).resolves.toBeUndefined(), 60_000);
+  });
+
+  test('new secrets get the tags and the key of the options, and a list has these settings', async () => {
+    await create('A');
+    await start({ tags: 'Project=web shop', kms_key_id: 'alias/shop' });
+    await deliver({ A: '1', B: '1' });
+    expect(await settingsIn(provider)).toEqual([{ tags: {}, kmsKeyId: '' }, { tags: { Project: 'web shop' }, kmsKeyId: 'alias/shop' }]);
+  });
 
   test('a deleted secret of a recent revision is read only if it is wanted again', async () => {
     await start();

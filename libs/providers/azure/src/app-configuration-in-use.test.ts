@@ -1,3 +1,4 @@
+import type { ReadCalls } from '@env-cli/outbox';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
 
 import { AzureFake } from '../../../../test/support/azure/azure-fake.ts';
@@ -34,6 +35,28 @@ async function leave(): Promise<void> {
   under.harness.cluster.undefine(1);
   await under.harness.settled();
 }
+
+test('a scan of eight labels needs one request, and finds drift', async () => {
+  await start();
+  for (let at = 0; at < 8; at++) await write({ A: '1', B: '2' }, `app${at}`);
+  await under.harness.advance(60_000);
+  fake.calls.length = 0;
+  await under.harness.until(() => fake.calls.length > 0);
+  await under.harness.advance(60_000);
+  expect(fake.calls).toHaveLength(1);
+  under.store.put('app3', 'A', 'edited');
+  await under.harness.advance(scanMs);
+  expect(under.store.values('app3')).toEqual({ A: '1', B: '2' });
+});
+
+test('a new key-value has the tags of the option', async () => {
+  await start({ tags: 'team=shop' });
+  await write({ A: '1' });
+  const calls: ReadCalls = { read: (call) => call(new AbortController().signal) };
+  const found = [];
+  for await (const { settings } of under.open().objects!({ environment: null, withValues: false }, calls)) found.push(await settings!());
+  expect(found).toEqual([{ tags: { team: 'shop' }, kmsKeyId: '' }]);
+});
 
 describe('existing key-values', () => {
   test.each([

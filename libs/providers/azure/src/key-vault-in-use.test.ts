@@ -1,3 +1,5 @@
+import type { WriteCalls } from '@env-cli/outbox';
+import { encodeUtf8 } from '@env-cli/support';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, jest, test } from '@jest/globals';
 
 import { AzureFake } from '../../../../test/support/azure/azure-fake.ts';
@@ -35,6 +37,7 @@ async function leave(): Promise<void> {
   await under.harness.settled();
 }
 
+const direct: WriteCalls['read'] = (call) => call(new AbortController().signal);
 const daySeconds = 86_400;
 const inDays = (days: number) => Math.floor(Date.now() / 1_000) + days * daySeconds;
 const newest = (name: string) => under.vault.versions(name).at(-1)!;
@@ -70,8 +73,28 @@ describe('existing secrets', () => {
     expect(under.vault.versions('shop').map(({ tags }) => tags)).toEqual([manyTags(count), manyTags(count)]);
   });
 
-  test('a secret with 8 tags is recovered after the mirror deleted it', async () => {
-    under.vault.put('shop--a', '1', manyTags(8));
+  test('the option tags applies only to new secrets', async () => {
+    under.vault.put('shop--a', '1');
+    await start({ tags: 'team=shop' });
+    for (const A of ['1', '2']) await write({ A, B: A });
+    expect(['shop--a', 'shop--b'].map((name) => newest(name).tags['team'])).toEqual([undefined, 'shop']);
+  });
+
+  test.each([false, true])('several values are read at a time (by name: %s)', async (isNamed) => {
+    const keys = Array.from({ length: 30 }, (_, at) => `shop--v${at}`).toSorted();
+    for (const key of keys) under.vault.put(key, '1');
+    let [running, most] = [0, 0];
+    const read: WriteCalls['read'] = (call) => {
+      most = Math.max(most, ++running);
+      return direct(call).finally(() => running--);
+    };
+    const found = [];
+    for await (const { key } of under.open().objects!({ environment: 'shop', withValues: true, ...(isNamed && { keys }) }, { read })) found.push(key);
+    expect([found, most]).toEqual([keys, 8]);
+  });
+
+  test.each([8, 9])('a secret with %i tags is recovered after the mirror deleted it', async (count) => {
+    under.vault.put('shop--a', '1', manyTags(count));
     await start();
     await write({ A: '1', B: '1' });
     await write({ B: '1' });
@@ -208,6 +231,19 @@ describe('the validity of secrets', () => {
     expect(daysLeft('shop--a')).toBe(-10);
     await write({ A: '2' });
     expect(daysLeft('shop--a')).toBe(30);
+  });
+
+  test('a disabled value that is written again keeps its expiry', async () => {
+    under.vault.put('shop--a', '1', {}, { exp: inDays(365) });
+    await start();
+    await write({ A: '1' });
+    await pass(340);
+    under.vault.disable('shop--a');
+    const [provider, calls] = [under.open(), { read: direct, write: direct }];
+    const found = (await provider.read('shop', ['shop--a'], calls)).keys[0]!;
+    const content = { bytes: encodeUtf8('1'), attributes: '', variables: ['A'] };
+    await provider.apply([{ kind: 'write', key: found.key, ...content, stamp: found.stamps[0]!, found }], calls);
+    expect([newest('shop--a').enabled, daysLeft('shop--a')]).toEqual([true, 25]);
   });
 
   test('the next version of a secret that is not valid yet has the same times', async () => {

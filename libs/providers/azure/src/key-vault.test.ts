@@ -150,20 +150,16 @@ describe('changes of other programs', () => {
     expect(under.vault.values()).toEqual({ 'Shop--A': 'theirs' });
   });
 
-  test.each([
-    ['overwrite', 3, 'SYNCED'],
-    ['report', 1, 'UNSYNCED'],
-  ] as const)(
-    'a secret that another program disabled is a change, and the policy %s decides',
-    async (onDrift, versions, state) => {
+  test.each(['overwrite', 'report', 'import'] as const)('with the policy %s, a disabled secret stays so until it gets a new value', async (onDrift) => {
       const { harness, vault } = under;
       const worker = await delivered({ A: '1' }, { onDrift });
       vault.disable('shop--a');
       await harness.advance(scanMs);
-      expect(vault.versions('shop--a').length).toBe(Math.min(versions, 2));
-      expect(worker.status(1, 'shop', null)?.status.state ?? 'SYNCED').toBe(state);
-    },
-  );
+      expect(worker.status(1, 'shop', null)?.status.state).toBe('UNSYNCED');
+      harness.cluster.write('shop', { A: '2' });
+      await harness.settled();
+      expect(vault.versions('shop--a')).toMatchObject([{ enabled: false }, { value: '2', enabled: true }]);
+  });
 
   test('a late write of the previous leader is no change by another program', async () => {
     const { harness, vault } = under;

@@ -62,13 +62,9 @@ test('a change during a listing is kept, although the listing can miss it', asyn
 
 test('the known keys include changes after the listing', async () => {
   const { keys, listings } = storeOf([[['a1', 1]]]);
-  expect(keys.known).toEqual([]);
   await keys.refresh(calls);
   keys.changed('b1', 2);
-  expect(keys.known).toEqual([
-    ['a1', 1],
-    ['b1', 2],
-  ]);
+  expect([...(await keys.group('b', calls))]).toEqual([['b1', 2]]);
   expect(listings()).toBe(1);
 });
 

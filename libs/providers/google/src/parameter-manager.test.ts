@@ -141,13 +141,14 @@ test('a withdrawal keeps the versions and labels of other programs', async () =>
   expect(labels).toEqual({ team: 'payments' });
 });
 
-test.each(['version-1', 'Version-1'])('a withdrawal deletes the version %s that the mirror took over', async (id) => {
+test.each(['version-1', 'Version-1'])('a withdrawal disables the version %s that the mirror took over', async (id) => {
   await raw.put(key, '{"A":"1"}', id);
   await delivered({ A: '1' });
   await deliver({ A: '2' });
   harness.cluster.remove('shop/prod');
   await harness.settled();
-  await expect(raw.client.getParameter({ name: raw.name(key) })).rejects.toMatchObject({ code: status.NOT_FOUND });
+  const [versions] = await raw.client.listParameterVersions({ parent: raw.name(key) });
+  expect(versions).toMatchObject([{ disabled: true }, { disabled: true }]);
 });
 
 test('a version whose response was lost is not created again', async () => {
@@ -180,13 +181,13 @@ test('a parameter that another program deleted is created again', async () => {
   expect(await valueOf()).toEqual({ A: '1' });
 });
 
-test('a disabled version is a change, and the policy overwrite enables it', async () => {
+test('the policy overwrite does not enable a disabled version', async () => {
   await delivered({ A: '1' });
   const name = `${raw.name(key)}/versions/${(await raw.versions(key))[0]}`;
   await raw.client.updateParameterVersion({ parameterVersion: { name, disabled: true }, updateMask: { paths: ['disabled'] } });
   expect(await valueOf()).toBeNull();
   await harness.advance(scanMs);
-  expect(await valueOf()).toEqual({ A: '1' });
+  expect(await valueOf()).toBeNull();
 });
 
 test('labels of other programs survive an update', async () => {

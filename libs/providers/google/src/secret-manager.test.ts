@@ -95,14 +95,16 @@ describe('versions of a secret', () => {
   });
 
   test.each(['1', '2'])('an update that adds no version destroys none, with keep_versions %s', async (count) => {
-    await delivered({ A: '1' }, under.definitionWith({ keep_versions: count }, 'per-variable'));
+    const worker = await delivered({ A: '1' }, under.definitionWith({ keep_versions: count }, 'per-variable'));
     await deliver({ A: '2' });
     const before = fake.states(keyOf('A'));
     await disable(2);
     fake.after = async ({ method }) => {
       if (method === 'updateSecret') await raw.client.enableSecretVersion({ name: `${raw.name(keyOf('A'))}/versions/2` });
     };
-    await deliver({ A: '2' });
+    const progress = { stopSignal: new StopSignal(), compared() {}, advanced() {}, skipped() {} };
+    const [mirror] = await harness.cluster.mirrors();
+    await Promise.all([worker.repair(mirror!, { environments: null, overwrite: true }, progress), harness.advance(60_000)]);
     expect(fake.states(keyOf('A'))).toEqual(before);
   });
 
@@ -162,17 +164,12 @@ describe('changes by other programs', () => {
     expect(fake.states(keyOf('A'))).toEqual(['DISABLED']);
   });
 
-  test('a disabled newest version is replaced by the policy overwrite, and cannot be imported', async () => {
-    await delivered({ A: '1' });
+  test.each(['overwrite', 'import'] as const)('the policy %s leaves a disabled newest version as it is', async (onDrift) => {
+    await delivered({ A: '1' }, { onDrift });
     await disable();
     await harness.advance(scanMs);
-    expect(fake.states(keyOf('A'))).toEqual(['DISABLED', 'ENABLED']);
-    harness.define({ ...under.definition, onDrift: 'import' });
-    await harness.settled();
-    await disable(2);
-    await harness.advance(scanMs);
     expect(harness.cluster.selected(1).get('shop')).toEqual({ A: '1' });
-    expect(fake.states(keyOf('A'))).toEqual(['DISABLED', 'DISABLED']);
+    expect(fake.states(keyOf('A'))).toEqual(['DISABLED']);
   });
 
   test('a destroyed newest version is written again', async () => {

@@ -22,6 +22,12 @@ export async function obstaclesOf(provider: CloudProvider): Promise<Record<strin
   return found;
 }
 
+export async function settingsIn(provider: CloudProvider): Promise<unknown[]> {
+  const found = [];
+  for await (const { settings } of provider.objects!({ environment: null, withValues: false }, calls)) found.push(await settings!());
+  return found;
+}
+
 /** One key of the environment `shop`. Stamps have no origin unless a test gives them one, like those of released versions. */
 export class DirectKey {
   readonly #provider: CloudProvider;

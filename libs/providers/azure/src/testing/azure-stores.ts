@@ -86,8 +86,8 @@ class RawVault {
 
   async all(): Promise<Map<string, { readonly value: string; readonly variable: string }>> {
     const found = new Map<string, { readonly value: string; readonly variable: string }>();
-    for await (const { name, tags } of this.#client.listPropertiesOfSecrets()) {
-      if (!name.startsWith(this.#prefix)) continue;
+    for await (const { name, tags, enabled } of this.#client.listPropertiesOfSecrets()) {
+      if (!name.startsWith(this.#prefix) || enabled === false) continue;
       const { value = '' } = await this.#client.getSecret(name);
       found.set(name, {
         value,

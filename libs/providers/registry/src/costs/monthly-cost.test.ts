@@ -22,6 +22,7 @@ const google = { provider: 'gcp-secret-manager', keepVersions: 10 };
 
 test.each<[string, CostInput, number]>([
   ['standard parameters and their calls are free', inputOf(ssm, 300), 0],
+  ['KMS charges for each parameter once, and twice for a change', { ...inputOf(ssm, 3_000), deliveredChanges: 500 }, 0.012],
   ['one advanced parameter makes only its own reads charged ones', inputOf(ssm, 300, { isAdvanced: true }), 0.05 + 0.005],
   ['a scan does not read an advanced parameter that was left', inputOf(ssm, 300, { isAdvanced: true, owner: 'left' }), 0.05],
   ['with the tier advanced, all parameters and reads have a price', inputOf({ ...ssm, tier: 'advanced' }, 10), 0.5 + 0.05],
@@ -32,8 +33,8 @@ test.each<[string, CostInput, number]>([
   ['App Configuration has a price for each day', inputOf({ provider: 'azure-app-configuration' }, 9), 36.525],
   [
     'a second mirror to App Configuration pays only for calls above the included ones',
-    { ...inputOf({ provider: 'azure-app-configuration' }, 9), callsOfOlderMirrors: 200_000 * 30.4375 - 1_000 },
-    0.006,
+    { ...inputOf({ provider: 'azure-app-configuration' }, 9), callsOfOlderMirrors: 200_000 * 30.4375 - 500 },
+    0.003,
   ],
   ['without scans, there are no calls', { ...inputOf({ provider: 'azure-key-vault' }, 9), scanIntervalMs: null }, 0],
   ['mirrors to your own servers cost nothing', inputOf({ provider: 'file' }, 9), 0],
