@@ -40,7 +40,7 @@ export function restampingSteps(items: readonly PlanItem[], { writer, unstampedK
   return items.flatMap(({ key, variables, found, step }): Step[] => {
     if (!unstampedKeys?.has(key) || found === null || (step?.kind !== 'write' && step?.kind !== 'delete')) return [];
     const revision = Math.min(writer.revision, job.reportedRevision ?? 0);
-    const stamp = { ...writer, revision, valueHash: found.valueHash ?? unknownHash, origin: 'adopted' } as const;
+    const stamp = { ...writer, revision, valueHash: found.isDisabled ? unknownHash : found.valueHash!, origin: 'adopted' } as const;
     return [{ kind: 'mark', key, variables, stamp, found }];
   });
 }

@@ -194,7 +194,8 @@ export class SecretsCalls implements StoreCalls {
     const { stamps, deleting } = readTags(secret.Tags ?? []);
     const newest = stamps.at(-1);
     const ours = isOwnFor(newest, this.#context.owner, environment);
-    if (!ours && !wanted) return null;
+    // The secret of a removed variable can have lost its stamp.
+    if (!ours && !wanted && stamps.length > 0) return null;
     if (secret.DeletedDate !== undefined) {
       // A deleted secret of this mirror counts as removed, unless it is wanted again. Then it is restored.
       if (!wanted) return null;

@@ -63,12 +63,7 @@ const policy = manualPolicy({ 'env-cli': 'env-cli-test' });
     test.each(undoRules)('$title', ({ run }) => expect(run(storeUnderTest('aws-secrets-manager', layout, aws))).resolves.toBeUndefined(), 60_000);
   });
 
-  test('new secrets get the tags and the key of the options, and a list has these settings', async () => {
-    await create('A');
-    await start({ tags: 'Project=web shop', kms_key_id: 'alias/shop' });
-    await deliver({ A: '1', B: '1' });
-    expect(await settingsIn(provider)).toEqual([{ tags: {}, kmsKeyId: '' }, { tags: { Project: 'web shop' }, kmsKeyId: 'alias/shop' }]);
-  });
+
 
   test('a deleted secret of a recent revision is read only if it is wanted again', async () => {
     await start();
@@ -157,12 +152,20 @@ const policy = manualPolicy({ 'env-cli': 'env-cli-test' });
   });
 });
 
-(moto === null ? describe.skip : describe)('stamps without an origin (moto, which names a first version after its token)', () => {
+(moto === null ? describe.skip : describe)('secrets at moto, which lists KMS keys and names a first version after its token', () => {
   let aws: EmulatedAccount;
   beforeAll(async () => {
     aws = await startAccount(moto!, policy);
   }, 120_000);
   afterAll(() => aws.close());
+
+  test('a new secret gets the tags and the key of the options, and a list has these settings', async () => {
+    const harness = new AwsHarness(aws);
+    const provider = harness.provider('aws-secrets-manager', { tags: 'Project=web shop', kms_key_id: 'alias/shop' }, { owner, hash });
+    await new DirectKey(provider, `${harness.prefix}/shop/A`).write('1', '');
+    expect(await settingsIn(provider)).toEqual([{ tags: { Project: 'web shop' }, kmsKeyId: 'alias/shop' }]);
+    await provider.close();
+  });
 
   test('the versions of a secret show whether the mirror created it, and otherwise its age decides', async () => {
     const harness = new AwsHarness(aws);

@@ -184,7 +184,8 @@ export class SecretCalls implements StoreCalls {
     const stamps = stampsOf(secret);
     const owner = stamps.at(-1);
     const ours = isOwnFor(owner, this.#context.owner, environment);
-    if (!ours && !wanted) return null;
+    // The secret of a removed variable can have lost its stamp.
+    if (!ours && !wanted && owner !== undefined) return null;
     const reading = this.#secrets.newest(key, calls);
     // An unreadable secret of another program blocks only its own variable, and a release needs no value.
     const newest = await (ours && (wanted || owner.origin !== 'adopted') ? reading : reading.catch(problemOf));

@@ -4,13 +4,14 @@ import { deepEqual, equal, ok } from 'node:assert/strict';
 import type { MirrorDefinition } from '@env-cli/mirroring';
 import type { TargetUnderTest } from '@env-cli/outbox/testing';
 
-import { StoreHarness } from './store-harness.ts';
+import { hash, StoreHarness } from './store-harness.ts';
 
 type Variables = Readonly<Record<string, string>>;
 
 /** `disable` disables the newest version of the object with the variable PORT, as a person does. */
 type Target = TargetUnderTest & { readonly disable?: () => Promise<unknown> };
 
+const direct = <T>(call: (signal: AbortSignal) => Promise<T>) => call(new AbortController().signal);
 const scanMs = 1_500_000;
 const existing = { HOST: 'db', PORT: '5432', SSL: 'true' };
 
@@ -48,6 +49,15 @@ class Shop extends StoreHarness {
   async end(): Promise<void> {
     this.cluster.undefine(1);
     await this.settled();
+  }
+
+  async removeStamps(): Promise<void> {
+    const { namespace, definition } = (await this.cluster.mirrors())[0]!;
+    const provider = this.target.open(definition, { owner: { clusterId: 'c0ffee', mirror: `${namespace}/${definition.name}` }, hash });
+    const calls = { read: direct, write: direct };
+    const { keys } = await provider.read('shop', [], calls);
+    await provider.apply(keys.map((found) => ({ kind: 'release', key: found.key, found })), calls);
+    await provider.close();
   }
 
   objects() {
@@ -128,6 +138,15 @@ export const disabledRules = [
     equal(await shop.deliver(existing), 'SYNCED');
     await shop.end();
     deepEqual(await shop.objects(), before);
+  }),
+  rule('a disabled object that has lost its stamp stays disabled through an undo, until it gets a new value', async (shop) => {
+    await shop.start('adopted', { onDrift: 'overwrite' });
+    await shop.target.disable!();
+    await shop.removeStamps();
+    await shop.advance(scanMs);
+    deepEqual([await shop.deliver(null), await shop.deliver(existing)], ['SYNCED', 'UNSYNCED']);
+    equal(await shop.deliver({ ...existing, PORT: '1' }), 'SYNCED');
+    deepEqual(await shop.values(), { ...existing, PORT: '1' });
   }),
   ...(['adopted', 'created'] as const).map((origin) =>
     rule(`a disabled ${origin} object stays disabled through scans and an undo, until it gets a new value`, async (shop) => {
