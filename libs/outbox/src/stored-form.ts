@@ -76,7 +76,14 @@ function withFields(
 ): { readonly bytes: Uint8Array; readonly refusals: readonly VariableRefusal[]; readonly fieldTypes?: string } {
   const values = new Map(Object.entries(JSON.parse(decodeUtf8(rendered)) as Record<string, string>));
   const names = new Set(existing.map(({ name }) => name));
-  const fields = [...existing, ...returningFieldsOf([...values].filter(([name]) => !names.has(name)), recorded, hash)];
+  const fields = [
+    ...existing,
+    ...returningFieldsOf(
+      [...values].filter(([name]) => !names.has(name)),
+      recorded,
+      hash,
+    ),
+  ];
   const refusals: VariableRefusal[] = [];
   const written = fields.flatMap(({ name: variable, type }) => {
     const value = values.get(variable);

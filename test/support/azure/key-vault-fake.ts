@@ -146,7 +146,9 @@ export class KeyVaultFake {
   #list({ query, host }: FakeRequest): FakeResponse {
     const all = [...this.#secrets.values()].toSorted((a, b) => (a.name < b.name ? -1 : 1));
     return page(
-      all.map((secret) => isReadable(secret) ? { ...this.#item(secret.versions.at(-1)!), id: this.#id('secrets', secret.name) } : null),
+      all.map((secret) =>
+        isReadable(secret) ? { ...this.#item(secret.versions.at(-1)!), id: this.#id('secrets', secret.name) } : null,
+      ),
       query,
       `https://${host}/secrets`,
     );
@@ -272,7 +274,12 @@ export class KeyVaultFake {
       recoveryLevel: 'Recoverable+Purgeable',
       recoverableDays: retentionDays,
     };
-    return { attributes, ...(Object.keys(tags).length > 0 && { tags }), managed, ...(contentType === undefined ? {} : { contentType }) };
+    return {
+      attributes,
+      ...(Object.keys(tags).length > 0 && { tags }),
+      managed,
+      ...(contentType === undefined ? {} : { contentType }),
+    };
   }
 
   #id(...parts: readonly string[]): string {

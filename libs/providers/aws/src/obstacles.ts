@@ -9,8 +9,6 @@ import { type FoundTags, neededTagCount, otherTagCountOf, tagsMax } from './stam
 type Managed = Pick<ObservedKey, 'manager'>;
 type Obstacle = Awaited<ReturnType<NonNullable<StoredObject['obstacle']>>>;
 
-
-
 export function managerInTags(tags: FoundTags): Managed {
   const manager = managerOfTags(Object.fromEntries(tags.map(({ Key = '', Value = '' }) => [Key, Value])));
   return manager === undefined ? {} : { manager };

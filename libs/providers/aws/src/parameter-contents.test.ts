@@ -28,7 +28,15 @@ test('a repeated scan of 3,000 parameters decrypts only those that were changed 
   const store = new SsmCalls(target, { owner, hash }, { ssm: { send } } as unknown as AwsClients);
   const scan = async () => {
     decrypted = 0;
-    const reads = await Promise.all(environments.map((name) => store.read(name, below(`/${name}`).map(({ Name }) => Name!), calls)));
+    const reads = await Promise.all(
+      environments.map((name) =>
+        store.read(
+          name,
+          below(`/${name}`).map(({ Name }) => Name!),
+          calls,
+        ),
+      ),
+    );
     const hashes = reads.flatMap(({ keys }) => keys.map(({ valueHash }) => valueHash));
     expect(hashes).toHaveLength(stored.length);
     return { decrypted, values: new Set(hashes).size };

@@ -87,7 +87,10 @@ const policy = manualPolicy({ 'env-cli': 'env-cli-test' });
     await create('A', { Type: 'SecureString' });
     await start({ tags: 'Project=web shop', kms_key_id: 'alias/shop' });
     await deliver({ A: '1', B: '1' });
-    expect(await settingsIn(provider)).toEqual([{ tags: {}, kmsKeyId: '' }, { tags: { Project: 'web shop' }, kmsKeyId: 'alias/shop' }]);
+    expect(await settingsIn(provider)).toEqual([
+      { tags: {}, kmsKeyId: '' },
+      { tags: { Project: 'web shop' }, kmsKeyId: 'alias/shop' },
+    ]);
   });
 
   test('one DescribeParameters serves 50 writes to adopted parameters, and other steps need none', async () => {

@@ -28,7 +28,11 @@ describe.each([
     });
 
     test('a test names an explicit denial, and passes with the tags that its policy requires', async () => {
-      const target = storeUnderTest(store, 'per-variable', { account: emulator.account, region: 'eu-west-1', endpoint: proxy.endpoint });
+      const target = storeUnderTest(store, 'per-variable', {
+        account: emulator.account,
+        region: 'eu-west-1',
+        endpoint: proxy.endpoint,
+      });
       proxy.fate = ({ operation, body }) => {
         const isCreation = operation === 'CreateSecret' || body['Overwrite'] === false;
         if (!isCreation || JSON.stringify(body['Tags']).includes('"Project"')) return { kind: 'pass' };
@@ -36,7 +40,10 @@ describe.each([
         return { kind: 'fail', status: 400, type: 'AccessDeniedException', message };
       };
       const { missing, steps } = await probeTarget(target);
-      expect([missing, steps[1]!.detail]).toEqual([[], expect.stringMatching(/a service control policy explicitly denies .* --tag/)]);
+      expect([missing, steps[1]!.detail]).toEqual([
+        [],
+        expect.stringMatching(/a service control policy explicitly denies .* --tag/),
+      ]);
       const definition = target.definitionWith({ tags: 'Project=web' }, 'per-variable');
       expect((await probeTarget({ ...target, definition })).results).toMatch(/^ok( ok)+$/);
       await target.close();

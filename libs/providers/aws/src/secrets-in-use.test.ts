@@ -60,10 +60,12 @@ const policy = manualPolicy({ 'env-cli': 'env-cli-test' });
     raw.client.send(new CreateSecretCommand({ Name: name(variable), ...more }));
 
   describe.each(['per-variable', 'blob'] as const)('in the layout %s', (layout) => {
-    test.each(undoRules)('$title', ({ run }) => expect(run(storeUnderTest('aws-secrets-manager', layout, aws))).resolves.toBeUndefined(), 60_000);
+    test.each(undoRules)(
+      '$title',
+      ({ run }) => expect(run(storeUnderTest('aws-secrets-manager', layout, aws))).resolves.toBeUndefined(),
+      60_000,
+    );
   });
-
-
 
   test('a deleted secret of a recent revision is read only if it is wanted again', async () => {
     await start();
@@ -152,36 +154,43 @@ const policy = manualPolicy({ 'env-cli': 'env-cli-test' });
   });
 });
 
-(moto === null ? describe.skip : describe)('secrets at moto, which lists KMS keys and names a first version after its token', () => {
-  let aws: EmulatedAccount;
-  beforeAll(async () => {
-    aws = await startAccount(moto!, policy);
-  }, 120_000);
-  afterAll(() => aws.close());
+(moto === null ? describe.skip : describe)(
+  'secrets at moto, which lists KMS keys and names a first version after its token',
+  () => {
+    let aws: EmulatedAccount;
+    beforeAll(async () => {
+      aws = await startAccount(moto!, policy);
+    }, 120_000);
+    afterAll(() => aws.close());
 
-  test('a new secret gets the tags and the key of the options, and a list has these settings', async () => {
-    const harness = new AwsHarness(aws);
-    const provider = harness.provider('aws-secrets-manager', { tags: 'Project=web shop', kms_key_id: 'alias/shop' }, { owner, hash });
-    await new DirectKey(provider, `${harness.prefix}/shop/A`).write('1', '');
-    expect(await settingsIn(provider)).toEqual([{ tags: { Project: 'web shop' }, kmsKeyId: 'alias/shop' }]);
-    await provider.close();
-  });
+    test('a new secret gets the tags and the key of the options, and a list has these settings', async () => {
+      const harness = new AwsHarness(aws);
+      const provider = harness.provider(
+        'aws-secrets-manager',
+        { tags: 'Project=web shop', kms_key_id: 'alias/shop' },
+        { owner, hash },
+      );
+      await new DirectKey(provider, `${harness.prefix}/shop/A`).write('1', '');
+      expect(await settingsIn(provider)).toEqual([{ tags: { Project: 'web shop' }, kmsKeyId: 'alias/shop' }]);
+      await provider.close();
+    });
 
-  test('the versions of a secret show whether the mirror created it, and otherwise its age decides', async () => {
-    const harness = new AwsHarness(aws);
-    const provider = harness.provider('aws-secrets-manager', {}, { owner, hash });
-    const direct = (variable: string) => new DirectKey(provider, `${harness.prefix}/shop/${variable}`);
-    const raw = new RawSecrets(aws, harness.prefix);
-    await raw.put(`${harness.prefix}/shop/THEIRS`, '1');
-    await direct('THEIRS').mark();
-    expect(await direct('THEIRS').wasCreated(0)).toBe(false);
-    await direct('THEIRS').write('2', '');
-    expect(await direct('THEIRS').wasCreated(0)).toBe(false);
-    await direct('OURS').write('1', '');
-    expect(await direct('OURS').wasCreated(Infinity)).toBe(true);
-    await direct('OURS').write('2', '');
-    expect([await direct('OURS').wasCreated(0), await direct('OURS').wasCreated(Infinity)]).toEqual([true, false]);
-    await provider.close();
-    await raw.close();
-  });
-});
+    test('the versions of a secret show whether the mirror created it, and otherwise its age decides', async () => {
+      const harness = new AwsHarness(aws);
+      const provider = harness.provider('aws-secrets-manager', {}, { owner, hash });
+      const direct = (variable: string) => new DirectKey(provider, `${harness.prefix}/shop/${variable}`);
+      const raw = new RawSecrets(aws, harness.prefix);
+      await raw.put(`${harness.prefix}/shop/THEIRS`, '1');
+      await direct('THEIRS').mark();
+      expect(await direct('THEIRS').wasCreated(0)).toBe(false);
+      await direct('THEIRS').write('2', '');
+      expect(await direct('THEIRS').wasCreated(0)).toBe(false);
+      await direct('OURS').write('1', '');
+      expect(await direct('OURS').wasCreated(Infinity)).toBe(true);
+      await direct('OURS').write('2', '');
+      expect([await direct('OURS').wasCreated(0), await direct('OURS').wasCreated(Infinity)]).toEqual([true, false]);
+      await provider.close();
+      await raw.close();
+    });
+  },
+);

@@ -70,8 +70,7 @@ export class SsmCalls implements StoreCalls {
         const each = { key: original ?? key, stamps, ...content.observed, ...managerInTags(tags) };
         if (original !== null) copies.set(original, each);
         else observed.push(each);
-        if (this.#downgrades && ours && original === null && each.manager === undefined && content.isSmall)
-          small.push(key);
+        if (this.#downgrades && ours && original === null && each.manager === undefined && content.isSmall) small.push(key);
       } else if (ours) throw content;
       else observed.push(unreadableKey(key, content));
     });
@@ -199,8 +198,6 @@ export class SsmCalls implements StoreCalls {
       { Key: tagNames.cluster, Value: owner.clusterId },
     ]);
   }
-
-
 }
 
 function bytesOf(parameter: Parameter): Uint8Array {

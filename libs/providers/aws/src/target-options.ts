@@ -1,4 +1,12 @@
-import { matching, objectOptions, oneOf, type TagRules, tagsOption, type TargetOption, targetPrefixOption } from '@env-cli/provider-common';
+import {
+  matching,
+  objectOptions,
+  oneOf,
+  type TagRules,
+  tagsOption,
+  type TargetOption,
+  targetPrefixOption,
+} from '@env-cli/provider-common';
 
 /** The names of regions, such as eu-west-1. */
 export const regionNames = /^(?=.{1,63}$)[a-z]+(-[a-z0-9]+)+-\d+$/;

@@ -36,8 +36,6 @@ import { foreignTagsOf, marks, stampOf, tagsOf } from './stamp-tags.ts';
 const referenceType = `${referenceMediaType};charset=utf-8`;
 const blobType = 'application/json';
 
-
-
 /** What a write changes in a key-value. An empty content type removes it. */
 type Change = Pick<ConfigurationSetting, 'value' | 'tags' | 'contentType'>;
 
@@ -128,7 +126,8 @@ export class AppConfigurationCalls implements StoreCalls {
 
   async countOwned(calls: ReadCalls): Promise<number> {
     let count = 0;
-    for await (const page of this.#store.pages(null, calls)) count += page.filter(({ tags }) => marks(tags, this.#context.owner)).length;
+    for await (const page of this.#store.pages(null, calls))
+      count += page.filter(({ tags }) => marks(tags, this.#context.owner)).length;
     return count;
   }
 

@@ -54,7 +54,8 @@ test('a new key-value has the tags of the option', async () => {
   await write({ A: '1' });
   const calls: ReadCalls = { read: (call) => call(new AbortController().signal) };
   const found = [];
-  for await (const { settings } of under.open().objects!({ environment: null, withValues: false }, calls)) found.push(await settings!());
+  for await (const { settings } of under.open().objects!({ environment: null, withValues: false }, calls))
+    found.push(await settings!());
   expect(found).toEqual([{ tags: { team: 'shop' }, kmsKeyId: '' }]);
 });
 

@@ -232,9 +232,8 @@ export class KeyVaultCalls implements StoreCalls {
     const day = found.scheduledPurgeDate?.toISOString().slice(0, 10);
     const when = day === undefined ? 'when the vault purges it' : `on ${day}, or earlier if you purge or recover it`;
     const id = shellWord(`https://${this.#target.host}/deletedsecrets/${key}`);
-    const next = stamp !== null
-      ? `. To get it back with all its versions, run 'az keyvault secret recover --id ${shellWord(id)}'`
-      : '';
+    const next =
+      stamp !== null ? `. To get it back with all its versions, run 'az keyvault secret recover --id ${shellWord(id)}'` : '';
     const remark = `it deleted the secret, and the name is free ${when}${next}`;
     return { key, stamps: [], landed: true, valueHash: deletedByOthers, version: '', remark };
   }

@@ -89,7 +89,11 @@ describe('existing secrets', () => {
       return direct(call).finally(() => running--);
     };
     const found = [];
-    for await (const { key } of under.open().objects!({ environment: 'shop', withValues: true, ...(isNamed && { keys }) }, { read })) found.push(key);
+    for await (const { key } of under.open().objects!(
+      { environment: 'shop', withValues: true, ...(isNamed && { keys }) },
+      { read },
+    ))
+      found.push(key);
     expect([found, most]).toEqual([keys, 8]);
   });
 

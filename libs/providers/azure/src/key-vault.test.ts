@@ -150,7 +150,9 @@ describe('changes of other programs', () => {
     expect(under.vault.values()).toEqual({ 'Shop--A': 'theirs' });
   });
 
-  test.each(['overwrite', 'report', 'import'] as const)('with the policy %s, a disabled secret stays so until it gets a new value', async (onDrift) => {
+  test.each(['overwrite', 'report', 'import'] as const)(
+    'with the policy %s, a disabled secret stays so until it gets a new value',
+    async (onDrift) => {
       const { harness, vault } = under;
       const worker = await delivered({ A: '1' }, { onDrift });
       vault.disable('shop--a');
@@ -159,7 +161,8 @@ describe('changes of other programs', () => {
       harness.cluster.write('shop', { A: '2' });
       await harness.settled();
       expect(vault.versions('shop--a')).toMatchObject([{ enabled: false }, { value: '2', enabled: true }]);
-  });
+    },
+  );
 
   test('a late write of the previous leader is no change by another program', async () => {
     const { harness, vault } = under;

@@ -48,7 +48,10 @@ export function tagsOf(
 /** The tags of a secret that env-cli deletes. Without space for another tag, a leading zero of the revision records the deletion. */
 export function deletionTagsOf(stamp: Stamp, before: Tags | undefined): Tags {
   const tags = tagsOf(stamp, [], before, secretTagsMax);
-  return { ...tags, ...(Object.keys(tags).length < secretTagsMax ? { [deletionTag]: 'true' } : { [tagNames.revision]: `0${stamp.revision}` }) };
+  return {
+    ...tags,
+    ...(Object.keys(tags).length < secretTagsMax ? { [deletionTag]: 'true' } : { [tagNames.revision]: `0${stamp.revision}` }),
+  };
 }
 
 export function showsDeletion(tags: Tags | undefined): boolean {

@@ -1,4 +1,13 @@
-import { matching, objectOptions, oneOf, type TagRules, tagsOption, type TargetOption, targetPrefixOption, workloadOptions } from '@env-cli/provider-common';
+import {
+  matching,
+  objectOptions,
+  oneOf,
+  type TagRules,
+  tagsOption,
+  type TargetOption,
+  targetPrefixOption,
+  workloadOptions,
+} from '@env-cli/provider-common';
 
 const uuid = /^([0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12})?$/;
 

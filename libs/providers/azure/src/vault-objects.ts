@@ -54,20 +54,21 @@ export class VaultObjects {
 
   async *named(keys: readonly string[], withValues: boolean, calls: ReadCalls): AsyncGenerator<StoredObject> {
     const selected = keys.map((key) => key.toLowerCase()).filter((key) => key.startsWith(this.#target.prefix));
-    for (const batch of batchesOf(selected, batchMax)) for (const [key, current] of await this.#read(batch, calls)) {
-      if (current instanceof TargetDenial) {
-        const environment = this.#target.names.environmentOf(key);
-        yield {
-          key,
-          environment,
-          changedMs: null,
-          secret: true,
-          variables: null,
-          problem: problemOf(current),
-          stamps: async () => [],
-        };
-      } else if (current !== null) yield this.#objectOf(current.properties, withValues ? current.value : null, calls);
-    }
+    for (const batch of batchesOf(selected, batchMax))
+      for (const [key, current] of await this.#read(batch, calls)) {
+        if (current instanceof TargetDenial) {
+          const environment = this.#target.names.environmentOf(key);
+          yield {
+            key,
+            environment,
+            changedMs: null,
+            secret: true,
+            variables: null,
+            problem: problemOf(current),
+            stamps: async () => [],
+          };
+        } else if (current !== null) yield this.#objectOf(current.properties, withValues ? current.value : null, calls);
+      }
   }
 
   /** Reads several secrets at a time. The result has the order of the keys. */

@@ -64,7 +64,11 @@ export class VaultWriter {
       return this.mark({ ...step, kind: 'mark', found: { ...found, version: current.version } }, calls);
     const isSameValue = found?.stamps.at(-1)?.valueHash === stamp.valueHash && found.isDisabled;
     const tags = checkedTagsOf(step, current?.properties ?? this.#target);
-    const options = { tags, ...nextPropertiesOf(this.#target, stamp.origin, current?.properties), ...(keepsTimes && isSameValue && keptTimesOf(current.properties)) };
+    const options = {
+      tags,
+      ...nextPropertiesOf(this.#target, stamp.origin, current?.properties),
+      ...(keepsTimes && isSameValue && keptTimesOf(current.properties)),
+    };
     // Programs that list the vault can depend on the case of a name.
     const name = current === null ? key : ((await this.#listing.nameOf(key, calls)) ?? current.properties.name);
     const written = await writeCall(

@@ -42,7 +42,8 @@ export function tagsIn(value: string): Tags {
 export function reusableTagsOf(tags: Tags | null | undefined, rules: TagRules): Tags {
   return Object.fromEntries(
     Object.entries(tags ?? {}).filter(
-      ([key, value]) => !key.includes('=') && isAccepted(`${key}=${value}`, rules) && managerOfTags({ [key]: value }) === undefined,
+      ([key, value]) =>
+        !key.includes('=') && isAccepted(`${key}=${value}`, rules) && managerOfTags({ [key]: value }) === undefined,
     ),
   );
 }

@@ -86,7 +86,12 @@ export class ParameterCalls implements StoreCalls {
     this.#parameters = new Parameters(target, settings);
   }
 
-  async read(environment: string, keys: readonly string[], calls: ReadCalls, wanted?: readonly WantedKey[]): Promise<ObservedTarget> {
+  async read(
+    environment: string,
+    keys: readonly string[],
+    calls: ReadCalls,
+    wanted?: readonly WantedKey[],
+  ): Promise<ObservedTarget> {
     const observed: ObservedKey[] = [];
     const own = this.#target.names.key(environment, '');
     await forEachConcurrently([...new Set([...keys, own])], async (key) => {
@@ -112,7 +117,8 @@ export class ParameterCalls implements StoreCalls {
           ? this.#write({ ...step, found }, calls)
           : this.#mark({ ...step, kind: 'mark', found }, calls);
       },
-      mark: async (step) => this.#mark(this.#removed.has(step.found) ? { ...step, found: await this.#restore(step.found, calls) } : step, calls),
+      mark: async (step) =>
+        this.#mark(this.#removed.has(step.found) ? { ...step, found: await this.#restore(step.found, calls) } : step, calls),
       delete: (step) => this.#delete(step, calls),
       release: async ({ key, found }) => {
         await this.#parameters.label(key, await this.#unchanged(key, found, calls), {}, calls);

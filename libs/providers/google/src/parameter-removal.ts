@@ -45,17 +45,29 @@ export async function removableParameter(
 ): Promise<Removable<string>> {
   const key = idOf(parameter.name);
   const labels = parameter.labels ?? {};
-  const { [mirrorLabel]: mirror, ...rest } = { ...adoptedLabelsOf(labels, ''), ...ownerLabelsOf(stamp, labels[liveLabel] ?? null) };
+  const { [mirrorLabel]: mirror, ...rest } = {
+    ...adoptedLabelsOf(labels, ''),
+    ...ownerLabelsOf(stamp, labels[liveLabel] ?? null),
+  };
   return {
     versions: (await parameters.versions(key, calls))
       .toReversed()
-      .map(({ name, disabled }) => ({ id: idOf(name), isEnabled: disabled !== true, isRecorded: isRecorded(parameter, idOf(name)) })),
+      .map(({ name, disabled }) => ({
+        id: idOf(name),
+        isEnabled: disabled !== true,
+        isRecorded: isRecorded(parameter, idOf(name)),
+      })),
     setEnabled: (id, isEnabled) => parameters.setEnabled(key, id, isEnabled, calls),
     async record(ids, state) {
-      const record = batchesOf(ids.map(shortHashOf), hashesPerLabel).map((hashes, at) => [`${disabledLabel}${at}`, hashes.join('-')] as const);
+      const record = batchesOf(ids.map(shortHashOf), hashesPerLabel).map(
+        (hashes, at) => [`${disabledLabel}${at}`, hashes.join('-')] as const,
+      );
       const own = { ...rest, ...Object.fromEntries(record), [state === 'owned' ? mirrorLabel : removedLabel]: mirror! };
       if (labelsProblem(foreignLabelsOf(labels), Object.keys(own).length) !== null)
-        throw new TargetError('refused', `the labels of ${key} cannot list its ${ids.length} versions: disable or delete old ones`);
+        throw new TargetError(
+          'refused',
+          `the labels of ${key} cannot list its ${ids.length} versions: disable or delete old ones`,
+        );
       await parameters.label(key, parameter, own, calls);
     },
   };

@@ -39,7 +39,8 @@ async function parameters() {
     ...parametersInUse(under, fake),
     fake,
     put: (PORT: string) => raw.put(key, JSON.stringify({ PORT })),
-    disable: async () => raw.client.updateParameterVersion({ parameterVersion: { ...(await versions()).at(-1), disabled: true } }),
+    disable: async () =>
+      raw.client.updateParameterVersion({ parameterVersion: { ...(await versions()).at(-1), disabled: true } }),
     enabled: async () => (await versions()).map(({ disabled }) => !disabled),
     labels: async () => (await raw.client.getParameter({ name: raw.name(key) }))[0].labels,
     permission: 'parametermanager.parameterVersions.update',

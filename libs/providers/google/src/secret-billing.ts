@@ -6,8 +6,6 @@ import { beforeRemoval } from './secret-removal.ts';
 import { readAnnotation } from './secret-stamp.ts';
 import { keyOf, type Secret, type Secrets } from './secrets.ts';
 
-
-
 /** The secrets of a mirror, or all below the prefix, with their versions. It makes one call at a time, because deliveries share the quota. */
 export async function* billedSecrets(
   secrets: Secrets,

@@ -157,7 +157,10 @@ export class SecretCalls implements StoreCalls {
     // Google can return the state of `latest` from before the removal.
     const { kind } = await this.#secrets.versions.read(this.#secrets.nameOf(key), key, String(number || 'latest'), calls);
     if (kind === 'value') return null;
-    const content = kind === 'disabled' && !isRecorded(secret, number) ? { landed: true, ...unreadable.disabled } : { landed: false, valueHash: null };
+    const content =
+      kind === 'disabled' && !isRecorded(secret, number)
+        ? { landed: true, ...unreadable.disabled }
+        : { landed: false, valueHash: null };
     const found = { key, stamps: [stamp], version: `${number} ${secret.etag ?? ''}`, ...content };
     this.#secrets.metadata.set(found, secret);
     return found;

@@ -1,5 +1,4 @@
-import { TargetError } from '@env-cli/outbox';
-import { StopSignal } from '@env-cli/outbox';
+import { StopSignal, TargetError } from '@env-cli/outbox';
 import { hash, StoreHarness } from '@env-cli/provider-common/testing';
 import { status } from '@grpc/grpc-js';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from '@jest/globals';

@@ -24,7 +24,9 @@ export function hasRemoval(marks: Marks): boolean {
 /** A secret with the stamp that it had before its removal. */
 export function beforeRemoval<Secret extends Marks>(secret: Secret): Secret {
   const { annotations } = secret;
-  return isRemoved(secret) ? { ...secret, annotations: { ...annotations, [stampAnnotation]: annotations![removedAnnotation]! } } : secret;
+  return isRemoved(secret)
+    ? { ...secret, annotations: { ...annotations, [stampAnnotation]: annotations![removedAnnotation]! } }
+    : secret;
 }
 
 export function isRecorded({ annotations }: Marks, version: number): boolean {
@@ -33,10 +35,18 @@ export function isRecorded({ annotations }: Marks, version: number): boolean {
 }
 
 /** `stamps` are those of the mirror that removes or restores the secret. */
-export function withRecord(marks: Marks, stamps: readonly Stamp[], versions: readonly number[], state: 'owned' | 'removed'): Marks {
+export function withRecord(
+  marks: Marks,
+  stamps: readonly Stamp[],
+  versions: readonly number[],
+  state: 'owned' | 'removed',
+): Marks {
   const { labels, annotations } = foreignMarksOf(marks);
   const stamp = stamps.at(-1)!;
-  const fields = { ...fieldsOf(beforeRemoval(marks).annotations?.[stampAnnotation] ?? ''), ...stampFieldsOf(stamp, stamps.at(-2)) };
+  const fields = {
+    ...fieldsOf(beforeRemoval(marks).annotations?.[stampAnnotation] ?? ''),
+    ...stampFieldsOf(stamp, stamps.at(-2)),
+  };
   return {
     labels: state === 'owned' ? { ...labels, ...labelsOf(stamp) } : labels,
     annotations: {

@@ -99,7 +99,12 @@ export function labelsOf({ clusterId, mirror, environment }: StampOwner & { read
 /** The labels and annotations of other programs. */
 export function foreignMarksOf(marks: Marks) {
   const { [mirrorLabel]: _mirror, [environmentLabel]: _environment, ...labels } = marks.labels ?? {};
-  const { [stampAnnotation]: _stamp, [removedAnnotation]: _removed, [disabledAnnotation]: _disabled, ...annotations } = marks.annotations ?? {};
+  const {
+    [stampAnnotation]: _stamp,
+    [removedAnnotation]: _removed,
+    [disabledAnnotation]: _disabled,
+    ...annotations
+  } = marks.annotations ?? {};
   return { labels, annotations };
 }
 

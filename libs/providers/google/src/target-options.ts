@@ -1,4 +1,12 @@
-import { matching, objectOptions, type TagRules, tagsOption, type TargetOption, targetPrefixOption, workloadOptions } from '@env-cli/provider-common';
+import {
+  matching,
+  objectOptions,
+  type TagRules,
+  tagsOption,
+  type TargetOption,
+  targetPrefixOption,
+  workloadOptions,
+} from '@env-cli/provider-common';
 
 /** The names of regions, such as europe-west1. */
 export const regionNames = /^[a-z]+(-[a-z]+)+\d{1,2}$/;

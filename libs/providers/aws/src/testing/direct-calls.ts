@@ -24,7 +24,8 @@ export async function obstaclesOf(provider: CloudProvider): Promise<Record<strin
 
 export async function settingsIn(provider: CloudProvider): Promise<unknown[]> {
   const found = [];
-  for await (const { settings } of provider.objects!({ environment: null, withValues: false }, calls)) found.push(await settings!());
+  for await (const { settings } of provider.objects!({ environment: null, withValues: false }, calls))
+    found.push(await settings!());
   return found;
 }
 

@@ -53,10 +53,16 @@ class Shop extends StoreHarness {
 
   async removeStamps(): Promise<void> {
     const { namespace, definition } = (await this.cluster.mirrors())[0]!;
-    const provider = this.target.open(definition, { owner: { clusterId: 'c0ffee', mirror: `${namespace}/${definition.name}` }, hash });
+    const provider = this.target.open(definition, {
+      owner: { clusterId: 'c0ffee', mirror: `${namespace}/${definition.name}` },
+      hash,
+    });
     const calls = { read: direct, write: direct };
     const { keys } = await provider.read('shop', [], calls);
-    await provider.apply(keys.map((found) => ({ kind: 'release', key: found.key, found })), calls);
+    await provider.apply(
+      keys.map((found) => ({ kind: 'release', key: found.key, found })),
+      calls,
+    );
     await provider.close();
   }
 

@@ -87,7 +87,9 @@ const quantities: Readonly<Record<ProviderName, QuantitiesOf>> = {
         ? callsOf(input, 'aws-ssm charged interaction')
         : // The reads that higher throughput would charge for.
           callsOf({ ...input, target: { ...target, highThroughput: true }, deliveryCalls: 0 }, 'aws-ssm call'),
-      ...(input.deliveredChanges === undefined || input.scanIntervalMs === null ? [] : [{ item: 'aws-kms call', quantity: kmsCallsOf(input), basis: 'calculated' } as const]),
+      ...(input.deliveredChanges === undefined || input.scanIntervalMs === null
+        ? []
+        : [{ item: 'aws-kms call', quantity: kmsCallsOf(input), basis: 'calculated' } as const]),
     ];
   },
   'aws-secrets-manager': (input) => [objectsOf(input, 'aws-secrets-manager secret'), callsOf(input, 'aws-secrets-manager call')],

@@ -24,8 +24,7 @@ const chargedCalls: Readonly<Record<string, (input: CostInput) => number>> = {
     }),
   // The list shows that a secret is unchanged, so its value is not read.
   'azure-key-vault': ({ objects, otherObjects = 0 }) => pagesOf(objects.length + otherObjects, pageSizes.vaultList),
-  'azure-app-configuration': ({ objects, otherObjects = 0 }) =>
-    pagesOf(objects.length + otherObjects, pageSizes.settingList),
+  'azure-app-configuration': ({ objects, otherObjects = 0 }) => pagesOf(objects.length + otherObjects, pageSizes.settingList),
   // Only an access to a value has a price.
   'gcp-secret-manager': ({ objects }) => objects.filter(isRead).length,
   'gcp-parameter-manager': ({ objects }) => objects.filter(isRead).length,
