@@ -140,6 +140,8 @@ const variables = (count: number, value = 'a') => Object.fromEntries(Array.from(
       await delivered();
       await write('acme/app0', { V0: 'small' });
       const scan = await scanOf(600, 'acme');
+      // The first scan after a write reads the parameter again to decrypt it.
+      await scan.run();
       const bill = await parameterStoreBill(aws, '/env-cli/acme/', scan);
       expect(await compared(`Parameter Store: ${count} adopted, one had 6,000 bytes`, scan, bill, 'acme')).toEqual(agreement);
     },
@@ -152,6 +154,7 @@ const variables = (count: number, value = 'a') => Object.fromEntries(Array.from(
       await mirror('fast', { provider: 'aws-ssm', prefix: '/env-cli/fast/', highThroughput: true });
       await write('fast/prod', { ...variables(12), A: 'x'.repeat(5_000), B: 'x'.repeat(5_000) });
       const scan = await scanOf(600, 'fast');
+      await scan.run();
       const bill = await parameterStoreBill(aws, '/env-cli/fast/', scan, { isHighThroughput: true });
       expect(await compared('Parameter Store: 14 with higher throughput, 2 advanced', scan, bill, 'fast')).toEqual(agreement);
     },
@@ -202,6 +205,8 @@ const variables = (count: number, value = 'a') => Object.fromEntries(Array.from(
       azure.vault('busy');
       await mirror(name, target);
       await write(`${name}/prod`, variables(3));
+      // Each delivery decrypts the parameters that the one before has written.
+      await write(`${name}/prod`, { V0: 'first change' });
       const callsLine = async () => callsLineOf((await costOf(`--mirror ${name}`)).mirrors[0]);
       const before = await callsLine();
       // These changes are the only ones of the month.

@@ -56,6 +56,12 @@ describe.each([
   beforeEach(async () => void (store = await open()));
   afterEach(() => store.fake.stop());
 
+  function deny(methods: RegExp | null): void {
+    store.fake.before = ({ method }) => {
+      if (methods?.test(method)) throw new Refused(status.PERMISSION_DENIED, 'denied');
+    };
+  }
+
   test.each([...undoRules, ...disabledRules])('$title', ({ run }) => expect(run(store)).resolves.toBeUndefined());
 
   describe('one object', () => {
@@ -75,12 +81,6 @@ describe.each([
       else harness.cluster.write('shop', { PORT });
       await harness.settled();
       return harness.cluster.reports.at(-1)!.status;
-    }
-
-    function deny(methods: RegExp | null): void {
-      store.fake.before = ({ method }) => {
-        if (methods?.test(method)) throw new Refused(status.PERMISSION_DENIED, 'denied');
-      };
     }
 
     test('a removal disables all 40 versions and hides the object, and its undo omits those that a person had disabled', async () => {

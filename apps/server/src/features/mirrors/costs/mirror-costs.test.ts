@@ -157,13 +157,13 @@ test('a template with a large result is an advanced parameter, and a listed one 
   await write(setOperation('shop', { A: 'a'.repeat(3_000) }));
   await write(templateOperation('shop', 'B', '${A}${A}'));
   await create('ssm');
-  expect(await quantities()).toEqual([1, 1, 4_383]);
+  expect(await quantities()).toEqual([1, 1, 4_383, 2]);
   listOf = async () => ({ '/app/shop/A': { isAdopted: false }, '/app/shop/B': { isAdopted: false, isAdvanced: true } });
   await quantities(true);
   member.nowMs = Date.now() + 60_000;
   await write(setOperation('shop', { A: 'a', C: 'c' }));
   await deliver('ssm');
-  expect(await quantities()).toEqual([2, 1, 4_383]);
+  expect(await quantities()).toEqual([2, 1, 4_383, 3]);
 });
 
 test('a removed variable costs nothing more without a new list, and a leftover with the stamp of the mirror counts', async () => {
@@ -228,7 +228,11 @@ test('a store that hangs or fails keeps the cost of its deliveries, and hides no
   listOf = (name) => (name === 'ssm' ? Promise.reject(new TargetError('refused', 'no access')) : new Promise(() => {}));
   const [secrets, ssm] = (await costsAs('root', true)).stores;
   expect([secrets!.error, secrets!.age, secrets!.objectCount]).toEqual(['', undefined, 2n]);
-  expect(ssm).toMatchObject({ errorReason: 'STORE_UNREADABLE', error: expect.stringContaining('no access'), usd: 0 });
+  expect(ssm).toMatchObject({
+    errorReason: 'STORE_UNREADABLE',
+    error: expect.stringContaining('no access'),
+    usd: expect.closeTo(0.000_006, 9),
+  });
 }, 30_000);
 
 test('a caller sees only the costs of the mirrors that it controls, and causes no list of another store', async () => {
