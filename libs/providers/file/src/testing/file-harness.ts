@@ -221,6 +221,7 @@ function reachedUntil(cluster: FakeCluster, cut: AbortSignal): OutboxSource & Re
     recentNames: (mirror, environment) => reach(() => cluster.recentNames(mirror, environment)),
     earlier: (...query) => reach(() => cluster.earlier(...query)),
     deliveredMs: (...query) => reach(() => cluster.deliveredMs(...query)),
+    reported: (...query) => reach(() => cluster.reported(...query)),
     deliveryOf: (...query) => reach(() => cluster.deliveryOf(...query)),
     namesIn: (mirror, range) => reach(() => cluster.namesIn(mirror, range)),
     record: (mirror, change) => cluster.record(mirror, change),
