@@ -38,6 +38,7 @@ export { hasRowsIn, homeMirrorsOf } from './placement-mirrors.ts';
 export { isLostStamp, type RestoreFacts } from './restore-facts.ts';
 export { mirrorRowAfterRestore } from './restored-mirror.ts';
 export { renewingIntervalMsOf, scanIntervalMsOf, validityMsOf } from './scan-interval.ts';
+export { adoptionLabelOf, hasAdoptedStore, otherEnvironmentReason, soleEnvironmentOf } from './adopted-selection.ts';
 export { selects, selectsVariable } from './selection.ts';
 export { clusterSpellingOf, StoredNames, unnamedEnvironment } from './stored-names.ts';
 export type { Manager, ObservedKey, ObservedTarget, StoredForm } from './observed.ts';

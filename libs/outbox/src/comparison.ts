@@ -19,6 +19,7 @@ import { keptKeysOf } from './kept-keys.ts';
 import { canLoseStamps, unstampedKeysOf } from './lost-stamps.ts';
 import { yieldedKeysOf } from './precedence.ts';
 import { contentHash, type ReadCalls } from './provider.ts';
+import { intrusionOf } from './sole-environment.ts';
 import { inStoredForm, withoutExposure } from './stored-form.ts';
 
 /** A plan, and the facts from which it was made. */
@@ -89,7 +90,8 @@ async function planRequestOf(context: DeliveryContext, environment: string, job:
       ({ key, content }) => (content.kind === 'value' && content.hash !== adopted.get(key)?.valueHash && adopted.get(key)) || [],
     ),
   );
-  const forbidden = await prohibitionOf(context, environment, job, observed);
+  const intrusion = await intrusionOf(context, writer, { job, keys: observed.keys }, calls);
+  const forbidden = (await prohibitionOf(context, environment, job, observed)) ?? intrusion;
   return {
     ...policy,
     ...claim,

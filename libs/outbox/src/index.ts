@@ -51,3 +51,4 @@ export type { ProbeReport, ProbeStep } from './probe/probe-report.ts';
 export { StopSignal } from './stop-signal.ts';
 export { DeliveryAborted } from './target-calls.ts';
 export { jsonString } from './stored-form.ts';
+export { omitsEnvironments } from './sole-environment.ts';

@@ -154,11 +154,11 @@ export interface StuckMirror {
   /**
    * `dead-letter`: the delivery of `environment` failed permanently. Fix the cause in `error`, and call `mirrors.retry` or write
    * the environment again. `paused`: call `mirrors.resume`. `owner-lacks-right`: give the owner the right in `error`, or call
-   * `mirrors.update` to become the owner. `abandoned`, `fenced`, `frozen`: see `error`. `unchecked`: only a warning that an
+   * `mirrors.update` to become the owner. `abandoned`, `fenced`, `frozen`, `unselected`: see `error`. `unchecked`: only a warning that an
    * earlier home did not report its mirrors. `unknown`: a reason that this client does not know.
    */
   readonly reason:
-    'dead-letter' | 'paused' | 'owner-lacks-right' | 'abandoned' | 'fenced' | 'frozen' | 'unchecked' | 'drill' | 'unknown';
+    'dead-letter' | 'paused' | 'owner-lacks-right' | 'abandoned' | 'fenced' | 'frozen' | 'unchecked' | 'drill' | 'unselected' | 'unknown';
   /** The first failed environment by name. If it is empty, `mirrors.status` lists the failed environments. */
   readonly environment: string;
   /** The delivery state of that environment; `unknown` if `environment` is empty. */
@@ -322,6 +322,7 @@ const stuckReasons: Readonly<Record<number, StuckMirror['reason']>> = {
   [WireStuckReason.OWNER_LACKS_RIGHT]: 'owner-lacks-right',
   [WireStuckReason.ABANDONED]: 'abandoned',
   [WireStuckReason.DRILL]: 'drill',
+  [WireStuckReason.UNSELECTED]: 'unselected',
   [WireStuckReason.FENCED]: 'fenced',
   [WireStuckReason.FROZEN]: 'frozen',
   [WireStuckReason.UNCHECKED]: 'unchecked',

@@ -40,6 +40,7 @@ function formatStuckMirror({ mirror, reason, environment, state, error }: StuckM
     case 'drill':
     case 'fenced':
     case 'frozen':
+    case 'unselected':
       return `Mirror ${mirror} does not update ${environment || 'its target'}: ${oneLine(error)}.`;
     case 'unchecked':
       return `Warning: ${oneLine(error)}.`;

@@ -13,7 +13,6 @@ import type { Snapshot } from '../../calls/reads/snapshot.ts';
 import { recentNamesOf } from '../mirrors/removals.ts';
 import { clusterEnvironmentOf } from './differences.ts';
 import { contentOf, type SkippedObject, type StoredContent } from './stored-content.ts';
-import { adoptionLabelOf } from './survey.ts';
 
 /** What a mirror that has adopted its store knows about one environment. */
 export interface AdoptedState {
@@ -31,11 +30,6 @@ export interface AdoptedState {
 export interface AdoptedContent {
   readonly content: StoredContent;
   readonly skipped: readonly SkippedObject[];
-}
-
-/** Whether `cloud adopt` has created a mirror. */
-export function hasAdoptedStore({ labels, name }: MirrorDefinition): boolean {
-  return labels.some(({ key }) => key === adoptionLabelOf(name));
 }
 
 export function adoptedStateOf(

@@ -1,5 +1,5 @@
 import { refusalOfHome } from '@env-cli/environments';
-import { matchesLabels, readMirrors, selects } from '@env-cli/mirroring';
+import { adoptionLabelOf, matchesLabels, readMirrors, selects } from '@env-cli/mirroring';
 import type { CloudProvider } from '@env-cli/outbox';
 import { FederationReader } from '@env-cli/regions';
 import { CloudDifference, type CloudsAdoptRequest, type WriteRequest } from '@env-cli/wire';
@@ -12,7 +12,6 @@ import { clusterEnvironmentOf, type Difference, differencesOf, lostNamesOf, requ
 import { importWriteOf } from './import-write.ts';
 import type { ProposedMirror } from '../mirrors/proposed-mirror.ts';
 import { contentOf } from './stored-content.ts';
-import { adoptionLabelOf } from './survey.ts';
 
 /** Maximum number of variables that a conflict names. */
 const namedVariablesMax = 5;

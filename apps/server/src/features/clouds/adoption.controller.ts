@@ -1,5 +1,5 @@
 import { protectedAmong } from '@env-cli/environments';
-import { adoptionLevel } from '@env-cli/mirroring';
+import { adoptionLabelOf, adoptionLevel } from '@env-cli/mirroring';
 import type { ProviderSettings } from '@env-cli/provider-registry';
 import { FederationReader } from '@env-cli/regions';
 import { hexOf, shellWord } from '@env-cli/support';
@@ -36,7 +36,7 @@ import { requireOwners, stampNamesOf } from './place.ts';
 import { proposedMirrorOf, requestedMirrorOf, requireProposal } from '../mirrors/proposed-mirror.ts';
 import { requireSameChoices } from './repeated-adoption.ts';
 import { objectsMax, withStore } from './store-session.ts';
-import { adoptionLabelOf, surveyStore } from './survey.ts';
+import { surveyStore } from './survey.ts';
 import { requireAllVariables } from './unselected-variables.ts';
 
 const service = 'envcli.v1.Clouds';

@@ -1,4 +1,4 @@
-import type { MirrorDefinition } from '@env-cli/mirroring';
+import { hasAdoptedStore, type MirrorDefinition } from '@env-cli/mirroring';
 import type { PlainVariable } from '@env-cli/outbox';
 import type { ProviderSettings } from '@env-cli/provider-registry';
 import { decodeUtf8, encodeUtf8, hexOf } from '@env-cli/support';
@@ -59,7 +59,7 @@ import { MEMBER, type Member } from '../../member/member.ts';
 import { OUTBOX, type OutboxView } from '../mirrors/outbox-view.ts';
 import { mirrorOf } from '../mirrors/status.ts';
 import { targetAdapters } from '../mirrors/target-adapters.ts';
-import { adoptedContentOf, type AdoptedState, adoptedStateOf, hasAdoptedStore } from './adopted-content.ts';
+import { adoptedContentOf, type AdoptedState, adoptedStateOf } from './adopted-content.ts';
 import { comparable, comparableContentOf } from './comparable-content.ts';
 import { clusterEnvironmentOf, differencesOf, lostNamesOf, requireOwnValues } from './differences.ts';
 import { importWriteOf } from './import-write.ts';

@@ -1,5 +1,5 @@
 import { type MirrorDefinition, type MirrorLayout, unnamedEnvironment } from '@env-cli/mirroring';
-import type { CloudProvider, StoredObject } from '@env-cli/outbox';
+import { type CloudProvider, omitsEnvironments, type StoredObject } from '@env-cli/outbox';
 import { forEachConcurrently, optionOf } from '@env-cli/provider-common';
 
 import type { OpenStore, ReadObjects } from './store-session.ts';
@@ -77,13 +77,6 @@ async function fittingSample(objects: ReadObjects, provider: CloudProvider): Pro
     if (++seen === sampleObjectsMax || valueBytes >= sampleBytesMax) break;
   }
   return fitting;
-}
-
-/** Whether the keys of all environments are the same. */
-export function omitsEnvironments(provider: CloudProvider): boolean {
-  const keyIn = (environment: string) =>
-    provider.render(environment, [{ name: 'A', value: Uint8Array.of(0x30), secret: false }])[0]?.key;
-  return keyIn('a') === keyIn('b');
 }
 
 /** Why a mirror would not write the variables of an object back to it, as a phrase after the key; null if it would. */

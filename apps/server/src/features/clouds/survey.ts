@@ -1,12 +1,12 @@
 import { defaultLimits, validateEnvironmentName, validateLabelKey } from '@env-cli/environments';
-import { type Adoption, clusterSpellingOf, type MirrorDefinition, StoredNames, unnamedEnvironment } from '@env-cli/mirroring';
-import { isProbeEnvironment } from '@env-cli/outbox';
+import { type Adoption, adoptionLabelOf, clusterSpellingOf, type MirrorDefinition, StoredNames, unnamedEnvironment } from '@env-cli/mirroring';
+import { isProbeEnvironment, omitsEnvironments } from '@env-cli/outbox';
 
 import { invalid } from '../../calls/errors/refusal.ts';
 import { selectorOf } from '../../calls/requests/selector.ts';
 import { isSpelling } from '../mirrors/adoption.ts';
 import type { ProposedMirror } from '../mirrors/proposed-mirror.ts';
-import { omitsEnvironments, withBestLayout, type WithStore } from './store-layout.ts';
+import { withBestLayout, type WithStore } from './store-layout.ts';
 import type { SkippedObject } from './stored-content.ts';
 
 /** Maximum size of the names and reasons of a survey, so that its response fits into a message. */
@@ -18,11 +18,6 @@ export interface Survey {
   readonly definition: MirrorDefinition;
   readonly environments: { readonly environment: string; readonly name: string; readonly keys: string[] }[];
   readonly skipped: SkippedObject[];
-}
-
-/** The label by which a mirror selects the environments that it has adopted. Other environments of the cluster must not reach the store. */
-export function adoptionLabelOf(mirror: string): string {
-  return `mirror/${mirror}`;
 }
 
 /** Lists a store, and proposes the definition of a mirror that keeps its names. */

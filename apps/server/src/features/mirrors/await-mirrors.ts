@@ -18,6 +18,7 @@ import { namespaceOf } from '../../calls/requests/requested-names.ts';
 import { mirrorWaitMsDefault, type ProposalResult, type StuckMirror } from '../../calls/writes/proposal-result.ts';
 import { DependentDeliveries, reachesPrefix } from './dependent-deliveries.ts';
 import { canSee } from './mirror-rights.ts';
+import { strayLabelsOf } from './stray-labels.ts';
 import { hiddenMirror, stuckInDrill, stuckOf } from './stuck.ts';
 import { isOver, pollUntil, type WaitServices } from './wait.ts';
 
@@ -126,9 +127,12 @@ function waitOutcomeOf(
   const { tables, rights } = snapshot;
   const facts = deliveryFactsOf(tables);
   const unknown = new Set(names);
-  const behind: string[] = [];
-  const stuck: StuckMirror[] = [];
-  for (const mirror of readMirrors(tables, namespace)) {
+  const mirrors = readMirrors(tables, namespace);
+  const stuck = strayLabelsOf(snapshot, mirrors, isForwarded ? [] : environments).filter(
+    ({ mirror }) => names.length === 0 || names.includes(mirror),
+  );
+  const behind = stuck.map(({ mirror }) => mirror);
+  for (const mirror of mirrors) {
     const isSeen = canSee(rights, mirror);
     if (names.length > 0 && !(isSeen && unknown.delete(mirror.definition.name))) continue;
     const own = environments.map((name) => [name, verdictOfWritten(facts, mirror, name, wait)] as const);

@@ -1,0 +1,64 @@
+import { afterAll, beforeAll, describe, expect, jest, test } from '@jest/globals';
+
+import { emulatorOrSkip } from '../../support/aws-emulators.ts';
+import { type Clouds, type Service, startClouds } from './clouds.ts';
+import { cli } from './command-line.ts';
+
+jest.setTimeout(180_000);
+const ministack = emulatorOrSkip('ministack');
+
+(ministack === null ? describe.skip : describe)('stores without environments in their names (our fakes)', () => {
+  let clouds: Clouds;
+  let count = 0;
+
+  /** Each store has its own namespace. In a command, `STORE` stands for its flags. */
+  async function storeWith(service: Service, objects: Readonly<Record<string, string>>) {
+    const place = `place-${++count}`;
+    const store = clouds.open[service](place);
+    for (const [key, value] of Object.entries(objects)) await store.add(key, value);
+    const command = async (line: string, exitCode = 0): Promise<string> => {
+      const words = `${line.replace('STORE', `${store.flags} --target-prefix /`)} -n ${place}`;
+      const { stdout, stderr } = await cli(clouds.cluster, words, exitCode);
+      return (stdout + stderr).replaceAll(/\s+/g, ' ');
+    };
+    const values = async () => Object.values(await store.inspect()).map(({ value }) => value);
+    return { place, store, command, values };
+  }
+
+  beforeAll(async () => {
+    clouds = await startClouds(ministack!, 1);
+  });
+  afterAll(() => clouds.close());
+
+  test.each(['Key Vault', 'Secret Manager'] as const)('a copy of the only environment does not reach an adopted %s', async (service) => {
+    const { command, values } = await storeWith(service, { password: 'first' });
+    await command('cloud adopt m STORE --into shop/prod --yes');
+    await command('copy shop/prod shop/prod-test');
+    const refusal = await command('set shop/prod-test SKIP=true --wait mirrored', 1);
+    expect(await values()).toEqual(['first']);
+    expect(refusal).toContain('delivers only shop/prod. Remove the label mirror/m');
+    await command('set shop/prod SKIP=false --wait mirrored');
+    await command('delete shop/prod-test --wait mirrored');
+    await command('mirror wait m');
+    expect(new Set(await values())).toEqual(new Set(['first', 'false']));
+  });
+
+  test('a wait fails for an environment that has the label of an adoption, and that no mirror selects', async () => {
+    const { command } = await storeWith('Key Vault', { password: 'first' });
+    await command('cloud adopt m STORE --into shop/prod --yes');
+    expect(await command('create shop/staging A=1 --label mirror/m=true --wait mirrored', 1)).toContain('delivers only shop/prod');
+    await command('create shop/other A=1 --wait mirrored');
+  });
+
+  test('a created mirror without {environment} keeps its store for the first environment, until that one leaves', async () => {
+    const { command, values } = await storeWith('Key Vault', {});
+    await command('mirror create m STORE --prefix shop/ --name-template {variable:kebab} --delete-brake 100');
+    await command('create shop/prod A=1 --wait mirrored');
+    await command('create shop/dev --wait mirrored');
+    expect(await command('set shop/dev B=2 --wait mirrored', 1)).toContain('delivers only shop/prod');
+    expect(await values()).toEqual(['1']);
+    await command('delete shop/prod --wait mirrored');
+    await command('set shop/dev B=3 --wait mirrored');
+    expect(await values()).toEqual(['3']);
+  });
+});
