@@ -1,4 +1,4 @@
-export { adoptionNoteOf } from './adoption-note.ts';
+export { adoptionNoteOf, withExclusions } from './adoption-note.ts';
 export { type CellRelation, type ComparedRow, compareStages, isEmptyValue } from './comparison.ts';
 export { canRebase, isConflict, rebased } from './conflict.ts';
 export { coversName, type DefinedEnvironment, type DefinedVariable, type PlannedOperation, type Update } from './definition.ts';

@@ -53,7 +53,7 @@ export interface MirrorDefinition {
   /**
    * The part of the target that the mirror owns: the provider and further segments, separated by `/`, such as `file/srv/envs` or
    * `aws-ssm/123456789012/eu-west-1/payments`. Two keys overlap if they are equal, or if one starts with the other and a `/`. The
-   * cluster refuses a mirror whose key overlaps the key of another mirror in any namespace.
+   * cluster refuses a mirror whose key overlaps the key of another mirror in any namespace, except as `mirrorsCollide` allows.
    */
   readonly targetKey: string;
   readonly options: readonly MirrorOption[];

@@ -4,7 +4,6 @@ import { assert, unreachable } from '@env-cli/support';
 
 import { type CustodyChange, custodyLevel } from './custody-change.ts';
 import { adoptionLevel, type MirrorDefinition } from './definition.ts';
-import { targetsOverlap } from './definition-codec.ts';
 import { type Delivered, type DeliveryRow, DeliveryRows, type Failed } from './delivery-rows.ts';
 import { MirrorPhases } from './mirror-phases.ts';
 import { custodyOf, type MirrorPhase, type MirrorRow, withCustody, withPhases } from './mirror-row.ts';
@@ -12,6 +11,7 @@ import { type MirrorCache, MirrorRows, mirrorsCeiling } from './mirror-rows.ts';
 import { type OutboxKind, OutboxRows } from './outbox-rows.ts';
 import { canAbandon, isResponsible, mayExistElsewhere, responsibilityChanges } from './region-scope.ts';
 import { selects } from './selection.ts';
+import { mirrorsCollide } from './shared-places.ts';
 
 /** An outbox row that a change of an environment requires. */
 export interface OutboxChange {
@@ -126,7 +126,7 @@ export class MirrorState {
     if (known !== null) return { kind: 'exists', deleting: known.deleting };
     const max = Math.min(mirrorsMax, mirrorsCeiling);
     if (this.#mirrors.size >= max) return { kind: 'too-many', max };
-    const other = this.#overlapping(definition.targetKey);
+    const other = this.#overlapping(definition);
     if (other !== null) return { kind: 'overlap', other };
     const { progress } = this.#transaction;
     progress.mirrorIdLast++;
@@ -334,10 +334,11 @@ export class MirrorState {
     return { ...mirror, definition, modifyRevision: progress.revision, sinceMs };
   }
 
-  #overlapping(targetKey: string): MirrorRow | null {
+  #overlapping(definition: MirrorDefinition): MirrorRow | null {
+    const level = this.#featureLevel();
     let found: MirrorRow | null = null;
     for (const mirror of this.#mirrors.all()) {
-      if (!targetsOverlap(mirror.definition.targetKey, targetKey)) continue;
+      if (!mirrorsCollide(mirror.definition, definition, level)) continue;
       // Several mirrors can overlap. All members must name the same one, whatever order they read the mirrors in.
       if (found === null || mirror.id < found.id) found = mirror;
     }

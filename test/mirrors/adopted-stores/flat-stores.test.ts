@@ -43,6 +43,24 @@ const ministack = emulatorOrSkip('ministack');
     expect(new Set(await values())).toEqual(new Set(['first', 'false']));
   });
 
+  test('the vault of one .NET program becomes one environment, and the plan shows a new name and the other layout', async () => {
+    const sections = ['Db', 'Jwt', 'Mail', 'Queue', 'Redis', 'Search', 'Stripe'];
+    const names = [...sections.flatMap((section) => [`${section}--Password`, `${section}--User`]), 'License', 'Salt'];
+    const { command } = await storeWith('Key Vault', Object.fromEntries(names.map((name) => [name, '1'])));
+    const plan = await command('cloud adopt m STORE --into shop/prod --dry-run');
+    expect(plan).toContain('would adopt 16 objects in 1 environment');
+    expect(plan).toContain('db--password is DB__PASSWORD');
+    expect(plan).toContain('ignore_changes = [tags]');
+    const [, template] = /--name-template ["'](\S+)["'] fits 14 objects/.exec(plan)!;
+    expect(await command(`cloud adopt m STORE --name-template ${template} --dry-run`)).toContain('14 objects in 7 environments');
+  });
+
+  test('key files in JSON do not keep the passwords of a Google project from being adopted', async () => {
+    const objects = Array.from({ length: 9 }, (_, at) => [`secret-${at}`, at < 5 ? 'text' : '{"type":"service_account"}']);
+    const { command } = await storeWith('Secret Manager', Object.fromEntries(objects));
+    expect(await command('cloud adopt m STORE --dry-run')).toMatch(/--layout blob fits 4 objects.*would adopt 9 objects/);
+  });
+
   test('a wait fails for an environment that has the label of an adoption, and that no mirror selects', async () => {
     const { command } = await storeWith('Key Vault', { password: 'first' });
     await command('cloud adopt m STORE --into shop/prod --yes');

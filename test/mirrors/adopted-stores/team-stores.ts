@@ -12,6 +12,8 @@ export interface TeamStore {
   /** A region of AWS, or the name of a vault, store or project. */
   readonly place: string;
   readonly prefix?: string;
+  /** Set if the team wants the fields of its JSON as variables, although another layout adopts more objects. */
+  readonly layout?: 'blob';
   /** The journey replaces each `old` in a value. It occurs in at least two objects. */
   readonly adopted: readonly AdoptedObject[];
   readonly leftAlone: readonly OddObject[];
@@ -66,6 +68,7 @@ export const teamStores: readonly TeamStore[] = [
   // A whole Secrets Manager with JSON.
   {
     name: 'all-secrets',
+    layout: 'blob',
     service: 'Secrets Manager',
     place: wholeStoreRegion,
     prefix: '/',
@@ -121,6 +124,7 @@ export const teamStores: readonly TeamStore[] = [
   // A Key Vault with JSON.
   {
     name: 'json-vault',
+    layout: 'blob',
     service: 'Key Vault',
     place: 'shared',
     prefix: '/',
@@ -181,6 +185,7 @@ export const teamStores: readonly TeamStore[] = [
   // A Secret Manager with JSON.
   {
     name: 'json-google',
+    layout: 'blob',
     service: 'Secret Manager',
     place: 'shared-secrets',
     prefix: '/',

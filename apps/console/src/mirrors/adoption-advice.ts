@@ -19,6 +19,8 @@ export function inAdoptionWords(message: string): string {
     .replace('leave the environment out with --exclude', `enter the environment under “${adoptionLabels.exclude}”`)
     .replaceAll('use --into', `enter another “${adoptionLabels.into}”`)
     .replace('without --follow-home', `without “${adoptionLabels['follow-home']}”`)
+    .replace('alternative --layout', 'alternative “Layout”')
+    .replace('alternative --name-template', 'alternative “Name template”')
     .replace('add --datacenter', 'enter its “Datacenter”')
     .replaceAll(
       /add --(overwrite|allow-empty|merge|adopt-managed)/g,

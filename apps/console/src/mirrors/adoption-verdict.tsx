@@ -1,8 +1,11 @@
+import { withExclusions } from '@env-cli/editing';
 import type { AdoptionPlan } from '@env-cli/wire/messages';
 import type { ReactNode } from 'react';
 
 import { counted } from '../base/wording.ts';
 import { Button } from '../controls/button.tsx';
+import { Command } from '../controls/command.tsx';
+import { inAdoptionWords } from './adoption-advice.ts';
 import { fieldsOfStore, storeForms } from './adoption-form.tsx';
 import { scopeOf } from './adoption-report.tsx';
 import { TargetFacts } from './mirror-review.tsx';
@@ -40,6 +43,14 @@ export function Verdict({ plan, onBack }: { readonly plan: AdoptionPlan; readonl
         </Button>
       </div>
       <p>{detail}</p>
+      {plan.environments.length > 0 && plan.notes?.map((note) => <p key={note}>{inAdoptionWords(note)}</p>)}
+      {plan.survey.restCommand !== '' && (
+        <details>
+          <summary>A second mirror can take objects whose names do not fit this one</summary>
+          <p>Afterwards, repeat these steps with another name for the mirror, or run:</p>
+          <Command>{withExclusions(plan.survey.restCommand, plan.choices.exclude, plan.skipped)}</Command>
+        </details>
+      )}
       <details>
         <summary>{[provider, ...place].join(' · ')}</summary>
         <TargetFacts mirror={mirror} />

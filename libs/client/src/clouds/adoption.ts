@@ -80,6 +80,10 @@ export interface CloudAdoption {
   readonly skipped: readonly SkippedObject[];
   /** What prevents the adoption, as sentences. */
   readonly problems: readonly string[];
+  /** What a user should know, such as other layouts that fit, as sentences. */
+  readonly notes: readonly string[];
+  /** The command line that plans a second mirror, for objects whose names do not fit this one. It lacks `exclude`. Empty if there are none. */
+  readonly restCommand: string;
   /** The check of the permissions. Null if there was none. */
   readonly test: MirrorTestAnswer | null;
 }
@@ -123,7 +127,8 @@ export async function adopt(
   const applied = options.apply === true && hasWork && planned.problems.length === 0;
   const { environments, problems, skipped } = applied ? await executeAdoption(calls, plan, listener) : planned;
   const test = probe && mirrorTestOf(probe.test);
-  return { mirror: mirrorOf(plan.survey.proposed), applied, environments, problems, skipped, test };
+  const { proposed, restCommand } = plan.survey;
+  return { mirror: mirrorOf(proposed), applied, environments, problems, skipped, notes: plan.notes ?? [], restCommand, test };
 }
 
 function adoptionCallsOf({ calls, mirrors, environments }: Services, options: CallOptions): AdoptionCalls {

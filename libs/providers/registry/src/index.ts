@@ -1,4 +1,5 @@
 export { adviceFor } from './costs/advice.ts';
+export { candidatesOf, targetWordsOf } from './costs/advice-commands.ts';
 export type { AdvisedStore } from './costs/advice-store.ts';
 export { type EnvironmentSize, jsonBytesMax, pricedTargetOf } from './costs/priced-target.ts';
 export { type CostInput, type InventoryObject, unlistedObjectOf } from './costs/inventory.ts';

@@ -22,6 +22,8 @@ export interface AdoptionReport {
   readonly environments: readonly EnvironmentAdoption[];
   readonly skipped: readonly LeftObject[];
   readonly problems: readonly string[];
+  /** Absent until all environments were read. */
+  readonly notes?: readonly string[];
 }
 
 export interface AdoptionPlan extends AdoptionReport {
@@ -95,6 +97,7 @@ async function visit(
   const report = { environments: [] as EnvironmentAdoption[], skipped: [...survey.skipped], problems: [] as string[] };
   const total = survey.found.reduce((sum, { keys }) => sum + keys.length, 0);
   let done = 0;
+  let example = '';
   listener({ stage, done, total }, report);
   for (const { environment, name: storedName, keys } of survey.found) {
     try {
@@ -104,6 +107,7 @@ async function visit(
       const isRefused = apply && conflicts.length > 0;
       if (!isRefused && adoptedCount + ownedCount + createdCount > 0n)
         report.environments.push({ environment, storedName, ...counts, replacedVariables, otherMirrors });
+      example ||= response.renamingExample;
       report.skipped.push(...response.skipped.map((each) => ({ key: each.key, reason: each.reason })));
       report.problems.push(...conflicts.map((conflict) => `${environment}: ${conflict}.`));
     } catch (error) {
@@ -114,5 +118,6 @@ async function visit(
     done += keys.length;
     listener({ stage, done, total }, report);
   }
-  return { ...report, skipped: report.skipped.toSorted((a, b) => (a.key < b.key ? -1 : 1)) };
+  const notes = [example, ...survey.notes].filter((note) => note !== '');
+  return { ...report, notes, skipped: report.skipped.toSorted((a, b) => (a.key < b.key ? -1 : 1)) };
 }

@@ -42,6 +42,9 @@ export interface StoreSurvey {
   readonly current: Mirror | null;
   readonly found: readonly { readonly environment: string; readonly name: string; readonly keys: readonly string[] }[];
   readonly skipped: readonly LeftObject[];
+  readonly notes: readonly string[];
+  /** The command line that plans a second mirror for other objects. Empty if there are none. */
+  readonly restCommand: string;
 }
 
 /** A mistyped name in `exclude` would adopt an object that is to stay alone. */
@@ -87,10 +90,11 @@ export async function surveyStore(calls: AdoptionCalls, choices: AdoptionChoices
     skipped.push(...each.keys.filter(isExcluded).map((key) => ({ key, reason: 'is excluded' })));
     return { environment: each.environment, name: each.name, keys: each.keys.filter((key) => !isExcluded(key)) };
   });
-  if (response.current !== undefined) return { proposed, mirror, current: response.current, found, skipped };
+  const common = { proposed, mirror, skipped, notes: response.notes, restCommand: response.restCommand };
+  if (response.current !== undefined) return { ...common, current: response.current, found };
   // An environment can have the label from an earlier mirror with this name. The new one would write it to the store.
   const listed = new Set(found.map(({ environment }) => environment));
   for (const environment of await calls.selectedBy(mirror))
     if (!listed.has(environment)) found.push({ environment, name: '', keys: [] });
-  return { proposed, mirror, current: null, found: found.toSorted((a, b) => (a.environment < b.environment ? -1 : 1)), skipped };
+  return { ...common, current: null, found: found.toSorted((a, b) => (a.environment < b.environment ? -1 : 1)) };
 }

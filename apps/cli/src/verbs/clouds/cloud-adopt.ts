@@ -1,5 +1,5 @@
 import type { Client, CloudAdoption, CloudAdoptOptions, MirrorTarget } from '@env-cli/client';
-import { adoptionNoteOf } from '@env-cli/editing';
+import { adoptionNoteOf, withExclusions } from '@env-cli/editing';
 import type { MirrorProvider } from '@env-cli/provider-common';
 import { mirrorProviders } from '@env-cli/provider-registry';
 import { shellWord } from '@env-cli/support';
@@ -9,10 +9,11 @@ import { requireFilled } from '../../arguments/filled-argument.ts';
 import { CliError, exitCodes, refusedError } from '../../errors/cli-error.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
-import { printData, printMessage } from '../../output/io.ts';
+import { printData, printMessage, writeTo } from '../../output/io.ts';
 import { RateProgress } from '../../output/progress.ts';
 import { cell, type Column, formatTable } from '../../output/table.ts';
 import { formatCount, oneLine } from '../../output/text.ts';
+import { connectionFlagsOf } from '../../settings/connection-flags.ts';
 import { targetWithDefault } from '../mirrors/default-provider.ts';
 import { awaitPendingWork } from '../mirrors/pending-work.ts';
 import { remainingTexts } from '../mirrors/probe.ts';
@@ -55,8 +56,18 @@ export async function adopt(invocation: Invocation, name: string, flags: AdoptFl
     if (!isData) await printPlan(invocation, adoption);
     requireNoProblem(adoption);
     if (adoption.applied) await awaitStamps(invocation, client, name);
-    if (!isData) await printMessage(invocation.io, summaryOf(adoption, flags));
+    if (isData) return;
+    await printMessage(invocation.io, summaryOf(adoption, flags));
+    await printRest(invocation, adoption, flags);
   });
+}
+
+async function printRest({ io, settings }: Invocation, { restCommand, skipped }: CloudAdoption, flags: AdoptFlags): Promise<void> {
+  if (restCommand === '') return;
+  const command = `${withExclusions(restCommand, flags.exclude ?? [], skipped)}${flags.probe === false ? ' --no-probe' : ''}`;
+  await printMessage(io, 'A second mirror can adopt objects whose names do not fit this one. For its plan, omit --yes:');
+  // A message would get line breaks.
+  await writeTo(io.stderr, `  ${oneLine(command)}${connectionFlagsOf(settings)} --yes\n`);
 }
 
 async function adoptWithProgress(
@@ -103,7 +114,7 @@ async function adoptWithProgress(
 
 async function printPlan(
   invocation: Invocation,
-  { mirror, environments, skipped, test, problems }: CloudAdoption,
+  { mirror, environments, skipped, test, problems, notes }: CloudAdoption,
 ): Promise<void> {
   const { io } = invocation;
   const { target } = mirror;
@@ -122,6 +133,7 @@ async function printPlan(
   const tolerated = test?.steps.flatMap(({ result, missingPermissions }) => (result === 'ok' ? missingPermissions : [])) ?? [];
   if (tolerated.length > 0)
     await printMessage(io, oneLine(`The members lack ${[...new Set(tolerated)].join(', ')}, but can deliver.`));
+  if (rows.length > 0) for (const note of notes) await printMessage(io, oneLine(note));
   for (const problem of problems) await printMessage(io, oneLine(problem));
 }
 

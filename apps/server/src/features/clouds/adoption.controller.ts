@@ -1,5 +1,5 @@
 import { protectedAmong } from '@env-cli/environments';
-import { adoptionLabelOf, adoptionLevel } from '@env-cli/mirroring';
+import { adoptionLabelOf, adoptionLevel, soleEnvironmentOf } from '@env-cli/mirroring';
 import type { ProviderSettings } from '@env-cli/provider-registry';
 import { FederationReader } from '@env-cli/regions';
 import { hexOf, shellWord } from '@env-cli/support';
@@ -31,10 +31,13 @@ import { wireMirrorOf } from '../mirrors/definition.ts';
 import { OUTBOX, type OutboxView } from '../mirrors/outbox-view.ts';
 import { unsaved } from '../mirrors/preview.ts';
 import { sortObjects } from './adoptable-objects.ts';
+import { renamingExampleOf } from './adoption-notes.ts';
 import { planAdoption } from './adoption-plan.ts';
 import { requireOwners, stampNamesOf } from './place.ts';
-import { proposedMirrorOf, requestedMirrorOf, requireProposal } from '../mirrors/proposed-mirror.ts';
+import { neighboursOf, proposedMirrorOf, requestedMirrorOf, requireProposal } from '../mirrors/proposed-mirror.ts';
+import { commandForRest } from './remaining-objects.ts';
 import { requireSameChoices } from './repeated-adoption.ts';
+import type { WithStore } from './store-layout.ts';
 import { objectsMax, withStore } from './store-session.ts';
 import { surveyStore } from './survey.ts';
 import { requireAllVariables } from './unselected-variables.ts';
@@ -68,14 +71,18 @@ export class AdoptionController {
     requireSameChoices(requested, request);
     requireAllVariables(requested);
     const { namespace, current } = requested;
-    const { definition, ...found } = await surveyStore(requested, request, (each, work) =>
-      withStore(this.mirrorWorker, context, each, work),
-    );
+    const neighbours = await this.#read(context, (snapshot) => neighboursOf(snapshot, requested));
+    const open: WithStore = (each, work) => withStore(this.mirrorWorker, context, each, work);
+    const { definition, ...found } = await surveyStore(requested, request, neighbours, open);
+    // Without an environment in the names, only the plan finds the objects that do not fit.
+    const mayHaveRest = found.skipped.length > 0 || soleEnvironmentOf(definition) !== null;
+    const restCommand = mayHaveRest ? await commandForRest(requested, { surveyed: definition, into: request.into }, neighbours, open) : '';
     await this.writes.check(context, { kind: 'create-mirror', definition }, { namespace, session: null, reason: '' });
     return await this.#read(context, (snapshot) => {
       requireProposal(snapshot, { ...requested, definition });
       return responseOf(CloudsSurveyResponseSchema, snapshot.header, {
         ...found,
+        restCommand,
         mirror: wireMirrorOf(snapshot, { ...unsaved, namespace, definition }),
         ...(current && { current: wireMirrorOf(snapshot, current) }),
       });
@@ -144,6 +151,7 @@ export class AdoptionController {
         adoptedCount: BigInt(adoptable.length),
         ownedCount: BigInt(owned.length),
         skipped,
+        renamingExample: renamingExampleOf(definition, adoptable),
       }));
     });
   }

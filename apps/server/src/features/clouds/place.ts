@@ -1,5 +1,5 @@
 import { everyNamespace } from '@env-cli/access';
-import { type MirrorDefinition, readMirrors } from '@env-cli/mirroring';
+import { type MirrorDefinition, readMirrors, sharePlace } from '@env-cli/mirroring';
 import { forEachConcurrently, InvalidTarget } from '@env-cli/provider-common';
 import type { ProviderSettings } from '@env-cli/provider-registry';
 import { FederationReader } from '@env-cli/regions';
@@ -32,8 +32,9 @@ export function definitionOfPlace(snapshot: Snapshot, request: PlaceRequest, set
 }
 
 /** The id of the federation, if the place is the target of a mirror that follows a home. Otherwise null. */
-export function federationIdOfPlace({ tables }: Snapshot, { targetKey }: MirrorDefinition): string | null {
-  const mirror = readMirrors(tables, null).find(({ definition }) => definition.targetKey === targetKey);
+export function federationIdOfPlace({ tables }: Snapshot, place: MirrorDefinition): string | null {
+  const mirrors = readMirrors(tables, null).filter(({ definition }) => definition.targetKey === place.targetKey);
+  const mirror = mirrors.find(({ definition }) => !sharePlace(definition, place)) ?? mirrors[0];
   return mirror?.definition.regions === 'follow-home' ? (new FederationReader().read(tables)?.id ?? null) : null;
 }
 

@@ -1,7 +1,9 @@
 import { type MirrorDefinition, type MirrorLayout, unnamedEnvironment } from '@env-cli/mirroring';
 import { type CloudProvider, omitsEnvironments, type StoredObject } from '@env-cli/outbox';
 import { forEachConcurrently, optionOf } from '@env-cli/provider-common';
+import { formatCount, shellWord } from '@env-cli/support';
 
+import type { Neighbours } from '../mirrors/proposed-mirror.ts';
 import type { OpenStore, ReadObjects } from './store-session.ts';
 import { unfitReasonOf } from './stored-content.ts';
 
@@ -10,26 +12,26 @@ const sampleObjectsMax = 200;
 /** A sample ends earlier if its values reach this size, because a request can read only 8 MiB. */
 const sampleBytesMax = 4 * 1024 * 1024;
 
-/** `weight` prefers a layout that finds more structure: almost any object fits a template without an environment. */
 interface Candidate {
   readonly layout: MirrorLayout;
-  /** Empty for the default of the store. */
   readonly template: string;
-  readonly weight: number;
+  /** Set for the default template of the store, which a definition omits. */
+  readonly isDefault?: true;
 }
 
-const blobs: Candidate = { layout: 'blob', template: '', weight: 2.5 };
-const usual: Candidate = { layout: 'per-variable', template: '', weight: 1.25 };
-const unnamed: Candidate = { layout: 'per-variable', template: '{variable}', weight: 1 };
+const blobs: Candidate = { layout: 'blob', template: '{environment}', isDefault: true };
+const named = (template: string): Candidate => ({ layout: 'per-variable', template });
+const usual = (template: string): Candidate => ({ ...named(template), isDefault: true });
+const folders = usual('{environment}/{variable}');
 
-/** The stores that have several common layouts. The first one wins a tie. */
+/** The stores that have several common layouts. The first one wins a tie, because it finds more structure. */
 const candidatesOf: Readonly<Record<string, readonly Candidate[]>> = {
-  'aws-ssm': [usual, blobs, unnamed],
-  'aws-secrets-manager': [usual, blobs, unnamed],
-  'azure-key-vault': [usual, blobs, { ...unnamed, template: '{variable:kebab}' }],
-  'azure-app-configuration': [{ ...usual, template: '{variable:colon}' }, usual],
-  'gcp-secret-manager': [usual, blobs, unnamed],
-  'consul-kv': [usual, blobs],
+  'aws-ssm': [blobs, folders, named('{variable}')],
+  'aws-secrets-manager': [blobs, folders, named('{variable}')],
+  'azure-key-vault': [blobs, usual('{environment}--{variable:kebab}'), named('{variable:kebab}')],
+  'azure-app-configuration': [named('{variable:colon}'), usual('{variable}')],
+  'gcp-secret-manager': [blobs, usual('{environment}--{variable}'), named('{variable}')],
+  'consul-kv': [blobs, folders],
 };
 
 /** Opens the store of a definition. */
@@ -38,45 +40,90 @@ export type WithStore = <T>(
   work: (objects: ReadObjects, store: OpenStore) => Promise<T>,
 ) => Promise<T>;
 
-/** Chooses the layout and the name template that fit the objects of a store best. */
+interface Sample {
+  readonly candidate: Candidate;
+  readonly definition: MirrorDefinition;
+  /** Number of objects that the layout adopts. */
+  readonly count: number;
+  readonly isPartial: boolean;
+}
+
+/** Chooses the layout that adopts the most objects, alone or beside a second mirror. The notes name the others that fit. */
 export async function withBestLayout(
   requested: MirrorDefinition,
   { keepsLayout, adoptsManaged }: { readonly keepsLayout: boolean; readonly adoptsManaged: boolean },
+  { collide, overlapOf }: Neighbours,
   withStore: WithStore,
-): Promise<MirrorDefinition> {
+): Promise<{ readonly definition: MirrorDefinition; readonly notes: readonly string[] }> {
   const candidates = (candidatesOf[requested.provider] ?? []).filter(({ layout }) => !keepsLayout || layout === requested.layout);
-  if (candidates.length < 2 || optionOf(requested)('name_template') !== '') return requested;
-  const samples: { readonly definition: MirrorDefinition; readonly weight: number; readonly keys: readonly string[] }[] = [];
-  const leftAlone = new Set<string>();
-  for (const { layout, template, weight } of candidates) {
-    const options = template === '' ? requested.options : [...requested.options, { key: 'name_template', value: template }];
-    const definition = { ...requested, layout, options: options.toSorted((a, b) => (a.key < b.key ? -1 : 1)) };
+  if (candidates.length < 2 || optionOf(requested)('name_template') !== '') return { definition: requested, notes: [] };
+  const free = candidates.filter((candidate) => overlapOf(withLayout(requested, candidate)) === null);
+  const samples = await samplesOf(requested, free, adoptsManaged, withStore);
+  // A prefix selects the environments of only one mirror.
+  const partnerOf = ({ definition }: Sample) => samples.find((each) => requested.prefix === '' && !collide(each.definition, definition));
+  const totalOf = (sample: Sample): number => sample.count + (partnerOf(sample)?.count ?? 0);
+  const [best, ...others] = samples.toSorted((a, b) => totalOf(b) - totalOf(a) || b.count - a.count);
+  if (best === undefined) return { definition: withLayout(requested, candidates.find((each) => each !== blobs)!), notes: [] };
+  return { definition: best.definition, notes: others.filter((each) => each.count > 0 && each !== partnerOf(best)).map(noteOf) };
+}
+
+export function withLayout(definition: MirrorDefinition, { layout, template, isDefault }: Candidate): MirrorDefinition {
+  const others = definition.options.filter(({ key }) => key !== 'name_template');
+  const options = isDefault ? others : [...others, { key: 'name_template', value: template }];
+  return { ...definition, layout, options: options.toSorted((a, b) => (a.key < b.key ? -1 : 1)) };
+}
+
+function noteOf({ candidate, count, isPartial }: Sample): string {
+  const objects = `${isPartial ? 'at least ' : ''}${formatCount(count, 'object')}`;
+  return candidate === blobs
+    ? `The alternative --layout blob fits ${objects}, and makes a variable of each JSON field.`
+    : `The alternative --name-template ${shellWord(candidate.template)} fits ${objects}.`;
+}
+
+/** Leaves out the layouts that fit no object. */
+async function samplesOf(
+  requested: MirrorDefinition,
+  candidates: readonly Candidate[],
+  adoptsManaged: boolean,
+  withStore: WithStore,
+): Promise<readonly Sample[]> {
+  const samples: Sample[] = [];
+  // Each check can cost a call.
+  const adoptable = new Map<string, boolean>();
+  for (const candidate of candidates) {
+    const definition = withLayout(requested, candidate);
     await withStore(definition, async (objects, { provider }) => {
-      const fitting = await fittingSample(objects, provider);
-      samples.push({ definition, weight, keys: fitting.map(({ key }) => key) });
-      // Services keep their credentials as JSON, which must not decide the layout of the other objects. Each check can cost a call.
-      if (layout !== 'blob' || adoptsManaged) return;
+      const { fitting, isPartial } = await fittingSample(objects(null, true), provider);
       await forEachConcurrently(fitting, async (object) => {
-        if (await object.obstacle?.()) leftAlone.add(object.key);
+        if (!adoptable.has(object.key)) adoptable.set(object.key, await isAdoptable(object, adoptsManaged));
       });
+      const count = fitting.filter(({ key }) => adoptable.get(key)).length;
+      if (fitting.length > 0) samples.push({ candidate, definition, count, isPartial });
     });
   }
-  const scores = samples.map(({ weight, keys }) => weight * keys.filter((key) => !leftAlone.has(key)).length);
-  return samples[scores.indexOf(Math.max(...scores))]!.definition;
+  return samples;
+}
+
+export async function isAdoptable(object: StoredObject, adoptsManaged: boolean): Promise<boolean> {
+  const obstacle = (await object.obstacle?.()) ?? null;
+  return obstacle === null || (adoptsManaged && 'manager' in obstacle);
 }
 
 /** Those of the first objects that a mirror would write back. */
-async function fittingSample(objects: ReadObjects, provider: CloudProvider): Promise<readonly StoredObject[]> {
+export async function fittingSample(
+  objects: AsyncIterable<StoredObject>,
+  provider: CloudProvider,
+): Promise<{ readonly fitting: readonly StoredObject[]; readonly isPartial: boolean }> {
   const isUnnamed = omitsEnvironments(provider);
   const fitting: StoredObject[] = [];
   let [seen, valueBytes] = [0, 0];
-  for await (const object of objects(null, true)) {
+  for await (const object of objects) {
     const environment = isUnnamed ? unnamedEnvironment : object.environment;
     if (environment !== null && misfitOf(provider, environment, object) === null) fitting.push(object);
     for (const { value } of object.variables ?? []) valueBytes += value.length;
-    if (++seen === sampleObjectsMax || valueBytes >= sampleBytesMax) break;
+    if (++seen === sampleObjectsMax || valueBytes >= sampleBytesMax) return { fitting, isPartial: true };
   }
-  return fitting;
+  return { fitting, isPartial: false };
 }
 
 /** Why a mirror would not write the variables of an object back to it, as a phrase after the key; null if it would. */

@@ -5,7 +5,8 @@ import { isProbeEnvironment, omitsEnvironments } from '@env-cli/outbox';
 import { invalid } from '../../calls/errors/refusal.ts';
 import { selectorOf } from '../../calls/requests/selector.ts';
 import { isSpelling } from '../mirrors/adoption.ts';
-import type { ProposedMirror } from '../mirrors/proposed-mirror.ts';
+import { type Neighbours, type ProposedMirror, requireNoOverlap } from '../mirrors/proposed-mirror.ts';
+import { terraformNotesOf } from './adoption-notes.ts';
 import { withBestLayout, type WithStore } from './store-layout.ts';
 import type { SkippedObject } from './stored-content.ts';
 
@@ -18,12 +19,14 @@ export interface Survey {
   readonly definition: MirrorDefinition;
   readonly environments: { readonly environment: string; readonly name: string; readonly keys: string[] }[];
   readonly skipped: SkippedObject[];
+  readonly notes: string[];
 }
 
 /** Lists a store, and proposes the definition of a mirror that keeps its names. */
 export async function surveyStore(
   { definition: requested, current }: ProposedMirror,
   { into, keepLayout }: { readonly into: string; readonly keepLayout: boolean },
+  neighbours: Neighbours,
   withStore: WithStore,
 ): Promise<Survey> {
   // The cluster accepts no target key that ends with an empty part.
@@ -31,8 +34,9 @@ export async function surveyStore(
     throw invalid('mirror.target', 'must name its datacenter to cover all keys of Consul: add --datacenter, or use a prefix');
   const { adoption: given = noAdoption, ...plain } = current?.definition ?? requested;
   const managed = given.managed || requested.adoption?.managed === true;
-  const laidOut =
-    current === null ? await withBestLayout(plain, { keepsLayout: keepLayout, adoptsManaged: managed }, withStore) : plain;
+  const { definition: laidOut, notes } =
+    current === null ? await withBestLayout(plain, { keepsLayout: keepLayout, adoptsManaged: managed }, neighbours, withStore) : { definition: plain, notes: [] };
+  requireNoOverlap(neighbours, laidOut);
   const { keysByName, skipped, isUnnamed, hasPlain } = await listNames(laidOut, withStore);
   const { omittedPrefix, ...selection } =
     current === null ? selectionOf(requested, into, isUnnamed) : { omittedPrefix: given.omittedPrefix, prefix: plain.prefix };
@@ -65,6 +69,7 @@ export async function surveyStore(
     },
     environments: environments.toSorted((a, b) => (a.environment < b.environment ? -1 : 1)),
     skipped,
+    notes: [...notes, ...terraformNotesOf(laidOut)],
   };
 }
 

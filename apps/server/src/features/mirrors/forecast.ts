@@ -2,7 +2,7 @@ import { setImmediate } from 'node:timers/promises';
 
 import type { MessageInitShape } from '@bufbuild/protobuf';
 import type { ReadTables } from '@env-cli/keyspace';
-import { type MirrorRow, readDeliveries, readMirror, readMirrors, readOutbox, targetsOverlap } from '@env-cli/mirroring';
+import { type MirrorRow, readDeliveries, readMirror, readOutbox } from '@env-cli/mirroring';
 import type { Forecast, RunProgress } from '@env-cli/outbox';
 import type { ProviderSettings } from '@env-cli/provider-registry';
 import { type Mirror, type MirrorRunSchema, type MirrorsForecastRequest, MirrorsForecastResponseSchema } from '@env-cli/wire';
@@ -13,11 +13,12 @@ import { namespaceOf } from '../../calls/requests/requested-names.ts';
 import type { Encoded } from '../../calls/requests/service-definition.ts';
 import { responseOf } from '../../calls/responses/response.ts';
 import type { Member } from '../../member/member.ts';
-import { canSee, requireControl } from './mirror-rights.ts';
+import { requireControl } from './mirror-rights.ts';
 import { type NamePage, selectedPage } from './plan.ts';
 import { checkedMirrorOf, requireMirrorName } from './preview.ts';
 import { demandsOfChange } from './protected-mirrors.ts';
 import { requireReleasable } from './release.ts';
+import { neighboursOf, requireNoOverlap } from './proposed-mirror.ts';
 import { mirrorOf } from './status.ts';
 
 /** Number of environments after which a forecast looks for no more. It keeps their names in memory. */
@@ -44,18 +45,13 @@ export function proposedMirrorOf(snapshot: Snapshot, { change }: MirrorsForecast
 }
 
 function newMirrorOf(snapshot: Snapshot, mirror: Mirror, settings: ProviderSettings): MirrorRow {
-  const { tables, rights, progress } = snapshot;
+  const { tables, progress } = snapshot;
   requireMirrorName(mirror);
   const row = checkedMirrorOf(snapshot, mirror, null, settings);
   const known = readMirror(tables, namespaceOf(mirror), mirror.name);
   if (known !== null) throw new Refused({ code: 'mirror-exists', mirror: mirror.name, deleting: known.deleting });
-  const { targetKey } = row.definition;
-  const other = readMirrors(tables, null).find(({ definition }) => targetsOverlap(definition.targetKey, targetKey));
-  if (other === undefined)
-    return { ...row, createRevision: progress.revision, modifyRevision: progress.revision, sinceMs: Date.now() };
-  const { namespace, definition } = other;
-  const shown = canSee(rights, other) && { mirror: definition.name, namespace, targetKey: definition.targetKey };
-  throw new Refused({ code: 'target-overlap', ...shown, asked: { mirror: mirror.name, targetKey } });
+  requireNoOverlap(neighboursOf(snapshot, { namespace: row.namespace, current: null }), row.definition);
+  return { ...row, createRevision: progress.revision, modifyRevision: progress.revision, sinceMs: Date.now() };
 }
 
 /** The environments that a mirror has rows for, and those that it selects. */

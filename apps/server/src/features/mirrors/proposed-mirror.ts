@@ -1,5 +1,6 @@
 import { validateMirrorName } from '@env-cli/environments';
-import { type MirrorDefinition, type MirrorRow, readMirror, readMirrors, targetsOverlap } from '@env-cli/mirroring';
+import { readClusterIdentity } from '@env-cli/keyspace';
+import { type MirrorDefinition, type MirrorRow, mirrorsCollide, readMirror, readMirrors } from '@env-cli/mirroring';
 import type { ProviderSettings } from '@env-cli/provider-registry';
 import type { Mirror } from '@env-cli/wire';
 
@@ -7,7 +8,7 @@ import { invalid, Refused } from '../../calls/errors/refusal.ts';
 import type { Snapshot } from '../../calls/reads/snapshot.ts';
 import { namePrefix, namespaceOf } from '../../calls/requests/requested-names.ts';
 import { unsurveyedDefinitionOf } from './definition.ts';
-import { requireControl, requireDefinition, requirePlace } from './mirror-rights.ts';
+import { canSee, requireControl, requireDefinition, requirePlace } from './mirror-rights.ts';
 import { requireFollowedPlacement } from './region-policy.ts';
 import { targetAdapters } from './target-adapters.ts';
 
@@ -19,7 +20,7 @@ export interface ProposedMirror {
   readonly current: MirrorRow | null;
 }
 
-/** Throws {@link Refused} if the caller cannot read the store, or if no mirror with this name could write to it. */
+/** Throws {@link Refused} if the caller cannot read the store, or if a mirror with this name has another target. */
 export function requestedMirrorOf(snapshot: Snapshot, mirror: Mirror | undefined, settings: ProviderSettings): ProposedMirror {
   if (mirror === undefined) throw invalid('mirror', 'must be given');
   const [namespace, { name }] = [namespaceOf(mirror), mirror];
@@ -40,12 +41,39 @@ export function requestedMirrorOf(snapshot: Snapshot, mirror: Mirror | undefined
     if (current.deleting || current.definition.targetKey !== targetKey)
       throw new Refused({ code: 'mirror-exists', mirror: name, deleting: current.deleting });
   }
-  const other = readMirrors(snapshot.tables, null).find(
-    (each) => each.id !== current?.id && targetsOverlap(each.definition.targetKey, targetKey),
-  );
-  if (other === undefined) return { namespace, definition, current };
-  const existing = { mirror: other.definition.name, namespace: other.namespace, targetKey: other.definition.targetKey };
-  throw new Refused({ code: 'target-overlap', ...existing, asked: { mirror: name, targetKey } });
+  return { namespace, definition, current };
+}
+
+/** The other mirrors of the cluster. It stays usable after its snapshot has ended. */
+export interface Neighbours {
+  readonly collide: (a: MirrorDefinition, b: MirrorDefinition) => boolean;
+  /** Null if none of them could claim an object of this mirror. */
+  readonly overlapOf: (definition: MirrorDefinition) => Refused | null;
+  /** Whether the caller sees no mirror with this name in the namespace. */
+  readonly isNameFree: (name: string) => boolean;
+}
+
+export function neighboursOf({ tables, rights }: Snapshot, { namespace, current }: Omit<ProposedMirror, 'definition'>): Neighbours {
+  const { featureLevel } = readClusterIdentity(tables)!;
+  const others = readMirrors(tables, null).filter(({ id }) => id !== current?.id);
+  const visible = others.filter((each) => canSee(rights, each));
+  const collide: Neighbours['collide'] = (a, b) => mirrorsCollide(a, b, featureLevel);
+  return {
+    collide,
+    overlapOf(asked) {
+      const other = others.find(({ definition }) => collide(definition, asked));
+      if (other === undefined) return null;
+      const { name, targetKey } = other.definition;
+      const shown = visible.includes(other) && { mirror: name, namespace: other.namespace, targetKey };
+      return new Refused({ code: 'target-overlap', ...shown, asked: { mirror: asked.name, targetKey: asked.targetKey } });
+    },
+    isNameFree: (name) => !visible.some((each) => each.namespace === namespace && each.definition.name === name),
+  };
+}
+
+export function requireNoOverlap({ overlapOf }: Neighbours, definition: MirrorDefinition): void {
+  const refusal = overlapOf(definition);
+  if (refusal !== null) throw refusal;
 }
 
 /** Throws {@link Refused} if the caller could not store the definition. */
@@ -54,9 +82,10 @@ export function requireProposal({ tables, rights }: Snapshot, { namespace, defin
   requireFollowedPlacement(tables, namespace, { wanted: definition, current: current?.definition ?? null });
 }
 
-/** Converts a complete definition, with the checks of both functions above. */
+/** Converts a complete definition, with all checks above. */
 export function proposedMirrorOf(snapshot: Snapshot, mirror: Mirror | undefined, settings: ProviderSettings): ProposedMirror {
   const proposed = requestedMirrorOf(snapshot, mirror, settings);
+  requireNoOverlap(neighboursOf(snapshot, proposed), proposed.definition);
   requireProposal(snapshot, proposed);
   return proposed;
 }
