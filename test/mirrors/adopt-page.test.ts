@@ -40,7 +40,7 @@ const blocks = [...readFileSync('docs/adopt.md', 'utf8').matchAll(/```(?:sh|text
     const output = readFileSync(join(installed.home, 'output'), 'utf8');
     if (!isOk) throw new Error(`${lines}: ${output}`);
     // A slow machine shows progress.
-    return output.replaceAll(/^.* per second.*\n/gm, '');
+    return output.replaceAll(/^(?:.* per second|Working for).*\n/gm, '');
   }
 
   beforeAll(async () => {

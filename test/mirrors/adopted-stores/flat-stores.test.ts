@@ -61,6 +61,38 @@ const ministack = emulatorOrSkip('ministack');
     expect(await command('cloud adopt m STORE --dry-run')).toMatch(/--layout blob fits 4 objects.*would adopt 9 objects/);
   });
 
+  test('a pull imports a rotated secret beside a disabled one', async () => {
+    const { place, store, command } = await storeWith('Key Vault', { leaked: '1', rotated: '1' });
+    await command('cloud adopt m STORE --into shop/prod --yes');
+    clouds.azure.vault(place).disable('leaked');
+    await store.put('rotated', '2');
+    expect(await command('cloud sync pull --mirrors m --overwrite --yes')).toContain('skipped: leaked is disabled');
+    expect(await command('export shop/prod --reveal -o dotenv')).toBe('LEAKED=1 ROTATED=2 ');
+  });
+
+  test('a pull does not leave out a secret whose new version has no stamp', async () => {
+    const { store, command } = await storeWith('Key Vault', { rotated: '1' });
+    await command('cloud adopt m STORE --into shop/prod --yes');
+    await store.put('rotated', '2');
+    expect(await command('cloud sync pull --mirrors m --overwrite --yes')).not.toContain('Left out');
+    expect(await command('export shop/prod --reveal -o dotenv')).toBe('ROTATED=2 ');
+  });
+
+  test.each(['cost', 'advise', 'list', 'sync pull'])('cloud %s says that the default prefix can hide the objects', async (verb) => {
+    const { store, command } = await storeWith('Secret Manager', { password: '1' });
+    expect(await command(`cloud ${verb} ${store.flags}`)).toContain('or / for the whole store');
+    expect(await command(`cloud ${verb} STORE`)).not.toContain('whole store');
+  });
+
+  test('the advice counts the old versions of other programs, before and after an adoption', async () => {
+    const { place, store, command } = await storeWith('Secret Manager', { key: '1', password: '1' });
+    for (const value of ['2', '3', '4']) await store.put('password', value);
+    const advice = new RegExp(`save 0.18 USD a month on 3 old versions.*versions destroy VERSION --secret password --project ${place}`);
+    expect(await command('cloud advise STORE')).toMatch(advice);
+    await command('cloud adopt m STORE --yes');
+    expect(await command('cloud advise')).toMatch(advice);
+  });
+
   test('a wait fails for an environment that has the label of an adoption, and that no mirror selects', async () => {
     const { command } = await storeWith('Key Vault', { password: 'first' });
     await command('cloud adopt m STORE --into shop/prod --yes');

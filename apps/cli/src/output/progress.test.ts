@@ -5,14 +5,14 @@ import type { Io } from './io.ts';
 import { inputBytesOf, RateProgress } from './progress.ts';
 
 /** Shows 3,000 of 12,000 bytes after 20 s. Returns what was written. */
-function shown(isTTY: boolean, inputBytes: number | null): string {
+function shown(isTTY: boolean, inputBytes: number | null, count = 5000): string {
   let nowMs = 0;
   let written = '';
   const stderr = { isTTY, write: (text: string) => (written += text) !== '' };
   const progress = new RateProgress({ stderr, now: () => new Date(nowMs) } as unknown as Io, 'environment', inputBytes);
   progress.reached(1, 10);
   nowMs = 20_000;
-  progress.reached(5000, 3000);
+  progress.reached(count, 3000);
   progress.end();
   return written;
 }
@@ -22,6 +22,10 @@ test('the progress of long work is one line on a terminal, and several lines els
   expect(shown(true, 12_000)).toBe(`\r\u001B[2K${bar}5,000 environments, 250 per second, 60 s left\r\u001B[2K`);
   expect(shown(true, null)).toBe('\r\u001B[2K5,000 environments, 250 per second\r\u001B[2K');
   expect(shown(false, 12_000)).toBe('5,000 environments, 250 per second, 60 s left\n');
+});
+
+test('the progress shows the time instead of a rate until the first thing is finished', () => {
+  expect(shown(false, null, 0)).toBe('Working for 20 s\n');
 });
 
 test.each([

@@ -18,6 +18,7 @@ import { targetWithDefault } from '../mirrors/default-provider.ts';
 import { awaitPendingWork } from '../mirrors/pending-work.ts';
 import { remainingTexts } from '../mirrors/probe.ts';
 import { formatTarget, type TargetFlags } from '../mirrors/target-options.ts';
+import { emptyPlaceText } from './place.ts';
 
 export interface AdoptFlags
   extends
@@ -149,7 +150,7 @@ function requireNoProblem({ problems, applied, environments, skipped, test }: Cl
     throw refusedError('no object can be adopted. If the layout is wrong, use --layout or --name-template.');
   throw new CliError(
     exitCodes.notFound,
-    'the store has no object at this place. Use another --target-prefix, or / for the whole store.',
+    `the ${emptyPlaceText}`,
   );
 }
 

@@ -4,11 +4,11 @@ import { shellWord } from '@env-cli/support';
 
 import { readAssignments } from '../../arguments/assignments.ts';
 import { usageError } from '../../errors/cli-error.ts';
-import { withClient, type Invocation } from '../../invocation.ts';
+import type { Invocation } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { printMessage } from '../../output/io.ts';
 import { type EmptyFlags, lossError } from '../environments/empty-values.ts';
-import { type PlaceFlags, placeOf } from './place.ts';
+import { type PlaceFlags, placeOf, withStoreClient } from './place.ts';
 
 export interface ChangeFlags extends PlaceFlags, EmptyFlags {
   readonly plain?: boolean;
@@ -28,7 +28,7 @@ export async function create(
   const place = await placeOf(invocation, flags);
   const variables = await updatesOf(invocation, assignments, flags);
   invocation.attempt = attemptOf(name);
-  const response = await withClient(invocation, (client) => client.clouds.create(place, name, variables));
+  const response = await withStoreClient(invocation, (client) => client.clouds.create(place, name, variables));
   if (!(await printAsData(invocation, response))) await printMessage(invocation.io, `The store now has ${name}.`);
 }
 
@@ -44,7 +44,7 @@ export async function update(
   if (assignments.length === 0 && unset.length === 0) throw usageError('there is nothing to change. Use NAME=value or --unset');
   const set = await updatesOf(invocation, assignments, flags);
   invocation.attempt = attemptOf(name);
-  const response = await withClient(invocation, async (client) => {
+  const response = await withStoreClient(invocation, async (client) => {
     const examined = flags.allowEmpty === true ? undefined : await versionWithoutLosses(client, place, name, set);
     const version = flags.ifVersion ?? examined ?? (await versionOf(client, place, name, flags));
     return await client.clouds.update(place, name, { set, unset }, { version });
@@ -56,7 +56,7 @@ export async function update(
 export async function remove(invocation: Invocation, name: string, flags: ChangeFlags): Promise<void> {
   const place = await placeOf(invocation, flags);
   invocation.attempt = attemptOf(name);
-  const response = await withClient(invocation, async (client) =>
+  const response = await withStoreClient(invocation, async (client) =>
     client.clouds.delete(place, name, { version: await versionOf(client, place, name, flags) }),
   );
   if (!(await printAsData(invocation, response))) await printMessage(invocation.io, `${name} was deleted from the store.`);

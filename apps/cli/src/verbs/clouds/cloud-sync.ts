@@ -12,6 +12,7 @@ import { formatCount } from '../../output/text.ts';
 import { printWarnings } from '../../output/warnings.ts';
 import { hasTarget, type TargetFlags } from '../mirrors/target-options.ts';
 import { targetWithDefault } from '../mirrors/default-provider.ts';
+import { emptyPlaceText, withStoreClient } from './place.ts';
 import { readUndelivered, undeliveredWarnings } from './undelivered-changes.ts';
 
 export interface SyncFlags extends TargetFlags, ConfirmFlags {
@@ -54,7 +55,9 @@ export async function sync(
     progress.reached(total, 0);
   };
   const notes: string[] = [];
-  const { items, undelivered } = await withClient(invocation, async (client) => ({
+  // The timeout of a push already starts again with each progress.
+  const withSyncClient = strategy === 'push' ? withClient : withStoreClient;
+  const { items, undelivered } = await withSyncClient(invocation, async (client) => ({
     undelivered: await readUndelivered(invocation, client, strategy === 'pull' ? places : []),
     ...(await client.clouds.sync(strategy, {
       ...(places.length === 0 ? {} : { places }),
@@ -79,6 +82,7 @@ export async function sync(
   }
   if (items.some((item) => item.reason === 'STORED_ENVIRONMENT_UNFIT'))
     notes.push('To import the other objects of these environments, add --skip-unfit.');
+  if (!isData && items.length + notes.length === 0 && hasTarget(flags)) notes.push(`The ${emptyPlaceText}`);
   for (const note of notes) await printMessage(invocation.io, note);
   for (const item of items) await printWarnings(invocation.io, undeliveredWarnings(undelivered, item));
   const failure = failureOf(strategy, items);

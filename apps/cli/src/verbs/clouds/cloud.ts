@@ -20,7 +20,7 @@ import { formatAge, formatCount, formatTime, formatValue } from '../../output/te
 import { printWarnings } from '../../output/warnings.ts';
 import { hasTarget, targetOf } from '../mirrors/target-options.ts';
 import { listMirrors } from './cloud-overview.ts';
-import { type PlaceFlags, placeOf } from './place.ts';
+import { emptyPlaceText, type PlaceFlags, placeOf, withStoreClient } from './place.ts';
 import { readUndelivered, undeliveredWarnings } from './undelivered-changes.ts';
 
 export interface ReadFlags extends PlaceFlags {
@@ -78,7 +78,7 @@ async function listStore(invocation: Invocation, place: CloudPlace, flags: ReadF
   let otherObjectCount = 0;
   let otherObjects: readonly SkippedObject[] = [];
   let oldestMs = 0;
-  await withClient(invocation, async (client) => {
+  await withStoreClient(invocation, async (client) => {
     for await (const page of client.clouds.list(place, maxAgeOf(flags)).pages()) {
       count += page.items.length;
       ({ otherObjectCount, otherObjects = [] } = page);
@@ -99,7 +99,8 @@ async function listStore(invocation: Invocation, place: CloudPlace, flags: ReadF
   });
   if (data !== null) return await printData(invocation.io, await data.formatEnd());
   await reportAge(invocation, oldestMs);
-  if (count === 0) await printMessage(invocation.io, 'The store has no environment at this place.');
+  if (count + otherObjectCount === 0 && 'target' in place) await printMessage(invocation.io, `The ${emptyPlaceText}`);
+  else if (count === 0) await printMessage(invocation.io, 'The store has no environment at this place.');
   if (otherObjectCount > 0) {
     const objects = formatCount(otherObjectCount, 'object');
     const cause = otherObjectCount === 1 ? 'is not listed, because its name does' : 'are not listed, because their names do';
@@ -113,7 +114,7 @@ export async function get(invocation: Invocation, name: string, flags: PlaceFlag
   const place = await placeOf(invocation, flags);
   invocation.attempt = { environment: name };
   const view = invocation.settings.reveal ? 'full' : 'masked';
-  const response = await withClient(invocation, (client) => client.clouds.get(place, name, { view }));
+  const response = await withStoreClient(invocation, (client) => client.clouds.get(place, name, { view }));
   if (await printAsData(invocation, response)) return;
   const rows = response.variables.map((variable) => [
     cell(variable.name),
@@ -134,7 +135,7 @@ export async function compare(
   const place = await placeOf(invocation, flags);
   invocation.attempt = { environment: environment ?? name };
   const options = { ...maxAgeOf(flags), ...(environment === undefined ? {} : { environment }) };
-  const response = await withClient(invocation, (client) => client.clouds.compare(place, name, options));
+  const response = await withStoreClient(invocation, (client) => client.clouds.compare(place, name, options));
   if (await printAsData(invocation, response)) return;
   await printDifferences(invocation, response.variables);
   await reportUnreadable(invocation, response.unreadableKeys);
@@ -160,7 +161,7 @@ export async function importEnvironment(
   const to = environment ?? name;
   invocation.attempt = { environment: to, checkCommand: `env-cli history ${shellWord(to)}` };
   const options = { apply, overwrite, allowEmpty, skipUnfit, environment: to, ...(reason === undefined ? {} : { reason }) };
-  const { undelivered, response } = await withClient(invocation, async (client) => ({
+  const { undelivered, response } = await withStoreClient(invocation, async (client) => ({
     undelivered: await readUndelivered(invocation, client, [place]),
     response: await client.clouds.import(place, name, options),
   }));

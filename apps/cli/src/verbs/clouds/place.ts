@@ -1,13 +1,26 @@
-import type { CloudPlace } from '@env-cli/client';
+import type { Client, CloudPlace } from '@env-cli/client';
 
 import { usageError } from '../../errors/cli-error.ts';
 import { hasTarget, type TargetFlags, targetOf } from '../mirrors/target-options.ts';
-import type { Invocation } from '../../invocation.ts';
+import { type Invocation, withClient } from '../../invocation.ts';
 import { defaultProvider, targetWithDefault } from '../mirrors/default-provider.ts';
 
 /** The flags that name a place in a cloud. */
 export interface PlaceFlags extends TargetFlags {
   readonly mirror?: string;
+}
+
+/** The default timeout of calls that read a store, as for an adoption. The vendor's rate limit can stretch them to minutes. */
+const storeCallMsMax = 900_000;
+
+/** The default prefix of new mirrors hides the objects of a store that is in use. */
+export const emptyPlaceText = 'store has no object at this place. Use another --target-prefix, or / for the whole store.';
+
+/** As `withClient`, for a verb whose calls wait for a store. */
+export function withStoreClient<T>(invocation: Invocation, work: (client: Client) => Promise<T>): Promise<T> {
+  const { settings } = invocation;
+  const timeoutMs = settings.origins.timeout.from === 'default' ? storeCallMsMax : settings.timeoutMs;
+  return withClient({ ...invocation, settings: { ...settings, timeoutMs } }, work);
 }
 
 /** The place that the flags name. */

@@ -1,10 +1,10 @@
 import { type CloudCostsAnswer, EnvCliError, type Reason, reasonTable } from '@env-cli/client';
 
-import { type Invocation, withClient } from '../../invocation.ts';
+import type { Invocation } from '../../invocation.ts';
 import { printMessage } from '../../output/io.ts';
 import { hasTarget } from '../mirrors/target-options.ts';
 import { estimatedCosts } from './earlier-costs.ts';
-import { type PlaceFlags, placeOf } from './place.ts';
+import { emptyPlaceText, type PlaceFlags, placeOf, withStoreClient } from './place.ts';
 
 /** The costs, and the fields that the data of `cloud cost` and `cloud advise` have in common. */
 export interface ReadCosts extends CloudCostsAnswer {
@@ -26,7 +26,7 @@ export async function withCosts(
 ): Promise<void> {
   const place = flags.mirror !== undefined || hasTarget(flags) ? { place: await placeOf(invocation, flags) } : {};
   const begunMs = performance.now();
-  const { answer, cloudsImitated, isEstimated } = await withClient(invocation, async (client) => {
+  const { answer, cloudsImitated, isEstimated } = await withStoreClient(invocation, async (client) => {
     const costs = await client.clouds.costs({ ...place, refresh: true }).catch((error: unknown) => {
       // Earlier command lines have no place.
       if (error instanceof EnvCliError && error.reason === 'EARLIER_VERSION' && !('place' in place)) return null;
@@ -53,10 +53,11 @@ export async function withCosts(
   if (late.length > 0) {
     const names = late.map(({ mirror }) => mirror).join(', ');
     await say(
-      `The leader still lists the stores of ${names}, so their figures can be outdated or too low. To wait longer, add --timeout 5m.`,
+      `The leader still lists the stores of ${names}, so their figures can be outdated or too low. To wait longer, use a longer --timeout.`,
     );
   }
   if (invocation.output === 'table') {
+    if (answer.stores.some(({ mirror, objectCount }) => mirror === '' && objectCount === 0)) await say(`The ${emptyPlaceText}`);
     if (cloudsImitated) await say('The stores are local imitations. Nothing is charged.');
     if (failed.length > 0) await say(`These mirrors could not be read: ${failed.map(({ mirror }) => mirror).join(', ')}.`);
   }

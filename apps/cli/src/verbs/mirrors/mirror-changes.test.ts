@@ -1,5 +1,6 @@
 import type { MirrorProvider } from '@env-cli/provider-common';
 import { mirrorProviders } from '@env-cli/provider-registry';
+import { DriftPolicy } from '@env-cli/wire';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
 
 import { FakeMember, FakeRefusal } from '../../testing/fake-member.ts';
@@ -48,6 +49,14 @@ test('a forecast that does not end does not stop the change, whose numbers are t
 test('a dry run ends when the target has not responded for the time of the timeout', async () => {
   member.handlers['Mirrors.Forecast'] = () => ({ run: { id: 'r', stalled: { seconds: 60n } } });
   expect((await cli('mirror delete m --dry-run')).stderr).toContain('unknown: the target was not read in time');
+});
+
+test('a change to --drift overwrite asks on a terminal, and a no changes nothing', async () => {
+  member.handlers['Mirrors.List'] = () => ({ mirrors: [{ ...stored, drift: DriftPolicy.REPORT }] });
+  const { exitCode, stderr } = await cli('mirror update m --drift overwrite', { ...terminal, stdin: 'n\n' });
+  expect([exitCode, methods().includes('Mirrors.Update')]).toEqual([1, false]);
+  expect(stderr).toMatch(/rotated\s+password.*\[y\/N\]/s);
+  expect(await cli('mirror update m --drift overwrite')).toMatchObject({ exitCode: 0 });
 });
 
 test('the question of mirror delete has the numbers, and a no deletes nothing', async () => {

@@ -75,6 +75,7 @@ export async function update(invocation: Invocation, name: string, flags: Mirror
     const definition = { ...kept, ...changes, ...adoption, target: updatedTargetOf(found, flags) };
     const effects = [
       effectOfChoice(variables ?? 'all', changes.variables),
+      changes.drift === 'overwrite' && found.drift !== 'overwrite' && overwriteEffect,
       flags['downgradeTier'] === true && downgradeEffect,
       keptVersionsOf(definition) < keptVersionsOf(found) && versionsEffect,
     ];
@@ -86,6 +87,7 @@ export async function update(invocation: Invocation, name: string, flags: Mirror
   });
 }
 
+const overwriteEffect = 'replaces values that other programs have changed, also a rotated password that the cluster lacks';
 const downgradeEffect = 'deletes advanced parameters, and creates them again after 30 s or more';
 const versionsEffect = 'destroys more of its old versions, also those that a program reads by their number';
 

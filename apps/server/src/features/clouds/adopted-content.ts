@@ -5,8 +5,9 @@ import {
   readDelivery,
   readMirror,
   selectsVariable,
+  soleEnvironmentOf,
 } from '@env-cli/mirroring';
-import type { StoredObject } from '@env-cli/outbox';
+import { type CloudProvider, omitsEnvironments, type StoredObject } from '@env-cli/outbox';
 import { forEachConcurrently } from '@env-cli/provider-common';
 
 import type { Snapshot } from '../../calls/reads/snapshot.ts';
@@ -57,7 +58,7 @@ export function adoptedStateOf(
 
 /**
  * Removes the objects that the adoption has left alone, so that they are no differences. For an import, it also removes the values that
- * the mirror has yet to replace or delete, because they would bring an old secret back.
+ * the mirror has yet to replace or delete, because they would bring an old secret back, and the disabled ones, which it cannot read.
  */
 export async function adoptedContentOf(
   { objects }: StoredContent,
@@ -66,12 +67,13 @@ export async function adoptedContentOf(
 ): Promise<AdoptedContent> {
   const [kept, skipped]: [StoredObject[], SkippedObject[]] = [[], []];
   await forEachConcurrently(objects, async (object) => {
-    const { key, variables } = object;
+    const { key, variables, problem } = object;
     const isKnown = variables?.some(({ name }) => state.variables.has(name)) === true;
     const isDoubtful = purpose === 'import' && variables?.some(({ name }) => isUndelivered(name, state, 0)) === true;
     // Some stores need a call for each stamp.
     const stamp = isKnown && !isDoubtful ? undefined : (await object.stamps()).at(-1);
     if (!isKnown && stamp === undefined) skipped.push({ key, reason: 'is not adopted (see env-cli cloud adopt)' });
+    else if (purpose === 'import' && problem?.endsWith('is disabled')) skipped.push({ key, reason: problem });
     else if (!isDoubtful || stamp === undefined) kept.push(object);
     else {
       const { current = [], old = [] } = Object.groupBy(variables, ({ name }) =>
@@ -83,6 +85,23 @@ export async function adoptedContentOf(
     }
   });
   return { content: contentOf(kept.toSorted(byKey)), skipped: skipped.toSorted(byKey) };
+}
+
+/** In a store without folders, only a stamp names the environment of a flat name, and a new version by another program can lack it. */
+export async function* withSoleEnvironment(
+  objects: AsyncIterable<StoredObject>,
+  definition: MirrorDefinition,
+  provider: CloudProvider,
+): AsyncGenerator<StoredObject> {
+  const environment = soleEnvironmentOf(definition);
+  const isFlat = environment !== null && omitsEnvironments(provider, environment);
+  const unstamped: StoredObject[] = [];
+  for await (const object of objects) {
+    if (isFlat && object.environment === null && !object.key.includes('/')) unstamped.push({ ...object, environment });
+    else yield object;
+  }
+  // A list shows the owner of the first object.
+  yield* unstamped;
 }
 
 /** A stamp can be written before its value, so a report must confirm it. */

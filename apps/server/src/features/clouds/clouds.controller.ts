@@ -59,7 +59,7 @@ import { MEMBER, type Member } from '../../member/member.ts';
 import { OUTBOX, type OutboxView } from '../mirrors/outbox-view.ts';
 import { mirrorOf } from '../mirrors/status.ts';
 import { targetAdapters } from '../mirrors/target-adapters.ts';
-import { adoptedContentOf, type AdoptedState, adoptedStateOf } from './adopted-content.ts';
+import { adoptedContentOf, type AdoptedState, adoptedStateOf, withSoleEnvironment } from './adopted-content.ts';
 import { comparable, comparableContentOf } from './comparable-content.ts';
 import { clusterEnvironmentOf, differencesOf, lostNamesOf, requireOwnValues } from './differences.ts';
 import { importWriteOf } from './import-write.ts';
@@ -118,8 +118,8 @@ export class CloudsController {
       readKeyOf(this.member.view(), definition, ['list', after, size]),
       acceptedAgeMs(request),
       () =>
-        withStore(this.mirrorWorker, context, definition, (objects) =>
-          storedPageOf(objects(null, false), { after, size, clusterId }),
+        withStore(this.mirrorWorker, context, definition, (objects, { provider }) =>
+          storedPageOf(withSoleEnvironment(objects(null, false), definition, provider), { after, size, clusterId }),
         ),
     );
     const { environments, next, otherObjects, firstOthers } = result;

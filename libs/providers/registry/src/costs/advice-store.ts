@@ -41,7 +41,7 @@ export interface AdvisedStore {
 
 /** A safe change, before its saving is known. */
 export interface Proposal {
-  readonly kind: 'old-versions' | 'scan-interval' | 'tier' | 'layout' | 'plain-values';
+  readonly kind: 'old-versions' | 'foreign-versions' | 'scan-interval' | 'tier' | 'layout' | 'plain-values';
   readonly subject: string;
   readonly change: string;
   /** Sentences. */

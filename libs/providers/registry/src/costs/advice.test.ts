@@ -85,7 +85,7 @@ test.each<readonly [string, TargetDefinition, Changes, string]>([
   ['environments with the same flat name', google(), first({ environment: 'shop-prod' }), ''],
   ['old versions', tenVersions, all(oldVersions), 'layout old-versions'],
   ['old versions at feature level 5', tenVersions, { hasLevel6: false, ...all(oldVersions) }, 'layout'],
-  ['versions of other programs', tenVersions, all({ versions: 4, isAdopted: true }), ''],
+  ['versions of other programs', tenVersions, all({ versions: 4, isAdopted: true }), 'foreign-versions'],
   ['a high limit of versions that is not used', tenVersions, all({ isAdopted: true }), ''],
   ['small advanced parameters', advanced, all(valueOf(4_096)), 'tier'],
   ['parameters that have shrunk', parameters(), first({ isAdvanced: true }), 'tier'],

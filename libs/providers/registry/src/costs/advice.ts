@@ -1,6 +1,7 @@
 import { oneObjectPerEnvironment, plainValuesToParameters } from './advice-moves.ts';
 import { fewerScans, fewerVersions, standardTier } from './advice-options.ts';
 import type { AdvisedMirror, AdvisedStore, Proposal } from './advice-store.ts';
+import { foreignVersions } from './advice-versions.ts';
 import type { CostInput } from './inventory.ts';
 import { monthlyCostOf } from './monthly-cost.ts';
 
@@ -27,7 +28,7 @@ export function adviceFor(store: AdvisedStore): Advice[] {
     .filter((proposal) => proposal !== null)
     .map(({ after, effort, isUncertain, commands, lastCommands, ...description }): Advice => ({
       ...description,
-      effort: [...effort, ...notesOf(store.mirror)].join(' '),
+      effort: [...effort, ...(commands.length === 0 ? [] : notesOf(store.mirror))].join(' '),
       savingUsd: after.reduce((rest, input) => rest - usdOf(input), usd),
       confidence: isAssumed || isUncertain ? 'medium' : 'high',
       programsMustChange: lastCommands !== undefined,
@@ -41,13 +42,13 @@ export function adviceFor(store: AdvisedStore): Advice[] {
 function proposalsFor(store: AdvisedStore): readonly (Proposal | null)[] {
   const { mirror, target, isListed } = store;
   const tier = (): Proposal | null => (target.provider === 'aws-ssm' ? standardTier(store) : null);
-  if (mirror === null) return [tier()];
+  if (mirror === null) return [tier(), foreignVersions(store)];
   if (mirror.state === 'stopped') return [];
   if (mirror.state === 'failing' || !isListed) return [fewerScans(store, mirror)];
   // With the policy `leave`, the old objects would stay.
   const canMove = mirror.onLeave === 'delete' && target.layout === 'per-variable';
   const moves = canMove ? [oneObjectPerEnvironment(store, mirror), plainValuesToParameters(store, mirror)] : [];
-  return [fewerScans(store, mirror), fewerVersions(store, mirror), tier(), ...moves];
+  return [fewerScans(store, mirror), fewerVersions(store, mirror), foreignVersions(store), tier(), ...moves];
 }
 
 function notesOf(mirror: AdvisedMirror | null): readonly string[] {
