@@ -71,6 +71,23 @@ function commandsIn(output: string): readonly string[] {
     expect(await store.inspect()).toEqual({ ...before, ...changed('github-token'), ...changed('prod/shop/api-key') });
   });
 
+  test('the plan proposes the tags and the KMS key that all secrets have, and a new secret then gets them', async () => {
+    const store = clouds.open['Secrets Manager']('eu-west-2');
+    const project = { Key: 'Project', Value: 'web' };
+    for (const name of ['A', 'B'])
+      await store.add(`team/web/${name}`, '1', { KmsKeyId: 'alias/web', Tags: [project, { Key: 'Name', Value: name }] });
+    await store.add('other/web/C', '1');
+    const adopt = `cloud adopt team ${store.flags} --target-prefix`;
+    const proposalOf = async (rest: string) => /get only with (.*?)\. /.exec((await command(`${adopt} ${rest}`)).replaceAll(/\s+/g, ' '))?.[1];
+    expect(await proposalOf('/ --dry-run')).toBeUndefined();
+    const flags = await proposalOf('team/ --dry-run');
+    expect(flags).toBe('--tag Project=web --kms-key-id alias/web');
+    expect(await proposalOf(`team/ ${flags} --yes`)).toBeUndefined();
+    await command('set web NEW=1 --wait mirrored');
+    const { properties } = (await store.inspect())['team/web/NEW']!;
+    expect(properties).toMatchObject({ KmsKeyId: 'alias/web', Tags: expect.arrayContaining([project]) });
+  });
+
   test('the command for the rest keeps the exclusions, and can run first', async () => {
     const store = clouds.open['Parameter Store']('eu-west-1');
     for (const key of ['A', 'B', 'C', 'web/D', 'web/E']) await store.add(`/acme/${key}`, '1');

@@ -76,6 +76,8 @@ const header = { revision: 14n, token: 'tok-14', memberId: 1n };
 export class FakeMember {
   readonly requests: RecordedRequest[] = [];
   readonly handlers: Record<string, (request: any) => FakeResponse>;
+  /** The timeout of the last single call of each method. */
+  readonly timeoutsMs = new Map<string, number>();
   address = '';
   readonly #server = new Server();
 
@@ -131,6 +133,7 @@ export class FakeMember {
   #unary(method: DescMethod) {
     const name = `${method.parent.typeName.split('.').at(-1)}.${method.name}`;
     return (call: ServerUnaryCall<any, object>, callback: sendUnaryData<object>): void => {
+      this.timeoutsMs.set(name, Number(call.getDeadline()) - Date.now());
       const result = this.#respond(name, method.input, call.request);
       // A handler can return a promise that never settles, to simulate a missing response.
       if (result instanceof Promise) return;

@@ -21,6 +21,8 @@ export function inAdoptionWords(message: string): string {
     .replace('without --follow-home', `without “${adoptionLabels['follow-home']}”`)
     .replace('alternative --layout', 'alternative “Layout”')
     .replace('alternative --name-template', 'alternative “Name template”')
+    .replaceAll(' --tag ', ' “Tags” ')
+    .replace(' --kms-key-id ', ' “KMS key ID” ')
     .replace('add --datacenter', 'enter its “Datacenter”')
     .replaceAll(
       /add --(overwrite|allow-empty|merge|adopt-managed)/g,

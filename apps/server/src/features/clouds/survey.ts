@@ -7,6 +7,7 @@ import { selectorOf } from '../../calls/requests/selector.ts';
 import { isSpelling } from '../mirrors/adoption.ts';
 import { type Neighbours, type ProposedMirror, requireNoOverlap } from '../mirrors/proposed-mirror.ts';
 import { terraformNotesOf } from './adoption-notes.ts';
+import { settingsNotesOf } from './common-settings.ts';
 import { withBestLayout, type WithStore } from './store-layout.ts';
 import type { SkippedObject } from './stored-content.ts';
 
@@ -61,15 +62,19 @@ export async function surveyStore(
   }
   if (JSON.stringify([environments, skipped]).length > surveyBytesMax)
     throw invalid('mirror.target', `has names of more than ${surveyBytesMax} bytes: use a longer prefix`);
+  const definition = {
+    ...(current === null && hasPlain ? withPlainParameters(laidOut) : laidOut),
+    ...selection,
+    adoption: { ...given, managed, omittedPrefix, spellings: [...spellings].toSorted() },
+  };
+  const found = new Set(environments.flatMap(({ keys }) => keys));
+  // An existing mirror ignores the options of a repeated adoption.
+  const settings = current === null ? await withStore(laidOut, (objects) => settingsNotesOf(definition, found, objects(isUnnamed ? unnamedEnvironment : null, false))) : [];
   return {
-    definition: {
-      ...(current === null && hasPlain ? withPlainParameters(laidOut) : laidOut),
-      ...selection,
-      adoption: { ...given, managed, omittedPrefix, spellings: [...spellings].toSorted() },
-    },
+    definition,
     environments: environments.toSorted((a, b) => (a.environment < b.environment ? -1 : 1)),
     skipped,
-    notes: [...notes, ...terraformNotesOf(laidOut)],
+    notes: [...notes, ...settings, ...terraformNotesOf(laidOut)],
   };
 }
 
