@@ -7,7 +7,7 @@ import { cli } from './command-line.ts';
 import type { VendorStore } from './vendor-store.ts';
 
 jest.setTimeout(300_000);
-const ministack = emulatorOrSkip('ministack');
+const moto = emulatorOrSkip('moto');
 
 const json = '{"host":"db","port":5432}';
 const folders = ['prod', 'staging', 'dev'].flatMap((stage) => ['shop', 'billing', 'auth', 'Mail'].map((app) => `${stage}/${app}`));
@@ -32,7 +32,7 @@ function commandsIn(output: string): readonly string[] {
   return [...output.matchAll(/^ +env-cli (.*)$/gm)].map(([, line]) => line!);
 }
 
-(ministack === null ? describe.skip : describe)('AWS stores with several styles of names (ministack)', () => {
+(moto === null ? describe.skip : describe)('AWS stores with several styles of names (moto)', () => {
   let clouds: Clouds;
 
   /** Removes quotes, as a shell does. */
@@ -42,7 +42,7 @@ function commandsIn(output: string): readonly string[] {
   }
 
   beforeAll(async () => {
-    clouds = await startClouds(ministack!, 1);
+    clouds = await startClouds(moto!, 1);
     clouds.aws.proxy.policy = manualPolicy({ 'eu-west-1': '*', 'env-cli/*': '*' });
   });
   afterAll(() => clouds.close());
