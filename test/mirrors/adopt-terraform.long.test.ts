@@ -95,7 +95,9 @@ resource "aws_ssm_parameter" "all" {
       await apply(1);
       for (const each of namesIn(1)) await stores[0]!.store.put(`${folder}/prod/${each}`, 'first');
       for (const { mirror, store, prefix, flags } of stores) {
-        const { stderr } = await command(`cloud adopt ${mirror} ${store.flags} --target-prefix ${prefix} ${flags} --into ${mirror}/ --yes`);
+        const { stderr } = await command(
+          `cloud adopt ${mirror} ${store.flags} --target-prefix ${prefix} ${flags} --into ${mirror}/ --yes`,
+        );
         expect(stderr.replaceAll(/\s+/g, ' ')).toContain(ignoreTags.trim());
         await command(`mirror update ${mirror} --delete-brake 100`);
         await command(`mirror wait ${mirror} --timeout 1m`);

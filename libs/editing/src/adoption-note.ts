@@ -18,7 +18,11 @@ export function adoptionNoteOf({ ownedCount, createdCount, replacedVariables, ot
 }
 
 /** Adds the excluded objects to the command for a second mirror. That mirror has other environments, so it would refuse their names. */
-export function withExclusions(command: string, exclude: readonly string[], skipped: readonly { readonly key: string }[]): string {
+export function withExclusions(
+  command: string,
+  exclude: readonly string[],
+  skipped: readonly { readonly key: string }[],
+): string {
   const keys = exclude.filter((name) => skipped.some(({ key }) => key === name));
   return keys.length === 0 ? command : `${command} --exclude ${shellWord(keys.join(','))}`;
 }

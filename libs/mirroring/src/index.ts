@@ -54,7 +54,15 @@ export {
   problemOf,
   type StepResult,
 } from './outcome.ts';
-export { disabledByOthers, type Hold, newerThanBackup, outrankedReason, outrankedSummaryOf, protectedLeftoverReason, takeoverReason } from './holds.ts';
+export {
+  disabledByOthers,
+  type Hold,
+  newerThanBackup,
+  outrankedReason,
+  outrankedSummaryOf,
+  protectedLeftoverReason,
+  takeoverReason,
+} from './holds.ts';
 export { type MirrorChange, protectedAffectedBy } from './protected-deliveries.ts';
 export {
   isFolderScope,

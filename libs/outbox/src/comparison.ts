@@ -56,7 +56,8 @@ async function planRequestOf(context: DeliveryContext, environment: string, job:
   const wantedNames = new Set(wanted.map(({ key }) => key));
   // A list by tags omits the key of a removed variable if that key has lost its stamp.
   const mayRemove = (job.cause === 'due' || job.failedBefore) && (mirror.definition.layout !== 'blob' || wanted.length === 0);
-  const unlisted = provider.limits.listsLate || (mayRemove && canLoseStamps(context, job)) ? await recentKeysOf(context, environment) : null;
+  const unlisted =
+    provider.limits.listsLate || (mayRemove && canLoseStamps(context, job)) ? await recentKeysOf(context, environment) : null;
   const observed = await provider.read(environment, [...new Set([...wantedNames, ...(unlisted ?? [])])], calls, wanted);
   const claim: Claim = {
     writer,
@@ -151,7 +152,8 @@ async function driftedKeysOf(
   for (const revision of earlierRevisions) {
     if (unknown.size === 0) break;
     const variables = await context.source.earlier(context.mirror.id, environment, revision).catch(unavailable);
-    for (const [key, hash] of variablesHashesOf(context, environment, variables ?? [])) if (unknown.get(key) === hash) unknown.delete(key);
+    for (const [key, hash] of variablesHashesOf(context, environment, variables ?? []))
+      if (unknown.get(key) === hash) unknown.delete(key);
   }
   return new Set(unknown.keys());
 }

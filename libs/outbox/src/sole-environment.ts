@@ -26,7 +26,10 @@ export async function intrusionOf(
   { job, keys }: { readonly job: Job; readonly keys: readonly ObservedKey[] },
   calls: ReadCalls,
 ): Promise<string | null> {
-  const { provider, mirror: { definition } } = context;
+  const {
+    provider,
+    mirror: { definition },
+  } = context;
   const { environment } = writer;
   if (job.kind === 'withdraw' || !omitsEnvironments(provider, environment)) return null;
   // The stamp protects an object with all variables, and environments can share a workload.
@@ -34,7 +37,8 @@ export async function intrusionOf(
   const hasObjects = keys.some(({ stamps }) => isOwnFor(stamps.at(-1), writer, environment));
   // Earlier versions delivered several environments with different variables, and programs can depend on that.
   const isEstablished = hasObjects && (job.hasDelivered || !job.failedBefore);
-  const holder = soleEnvironmentOf(definition) ?? (isEstablished ? environment : await holderOf(context, environment, job, calls));
+  const holder =
+    soleEnvironmentOf(definition) ?? (isEstablished ? environment : await holderOf(context, environment, job, calls));
   return holder === environment ? null : otherEnvironmentReason(definition, holder, environment);
 }
 

@@ -30,17 +30,30 @@ const ministack = emulatorOrSkip('ministack');
   });
   afterAll(() => clouds.close());
 
-  test.each(['Key Vault', 'Secret Manager'] as const)('a copy of the only environment does not reach an adopted %s', async (service) => {
-    const { command, values } = await storeWith(service, { password: 'first' });
+  test.each(['Key Vault', 'Secret Manager'] as const)(
+    'a copy of the only environment does not reach an adopted %s',
+    async (service) => {
+      const { command, values } = await storeWith(service, { password: 'first' });
+      await command('cloud adopt m STORE --into shop/prod --yes');
+      await command('copy shop/prod shop/prod-test');
+      const refusal = await command('set shop/prod-test SKIP=true --wait mirrored', 1);
+      expect(await values()).toEqual(['first']);
+      expect(refusal).toContain('delivers only shop/prod. Remove the label mirror/m');
+      await command('set shop/prod SKIP=false --wait mirrored');
+      await command('delete shop/prod-test --wait mirrored');
+      await command('mirror wait m');
+      expect(new Set(await values())).toEqual(new Set(['first', 'false']));
+    },
+  );
+
+  test('the deletion of a copy leaves the objects of the original alone, even if they have lost their tags', async () => {
+    const { place, command, values } = await storeWith('Key Vault', { password: 'first' });
     await command('cloud adopt m STORE --into shop/prod --yes');
-    await command('copy shop/prod shop/prod-test');
-    const refusal = await command('set shop/prod-test SKIP=true --wait mirrored', 1);
-    expect(await values()).toEqual(['first']);
-    expect(refusal).toContain('delivers only shop/prod. Remove the label mirror/m');
-    await command('set shop/prod SKIP=false --wait mirrored');
+    const { tags } = clouds.azure.vault(place).versions('password').at(-1)!;
+    for (const name of Object.keys(tags)) Reflect.deleteProperty(tags, name);
+    await command('copy shop/prod shop/prod-test --wait mirrored', 1);
     await command('delete shop/prod-test --wait mirrored');
-    await command('mirror wait m');
-    expect(new Set(await values())).toEqual(new Set(['first', 'false']));
+    expect(await values()).toEqual(['first']);
   });
 
   test('the vault of one .NET program becomes one environment, and the plan shows a new name and the other layout', async () => {
@@ -78,16 +91,21 @@ const ministack = emulatorOrSkip('ministack');
     expect(await command('export shop/prod --reveal -o dotenv')).toBe('ROTATED=2 ');
   });
 
-  test.each(['cost', 'advise', 'list', 'sync pull'])('cloud %s says that the default prefix can hide the objects', async (verb) => {
-    const { store, command } = await storeWith('Secret Manager', { password: '1' });
-    expect(await command(`cloud ${verb} ${store.flags}`)).toContain('or / for the whole store');
-    expect(await command(`cloud ${verb} STORE`)).not.toContain('whole store');
-  });
+  test.each(['cost', 'advise', 'list', 'sync pull'])(
+    'cloud %s says that the default prefix can hide the objects',
+    async (verb) => {
+      const { store, command } = await storeWith('Secret Manager', { password: '1' });
+      expect(await command(`cloud ${verb} ${store.flags}`)).toContain('or / for the whole store');
+      expect(await command(`cloud ${verb} STORE`)).not.toContain('whole store');
+    },
+  );
 
   test('the advice counts the old versions of other programs, before and after an adoption', async () => {
     const { place, store, command } = await storeWith('Secret Manager', { key: '1', password: '1' });
     for (const value of ['2', '3', '4']) await store.put('password', value);
-    const advice = new RegExp(`save 0.18 USD a month on 3 old versions.*versions destroy VERSION --secret password --project ${place}`);
+    const advice = new RegExp(
+      `save 0.18 USD a month on 3 old versions.*versions destroy VERSION --secret password --project ${place}`,
+    );
     expect(await command('cloud advise STORE')).toMatch(advice);
     await command('cloud adopt m STORE --yes');
     expect(await command('cloud advise')).toMatch(advice);
@@ -96,7 +114,9 @@ const ministack = emulatorOrSkip('ministack');
   test('a wait fails for an environment that has the label of an adoption, and that no mirror selects', async () => {
     const { command } = await storeWith('Key Vault', { password: 'first' });
     await command('cloud adopt m STORE --into shop/prod --yes');
-    expect(await command('create shop/staging A=1 --label mirror/m=true --wait mirrored', 1)).toContain('delivers only shop/prod');
+    expect(await command('create shop/staging A=1 --label mirror/m=true --wait mirrored', 1)).toContain(
+      'delivers only shop/prod',
+    );
     await command('create shop/other A=1 --wait mirrored');
   });
 

@@ -44,7 +44,9 @@ function expected(team: TeamStore, before: Objects, change: (value: string) => o
     }
     function adopt(team: TeamStore, flags: string): Promise<string> {
       const place = `${opened.get(team)!.store.flags} ${team.prefix === undefined ? '' : `--target-prefix ${team.prefix}`}`;
-      return command(`cloud adopt ${team.name} ${place} --into ${team.name}/ ${team.layout ? `--layout ${team.layout}` : ''} ${flags}`);
+      return command(
+        `cloud adopt ${team.name} ${place} --into ${team.name}/ ${team.layout ? `--layout ${team.layout}` : ''} ${flags}`,
+      );
     }
     /** The programs also read before each write, so that they see states that last only from one call to the next. */
     async function readBefore({ service, operation }: StoreCall): Promise<void> {

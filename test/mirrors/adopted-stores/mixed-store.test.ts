@@ -10,11 +10,20 @@ jest.setTimeout(300_000);
 const moto = emulatorOrSkip('moto');
 
 const json = '{"host":"db","port":5432}';
-const folders = ['prod', 'staging', 'dev'].flatMap((stage) => ['shop', 'billing', 'auth', 'Mail'].map((app) => `${stage}/${app}`));
+const folders = ['prod', 'staging', 'dev'].flatMap((stage) =>
+  ['shop', 'billing', 'auth', 'Mail'].map((app) => `${stage}/${app}`),
+);
 const flatNames = ['github-token', 'SLACK_WEBHOOK', 'DatadogApiKey', 'npm.token', 'sentry-dsn', 'deploy_key'];
 const unmanaged = [
-  ...folders.flatMap((folder) => [[`${folder}/db`, json], [`${folder}/redis`, json], [`${folder}/api-key`, 'text']]),
-  ...flatNames.flatMap((name) => [[name, 'text'], [`${name}-test`, 'text']]),
+  ...folders.flatMap((folder) => [
+    [`${folder}/db`, json],
+    [`${folder}/redis`, json],
+    [`${folder}/api-key`, 'text'],
+  ]),
+  ...flatNames.flatMap((name) => [
+    [name, 'text'],
+    [`${name}-test`, 'text'],
+  ]),
   ...['legacy-db', 'Grafana', 'smtp', 'ci/docker'].map((name) => [name, json]),
   ['prod/shop/firebase', '{"client":{"id":1}}'],
   ['shared/tls/key.pem', '-----BEGIN KEY-----\ntext\n'],
@@ -25,7 +34,9 @@ const unmanaged = [
 const managed = [...folders.slice(0, 6).map((folder) => `${folder}/queue`), 'StackSecret-a1', 'StackSecret-b2'];
 
 async function stampedIn(store: VendorStore): Promise<readonly string[]> {
-  return Object.entries(await store.inspect()).flatMap(([key, object]) => (JSON.stringify(object).includes('env-cli:') ? key : []));
+  return Object.entries(await store.inspect()).flatMap(([key, object]) =>
+    JSON.stringify(object).includes('env-cli:') ? key : [],
+  );
 }
 
 function commandsIn(output: string): readonly string[] {
@@ -78,7 +89,8 @@ function commandsIn(output: string): readonly string[] {
       await store.add(`team/web/${name}`, '1', { KmsKeyId: 'alias/web', Tags: [project, { Key: 'Name', Value: name }] });
     await store.add('other/web/C', '1');
     const adopt = `cloud adopt team ${store.flags} --target-prefix`;
-    const proposalOf = async (rest: string) => /get only with (.*?)\. /.exec((await command(`${adopt} ${rest}`)).replaceAll(/\s+/g, ' '))?.[1];
+    const proposalOf = async (rest: string) =>
+      /get only with (.*?)\. /.exec((await command(`${adopt} ${rest}`)).replaceAll(/\s+/g, ' '))?.[1];
     expect(await proposalOf('/ --dry-run')).toBeUndefined();
     const flags = await proposalOf('team/ --dry-run');
     expect(flags).toBe('--tag Project=web --kms-key-id alias/web');

@@ -96,7 +96,10 @@ export class RateProgress {
     this.#isDrawn = isTerminal;
     const perSecond = count / this.seconds;
     // One large thing can take minutes, and a rate of 0 would look like a failure.
-    const rate = count === 0 ? `Working for ${formatDuration(this.seconds)}` : `${formatCount(count, this.#unit)}, ${perSecond.toLocaleString('en', { maximumFractionDigits: perSecond < 1 ? 2 : 0 })} per second`;
+    const rate =
+      count === 0
+        ? `Working for ${formatDuration(this.seconds)}`
+        : `${formatCount(count, this.#unit)}, ${perSecond.toLocaleString('en', { maximumFractionDigits: perSecond < 1 ? 2 : 0 })} per second`;
     const share = this.#inputBytes === null || readBytes === 0 ? null : Math.min(1, readBytes / this.#inputBytes);
     const rest = share === null ? '' : `, ${formatDuration(this.seconds * (1 / share - 1))} left`;
     if (isTerminal) this.#sink.write(`\r\u001B[2K${share === null ? '' : `${formatBar(share)}  `}${rate}${rest}`, ignored);

@@ -158,7 +158,16 @@ export interface StuckMirror {
    * earlier home did not report its mirrors. `unknown`: a reason that this client does not know.
    */
   readonly reason:
-    'dead-letter' | 'paused' | 'owner-lacks-right' | 'abandoned' | 'fenced' | 'frozen' | 'unchecked' | 'drill' | 'unselected' | 'unknown';
+    | 'dead-letter'
+    | 'paused'
+    | 'owner-lacks-right'
+    | 'abandoned'
+    | 'fenced'
+    | 'frozen'
+    | 'unchecked'
+    | 'drill'
+    | 'unselected'
+    | 'unknown';
   /** The first failed environment by name. If it is empty, `mirrors.status` lists the failed environments. */
   readonly environment: string;
   /** The delivery state of that environment; `unknown` if `environment` is empty. */

@@ -19,7 +19,10 @@ test.each([
   ['folders and JSON objects', 7, 'refused', folders, blobs],
   ['two templates in a store without folders', 7, 'refused', { ...flat, ...vault }, { ...folders, ...vault }],
 ] as const)('the second of two mirrors for %s at feature level %d is %s', (_what, featureLevel, kind, a, b) => {
-  for (const pair of [[a, b], [b, a]]) {
+  for (const pair of [
+    [a, b],
+    [b, a],
+  ]) {
     const member = TestMember.bootstrapped();
     member.apply({ kind: 'raise-level', featureLevel });
     const results = pair.map((parts, at) => member.apply({ kind: 'create-mirror', definition: mirrorOf(`m${at}`, parts) }).kind);

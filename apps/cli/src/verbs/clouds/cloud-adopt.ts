@@ -63,7 +63,11 @@ export async function adopt(invocation: Invocation, name: string, flags: AdoptFl
   });
 }
 
-async function printRest({ io, settings }: Invocation, { restCommand, skipped }: CloudAdoption, flags: AdoptFlags): Promise<void> {
+async function printRest(
+  { io, settings }: Invocation,
+  { restCommand, skipped }: CloudAdoption,
+  flags: AdoptFlags,
+): Promise<void> {
   if (restCommand === '') return;
   const command = `${withExclusions(restCommand, flags.exclude ?? [], skipped)}${flags.probe === false ? ' --no-probe' : ''}`;
   await printMessage(io, 'A second mirror can adopt objects whose names do not fit this one. For its plan, omit --yes:');
@@ -148,10 +152,7 @@ function requireNoProblem({ problems, applied, environments, skipped, test }: Cl
   if (environments.length > 0) return;
   if (skipped.length > 0)
     throw refusedError('no object can be adopted. If the layout is wrong, use --layout or --name-template.');
-  throw new CliError(
-    exitCodes.notFound,
-    `the ${emptyPlaceText}`,
-  );
+  throw new CliError(exitCodes.notFound, `the ${emptyPlaceText}`);
 }
 
 async function awaitStamps({ io, settings }: Invocation, client: Client, name: string): Promise<void> {

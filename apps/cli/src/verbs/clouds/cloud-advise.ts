@@ -28,7 +28,9 @@ export async function advise(invocation: Invocation, flags: PlaceFlags): Promise
     else if (stores.length === 0)
       await printMessage(io, 'There are no mirrors. For advice on a store, add the flags of a target, such as --aws-ssm.');
     else if (data.failed === undefined && !isEstimated) await printMessage(io, 'No safe change has a known saving.');
-    if (stores.some(({ mirror, provider, objectCount }) => mirror === '' && objectCount !== 0 && /secrets?-manager$/.test(provider)))
+    if (
+      stores.some(({ mirror, provider, objectCount }) => mirror === '' && objectCount !== 0 && /secrets?-manager$/.test(provider))
+    )
       await printMessage(io, adoptedNote);
     if (new Set(advice.map(({ mirror }) => mirror)).size < advice.length)
       await printMessage(io, "The savings of one mirror overlap. After a change, run 'env-cli cloud advise' again.");

@@ -13,5 +13,7 @@ export function terraformNotesOf({ provider }: MirrorDefinition): readonly strin
 export function renamingExampleOf({ layout }: MirrorDefinition, objects: readonly StoredObject[]): string {
   const renamed = layout === 'blob' ? [] : objects.filter(({ key, variables }) => !key.endsWith(variables?.[0]?.name ?? ''));
   const [first] = renamed.toSorted((a, b) => (a.key < b.key ? -1 : 1));
-  return first === undefined ? '' : `Variables have other names than their objects: ${first.key} is ${first.variables![0]!.name}.`;
+  return first === undefined
+    ? ''
+    : `Variables have other names than their objects: ${first.key} is ${first.variables![0]!.name}.`;
 }

@@ -34,7 +34,7 @@ import { sortObjects } from './adoptable-objects.ts';
 import { renamingExampleOf } from './adoption-notes.ts';
 import { planAdoption } from './adoption-plan.ts';
 import { requireOwners, stampNamesOf } from './place.ts';
-import { neighboursOf, proposedMirrorOf, requestedMirrorOf, requireProposal } from '../mirrors/proposed-mirror.ts';
+import { otherMirrorsOf, proposedMirrorOf, requestedMirrorOf, requireProposal } from '../mirrors/proposed-mirror.ts';
 import { commandForRest } from './remaining-objects.ts';
 import { requireSameChoices } from './repeated-adoption.ts';
 import type { WithStore } from './store-layout.ts';
@@ -71,12 +71,14 @@ export class AdoptionController {
     requireSameChoices(requested, request);
     requireAllVariables(requested);
     const { namespace, current } = requested;
-    const neighbours = await this.#read(context, (snapshot) => neighboursOf(snapshot, requested));
+    const otherMirrors = await this.#read(context, (snapshot) => otherMirrorsOf(snapshot, requested));
     const open: WithStore = (each, work) => withStore(this.mirrorWorker, context, each, work);
-    const { definition, ...found } = await surveyStore(requested, request, neighbours, open);
+    const { definition, ...found } = await surveyStore(requested, request, otherMirrors, open);
     // Without an environment in the names, only the plan finds the objects that do not fit.
     const mayHaveRest = found.skipped.length > 0 || soleEnvironmentOf(definition) !== null;
-    const restCommand = mayHaveRest ? await commandForRest(requested, { surveyed: definition, into: request.into }, neighbours, open) : '';
+    const restCommand = mayHaveRest
+      ? await commandForRest(requested, { surveyed: definition, into: request.into }, otherMirrors, open)
+      : '';
     await this.writes.check(context, { kind: 'create-mirror', definition }, { namespace, session: null, reason: '' });
     return await this.#read(context, (snapshot) => {
       requireProposal(snapshot, { ...requested, definition });

@@ -208,8 +208,16 @@ export class CloudsController {
     const { definition, clusterId } = await this.#placeOf(context, request);
     // A delivery during the read of the store must not make an old value look like a change of another program.
     const adopted = await this.#adoptedState(context, namespace, definition, environment);
-    const rescue = stored === environment ? await this.#strongly(context, (snapshot) => rescueOf(snapshot, namespace, definition, environment)) : null;
-    const { content: all, skipped, labels, hasLost } = await withStore(this.mirrorWorker, context, definition, async (objects) => {
+    const rescue =
+      stored === environment
+        ? await this.#strongly(context, (snapshot) => rescueOf(snapshot, namespace, definition, environment))
+        : null;
+    const {
+      content: all,
+      skipped,
+      labels,
+      hasLost,
+    } = await withStore(this.mirrorWorker, context, definition, async (objects) => {
       const read = await this.#contentOf(context, { definition, clusterId }, stored, objects);
       const own = adopted === null ? { content: read, skipped: [] } : await adoptedContentOf(read, adopted, 'import');
       return { ...own, labels: {}, hasLost: false, ...(rescue && (await rescuedContentOf(own.content, rescue, clusterId))) };

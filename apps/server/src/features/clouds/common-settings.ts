@@ -31,7 +31,9 @@ export async function settingsNotesOf(
   }
   const words = [...(tags ?? []).toSorted().flatMap((pair) => ['--tag', pair]), ...(kmsKeyId ? ['--kms-key-id', kmsKeyId] : [])];
   const subject = count > comparedMax ? `The first ${comparedMax}` : 'All';
-  return words.length === 0 ? [] : [`${subject} objects have settings that new ones get only with ${words.map(shellWord).join(' ')}.`];
+  return words.length === 0
+    ? []
+    : [`${subject} objects have settings that new ones get only with ${words.map(shellWord).join(' ')}.`];
 }
 
 /** An adoption does not depend on the proposal. */

@@ -3,7 +3,7 @@ import { optionOf } from '@env-cli/provider-common';
 import { candidatesOf, targetWordsOf } from '@env-cli/provider-registry';
 import { shellWord } from '@env-cli/support';
 
-import type { Neighbours, ProposedMirror } from '../mirrors/proposed-mirror.ts';
+import type { OtherMirrors, ProposedMirror } from '../mirrors/proposed-mirror.ts';
 import { fittingSample, isAdoptable, withLayout, type WithStore } from './store-layout.ts';
 
 /** Maximum number of environments in which an object for a second mirror is sought. */
@@ -15,15 +15,17 @@ const stemLengthMax = 46;
 export async function commandForRest(
   { namespace, definition: requested }: ProposedMirror,
   { surveyed, into }: { readonly surveyed: MirrorDefinition; readonly into: string },
-  neighbours: Neighbours,
+  otherMirrors: OtherMirrors,
   withStore: WithStore,
 ): Promise<string> {
   const isFlat = optionOf(surveyed)('name_template') === '{variable}';
   const { adoption: _adoption, ...plain } = requested;
   const second = withLayout(plain, { layout: 'per-variable', template: isFlat ? '{environment}/{variable}' : '{variable}' });
-  if (requested.prefix !== '' || neighbours.collide(surveyed, second) || neighbours.overlapOf(second) !== null) return '';
+  if (requested.prefix !== '' || otherMirrors.collide(surveyed, second) || otherMirrors.overlapOf(second) !== null) return '';
   const { managed = false, omittedPrefix = '' } = surveyed.adoption ?? {};
-  const name = candidatesOf(`${surveyed.name.slice(0, stemLengthMax)}-${isFlat ? 'folders' : 'flat'}`).find(neighbours.isNameFree);
+  const name = candidatesOf(`${surveyed.name.slice(0, stemLengthMax)}-${isFlat ? 'folders' : 'flat'}`).find(
+    otherMirrors.isNameFree,
+  );
   if (name === undefined || !(await adoptsAny(second, managed, withStore))) return '';
   const folder = soleEnvironmentOf(surveyed) === null ? omittedPrefix : into;
   return [
@@ -33,7 +35,10 @@ export async function commandForRest(
     managed ? ['--adopt-managed'] : [],
     requested.regions === 'follow-home' ? ['--follow-home'] : [],
     ['-n', namespace],
-  ].flat().map(shellWord).join(' ');
+  ]
+    .flat()
+    .map(shellWord)
+    .join(' ');
 }
 
 function adoptsAny(definition: MirrorDefinition, adoptsManaged: boolean, withStore: WithStore): Promise<boolean> {

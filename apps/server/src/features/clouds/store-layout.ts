@@ -3,7 +3,7 @@ import { type CloudProvider, omitsEnvironments, type StoredObject } from '@env-c
 import { forEachConcurrently, optionOf } from '@env-cli/provider-common';
 import { formatCount, shellWord } from '@env-cli/support';
 
-import type { Neighbours } from '../mirrors/proposed-mirror.ts';
+import type { OtherMirrors } from '../mirrors/proposed-mirror.ts';
 import type { OpenStore, ReadObjects } from './store-session.ts';
 import { unfitReasonOf } from './stored-content.ts';
 
@@ -52,7 +52,7 @@ interface Sample {
 export async function withBestLayout(
   requested: MirrorDefinition,
   { keepsLayout, adoptsManaged }: { readonly keepsLayout: boolean; readonly adoptsManaged: boolean },
-  { collide, overlapOf }: Neighbours,
+  { collide, overlapOf }: OtherMirrors,
   withStore: WithStore,
 ): Promise<{ readonly definition: MirrorDefinition; readonly notes: readonly string[] }> {
   const candidates = (candidatesOf[requested.provider] ?? []).filter(({ layout }) => !keepsLayout || layout === requested.layout);
@@ -60,10 +60,18 @@ export async function withBestLayout(
   const free = candidates.filter((candidate) => overlapOf(withLayout(requested, candidate)) === null);
   const samples = await samplesOf(requested, free, adoptsManaged, withStore);
   // A prefix selects the environments of only one mirror.
-  const partnerOf = ({ definition }: Sample) => samples.find((each) => requested.prefix === '' && !collide(each.definition, definition));
+  const partnerOf = ({ definition }: Sample) =>
+    samples.find((each) => requested.prefix === '' && !collide(each.definition, definition));
   const totalOf = (sample: Sample): number => sample.count + (partnerOf(sample)?.count ?? 0);
   const [best, ...others] = samples.toSorted((a, b) => totalOf(b) - totalOf(a) || b.count - a.count);
-  if (best === undefined) return { definition: withLayout(requested, candidates.find((each) => each !== blobs)!), notes: [] };
+  if (best === undefined)
+    return {
+      definition: withLayout(
+        requested,
+        candidates.find((each) => each !== blobs)!,
+      ),
+      notes: [],
+    };
   return { definition: best.definition, notes: others.filter((each) => each.count > 0 && each !== partnerOf(best)).map(noteOf) };
 }
 

@@ -1,11 +1,18 @@
 import { defaultLimits, validateEnvironmentName, validateLabelKey } from '@env-cli/environments';
-import { type Adoption, adoptionLabelOf, clusterSpellingOf, type MirrorDefinition, StoredNames, unnamedEnvironment } from '@env-cli/mirroring';
+import {
+  type Adoption,
+  adoptionLabelOf,
+  clusterSpellingOf,
+  type MirrorDefinition,
+  StoredNames,
+  unnamedEnvironment,
+} from '@env-cli/mirroring';
 import { isProbeEnvironment, omitsEnvironments } from '@env-cli/outbox';
 
 import { invalid } from '../../calls/errors/refusal.ts';
 import { selectorOf } from '../../calls/requests/selector.ts';
 import { isSpelling } from '../mirrors/adoption.ts';
-import { type Neighbours, type ProposedMirror, requireNoOverlap } from '../mirrors/proposed-mirror.ts';
+import { type OtherMirrors, type ProposedMirror, requireNoOverlap } from '../mirrors/proposed-mirror.ts';
 import { terraformNotesOf } from './adoption-notes.ts';
 import { settingsNotesOf } from './common-settings.ts';
 import { withBestLayout, type WithStore } from './store-layout.ts';
@@ -27,7 +34,7 @@ export interface Survey {
 export async function surveyStore(
   { definition: requested, current }: ProposedMirror,
   { into, keepLayout }: { readonly into: string; readonly keepLayout: boolean },
-  neighbours: Neighbours,
+  otherMirrors: OtherMirrors,
   withStore: WithStore,
 ): Promise<Survey> {
   // The cluster accepts no target key that ends with an empty part.
@@ -36,8 +43,10 @@ export async function surveyStore(
   const { adoption: given = noAdoption, ...plain } = current?.definition ?? requested;
   const managed = given.managed || requested.adoption?.managed === true;
   const { definition: laidOut, notes } =
-    current === null ? await withBestLayout(plain, { keepsLayout: keepLayout, adoptsManaged: managed }, neighbours, withStore) : { definition: plain, notes: [] };
-  requireNoOverlap(neighbours, laidOut);
+    current === null
+      ? await withBestLayout(plain, { keepsLayout: keepLayout, adoptsManaged: managed }, otherMirrors, withStore)
+      : { definition: plain, notes: [] };
+  requireNoOverlap(otherMirrors, laidOut);
   const { keysByName, skipped, isUnnamed, hasPlain } = await listNames(laidOut, withStore);
   const { omittedPrefix, ...selection } =
     current === null ? selectionOf(requested, into, isUnnamed) : { omittedPrefix: given.omittedPrefix, prefix: plain.prefix };
@@ -69,7 +78,12 @@ export async function surveyStore(
   };
   const found = new Set(environments.flatMap(({ keys }) => keys));
   // An existing mirror ignores the options of a repeated adoption.
-  const settings = current === null ? await withStore(laidOut, (objects) => settingsNotesOf(definition, found, objects(isUnnamed ? unnamedEnvironment : null, false))) : [];
+  const settings =
+    current === null
+      ? await withStore(laidOut, (objects) =>
+          settingsNotesOf(definition, found, objects(isUnnamed ? unnamedEnvironment : null, false)),
+        )
+      : [];
   return {
     definition,
     environments: environments.toSorted((a, b) => (a.environment < b.environment ? -1 : 1)),

@@ -18,7 +18,7 @@ import { type NamePage, selectedPage } from './plan.ts';
 import { checkedMirrorOf, requireMirrorName } from './preview.ts';
 import { demandsOfChange } from './protected-mirrors.ts';
 import { requireReleasable } from './release.ts';
-import { neighboursOf, requireNoOverlap } from './proposed-mirror.ts';
+import { otherMirrorsOf, requireNoOverlap } from './proposed-mirror.ts';
 import { mirrorOf } from './status.ts';
 
 /** Number of environments after which a forecast looks for no more. It keeps their names in memory. */
@@ -50,7 +50,7 @@ function newMirrorOf(snapshot: Snapshot, mirror: Mirror, settings: ProviderSetti
   const row = checkedMirrorOf(snapshot, mirror, null, settings);
   const known = readMirror(tables, namespaceOf(mirror), mirror.name);
   if (known !== null) throw new Refused({ code: 'mirror-exists', mirror: mirror.name, deleting: known.deleting });
-  requireNoOverlap(neighboursOf(snapshot, { namespace: row.namespace, current: null }), row.definition);
+  requireNoOverlap(otherMirrorsOf(snapshot, { namespace: row.namespace, current: null }), row.definition);
   return { ...row, createRevision: progress.revision, modifyRevision: progress.revision, sinceMs: Date.now() };
 }
 

@@ -45,7 +45,7 @@ export function requestedMirrorOf(snapshot: Snapshot, mirror: Mirror | undefined
 }
 
 /** The other mirrors of the cluster. It stays usable after its snapshot has ended. */
-export interface Neighbours {
+export interface OtherMirrors {
   readonly collide: (a: MirrorDefinition, b: MirrorDefinition) => boolean;
   /** Null if none of them could claim an object of this mirror. */
   readonly overlapOf: (definition: MirrorDefinition) => Refused | null;
@@ -53,11 +53,14 @@ export interface Neighbours {
   readonly isNameFree: (name: string) => boolean;
 }
 
-export function neighboursOf({ tables, rights }: Snapshot, { namespace, current }: Omit<ProposedMirror, 'definition'>): Neighbours {
+export function otherMirrorsOf(
+  { tables, rights }: Snapshot,
+  { namespace, current }: Omit<ProposedMirror, 'definition'>,
+): OtherMirrors {
   const { featureLevel } = readClusterIdentity(tables)!;
   const others = readMirrors(tables, null).filter(({ id }) => id !== current?.id);
   const visible = others.filter((each) => canSee(rights, each));
-  const collide: Neighbours['collide'] = (a, b) => mirrorsCollide(a, b, featureLevel);
+  const collide: OtherMirrors['collide'] = (a, b) => mirrorsCollide(a, b, featureLevel);
   return {
     collide,
     overlapOf(asked) {
@@ -71,7 +74,7 @@ export function neighboursOf({ tables, rights }: Snapshot, { namespace, current 
   };
 }
 
-export function requireNoOverlap({ overlapOf }: Neighbours, definition: MirrorDefinition): void {
+export function requireNoOverlap({ overlapOf }: OtherMirrors, definition: MirrorDefinition): void {
   const refusal = overlapOf(definition);
   if (refusal !== null) throw refusal;
 }
@@ -85,7 +88,7 @@ export function requireProposal({ tables, rights }: Snapshot, { namespace, defin
 /** Converts a complete definition, with all checks above. */
 export function proposedMirrorOf(snapshot: Snapshot, mirror: Mirror | undefined, settings: ProviderSettings): ProposedMirror {
   const proposed = requestedMirrorOf(snapshot, mirror, settings);
-  requireNoOverlap(neighboursOf(snapshot, proposed), proposed.definition);
+  requireNoOverlap(otherMirrorsOf(snapshot, proposed), proposed.definition);
   requireProposal(snapshot, proposed);
   return proposed;
 }

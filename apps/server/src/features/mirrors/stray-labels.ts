@@ -1,5 +1,12 @@
 import { getEnvironment } from '@env-cli/environments';
-import { hasAdoptedStore, matchesLabels, type MirrorRow, otherEnvironmentReason, selects, soleEnvironmentOf } from '@env-cli/mirroring';
+import {
+  hasAdoptedStore,
+  matchesLabels,
+  type MirrorRow,
+  otherEnvironmentReason,
+  selects,
+  soleEnvironmentOf,
+} from '@env-cli/mirroring';
 import { StuckReason } from '@env-cli/wire';
 
 import type { Snapshot } from '../../calls/reads/snapshot.ts';

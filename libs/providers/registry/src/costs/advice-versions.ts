@@ -9,10 +9,19 @@ export function foreignVersions({ input, target }: AdvisedStore): Proposal | nul
   const [largest] = input.objects.toSorted((a, b) => surplusOf(b) - surplusOf(a));
   if (target.provider !== 'gcp-secret-manager' || largest === undefined) return null;
   const [project, location] = [optionOf(target)('project'), optionOf(target)('location')];
-  const flags = ['--secret', largest.key, '--project', project, ...(['', 'global'].includes(location) ? [] : ['--location', location])];
+  const flags = [
+    '--secret',
+    largest.key,
+    '--project',
+    project,
+    ...(['', 'global'].includes(location) ? [] : ['--location', location]),
+  ];
   return {
     kind: 'foreign-versions',
-    subject: `${formatCount(input.objects.reduce((sum, object) => sum + surplusOf(object), 0), 'old version')} that no mirror destroys`,
+    subject: `${formatCount(
+      input.objects.reduce((sum, object) => sum + surplusOf(object), 0),
+      'old version',
+    )} that no mirror destroys`,
     change: 'destroy the old versions that you no longer need',
     effort: [
       'This cannot be undone, and the cluster may not have their values. No program may name one by its number or alias.',
