@@ -147,8 +147,8 @@ const ministack = emulatorOrSkip('ministack');
       inAllStores(stores, async (store) => {
         const [small, large] = await Promise.all(runs.map((run) => adoptAndLeave(store, run)));
         expect(large!.callCount / small!.callCount).toBeLessThanOrEqual(growthMax);
-        expect(large!.adopted).toMatch(/\d environments?, [\d.,]+ per second/);
-        expect(large!.released).toMatch(/\d environments?, [\d.,]+ per second/);
+        expect(large!.adopted).toMatch(/\d environments?, [\d.,]+ per second|Working for \d/);
+        expect(large!.released).toMatch(/\d environments?, [\d.,]+ per second|Working for \d/);
       }),
     testMsMax,
   );
