@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { readdirSync, writeFileSync } from 'node:fs';
+import { readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { eventually } from '@env-cli/support/testing';
@@ -57,6 +57,7 @@ describeKubernetes('the recovery of a Store', { nodes: true }, () => {
   });
 
   test('the latest backup restores the secret, although the operator is killed', async () => {
+    rmSync(join(folder, 'main.20200101T000000Z.other.backup'));
     await store.restartOperator();
     await store.change({ restoreFrom: { file: 'latest' } });
     await store.killOperatorAfter('start-restore');

@@ -37,11 +37,19 @@ test.each([
 });
 
 test.each([
-  ['latest', 'aa', /^$/],
-  ['latest', 'bb', /several clusters.*restoreFrom.file: main.2.aa.backup\n$/],
-  ['main.3.bb.backup', 'bb', /^$/],
-])('a restore of %s, whose newest file is of the cluster %s, warns only if it chooses between clusters', (file, id, warning) => {
+  ['latest', 'aa'],
+  ['main.3.bb.backup', 'bb'],
+])('a restore of %s takes the newest file, which is of the cluster %s', (file, id) => {
   const newest = `main.3.${id}.backup`;
   const { status, stdout, stderr } = runJob(file, ['main.1.aa.backup', 'main.2.aa.backup', newest]);
-  expect([status, stdout, stderr]).toEqual([4, `Restoring ${newest}\n`, expect.stringMatching(warning)]);
+  expect([status, stdout, stderr]).toEqual([4, `Restoring ${newest}\n`, '']);
+});
+
+test('a restore of latest does not choose between clusters, and names the newest file of both', () => {
+  const { status, stdout, stderr } = runJob('latest', ['main.1.aa.backup', 'main.2.aa.backup', 'main.3.bb.backup']);
+  expect([status, stdout, stderr]).toEqual([
+    1,
+    '',
+    expect.stringMatching(/main.2.aa.backup or main.3.bb.backup.*several clusters/),
+  ]);
 });

@@ -18,7 +18,8 @@ const fromFile = [
   // A name is STORE.TIME.CLUSTER_ID.backup.
   '  other=$(ls "$STORE".*.backup 2>/dev/null | grep -vF ".${FILE#"$STORE".*.}" | tail -n 1) || :',
   '  if [ -n "$other" ]; then',
-  '    echo "Warning: the volume has backups of several clusters. If the newest is of an empty one, restore again with restoreFrom.file: $other" >&2',
+  '    echo "Set restoreFrom.file to $other or $FILE. The volume has backups of several clusters, and the newest can be of an empty one." >&2',
+  '    exit 1',
   '  fi',
   'fi',
   'if [ ! -e "$FILE" ]; then',
