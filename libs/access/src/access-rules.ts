@@ -1,6 +1,7 @@
 import { binaryString, bytesOfBinaryString, type ReadTables } from '@env-cli/keyspace';
 
 import type { AccessEdit } from './change.ts';
+import { isEnded } from './ends.ts';
 import { decodeGrant, type Grant, grantPrefix, keyOfGrant } from './grant.ts';
 import { type AccessHead, type AccessMode, decodeHead, emptyHead, headKey } from './head.ts';
 import {
@@ -32,6 +33,8 @@ export const adminGrantsReserved = 100;
 
 interface CompiledRights {
   readonly rights: Rights;
+  /** When the last of its ended grants ended. A clock can return to an earlier time. */
+  readonly fromMs: number;
   /** When the first of its grants ends, in milliseconds since 1970. */
   readonly untilMs: number;
 }
@@ -40,6 +43,7 @@ interface CompiledRights {
 export class AccessRules {
   readonly version: number;
   readonly mode: AccessMode;
+  /** Includes ended grants. */
   readonly grants: readonly Grant[];
   readonly issuers: readonly Issuer[];
   readonly #limits: ReadonlyMap<string, IdentityLimit>;
@@ -75,6 +79,11 @@ export class AccessRules {
     return [...this.#limits.values()];
   }
 
+  /** The grants that have not ended at a time in milliseconds since 1970. */
+  grantsAt(nowMs: number): Grant[] {
+    return this.grants.filter((grant) => !isEnded(grant, nowMs));
+  }
+
   limitOf(principal: string): IdentityLimit | null {
     return this.#limits.get(principal) ?? null;
   }
@@ -89,18 +98,20 @@ export class AccessRules {
   rightsOf(identity: Identity, nowMs: number): Rights {
     const key = identity.groups.length === 0 ? identity.principal : [identity.principal, ...identity.groups].join('\0');
     const known = this.#compiled.get(key);
-    if (known !== undefined && nowMs < known.untilMs) return known.rights;
-    const grants = this.#grantsOf(identity).filter(({ untilMs }) => untilMs === 0 || untilMs > nowMs);
+    if (known !== undefined && nowMs >= known.fromMs && nowMs < known.untilMs) return known.rights;
+    const all = this.#grantsOf(identity);
+    const grants = all.filter((grant) => !isEnded(grant, nowMs));
+    const fromMs = Math.max(...all.filter((grant) => isEnded(grant, nowMs)).map((grant) => grant.untilMs));
     const untilMs = Math.min(...grants.map((grant) => (grant.untilMs === 0 ? Infinity : grant.untilMs)));
     const rights = new Rights(grants);
     if (this.#compiled.size >= compiledMax) this.#compiled.clear();
-    this.#compiled.set(key, { rights, untilMs });
+    this.#compiled.set(key, { rights, fromMs, untilMs });
     return rights;
   }
 
   /** Whether the identity is known to have lost no grant, by a revocation or by its end. */
   isNeverRevoked(identity: Identity, nowMs: number): boolean {
-    if (this.#grantsOf(identity).some(({ untilMs }) => untilMs > 0 && untilMs <= nowMs)) return false;
+    if (this.#grantsOf(identity).some((grant) => isEnded(grant, nowMs))) return false;
     return this.#revocations?.concern(identity) === false;
   }
 
@@ -151,18 +162,24 @@ export function readAccessHead(tables: ReadTables): AccessHead {
 
 /** Reads all rules. `version` is `accessVersion` of the same state. */
 export function readAccessRules(tables: ReadTables, version: number): AccessRules {
-  const rowsOf = <Row>(prefix: string, limit: number, decode: (key: string, value: Uint8Array) => Row): Row[] =>
-    tables
-      .range('access', { from: bytesOfBinaryString(prefix), to: bytesOfBinaryString(`${prefix}\xff`), limit })
-      .map(({ key, value }) => decode(binaryString(key), value));
   return new AccessRules(
     version,
     readAccessHead(tables).mode,
-    rowsOf(grantPrefix, grantsMax + adminGrantsReserved, decodeGrant),
-    rowsOf(issuerPrefix, issuersMax, decodeIssuer),
-    rowsOf(identityPrefix, identityLimitsMax, decodeIdentityLimit),
+    readGrants(tables),
+    rowsOf(tables, issuerPrefix, issuersMax, decodeIssuer),
+    rowsOf(tables, identityPrefix, identityLimitsMax, decodeIdentityLimit),
     Revocations.read(tables),
   );
+}
+
+export function readGrants(tables: ReadTables): Grant[] {
+  return rowsOf(tables, grantPrefix, grantsMax + adminGrantsReserved, decodeGrant);
+}
+
+function rowsOf<Row>(tables: ReadTables, prefix: string, limit: number, decode: (key: string, value: Uint8Array) => Row): Row[] {
+  return tables
+    .range('access', { from: bytesOfBinaryString(prefix), to: bytesOfBinaryString(`${prefix}\xff`), limit })
+    .map(({ key, value }) => decode(binaryString(key), value));
 }
 
 /** Returns the token with an id. Null if there is none. */

@@ -16,7 +16,7 @@ export interface AccessHead {
   readonly tokens: number;
   readonly issuers: number;
   readonly identityLimits: number;
-  /** When the next grant or token ends, in milliseconds since 1970. 0 if none does. */
+  /** The earliest end of a stored grant or token, in milliseconds since 1970. 0 if none has one. */
   readonly endsNextMs: number;
 }
 

@@ -10,6 +10,7 @@ export {
 } from './access-rules.ts';
 export { type AccessEdit, accessEditsMax, grantTargetLengthMax, grantTargetsMax } from './change.ts';
 export { readEdit, writeEdit } from './edit-codec.ts';
+export { accessTimeMs, isEnded, keptEndsLevel, readNextEndMs } from './ends.ts';
 export { type Grant, type GrantInput, type GrantKey } from './grant.ts';
 export { type AccessMode, decodeHead, headKey } from './head.ts';
 export { isMirrorOwnerKey, MirrorOwners, readMirrorOwner } from './mirror-owners.ts';
@@ -22,7 +23,7 @@ export {
   type ServiceToken,
   secretHashBytes,
   type TokenInput,
-  tokensOfServiceMax,
+  tokenRowsOfServiceMax,
 } from './proof.ts';
 export { isProofEdit, type ProofEdit } from './proof-edit.ts';
 export { type NameRange, type Place, Rights } from './rights.ts';

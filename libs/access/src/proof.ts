@@ -5,6 +5,8 @@ export const tokensMax = 100_000;
 export const tokensOfServiceMax = 100;
 export const issuersMax = 32;
 export const identityLimitsMax = 10_000;
+/** Includes ended tokens. A service can replace all its tokens before an ended one is removed. */
+export const tokenRowsOfServiceMax: number = 2 * tokensOfServiceMax;
 /** Length of the settings of an issuer in bytes. */
 export const issuerSettingsBytesMax = 64 * 1024;
 /** Length of a SHA-256 hash. */

@@ -1,27 +1,23 @@
-import {
-  binaryString,
-  bytesOfBinaryString,
-  type CachedTable,
-  readClusterIdentity,
-  type ReadTables,
-  type StateProgress,
-} from '@env-cli/keyspace';
+import { binaryString, bytesOfBinaryString, type CachedTable, readClusterIdentity, type StateProgress } from '@env-cli/keyspace';
 import { unreachable } from '@env-cli/support';
 
 import type { AccessEdit } from './change.ts';
 import { deletedTokensLevel, rowOfDeletedToken } from './deleted-tokens.ts';
+import { accessTimeMs, endKey, isEnded, keptEndsLevel, readEndedKeys, readNextEndMs, type TimedState } from './ends.ts';
 import { decodeGrant, encodeGrant, type Grant, type GrantInput, grantPrefix, keyOfGrant } from './grant.ts';
 import { type AccessHead, decodeHead, emptyHead, encodeHead, headKey } from './head.ts';
-import { adminGrantsReserved, grantsMax } from './access-rules.ts';
+import { adminGrantsReserved, grantsMax, readGrants } from './access-rules.ts';
 import { wholeCluster } from './scope.ts';
 import {
   decodeIdentityLimit,
+  decodeToken,
   identityLimitsMax,
   issuersMax,
   keyOfIdentity,
   keyOfToken,
   prefixOfService,
   tokenPrefix,
+  tokenRowsOfServiceMax,
   tokensMax,
   tokensOfServiceMax,
 } from './proof.ts';
@@ -30,11 +26,9 @@ import { anyIssuer, revocationsKey, revocationsLevel, withRevocation } from './r
 import { isCertificateName } from './subject.ts';
 
 /** The state that the rules are part of. */
-export interface EditedState {
+export interface EditedState extends TimedState {
   readonly access: CachedTable;
   readonly progress: Pick<StateProgress, 'accessVersion' | 'accessFloor' | 'peopleTimeMs'>;
-  /** For range reads. */
-  readonly tables: ReadTables;
 }
 
 /** Why a change of the rules was refused. It then changed nothing. */
@@ -55,12 +49,6 @@ export interface Author {
 
 /** Ended grants and tokens that one log entry removes. */
 const endedAtOnceMax = 50;
-/**
- * Rows that list the grants and tokens with an end, in the order of their ends: the prefix, the end as 6 bytes, the key of the
- * row.
- */
-const endPrefix = 'x';
-const endBytes = 6;
 
 /** Changes the rules within a transaction of the state machine. */
 export class RuleEditor {
@@ -85,7 +73,8 @@ export class RuleEditor {
     const version = this.#state.progress.accessVersion + 1;
     const result = { isChanged: false, removes: false };
     for (const edit of edits) this.#plan(rows, result, edit, { ...author, version });
-    const refusal = this.#refusal(edits) ?? this.#refusalOfBlockedAdmin(rows, edits) ?? this.#refusalOfServices(rows, edits);
+    if (this.#keepsEnded) this.#makeSpace(rows);
+    const refusal = this.#refusal(edits) ?? this.#refusalOfBlockedAdmin(rows, edits) ?? this.#limitServices(rows, edits);
     if (refusal !== null || !result.isChanged) {
       this.#head = before;
       return refusal ?? false;
@@ -94,21 +83,45 @@ export class RuleEditor {
     return true;
   }
 
-  /** Removes grants and tokens that have ended. */
+  /** Removes grants and tokens that have ended. Only below {@link keptEndsLevel}. */
   removeEnded(): void {
     const { tables, progress, access } = this.#state;
     const { endsNextMs } = this.#head;
     if (endsNextMs === 0 || endsNextMs > progress.peopleTimeMs) return;
     access.flush();
-    const to = bytesOfBinaryString(endKey(progress.peopleTimeMs + 1, ''));
-    const ended = tables.range('access', { from: bytesOfBinaryString(endPrefix), to, limit: endedAtOnceMax });
     const rows = new Map<string, Uint8Array | undefined>();
-    for (const { key } of ended) {
-      const row = binaryString(key).slice(endPrefix.length + endBytes);
-      if (row.startsWith(grantPrefix)) this.#revoke(rows, row);
-      else this.#planProof(rows, { kind: 'delete-token', id: row.slice(tokenPrefix.length) }, { principal: '', reason: '' });
-    }
+    for (const key of readEndedKeys(tables, progress.peopleTimeMs, endedAtOnceMax)) this.#removeEnded(rows, key);
     this.#commit(rows, true);
+  }
+
+  #removeEnded(rows: Map<string, Uint8Array | undefined>, key: string): void {
+    if (key.startsWith(grantPrefix)) this.#revoke(rows, key);
+    else this.#planProof(rows, { kind: 'delete-token', id: key.slice(tokenPrefix.length) }, { principal: '', reason: '' });
+  }
+
+  /** Removes as many ended grants and tokens as exceed the limits of the cluster, the earliest first. */
+  #makeSpace(rows: Map<string, Uint8Array | undefined>): void {
+    const { access, tables, entryStampMs } = this.#state;
+    const remove = (keys: readonly string[], count: number): void => {
+      for (const key of keys.filter((each) => !rows.has(each)).slice(0, count)) this.#removeEnded(rows, key);
+    };
+    access.flush();
+    const { grants, tokens } = this.#head;
+    if (grants > grantsMax) remove(this.#endedAmong(readGrants(tables)).map(keyOfGrant), grants - grantsMax);
+    if (tokens <= tokensMax) return;
+    // All grants can have ended before the first token.
+    const ended = readEndedKeys(tables, entryStampMs, grants + rows.size).filter((key) => key.startsWith(tokenPrefix));
+    remove(ended, tokens - tokensMax);
+  }
+
+  /** The rules that the state keeps although they have ended, the earliest first. */
+  #endedAmong<Rule extends { readonly untilMs: number }>(rules: readonly Rule[]): Rule[] {
+    if (!this.#keepsEnded) return [];
+    return rules.filter((rule) => isEnded(rule, this.#state.entryStampMs)).toSorted((a, b) => a.untilMs - b.untilMs);
+  }
+
+  get #keepsEnded(): boolean {
+    return this.#featureLevel >= keptEndsLevel;
   }
 
   get #featureLevel(): number {
@@ -166,7 +179,7 @@ export class RuleEditor {
     edit: ProofEdit,
     { principal: madeBy, reason }: Author,
   ): ProofChange | null {
-    const origin = { madeBy, reason, madeAtMs: this.#state.progress.peopleTimeMs };
+    const origin = { madeBy, reason, madeAtMs: accessTimeMs(this.#state) };
     const change = proofChangeOf(edit, (key) => (rows.has(key) ? rows.get(key) : this.#state.access.get(key)), origin);
     if (change === null) return null;
     for (const [key, value] of change.rows) rows.set(key, value);
@@ -210,14 +223,15 @@ export class RuleEditor {
       if (subject === null || !isCertificateName(subject)) continue;
       const limit = rowOf(keyOfIdentity(subject));
       const isBlocked = limit !== undefined && decodeIdentityLimit(keyOfIdentity(subject), limit).blocked;
-      const isAdmin = rowOf(keyOfGrant({ subject, role: 'admin', ...wholeCluster })) !== undefined;
+      const grant = this.#grant(rows, keyOfGrant({ subject, role: 'admin', ...wholeCluster }));
+      const isAdmin = grant !== null && this.#endedAmong([grant]).length === 0;
       if (isBlocked && isAdmin) return { code: 'admin-blocked', subject };
     }
     return null;
   }
 
-  /** Whether a service would have too many tokens. */
-  #refusalOfServices(rows: ReadonlyMap<string, Uint8Array | undefined>, edits: readonly AccessEdit[]): EditRefusal | null {
+  /** Whether a service would have too many valid tokens. Removes its ended ones above their limit. */
+  #limitServices(rows: Map<string, Uint8Array | undefined>, edits: readonly AccessEdit[]): EditRefusal | null {
     const { access, tables } = this.#state;
     for (const edit of edits) {
       if (edit.kind !== 'create-token') continue;
@@ -226,14 +240,19 @@ export class RuleEditor {
       access.flush();
       const range = { from: bytesOfBinaryString(prefix), to: bytesOfBinaryString(`${prefix}\xff`) };
       const keys = new Set(
-        tables.range('access', { ...range, limit: tokensOfServiceMax + 1 }).map(({ key }) => binaryString(key)),
+        tables.range('access', { ...range, limit: tokenRowsOfServiceMax }).map(({ key }) => binaryString(key)),
       );
       for (const [key, value] of rows) {
         if (!key.startsWith(prefix)) continue;
         if (value === undefined) keys.delete(key);
         else keys.add(key);
       }
-      if (keys.size > tokensOfServiceMax)
+      if (keys.size <= tokensOfServiceMax) continue;
+      const tokenKeys = [...keys].map((key) => keyOfToken(key.slice(prefix.length)));
+      const ended = this.#endedAmong(tokenKeys.map((key) => decodeToken(key, rows.get(key) ?? access.get(key)!)));
+      for (const { id } of ended.slice(0, Math.max(0, keys.size - tokenRowsOfServiceMax)))
+        this.#removeEnded(rows, keyOfToken(id));
+      if (keys.size - ended.length > tokensOfServiceMax)
         return { code: 'too-many-proofs', what: `tokens of the service ${service}`, max: tokensOfServiceMax };
     }
     return null;
@@ -249,9 +268,8 @@ export class RuleEditor {
     grant: GrantInput,
     { principal, reason, version }: Author & { readonly version: number },
   ): void {
-    const { peopleTimeMs } = this.#state.progress;
     const key = keyOfGrant(grant);
-    rows.set(key, encodeGrant({ ...grant, givenBy: principal, reason, givenAtMs: peopleTimeMs, version }));
+    rows.set(key, encodeGrant({ ...grant, givenBy: principal, reason, givenAtMs: accessTimeMs(this.#state), version }));
     if (grant.untilMs > 0) {
       rows.set(endKey(grant.untilMs, key), new Uint8Array(1));
       this.#endNextAt(grant.untilMs);
@@ -290,12 +308,7 @@ export class RuleEditor {
     }
     if (this.#head.endsNextMs > 0) {
       access.flush();
-      const [next] = tables.range('access', {
-        from: bytesOfBinaryString(endPrefix),
-        to: bytesOfBinaryString(`${endPrefix}\xff`),
-        limit: 1,
-      });
-      this.#head = { ...this.#head, endsNextMs: next === undefined ? 0 : endOf(next.key) };
+      this.#head = { ...this.#head, endsNextMs: readNextEndMs(tables, 0) ?? 0 };
     }
     access.put(headKey, encodeHead(this.#head));
     progress.accessVersion++;
@@ -311,14 +324,4 @@ function isSame(before: Grant, after: GrantInput): boolean {
 function isNarrower(after: GrantInput, before: Grant): boolean {
   const endsEarlier = after.untilMs > 0 && (before.untilMs === 0 || after.untilMs < before.untilMs);
   return endsEarlier || before.targets.some((target) => !after.targets.includes(target));
-}
-
-function endKey(untilMs: number, rowKey: string): string {
-  let end = '';
-  for (let byte = endBytes - 1; byte >= 0; byte--) end += String.fromCharCode(Math.floor(untilMs / 256 ** byte) % 256);
-  return `${endPrefix}${end}${rowKey}`;
-}
-
-function endOf(key: Uint8Array): number {
-  return key.subarray(endPrefix.length, endPrefix.length + endBytes).reduce((end, byte) => end * 256 + byte, 0);
 }

@@ -1,6 +1,7 @@
-import { bytesOfBinaryString, type CachedTable, type ReadTables, type StateProgress } from '@env-cli/keyspace';
+import { bytesOfBinaryString, type CachedTable, type ReadTables } from '@env-cli/keyspace';
 import { ByteReader, ByteWriter, MalformedBytes } from '@env-cli/support';
 
+import { accessTimeMs, type TimedState } from './ends.ts';
 import { keyOfToken } from './proof.ts';
 
 /** Number of tokens in one command. */
@@ -11,9 +12,8 @@ const format = 1;
 const usePrefix = 'u';
 
 /** The state that the uses are part of. */
-interface UsedState {
+interface UsedState extends TimedState {
   readonly access: CachedTable;
-  readonly progress: Pick<StateProgress, 'peopleTimeMs'>;
 }
 
 /** The key of the row with the last use of a token. It is no part of the token, so that a use does not rewrite its secret hash. */
@@ -23,13 +23,14 @@ export const keyOfTokenUse = (id: string): string => `${usePrefix}${id}`;
  * Stores that tokens were used on the day of this log entry. The rows are not rules, so the version of the access rules stays. Returns
  * whether a row changed.
  */
-export function recordTokenUses({ access, progress }: UsedState, ids: readonly string[]): boolean {
-  const day = Math.floor(progress.peopleTimeMs / dayMs);
+export function recordTokenUses(state: UsedState, ids: readonly string[]): boolean {
+  const { access } = state;
+  const day = Math.floor(accessTimeMs(state) / dayMs);
   let isChanged = false;
   for (const id of ids) {
     const row = access.get(keyOfTokenUse(id));
     // The token can have been deleted after its use.
-    if (access.get(keyOfToken(id)) === undefined || (row !== undefined && dayIn(row) >= day)) continue;
+    if (access.get(keyOfToken(id)) === undefined || (row !== undefined && dayIn(row) === day)) continue;
     access.put(keyOfTokenUse(id), new ByteWriter(8).u8(format).varint(day).take());
     isChanged = true;
   }

@@ -1,4 +1,4 @@
-import { RuleEditor } from '@env-cli/access';
+import { keptEndsLevel, RuleEditor } from '@env-cli/access';
 import type { StateTransaction } from '@env-cli/keyspace';
 import { decodeUtf8 } from '@env-cli/support';
 
@@ -103,10 +103,11 @@ export class AccessCommands {
     return { kind: result ? 'applied' : 'unchanged', revision };
   }
 
-  /** Removes the grants that have ended. Called for each entry, before its commands. */
+  /** Removes the grants that have ended, below {@link keptEndsLevel}. Called for each entry, before its commands. */
   removeEnded(): void {
-    const { grantEndsNextMs } = this.#caches;
+    const { grantEndsNextMs, identity } = this.#caches;
     if (grantEndsNextMs === 0 || this.#transaction.progress.peopleTimeMs < grantEndsNextMs) return;
+    if ((identity?.featureLevel ?? 0) >= keptEndsLevel) return;
     const editor = new RuleEditor(this.#transaction);
     editor.removeEnded();
     this.#caches.grantEndsNextMs = editor.endsNextMs;

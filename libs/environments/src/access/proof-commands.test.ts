@@ -1,7 +1,10 @@
 import {
   type AccessEdit,
+  grantsMax,
   isTokenDeleted,
+  keptEndsLevel,
   listTokens,
+  readAccessHead,
   readAccessRules,
   readToken,
   readTokenUse,
@@ -110,7 +113,7 @@ describe('the record of revocations', () => {
   });
 });
 
-test('a token ends with the first entry after its end', () => {
+test('below feature level 7, a token is removed by the first entry after its end', () => {
   const member = bootstrapped();
   change(member, created('a', { untilMs: member.stampMs + 1_000 }), created('b'));
   const restarted = member.restarted();
@@ -155,6 +158,54 @@ describe('the numbers of tokens and issuers have a limit', () => {
     change(member, ...Array.from({ length: 32 }, (_, at) => issuer(`i${at}`)));
     expect(change(member, issuer('more'))).toMatchObject({ refusal: { code: 'too-many-proofs', what: 'issuers', max: 32 } });
     expect(rulesOf(member).issuers.length).toBe(32);
+  });
+});
+
+describe('ended tokens and grants stay, but prevent no change', () => {
+  const hourMs = 3_600_000;
+
+  test('a service keeps its ended tokens until it has 200, and then loses the one that ended first', () => {
+    const member = bootstrapped(keptEndsLevel);
+    const createAll = (round: string) =>
+      change(
+        member,
+        ...Array.from({ length: 100 }, (_, at) => created(`${round}${at}`, { untilMs: member.stampMs + hourMs - at })),
+      );
+    createAll('a');
+    member.entry([], hourMs);
+    expect(createAll('b').kind).toBe('applied');
+    expect(change(member, created('more'))).toMatchObject({ refusal: { code: 'too-many-proofs', max: 100 } });
+    expect(readToken(member.tables, 'a99')).not.toBeNull();
+    member.entry([], hourMs);
+    expect(change(member, created('more')).kind).toBe('applied');
+    expect([readToken(member.tables, 'a99'), readAccessHead(member.tables).tokens]).toEqual([null, 200]);
+  });
+
+  test('at the limit of the cluster, a new grant replaces the one that ended first, and never a valid one', () => {
+    const member = bootstrapped(keptEndsLevel);
+    const give = (subject: string, hours: number): AccessEdit => ({
+      kind: 'give',
+      grant: grantOf(subject, member.stampMs + hours * hourMs),
+    });
+    for (let from = 0; from < grantsMax; from += 100)
+      change(member, ...Array.from({ length: 100 }, (_, at) => give(`u${from + at}`, [2, 1][from + at] ?? 9)));
+    member.entry([], 3 * hourMs);
+    change(member, give('x', 1));
+    expect(
+      rulesOf(member)
+        .grants.slice(0, 2)
+        .map(({ subject }) => subject),
+    ).toEqual(['u0', 'u10']);
+    expect(['y', 'z'].map((subject) => change(member, give(subject, 1)).kind)).toEqual(['applied', 'refused']);
+  });
+
+  test('an identity whose admin grant has ended can be blocked', () => {
+    const member = bootstrapped(keptEndsLevel);
+    const grant = { ...grantOf('bob', member.stampMs + hourMs), role: 'admin', namespace: '*', names: '' } as const;
+    change(member, { kind: 'give', grant });
+    expect(change(member, limit('bob', true)).kind).toBe('refused');
+    member.entry([], hourMs);
+    expect(change(member, limit('bob', true)).kind).toBe('applied');
   });
 });
 

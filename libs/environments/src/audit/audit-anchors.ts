@@ -1,3 +1,4 @@
+import { accessTimeMs } from '@env-cli/access';
 import { binaryString, bytesOfBinaryString, type ReadTables, type StateTransaction } from '@env-cli/keyspace';
 import { ByteReader, ByteWriter, MalformedBytes } from '@env-cli/support';
 
@@ -28,17 +29,18 @@ const anchorPrefix = 'a';
 
 /** Stores an anchor. The rows are not rules, so the version of the access rules stays. */
 export function anchorAudit(
-  { access, progress }: StateTransaction,
+  transaction: StateTransaction,
   { memberId, sequence, hash }: Extract<CommandBody, { readonly kind: 'anchor-audit' }>,
 ): CommandResult {
-  const { peopleTimeMs: timeMs, revision } = progress;
+  const { access, progress } = transaction;
+  const timeMs = accessTimeMs(transaction);
   const key = new ByteWriter(8)
     .u32(memberId)
     .u16(Math.floor(timeMs / hourMs) % hoursMax)
     .take();
   const value = new ByteWriter(64).u8(format).varint(sequence).varint(timeMs).raw(hash).take();
   access.put(`${anchorPrefix}${binaryString(key)}`, value);
-  return { kind: 'applied', revision };
+  return { kind: 'applied', revision: progress.revision };
 }
 
 /** Whether a row of the table `access` contains an anchor. */

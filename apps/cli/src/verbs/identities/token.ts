@@ -59,7 +59,7 @@ export async function list(invocation: Invocation, service = ''): Promise<void> 
   const rows = tokens.map(({ id, service: path, expireTime, createdBy, reason, lastUseDay }) => [
     id,
     cell(path),
-    formatTime(expireTime),
+    `${formatTime(expireTime)}${expireTime <= invocation.io.now() ? ' (expired)' : ''}`,
     lastUseDay === null ? 'never' : lastUseDay.toISOString().slice(0, 10),
     cell(createdBy),
     cell(reason),

@@ -1,4 +1,4 @@
-import { type AccessRules, type Identity, noRules, readAccessRules } from '@env-cli/access';
+import { type AccessRules, type Identity, noRules, readAccessRules, readNextEndMs } from '@env-cli/access';
 import { readProgress, type ReadTables } from '@env-cli/keyspace';
 import { readMirrors } from '@env-cli/mirroring';
 
@@ -29,6 +29,8 @@ export class AccessControl {
   #rules: AccessRules = noRules;
   #mirrors: MirrorSelections = noMirrors;
   #isLoaded = false;
+  /** No grant or token ends within this time. */
+  #period = { fromMs: -Infinity, untilMs: Infinity };
 
   constructor(member: Member) {
     this.#member = member;
@@ -68,14 +70,27 @@ export class AccessControl {
     return this.rightsOf(identity);
   }
 
-  /** Uses the rules of `tables` if they are newer than the known ones. */
+  /** Uses the rules of `tables` if they are newer than the known ones, and notices the end of a grant or a token. */
   follow(tables: ReadTables, accessVersion: number): void {
     this.#isLoaded = true;
-    if (accessVersion <= this.#rules.version) return;
-    this.#rules = readAccessRules(tables, accessVersion);
-    // Each definition of a mirror gives the rules a new version.
-    this.#mirrors = new MirrorSelections(readMirrors(tables, null));
+    if (accessVersion > this.#rules.version) {
+      this.#rules = readAccessRules(tables, accessVersion);
+      // Each definition of a mirror gives the rules a new version.
+      this.#mirrors = new MirrorSelections(readMirrors(tables, null));
+    } else if (accessVersion < this.#rules.version || this.#isInPeriod()) return;
+    const fromMs = Date.now();
+    this.#period = { fromMs, untilMs: readNextEndMs(tables, fromMs + 1) ?? Infinity };
     this.#changed.notify(tables);
+  }
+
+  /** Notices the end of a grant or a token at an idle member. Call it periodically. */
+  async followClock(): Promise<void> {
+    if (!this.#isInPeriod()) await this.refresh('any');
+  }
+
+  #isInPeriod(): boolean {
+    const nowMs = Date.now();
+    return nowMs >= this.#period.fromMs && nowMs < this.#period.untilMs;
   }
 
   /**
@@ -116,7 +131,7 @@ export class AccessControl {
     this.#removedAtMs.set(identity.principal, nowMs);
   }
 
-  /** Calls `listener` after this member has read newer rules, with their state. Returns a function that removes the listener. */
+  /** Calls `listener` with the state after newer rules, or the end of a grant or a token. Returns a function that removes the listener. */
   onChanged(listener: (tables: ReadTables) => void): () => void {
     return this.#changed.add(listener);
   }

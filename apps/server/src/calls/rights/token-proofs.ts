@@ -93,9 +93,11 @@ export class TokenProofs {
     const proof = isServiceToken(token)
       ? await this.#readService(token, address)
       : proofIn(await this.#verifier.verify(token, address), this.#access.rules.hasKeptIssuers);
-    const accepted = this.#accepted(proof);
-    if (accepted === null) throw new Refused({ code: Date.now() < proof.endMs ? 'token-rejected' : 'token-expired' });
-    return accepted;
+    // Clients keep their values after an expiry, so a block comes first.
+    if (!this.#access.rules.acceptsProof(proof.identity.principal, proof.issuedAtMs))
+      throw new Refused({ code: 'token-rejected' });
+    if (Date.now() >= proof.endMs) throw new Refused({ code: 'token-expired' });
+    return proof;
   }
 
   /** Verifies a token of an issuer for an administrator, who gets the reason of a refusal. */

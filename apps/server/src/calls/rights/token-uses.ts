@@ -38,7 +38,7 @@ export class TokenUses {
         const some = used.slice(from, from + tokenUsesMax);
         const deadline = performance.now() + timeoutMs;
         const ids = await this.#member.read({ freshness: { kind: 'any' }, appliedIndex: 0, deadline }, (tables) =>
-          some.filter((id) => (readTokenUse(tables, id) ?? 0) < today),
+          some.filter((id) => readTokenUse(tables, id) !== today),
         );
         const body = { kind: 'record-token-uses', ids } as const;
         if (ids.length > 0) await this.#member.propose(internalProposal(body, { principal: 'token uses' }), deadline);

@@ -1,5 +1,5 @@
 import { timestampFromMs } from '@bufbuild/protobuf/wkt';
-import { type AccessEdit, type AccessRules, grantsMax, type Identity, type Verb, verbs } from '@env-cli/access';
+import { type AccessEdit, type AccessRules, grantsMax, type Identity, isEnded, type Verb, verbs } from '@env-cli/access';
 import { unauthenticatedPrincipal } from '@env-cli/environments';
 import { storedSubject } from '@env-cli/support';
 import {
@@ -107,18 +107,22 @@ export class AccessController {
         throw new Refused({ code: 'access-changed', version: rules.version, asked: last.revision });
       const from = last === null ? 0 : Number(last.after);
       const seesAll = !rights.isLimited || rights.granted.allowsCluster('audit');
-      const found = rules.grants.filter(
+      const nowMs = Date.now();
+      // A position counts the ended grants too, because a grant can end between two pages.
+      const visible = rules.grants.filter(
         (grant) =>
           (subject === '' || grant.subject === subject) &&
           (seesAll || rights.granted.allowsScope('grant', grant) || rights.granted.grants.includes(grant)),
       );
-      const next = from + rowsMax;
+      const found = visible.slice(from).filter((grant) => !isEnded(grant, nowMs));
+      const next = found[rowsMax];
       return responseOf(AccessShowResponseSchema, header, {
         mode: modeNumberOf(rules.mode),
         version: BigInt(rules.version),
-        grants: found.slice(from, next).map(grantMessageOf),
-        nextPageToken:
-          next < found.length ? encodePageToken(issuer, scope, { revision: rules.version, after: String(next) }) : '',
+        grants: found.slice(0, rowsMax).map(grantMessageOf),
+        nextPageToken: next
+          ? encodePageToken(issuer, scope, { revision: rules.version, after: String(visible.indexOf(next)) })
+          : '',
       });
     });
   }
@@ -184,7 +188,7 @@ export class AccessController {
   /** Without a limit, one maintainer could use up the grants of the cluster. */
   #limitGrants({ identity, isLimited, granted }: CallerRights, edits: readonly AccessEdit[]): void {
     if (!isLimited || granted.allowsCluster('administer')) return;
-    const before = this.access.rules.grants.filter(({ givenBy }) => givenBy === identity.principal).length;
+    const before = this.access.rules.grantsAt(Date.now()).filter(({ givenBy }) => givenBy === identity.principal).length;
     const added = edits.filter(({ kind }) => kind === 'give').length;
     if (added > 0 && before + added > grantsOfAuthorMax) throw new Refused({ code: 'too-many-given', max: grantsOfAuthorMax });
   }
@@ -210,12 +214,12 @@ export class AccessController {
 }
 
 /** Whether an edit can remove a right. A grant that replaces another one can end earlier. */
-function canRemove(edit: AccessEdit, { grants }: AccessRules): boolean {
+function canRemove(edit: AccessEdit, rules: AccessRules): boolean {
   if (edit.kind !== 'give') return true;
   const { subject, role, namespace, names } = edit.grant;
-  return grants.some(
-    (grant) => grant.subject === subject && grant.role === role && grant.namespace === namespace && grant.names === names,
-  );
+  return rules
+    .grantsAt(Date.now())
+    .some((grant) => grant.subject === subject && grant.role === role && grant.namespace === namespace && grant.names === names);
 }
 
 function verbOf(name: string): Verb {

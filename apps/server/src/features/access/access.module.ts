@@ -3,6 +3,7 @@ import { Module } from '@nestjs/common';
 import { LOG } from '../../base/observability/log.ts';
 import { OPTIONS } from '../../base/options/table.ts';
 import { background, STOPPING } from '../../base/providers.ts';
+import { every } from '../../base/services.ts';
 import { AUDIT } from '../../calls/audit/audit.ts';
 import { AccessControl } from '../../calls/rights/access-control.ts';
 import { SECRETS } from '../../calls/secrets/secrets.ts';
@@ -13,10 +14,17 @@ import { EmergencySocket } from './emergency-socket.ts';
 import { ensureFirstAdmin } from './first-admin.ts';
 import { TokensController } from './tokens.controller.ts';
 
+/** A watch at an idle member outlasts its grant by at most this time. */
+const endCheckMs = 1_000;
+
 /** Grants, tokens and issuers, the first administrator, and emergency access. */
 @Module({
   controllers: [AccessController, TokensController],
   providers: [
+    background([AccessControl], (access) => ({
+      start: () => every(endCheckMs, () => access.followClock()),
+      stop: (stopChecks: () => void) => stopChecks(),
+    })),
     // It needs no secrets, but a member that is refused for its master key must not change the rules.
     background(
       [MEMBER, AccessControl, AUDIT, OPTIONS, LOG, STOPPING, SECRETS],

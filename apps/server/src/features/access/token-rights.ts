@@ -80,10 +80,10 @@ export function requireTokensUnextended(
     if (edit.kind !== 'give') continue;
     const { grant } = edit;
     for (const token of tokensOf(tables, grant.subject)) {
+      if (token.untilMs <= nowMs) continue;
       if (--left < 0)
         throw invalid('edits', `can concern at most ${checkedTokensMax} tokens without the role admin. Name fewer services`);
-      if (token.untilMs <= nowMs || isTrusted(token, grant) || covers(rules.rightsOf(identityOf(token), nowMs), grant, token))
-        continue;
+      if (isTrusted(token, grant) || covers(rules.rightsOf(identityOf(token), nowMs), grant, token)) continue;
       const { id, service, madeBy } = token;
       const shown = caller.allows('grant', placeOfService(token)) ? { id, service, madeBy } : null;
       throw new Refused({ code: 'token-extended', subject: grant.subject, token: shown });

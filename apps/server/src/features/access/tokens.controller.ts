@@ -1,5 +1,5 @@
 import { timestampFromMs } from '@bufbuild/protobuf/wkt';
-import { type AccessEdit, everyNamespace, listTokens, readToken, readTokenUse, type ServiceToken } from '@env-cli/access';
+import { type AccessEdit, everyNamespace, readToken, readTokenUse, type ServiceToken } from '@env-cli/access';
 import { createServiceToken, claimsOf, secretHashOf } from '@env-cli/identity';
 import {
   type AccessCreateTokenRequest,
@@ -39,6 +39,7 @@ import { demandsOfPipelineToken } from '../../calls/rights/policy-demands.ts';
 import { TokenProofs } from '../../calls/rights/token-proofs.ts';
 import { Writes } from '../../calls/writes/writes.ts';
 import { MEMBER, type Member } from '../../member/member.ts';
+import { tokenPage } from './token-page.ts';
 import { placeOfService, requireRightsOfService, whileRulesChange } from './token-rights.ts';
 
 const service = 'envcli.v1.Access';
@@ -140,8 +141,7 @@ export class TokensController {
         names: namespace === everyNamespace ? names : `${namespace}/${names}`,
         isPrefix,
       }));
-      const page = listTokens(tables, services, { after, limit: rowsMax });
-      const last = page.length === rowsMax ? page.at(-1) : undefined;
+      const { page, last } = tokenPage(tables, services, after, rowsMax);
       return responseOf(AccessTokensResponseSchema, header, {
         tokens: page.map(({ id, service: path, untilMs, madeBy, madeAtMs, reason }) => {
           const usedMs = readTokenUse(tables, id);
@@ -157,8 +157,7 @@ export class TokensController {
             ...(usedMs === null ? {} : { lastUseDay: timestampFromMs(usedMs) }),
           };
         }),
-        nextPageToken:
-          last === undefined ? '' : encodePageToken(issuer, scope, { revision: 1, after: `${last.service} ${last.id}` }),
+        nextPageToken: last === null ? '' : encodePageToken(issuer, scope, { revision: 1, after: `${last.service} ${last.id}` }),
       });
     });
   }

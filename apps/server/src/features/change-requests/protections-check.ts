@@ -4,7 +4,7 @@ import {
   listTokens,
   type Rights,
   type ServiceToken,
-  tokensOfServiceMax,
+  tokenRowsOfServiceMax,
 } from '@env-cli/access';
 import { isGroup, obstacleOfEmergency, PolicySet, type Protection } from '@env-cli/environments';
 import type { ReadTables } from '@env-cli/keyspace';
@@ -36,7 +36,7 @@ export class ProtectionsCheck {
     this.#rules = rules;
     this.#without = without;
     this.policies = new PolicySet(tables);
-    this.#grantedGroups = groupsIn(rules.grants.map(({ subject }) => subject));
+    this.#grantedGroups = groupsIn(rules.grantsAt(Date.now()).map(({ subject }) => subject));
     this.#emergencyGroups = groupsIn(this.policies.allProtections(tables).flatMap(({ emergency = [] }) => emergency));
   }
 
@@ -89,7 +89,7 @@ export class ProtectionsCheck {
   #tokensOf(subject: string): ServiceToken[] {
     if (!subject.startsWith(servicePrefix) || this.#rules.mode === 'off') return [];
     const service = { names: subject.slice(servicePrefix.length), isPrefix: false };
-    return listTokens(this.#tables, [service], { after: null, limit: tokensOfServiceMax }).filter(
+    return listTokens(this.#tables, [service], { after: null, limit: tokenRowsOfServiceMax }).filter(
       ({ untilMs }) => untilMs > Date.now(),
     );
   }

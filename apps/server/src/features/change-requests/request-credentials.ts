@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto';
 
-import { type AccessRules, type Issuer, listTokens, readToken, tokensOfServiceMax } from '@env-cli/access';
+import { type AccessRules, type Issuer, listTokens, readToken, tokenRowsOfServiceMax } from '@env-cli/access';
 import { type Actor, type Credential, type RequestState, tracksRequests } from '@env-cli/environments';
 import { namingRulesOf } from '@env-cli/identity';
 
@@ -46,7 +46,7 @@ export function hasEnded({ tables, nowMs }: RequestState, rules: AccessRules, ac
   if (kind !== 'service') return false;
   if (credential !== undefined) return readToken(tables, credential.id) === null;
   const service = { names: principal.slice(servicePrefix.length), isPrefix: false };
-  const tokens = listTokens(tables, [service], { after: null, limit: tokensOfServiceMax });
+  const tokens = listTokens(tables, [service], { after: null, limit: tokenRowsOfServiceMax });
   return !tokens.some(({ madeAtMs, untilMs }) => madeAtMs <= actedMs && nowMs < untilMs);
 }
 

@@ -52,7 +52,8 @@ export class NameUsers {
     const { granted, rules } = this.#snapshot.rights;
     const covering = this.#policies.covering(this.#namespace, name);
     const placed = federation && this.#allowsCluster('inspect') ? placedAt(federation, this.#namespace, name) : null;
-    const grants = rules.grants
+    const grants = rules
+      .grantsAt(Date.now())
       .filter(({ namespace, names }) => [this.#namespace, everyNamespace].includes(namespace) && isInScope(names, name))
       .filter((grant) => this.#allowsCluster('audit') || granted.allowsScope('grant', grant) || granted.grants.includes(grant));
     // A long list is cut at its end.

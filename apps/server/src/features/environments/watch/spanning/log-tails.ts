@@ -1,3 +1,4 @@
+import { readNextEndMs } from '@env-cli/access';
 import { changesAfter } from '@env-cli/environments';
 import {
   admitRegion,
@@ -35,7 +36,7 @@ import { barrierOf } from '../../../../calls/regions/placed-names.ts';
 import type { MemberRegion } from '../../../../calls/regions/region.ts';
 import type { Member } from '../../../../member/member.ts';
 
-const { list, natural, nullable, object } = shape;
+const { list, natural, nullable, object, optional } = shape;
 
 /** Limits for one read of the change log. */
 const readLimit = { rowsMax: 4_000, bytesMax: 4 * 1024 * 1024 } as const;
@@ -57,6 +58,8 @@ const newsShape = object({
   /** The ids of the slots and the keys of the names that have changed. */
   keys: list(natural, nameKeyCount + regionLimits.knownPlacementsMax + 1),
   accessVersion: natural,
+  /** The next end of a grant or a token, which changes rights without a new version. Absent before version 0.7.0. */
+  nextEndMs: optional(natural),
   version: natural,
   /** The slots that the region holds, and since which revision. Null if the version of its federation is the same. */
   held: nullable(list(object({ id: natural, from: natural }), regionLimits.knownPlacementsMax)),
@@ -203,6 +206,7 @@ function newsIn(federation: Federation, tables: ReadTables, { after, version }: 
     upTo,
     keys: [...new Set(keys)],
     accessVersion,
+    nextEndMs: readNextEndMs(tables, Date.now() + 1) ?? 0,
     version: federation.version,
     held: held?.map(({ placement }) => ({ id: placement.id, from: placement.held!.fromRevision })) ?? null,
   };

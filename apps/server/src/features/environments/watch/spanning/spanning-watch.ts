@@ -52,6 +52,8 @@ interface Source {
   isReading: boolean;
   /** The access rules of the last read. */
   rules: Pick<SlotChanges, 'accessVersion' | 'rightsHash'> | null;
+  /** From the news before the last read. */
+  nextEndMs?: number | undefined;
 }
 
 /**
@@ -202,7 +204,8 @@ export class SpanningWatch implements Subscriber {
       return this.#host.fail(error);
     }
 
-    let isQuiet = tail.last.accessVersion <= (source.rules?.accessVersion ?? -1);
+    let isQuiet = tail.last.accessVersion <= (source.rules?.accessVersion ?? -1) && tail.last.nextEndMs === source.nextEndMs;
+    source.nextEndMs = tail.last.nextEndMs;
     for (const id of ids) {
       const { revision } = this.#positions.get(id)!;
       if ((id !== restId || this.#hasRest) && !tail.isQuiet(id, this.#key ?? id, revision)) isQuiet = false;
