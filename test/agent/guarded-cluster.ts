@@ -7,7 +7,7 @@ import { promisify } from 'node:util';
 import { connect, type Client, type GrantKey } from '@env-cli/client';
 import { until } from '@env-cli/support/testing';
 
-import { LocalCluster } from '../support/cluster.ts';
+import { type ClusterOptions, LocalCluster } from '../support/cluster.ts';
 
 export const cliProgram = resolve('dist/lib/env-cli.js');
 export const waitMs = 60_000;
@@ -33,7 +33,7 @@ export class GuardedCluster {
   admin!: Client;
   readonly #started: Started[] = [];
 
-  async start(env: Readonly<Record<string, string>> = {}): Promise<void> {
+  async start(env: Readonly<Record<string, string>> = {}, options: ClusterOptions = {}): Promise<void> {
     const pem = (name: string): string => join(this.folder, `${name}.pem`);
     await promisify(execFile)(process.execPath, [cliProgram, 'certs', 'create', this.folder, '--members', '1']);
     const flags = [
@@ -42,7 +42,7 @@ export class GuardedCluster {
       `--tls-key=${pem('member-1-key')}`,
       '--client-certificates=optional',
     ];
-    this.cluster = await LocalCluster.start({ memberCount: 1, flags, env });
+    this.cluster = await LocalCluster.start({ memberCount: 1, flags, env, ...options });
     const tls = { caFile: pem('ca'), certFile: pem('user-admin'), keyFile: pem('user-admin-key') };
     this.admin = await connect(this.cluster.addresses, { tls, timeoutMs: waitMs });
     await this.admin.access.change([{ give: { subject: 'admin', role: 'admin', namespace: '*', environments: '' } }]);

@@ -14,11 +14,13 @@ import { folderOf } from '../compat/packed-build.ts';
 import { Driver } from '../sdks/driver.ts';
 import { buildDrivers, type Sdk, sdksMissing } from '../sdks/tools.ts';
 import { describeWhere } from '../support/capability.ts';
+import { MemberClock } from '../support/member-clock.ts';
 import { restoreInto } from '../support/restore.ts';
 import { cliProgram, GuardedCluster, type Started, waitMs } from './guarded-cluster.ts';
 
 jest.setTimeout(10 * waitMs);
 const world = new GuardedCluster();
+const clock = new MemberClock(world.folder);
 const pathOf = (name: string): string => join(world.folder, name);
 const asAdmin = { ENV_CLI_CERT: pathOf('user-admin.pem'), ENV_CLI_KEY: pathOf('user-admin-key.pem') };
 let addresses: Record<string, string>;
@@ -102,10 +104,10 @@ class Consumers {
     await Promise.all(this.agents.map(({ exited }) => exited));
   }
 
-  start(): void {
-    this.startAgents();
+  start(program = cliProgram): void {
+    this.startAgents(program);
     const script = 'echo "got $LEVEL"; while kill -0 $PPID 2>&-; do sleep 0.2; done';
-    this.#run = this.cli(['run', this.name, '--watch', '--debounce=1ms', '--', 'sh', '-c', script]);
+    this.#run = this.cli(['run', this.name, '--watch', '--debounce=1ms', '--', 'sh', '-c', script], program);
     this.#drivers = sdks.map((sdk) => new Driver(sdk, { args: ['live', this.name], env: { ...addresses, ...this.identity } }));
   }
 
@@ -153,6 +155,16 @@ class Consumers {
     assert.ok(this.#lambdaProblem.includes(text), this.#lambdaProblem);
   }
 
+  /** Waits until each consumer knows that its token has expired. */
+  async reportExpiry(): Promise<void> {
+    await this.refreshLambda();
+    await world.until(() =>
+      [...this.agents, this.#run!].every(({ output }) => output().includes('the access token has expired')),
+    );
+    await world.until(() => this.#drivers.every((driver) => driver.linesOf('status').at(-1)?.reason === 'TOKEN_EXPIRED'));
+    assert.deepEqual(this.states, ['away', 'away']);
+  }
+
   async refreshLambda(): Promise<void> {
     const { ENV_CLI_TOKEN_FILE: path, ENV_CLI_CERT: certFile, ENV_CLI_KEY: keyFile } = this.identity;
     const tls = { caFile: pathOf('ca.pem'), ...(path === undefined && { certFile: certFile!, keyFile: keyFile! }) };
@@ -175,17 +187,23 @@ class Consumers {
   }
 }
 
-describeWhere('consumers of a cluster that is restored or replaced', sdksMissing, () => {
+describeWhere('consumers of a cluster that is restored or replaced, or that finds their token expired', sdksMissing, () => {
   let shop: Consumers;
   const open = async (): Promise<void> => await (shop = new Consumers()).create();
 
   beforeAll(async () => {
     const http = `127.0.0.1:${(await freePorts(1))[0]}`;
     writeFileSync(pathOf('key'), randomBytes(32), { mode: 0o600 });
-    [sdks] = await Promise.all([buildDrivers(world.folder), world.start({ ENV_CLI_HTTP_LISTEN: http })]);
+    [sdks] = await Promise.all([
+      buildDrivers(world.folder),
+      world.start({ ENV_CLI_HTTP_LISTEN: http }, { nodeFlags: clock.nodeFlags }),
+    ]);
     addresses = { ENV_CLI_ENDPOINT: world.cluster.addresses, ENV_CLI_URL: `https://${http}`, ENV_CLI_CA: pathOf('ca.pem') };
   });
-  afterEach(() => shop.close());
+  afterEach(() => {
+    clock.setDaysAhead(0);
+    return shop.close();
+  });
   afterAll(() => world.close());
 
   test('consumers keep their values if a restore has lost their token, and follow with a new one', async () => {
@@ -267,6 +285,37 @@ describeWhere('consumers of a cluster that is restored or replaced', sdksMissing
     await serve('3');
     expect(shop.cacheFiles()).toHaveLength(2);
   });
+
+  test.each([
+    ['this version', cliProgram],
+    ['0.6.0', join(folderOf('level-6-b6c5635'), 'dist/cli.js')],
+  ])(
+    'consumers keep their values long after their token has ended, until it is deleted, with the agents of %s',
+    async (_version, program) => {
+      await open();
+      const tokenId = await shop.enrol();
+      shop.start(program);
+      await shop.follow('1');
+      clock.setDaysAhead(200);
+      await admin('token', 'create', 'another');
+      await admin('set', shop.name, 'LEVEL=2');
+      await shop.reportExpiry();
+      expect([await shop.levels(), shop.cacheFiles().length]).toEqual([['1'], 2]);
+
+      await shop.stopAgents();
+      const cached = shop.cli(['run', shop.name, ...shop.cache('name'), '--', 'printenv', 'LEVEL']);
+      expect([await cached.exited, cached.output()]).toEqual([0, expect.stringMatching(/expired.*\n1\n$/)]);
+      shop.startAgents(program);
+      await shop.follow('1');
+      clock.setDaysAhead(0);
+      await shop.follow('2');
+
+      clock.setDaysAhead(200);
+      await admin('token', 'delete', tokenId);
+      await shop.refreshLambda();
+      await world.until(async () => (await shop.levels()).join() === '403,,2,denied,revoked' && shop.cacheFiles().length === 0);
+    },
+  );
 
   // This test comes last, because the new cluster has no access control.
   test('consumers keep their values while a new cluster at the same address lacks the environment', async () => {

@@ -6,7 +6,7 @@ import type { Channel } from '../connection/channel.ts';
 import { deferred } from './deferred.ts';
 import { EnvCliError } from '../errors/error.ts';
 import type { AccessTokens } from '../credentials/access-tokens.ts';
-import { isFromMember, isRejectedAgain, isStreamRefused, remedyOf } from '../errors/grpc-errors.ts';
+import { isFromMember, isStreamRefused, remedyOf } from '../errors/grpc-errors.ts';
 import type { Members } from '../connection/members.ts';
 
 /**
@@ -97,7 +97,7 @@ export class UnaryCalls {
       throw expiredError(bounds, timedOut || error.reason === 'CANCELLED' ? lastError : error, outcomeUnknown);
     }
     if (remedy === 'same-session' && repeatable === 'once' && !isStreamRefused(error)) throw outcomeUnknownAfter(error);
-    if (remedy === 'new-access-token' && !isRejectedAgain(error, lastError) && this.#tokens !== null) return error;
+    if (remedy === 'new-access-token' && this.#tokens?.isRefusedAgain(error, lastError) === false) return error;
     if (remedy !== 'again' && remedy !== 'elsewhere' && remedy !== 'same-session') throw error;
     if (remedy !== 'again') this.#members.failed(channel);
     return error;

@@ -68,6 +68,14 @@ export class AccessTokens {
     return this.#refused === this.generation && this.#running !== null;
   }
 
+  /** Whether the cluster has refused two attempts in a row, and a third one would not help. */
+  isRefusedAgain({ reason }: EnvCliError, last: EnvCliError | null): boolean {
+    if (last?.reason !== reason) return false;
+    // A platform soon renews its token. Only a person replaces that of a service.
+    const isSameServiceToken = this.#failures > 0 && this.#current?.text.startsWith('envcli_') === true;
+    return reason === 'TOKEN_REJECTED' || (reason === 'TOKEN_EXPIRED' && isSameServiceToken);
+  }
+
   /** Gets another token because the cluster refused the one with this number. Never rejects. */
   async replace(generation: number): Promise<void> {
     if (generation !== this.generation) return;

@@ -83,6 +83,13 @@ test('after two rejected tokens, calls and watches fail with the reason', async 
   await expect(client.environments.watch({ prefix: '' }).next()).rejects.toMatchObject({ reason: 'TOKEN_REJECTED' });
 });
 
+test('calls and watches with an expired service token fail with the reason, and not with a timeout', async () => {
+  const { client } = await started({ refuse: () => refusal('TOKEN_EXPIRED') }, { credentials: async () => 'envcli_old' });
+  await expect(client.environments.get('a')).rejects.toMatchObject({ reason: 'TOKEN_EXPIRED' });
+  await expect(client.environments.set('a', { X: '1' })).rejects.toMatchObject({ reason: 'TOKEN_EXPIRED' });
+  await expect(client.environments.watch({ prefix: '' }).next()).rejects.toMatchObject({ reason: 'TOKEN_EXPIRED' });
+});
+
 test('a client whose source fails reports this instead of an unreachable cluster', async () => {
   const failed = started({}, { credentials: () => Promise.reject(new Error('the vault is sealed')), connectTimeoutMs: 50 });
   await expect(failed).rejects.toMatchObject({ reason: 'TOKEN_UNAVAILABLE', message: 'no access token: the vault is sealed' });

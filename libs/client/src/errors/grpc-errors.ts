@@ -91,11 +91,6 @@ export function remedyOf(error: EnvCliError): Remedy {
   return reasonTable[error.reason].remedy;
 }
 
-/** Whether the cluster rejected two access tokens in a row. A third one would not help. */
-export function isRejectedAgain({ reason }: EnvCliError, last: EnvCliError | null): boolean {
-  return reason === 'TOKEN_REJECTED' && last?.reason === reason;
-}
-
 /** Whether a member returned the error. False: the client, the connection or a proxy caused it. */
 export function isFromMember(error: EnvCliError): boolean {
   return error.details !== noDetails && error.reason !== 'CONNECTION_LOST';

@@ -6,7 +6,7 @@ import { boundsFrom, expiredError, type Bounds } from '../calls/bounds.ts';
 import type { Channel } from '../connection/channel.ts';
 import { EnvCliError } from '../errors/error.ts';
 import type { AccessTokens } from '../credentials/access-tokens.ts';
-import { errorOfStatus, isRejectedAgain, remedyOf } from '../errors/grpc-errors.ts';
+import { errorOfStatus, remedyOf } from '../errors/grpc-errors.ts';
 import { closedError, type Members } from '../connection/members.ts';
 import { CallDeadlines } from './call-deadlines.ts';
 import type { ResponseWithHeader, ResponseByKind, PendingCall } from './pending-call.ts';
@@ -270,7 +270,7 @@ export class Pipeline {
 
   #onRefused(stream: PipelineStream, call: PendingCall, error: EnvCliError, header: ResponseHeader | undefined): boolean {
     const remedy = remedyOf(error);
-    const isFinal = this.#options.tokens === null || isRejectedAgain(error, call.lastError);
+    const isFinal = this.#options.tokens?.isRefusedAgain(error, call.lastError) ?? true;
     call.failures++;
     if (isTraceparentUnknown(error)) {
       stream.acceptsTraces = false;
@@ -348,7 +348,7 @@ export class Pipeline {
     for (const call of stream.inFlight.inSendOrder()) {
       if (call.state === 'settled') continue;
       if (call.kind === 'write') call.outcomeUnknown = true;
-      const isFinal = remedy === 'new-access-token' && (this.#options.tokens === null || isRejectedAgain(error, call.lastError));
+      const isFinal = remedy === 'new-access-token' && (this.#options.tokens?.isRefusedAgain(error, call.lastError) ?? true);
       call.failures++;
       call.lastError = error;
       if (remedy === 'never' || isFinal) this.#fail(call, error);

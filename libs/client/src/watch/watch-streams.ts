@@ -18,7 +18,7 @@ import type { Channel } from '../connection/channel.ts';
 import { closedError, type Members } from '../connection/members.ts';
 import type { AccessTokens } from '../credentials/access-tokens.ts';
 import { EnvCliError } from '../errors/error.ts';
-import { errorOfCall, errorOfStatus, isRejectedAgain, isRenewal, remedyOf } from '../errors/grpc-errors.ts';
+import { errorOfCall, errorOfStatus, isRenewal, remedyOf } from '../errors/grpc-errors.ts';
 import { decodeWatchMessages, type WatchMessage } from './watch-message.ts';
 import { WatchRequests } from './watch-requests.ts';
 import { canResume, type Watch, type WatchTransport } from './watch.ts';
@@ -260,7 +260,7 @@ export class WatchStreams implements WatchTransport {
     const isRefused = remedyOf(error) === 'new-access-token';
     if (isRefused) void tokens?.replace(stream.generation);
     else this.#members.failed(stream.channel);
-    const isFinal = isRefused && (tokens === null || isRejectedAgain(error, this.#lastError));
+    const isFinal = isRefused && (tokens === null || tokens.isRefusedAgain(error, this.#lastError));
     this.#lastError = error;
     for (const watch of stream.watches.values()) {
       this.#placements.delete(watch);
