@@ -76,7 +76,7 @@ export class OidcIssuer extends EventEmitter<{ renewed: [] }> {
         { ...web, client_id: 'web', client_secret: webSecret, token_endpoint_auth_method: 'client_secret_post' },
       ],
       jwks: { keys: [generateKeyPairSync('rsa', { modulusLength: 2_048 }).privateKey.export({ format: 'jwk' })] },
-      features: { devInteractions: { enabled: false }, deviceFlow: { enabled: true } },
+      features: { devInteractions: { enabled: false }, deviceFlow: { enabled: true }, revocation: { enabled: true } },
       claims: { email: ['email', 'email_verified'], groups: ['groups'] },
       conformIdTokenClaims: false,
       ttl: { IdToken: () => this.idTokenS },

@@ -134,9 +134,24 @@ describe('login', () => {
     expect([token, refreshToken!].map((each) => (result.stdout + result.stderr).includes(each))).toEqual([false, false]);
     expect(statSync(tokensFile).mode & 0o777).toBe(0o600);
     expect((await here('whoami')).stdout).toMatch(/^corp:bob@example.com\n[^]*developer/);
-    expect(await here('logout')).toMatchObject({ exitCode: 0, stderr: 'Your login was deleted from this machine.\n' });
+    expect(await cli('logout')).toMatchObject({ exitCode: 0, stderr: 'Your login was deleted from this machine.\n' });
     expect(readFileSync(tokensFile, 'utf8')).toBe('{}\n');
     expect(await here('whoami')).toMatchObject({ exitCode: 1, stderr: expect.stringContaining("'env-cli login'") });
+  });
+
+  test('after a logout, a copy of the login gets no new token', async () => {
+    await logIn();
+    endToken();
+    const copy = readFileSync(tokensFile);
+    await cli('logout');
+    writeFileSync(tokensFile, copy);
+    expect(await cli('whoami')).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('your login has ended') });
+  });
+
+  test('a logout that cannot reach the issuer deletes the login, and says that a copy can work', async () => {
+    await logIn();
+    expect(await here('logout')).toMatchObject({ exitCode: 0, stderr: expect.stringMatching(/deleted.*\nNote: a copy/) });
+    expect(readFileSync(tokensFile, 'utf8')).toBe('{}\n');
   });
 
   test('a login with a code sends the proof of PKCE, which Keycloak can require', async () => {

@@ -85,6 +85,19 @@ async function spendRefreshToken(
   return next;
 }
 
+/** Ends the refresh token at its issuer (RFC 7009). Returns why a copy of it can still work, or null. */
+export async function revokeLogin(io: Io, login: Login): Promise<string | null> {
+  if (login.refreshToken === null) return null;
+  try {
+    const config = await discover(io, login);
+    if (config.serverMetadata().revocation_endpoint === undefined) return 'the issuer offers no revocation';
+    await oidc.tokenRevocation(config, login.refreshToken, { token_type_hint: 'refresh_token' });
+    return null;
+  } catch (error) {
+    return issuerErrorText(error).replaceAll(login.refreshToken, 'TOKEN');
+  }
+}
+
 function endedError(why = ''): CliError {
   return refusedError(`your login has ended${why}. Run 'env-cli login'`);
 }

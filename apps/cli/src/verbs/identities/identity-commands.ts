@@ -39,7 +39,7 @@ function addLoginVerbs(program: Command, state: ProgramState): void {
   setAction<LoginFlags>(login, state, async (invocation, _operands, flags) => {
     await (await import('./login.ts')).login(invocation, flags);
   });
-  const logout = program.command('logout').description('Delete your login to the cluster from this machine');
+  const logout = program.command('logout').description('Delete your login from this machine, and revoke it at its issuer');
   addExamples(logout, ['env-cli logout']);
   setAction(logout, state, async (invocation) => (await import('./login.ts')).logout(invocation));
 }

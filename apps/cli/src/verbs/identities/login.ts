@@ -12,8 +12,8 @@ import { type Invocation, withClient } from '../../invocation.ts';
 import { type Io, printMessage } from '../../output/io.ts';
 import { formatTime, oneLine } from '../../output/text.ts';
 import { tokenVariableOf } from '../../settings/credentials.ts';
-import { discover, issuerErrorText, type IssuerTokens, loginOf } from '../../settings/login-tokens.ts';
-import { changeLogin, type Login, readLogins } from '../../settings/logins.ts';
+import { discover, issuerErrorText, type IssuerTokens, loginOf, revokeLogin } from '../../settings/login-tokens.ts';
+import { changeLogin, type Login, readLogins, type StoreLogin } from '../../settings/logins.ts';
 import { openBrowser } from './open-browser.ts';
 
 export interface LoginFlags {
@@ -71,9 +71,17 @@ export async function loginWith(invocation: Invocation, option: LoginOption, fla
 
 /** `env-cli logout`. */
 export async function logout({ io, settings }: Invocation): Promise<void> {
-  const isKnown = readLogins(io.env)[settings.endpoint] !== undefined;
-  if (isKnown) await changeLogin(io.env, settings.endpoint, (store) => store(null));
-  await printMessage(io, isKnown ? 'Your login was deleted from this machine.' : 'You are not logged in.');
+  const stored = (): Login | undefined => readLogins(io.env)[settings.endpoint];
+  // Another process can replace the refresh token until this one has the lock.
+  const take = (store: StoreLogin): Login | undefined => {
+    const newest = stored();
+    store(null);
+    return newest;
+  };
+  const deleted = stored() && (await changeLogin(io.env, settings.endpoint, take));
+  await printMessage(io, deleted ? 'Your login was deleted from this machine.' : 'You are not logged in.');
+  const problem = deleted && (await revokeLogin(io, deleted));
+  if (problem) await printMessage(io, `Note: a copy of your login can work until you end your session at the issuer: ${problem}`);
 }
 
 /** The cluster does not tell a client why it refuses a token. The claims show one cause that the user can correct. */
