@@ -11,6 +11,8 @@ import {
 import { readProgress, type ReadTables } from '@env-cli/keyspace';
 import { FederationReader } from '@env-cli/regions';
 
+import { JumpGuard, settleMs } from '../../base/clocks/jump-guard.ts';
+import { systemClocks } from '../../base/clocks/retention-clock.ts';
 import type { Log } from '../../base/observability/log.ts';
 import { Refused } from '../../calls/errors/refusal.ts';
 import { problemOfReturn } from '../../calls/errors/request-problems.ts';
@@ -45,6 +47,13 @@ type Task = { readonly subject: string; readonly proposal: Proposal };
 export class RequestWorker {
   readonly #parts: RequestWorkerParts;
   readonly #federations = new FederationReader();
+  /** An expired request loses its values, and a schedule or a return cannot be taken back. */
+  readonly #clock = new JumpGuard(systemClocks, (jumpMs) =>
+    this.#parts.log.warn(
+      { jumpSeconds: Math.round(jumpMs / 1_000), waitSeconds: settleMs / 1_000 },
+      'the clock has jumped, so this member waits before it runs requests or ends temporary values. Check the clock',
+    ),
+  );
   readonly #skipped = new Set<string>();
   /** The version of the federation for which this member has removed everything whose home has moved. */
   #sweptVersion = 0;
@@ -68,7 +77,8 @@ export class RequestWorker {
     this.#isRunning = true;
     try {
       const { member } = this.#parts;
-      for (let appliedIndex = 0; !this.#isStopped && member.view().role === 'leader';) {
+      // Followers check their clocks too, because they can become the leader.
+      for (let appliedIndex = 0; !this.#isStopped && this.#clock.isSteady() && member.view().role === 'leader';) {
         const need = {
           freshness: { kind: 'any' },
           appliedIndex,

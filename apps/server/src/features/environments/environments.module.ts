@@ -2,6 +2,7 @@ import { Environments } from '@env-cli/wire';
 import { Inject, Module, type OnModuleInit } from '@nestjs/common';
 import { ModuleRef } from '@nestjs/core';
 
+import { systemClocks } from '../../base/clocks/retention-clock.ts';
 import { LOG, type Log } from '../../base/observability/log.ts';
 import { OPTIONS, type OptionValues } from '../../base/options/table.ts';
 import { background, factory, service } from '../../base/providers.ts';
@@ -105,8 +106,7 @@ function retentionService(member: Member, options: OptionValues, log: Log): Serv
   const keepMs = options['storage.history_keep_time'];
   if (keepMs === 0) return null;
   return {
-    start: () =>
-      HistoryRetention.start(member, { keepMs, log, wallMs: () => Date.now(), monotonicMs: () => performance.now(), every }),
+    start: () => HistoryRetention.start(member, { keepMs, log, ...systemClocks, every }),
     stop: (retention) => retention.stop(),
   };
 }

@@ -1,9 +1,9 @@
 import { readProgress, type ReadTables, type Revision, revisionAtTime } from '@env-cli/keyspace';
 
+import { type Clocks, RetentionClock } from '../../../base/clocks/retention-clock.ts';
 import type { Log } from '../../../base/observability/log.ts';
 import { internalProposal } from '../../../calls/requests/internal-proposal.ts';
 import { type Member, MemberUnavailable } from '../../../member/member.ts';
-import { type Clocks, RetentionClock } from './retention-clock.ts';
 
 export interface RetentionOptions extends Clocks {
   /** Age in milliseconds at which changes are deleted. Above 0. */

@@ -7,17 +7,19 @@ export interface Clocks {
   readonly monotonicMs: () => number;
 }
 
-/** The wall clock without its jumps ahead, which would make the whole history look old. It is never ahead of the wall clock. */
+export const systemClocks: Clocks = { wallMs: () => Date.now(), monotonicMs: () => performance.now() };
+
+/** The wall clock without its jumps ahead, which would make all stored data look old. It is never ahead of the wall clock. */
 export class RetentionClock {
   readonly #clocks: Clocks;
   /** The latest plausible time. It does not follow a jump back. */
   #limitMs: number;
   #readAtMs: number;
 
-  /** `startMs` is the time of the replicated state, because the wall clock can already be wrong when the member starts. */
+  /** `startMs` is the time of the newest stored data, because the wall clock can already be wrong when the member starts. */
   constructor(clocks: Clocks, startMs: number) {
     this.#clocks = clocks;
-    // The time of the state stays ahead after a clock was corrected.
+    // A stored time stays ahead after a clock was corrected.
     this.#limitMs = Math.min(startMs, clocks.wallMs());
     this.#readAtMs = clocks.monotonicMs();
   }
