@@ -10,10 +10,12 @@ import {
   checkFile,
   headerLineOf,
   lastBatchIn,
+  mergeMs,
   type TextHash,
 } from '@env-cli/audit';
 import { syncDirectory, syncDirectoryAsync } from '@env-cli/system';
 
+import { RetentionClock, systemClocks } from '../../base/clocks/retention-clock.ts';
 import type { Log } from '../../base/observability/log.ts';
 
 /** Size in bytes after which the next batch starts a new file. */
@@ -33,6 +35,8 @@ export interface AuditFilesOptions extends AuditRetention {
   readonly clusterId: string;
   readonly memberId: number;
   readonly nowMs: () => number;
+  /** Tests replace it to let days pass. */
+  readonly monotonicMs?: () => number;
   readonly log: Pick<Log, 'info' | 'warn'>;
   /** Opens a file. Tests replace it to let a write fail. */
   readonly open?: typeof open;
@@ -57,9 +61,12 @@ interface CurrentFile {
 /** The audit files of a member: `1.jsonl`, `2.jsonl` and so on. */
 export class AuditFiles {
   readonly #options: AuditFilesOptions;
+  readonly #clock: RetentionClock;
   /** The place after the last batch on disk. */
   #end: ChainPosition;
   #current: CurrentFile;
+  /** The length of the current file and its end, if it has batches that are not synced. */
+  #unsynced: { readonly bytes: number; readonly end: ChainPosition } | null = null;
   /** Number of files that were deleted before their time, because all files together were too large. */
   #deletedEarly = 0;
   #isPruning = false;
@@ -69,6 +76,11 @@ export class AuditFiles {
     this.#options = options;
     mkdirSync(options.folder, { recursive: true, mode: 0o700 });
     syncDirectory(dirname(options.folder));
+    const { nowMs: wallMs, monotonicMs = systemClocks.monotonicMs } = options;
+    const newest = this.numbers().at(-1);
+    // The recovery can change the time of the file.
+    const startMs = newest === undefined ? wallMs() : sizeAndTimeOf(this.pathOf(newest)).lastMs;
+    this.#clock = new RetentionClock({ wallMs, monotonicMs }, startMs);
     const { end, current } = this.#recover();
     this.#end = end;
     this.#current = current;
@@ -99,11 +111,13 @@ export class AuditFiles {
       .toSorted((a, b) => a - b);
   }
 
-  /** Appends a batch and syncs the file. After an error, call it again with the same batch. */
+  /** Hands a batch to the operating system. After an error, append all batches since the last {@link sync} again. */
   async append(batch: AuditBatch): Promise<void> {
     const nowMs = this.#options.nowMs();
     const { bytes, createdMs, number, handle } = this.#current;
-    if (bytes >= fileBytesMax || (bytes > 0 && nowMs - createdMs >= fileAgeMsMax)) {
+    // A search expects no record that is much older than its file.
+    const isOfOtherTime = nowMs - createdMs >= fileAgeMsMax || nowMs < createdMs - mergeMs;
+    if (this.#unsynced === null && (bytes >= fileBytesMax || (bytes > 0 && isOfOtherTime))) {
       await handle?.close().catch(() => undefined);
       this.#current = newFile(number + 1);
       await this.prune();
@@ -111,26 +125,42 @@ export class AuditFiles {
     const current = this.#current;
     try {
       current.handle ??= await this.#reopen(current);
-      const header = current.bytes === 0 ? this.#headerOf(current, batch, nowMs) : '';
-      const data = Buffer.concat([Buffer.from(header), batch.bytes]);
+      const offset = this.#unsynced?.bytes ?? current.bytes;
+      if (offset === 0) current.createdMs = nowMs;
+      const data = offset === 0 ? Buffer.concat([Buffer.from(this.#headerOf(current, batch, nowMs)), batch.bytes]) : batch.bytes;
       for (let at = 0; at < data.length;) {
-        const { bytesWritten } = await current.handle.write(data, at, data.length - at, current.bytes + at);
+        const { bytesWritten } = await current.handle.write(data, at, data.length - at, offset + at);
         at += bytesWritten;
       }
-      await current.handle.datasync();
-      if (header !== '') {
-        await syncDirectoryAsync(this.#options.folder);
-        current.createdMs = nowMs;
-      }
-      current.bytes += data.length;
-      this.#end = batch.end;
+      this.#unsynced = { bytes: offset + data.length, end: batch.end };
     } catch (error) {
-      // After a failed sync, the pages in memory may differ from the disk. The next attempt writes the batch again.
-      const failed = current.handle;
-      current.handle = null;
-      await failed?.close().catch(() => undefined);
+      await this.#discardUnsynced();
       throw error;
     }
+  }
+
+  /** Stores the appended batches on the disk. After an error, append them again. */
+  async sync(): Promise<void> {
+    const [current, unsynced] = [this.#current, this.#unsynced];
+    if (unsynced === null) return;
+    try {
+      await current.handle!.datasync();
+      if (current.bytes === 0) await syncDirectoryAsync(this.#options.folder);
+    } catch (error) {
+      await this.#discardUnsynced();
+      throw error;
+    }
+    current.bytes = unsynced.bytes;
+    this.#end = unsynced.end;
+    this.#unsynced = null;
+  }
+
+  /** After a failure, the pages in memory may differ from the disk. */
+  async #discardUnsynced(): Promise<void> {
+    const { handle } = this.#current;
+    this.#current.handle = null;
+    this.#unsynced = null;
+    await handle?.close().catch(() => undefined);
   }
 
   /** Deletes the oldest files that are too old or too large. After an error, the next call tries again. */
@@ -154,13 +184,14 @@ export class AuditFiles {
 
   /** The files to delete, oldest first. */
   *#expiredPaths(): Iterable<string> {
-    const { keepMs, keepBytes, nowMs, log } = this.#options;
+    const { keepMs, keepBytes, log } = this.#options;
+    const nowMs = this.#clock.advance();
     const files = this.numbers()
       .filter((number) => number < this.#current.number)
       .map((number) => ({ number, ...sizeAndTimeOf(this.pathOf(number)) }));
     let bytes = files.reduce((sum, file) => sum + file.bytes, this.#current.bytes);
     for (const file of files) {
-      const isOld = nowMs() - file.lastMs > keepMs;
+      const isOld = nowMs - file.lastMs > keepMs;
       if (!isOld && bytes <= keepBytes) return;
       if (!isOld) {
         this.#deletedEarly++;

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
 import { type AuditRecord, FilesCheck, recordOf } from '@env-cli/audit';
+import { until } from '@env-cli/support/testing';
 
 import { sha256Of } from './audit-files.ts';
 import { AuditLog, type AuditLogOptions } from './audit-log.ts';
@@ -27,6 +28,7 @@ function start(options: Partial<AuditLogOptions> = {}): void {
     required: true,
     log: { info: log, warn: log } as AuditLogOptions['log'],
     nowMs: () => nowMs,
+    monotonicMs: () => nowMs,
     every: () => () => undefined,
     ...options,
   });
@@ -88,6 +90,18 @@ test('records of several runs of the member form one chain', async () => {
     [3, ['c']],
   ]);
   expect(gap()).toBeUndefined();
+});
+
+test('the records of one pass of the event loop reach the file as one batch, and count as stored only after the sync', async () => {
+  reveal('a');
+  reveal('b');
+  await until(() => files().length === 1 && recordsIn(1).length === 2);
+  reveal('c');
+  await until(() => recordsIn(1).length === 3);
+  expect(readFileSync(filePath(1), 'utf8').match(/(?<="sealed":)\d+/g)).toEqual(['2', '3']);
+  expect([gap(), audit.end.sequence]).toEqual([undefined, 0]);
+  await audit.write();
+  expect([recordsIn(1).length, audit.end.sequence]).toEqual([3, 3]);
 });
 
 test('after a crash at any byte of the last batch, the member keeps all earlier batches and continues', async () => {
@@ -170,6 +184,20 @@ describe('while records cannot be written', () => {
     expect(recordsIn(1).map(({ environments }) => environments[0])).toEqual(['a', 'b', 'c']);
     expect(gap()).toBeUndefined();
     expect(messages).toHaveLength(2);
+  });
+
+  test('a failure loses no record that was written but not synced', async () => {
+    await audit.stop();
+    start({ open: failing });
+    isFull = false;
+    reveal('a');
+    await until(() => files().length === 1 && recordsIn(1).length === 1);
+    isFull = true;
+    reveal('b');
+    await until(() => audit.obstacle !== null);
+    isFull = false;
+    await audit.write();
+    expect([recordsIn(1).map(({ environments }) => environments[0]), gap()]).toEqual([['a', 'b'], undefined]);
   });
 
   test('a member whose audit log is not required reveals secrets and counts lost records', async () => {

@@ -6,7 +6,7 @@ import { Refused } from '../../calls/errors/refusal.ts';
 import { AuditFiles, type AuditFilesOptions, sha256Of } from './audit-files.ts';
 import { createdMsOf, readFiles } from './read-files.ts';
 
-/** Interval in milliseconds at which records are written and synced. A crash can lose the records of this time. */
+/** Interval in milliseconds at which records are synced. A power loss can lose the records of this time. */
 const writeIntervalMs = 1_000;
 /** Interval in milliseconds at which old files are deleted. */
 const pruneIntervalMs = 3_600_000;
@@ -22,7 +22,7 @@ export interface AuditLogOptions extends AuditFilesOptions {
 }
 
 /**
- * The audit log of this member. Events are written once a second, so that no call waits for the disk.
+ * The audit log of this member. No call waits for the disk: the records of one pass of the event loop are written after it, and synced once a second.
  *
  * If a write fails, the member keeps the records and tries again. In the meantime it refuses to reveal secrets, unless the audit
  * log is not required.
@@ -36,6 +36,12 @@ export class AuditLog implements Audit {
   /** Batches that are not synced, oldest first. */
   readonly #batches: AuditBatch[] = [];
   #batchBytes = 0;
+  /** How many of them the operating system has. */
+  #appendedCount = 0;
+  /** The end of all work on the files, which must not overlap. At most one append and one sync wait. */
+  #queue: Promise<void> = Promise.resolve();
+  #isAppendDue = false;
+  #isStopped = false;
   #writing: Promise<void> | null = null;
   #problem: string | null = null;
   #recorded = 0;
@@ -49,6 +55,7 @@ export class AuditLog implements Audit {
     this.#merged = new MergedEvents((event) => {
       this.#recorded++;
       this.#chain.add(event);
+      if (!this.#isAppendDue) this.#appendSoon();
     });
     this.#stopTimers = [
       options.every(writeIntervalMs, () => void this.write()),
@@ -112,7 +119,7 @@ export class AuditLog implements Audit {
 
   /** Writes all waiting records. Resolves after they are synced, or after a failed attempt. */
   write(): Promise<void> {
-    this.#writing ??= this.#write().finally(() => (this.#writing = null));
+    this.#writing ??= this.#enqueue(() => this.#write('synced')).finally(() => (this.#writing = null));
     return this.#writing;
   }
 
@@ -127,6 +134,7 @@ export class AuditLog implements Audit {
 
   /** Writes the remaining records and closes the files. */
   async stop(): Promise<void> {
+    this.#isStopped = true;
     for (const stopTimer of this.#stopTimers) stopTimer();
     await this.#writing;
     this.#merged.end();
@@ -134,22 +142,38 @@ export class AuditLog implements Audit {
     await this.#files.close();
   }
 
-  async #write(): Promise<void> {
-    this.#merged.advanceTo(this.#options.nowMs());
+  #enqueue(work: () => Promise<void>): Promise<void> {
+    return (this.#queue = this.#queue.then(work));
+  }
+
+  #appendSoon(): void {
+    this.#isAppendDue = true;
+    const append = async (): Promise<void> => {
+      this.#isAppendDue = false;
+      // A failing disk gets only one attempt each second.
+      if (this.#problem === null && !this.#isStopped) await this.#write('appended');
+    };
+    setImmediate(() => void this.#enqueue(append));
+  }
+
+  async #write(goal: 'appended' | 'synced'): Promise<void> {
+    if (goal === 'synced') this.#merged.advanceTo(this.#options.nowMs());
     const sealed = this.#chain.seal();
     if (sealed !== null) {
       this.#batches.push(sealed);
       this.#batchBytes += sealed.bytes.length;
     }
     try {
-      for (let [batch] = this.#batches; batch !== undefined; [batch] = this.#batches) {
-        await this.#files.append(batch);
-        this.#batches.shift();
-        this.#batchBytes -= batch.bytes.length;
-      }
+      while (this.#appendedCount < this.#batches.length) await this.#files.append(this.#batches[this.#appendedCount++]!);
+      if (goal === 'appended') return;
+      await this.#files.sync();
+      this.#batches.length = 0;
+      this.#batchBytes = 0;
+      this.#appendedCount = 0;
       if (this.#problem !== null) this.#options.log.info('the audit log is written again');
       this.#problem = null;
     } catch (error) {
+      this.#appendedCount = 0;
       const problem = error instanceof Error ? error.message : String(error);
       if (this.#problem !== problem)
         this.#options.log.warn({ problem }, 'the audit log cannot be written, and the member tries again every second');

@@ -31,7 +31,7 @@ import { isFolder, nearMisses } from './near-misses.ts';
 import { readHistory, readState } from './read-history.ts';
 import { readsAmong } from './readers.ts';
 import { messageOfRecord, recordOfMessage } from './record-message.ts';
-import { historyGaps, historyVerbs, logGaps, otherLogs } from './search-gaps.ts';
+import { futureGaps, historyGaps, historyVerbs, logGaps, otherLogs } from './search-gaps.ts';
 
 const memberIdMax = 0xffff_ffff;
 /** A search accepts any string, but only a name or a prefix can be part of a key. */
@@ -139,11 +139,14 @@ export class AuditController {
   async #addGaps(request: AccessAuditRequest, rights: CallerRights, { gaps, earlierNames }: SearchEnd): Promise<void> {
     const { member } = this;
     const { environment, verb, readers } = request;
-    const { sinceMs } = new RecordFilter(request);
+    const { sinceMs, untilMs } = new RecordFilter(request);
     const coverage = await this.auditLog.coverage();
     gaps.push(...(await readState(member, (tables) => logGaps(tables, member.identity.memberId, coverage, sinceMs))));
     if (request.onlyMember) return;
-    if (!readers) gaps.push(...(await readState(member, (tables) => historyGaps(tables, verb, sinceMs))));
+    if (!readers)
+      gaps.push(
+        ...(await readState(member, (tables) => [...historyGaps(tables, verb, sinceMs), ...futureGaps(tables, verb, untilMs)])),
+      );
     const namespace = request.namespace || defaultNamespace;
     if (!isKeyPart(namespace, environment)) return;
     const mayRead = (name: string): boolean =>

@@ -10,9 +10,9 @@ const recordDelayMsMax = 2 * mergeMs;
 export async function* readFiles(paths: readonly string[], filter: RecordFilter): AsyncGenerator<readonly AuditRecord[]> {
   for (const [at, path] of paths.entries()) {
     const next = paths[at + 1];
-    // All records of a file are older than the next file.
-    if (next !== undefined && (await createdMsOf(next)) <= filter.sinceMs) continue;
-    if ((await createdMsOf(path)) - recordDelayMsMax >= filter.untilMs) return;
+    const [startMs, endMs] = [await createdMsOf(path), next === undefined ? Infinity : await createdMsOf(next)];
+    // All records of a file are older than the next file, unless the clock was set back.
+    if (startMs <= endMs && (endMs <= filter.sinceMs || startMs - recordDelayMsMax >= filter.untilMs)) continue;
     for await (const { lines } of linesOf(path)) {
       const records = lines.filter((line) => filter.canMatch(line)).map(recordOf);
       yield records.filter((record) => record !== null && filter.matches(record)) as AuditRecord[];

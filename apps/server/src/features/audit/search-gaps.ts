@@ -8,6 +8,8 @@ import type { AuditCoverage } from '../../calls/audit/audit.ts';
 /** The verbs of the records that come from the history. */
 export const historyVerbs: readonly string[] = ['', 'write', 'delete', 'grant'];
 
+const clockSkewMsMax = 60_000;
+
 const timeOf = (ms: number): string => formatTime(new Date(ms));
 
 /** The records since `sinceMs` that the files of this member lack, as sentences. */
@@ -28,6 +30,13 @@ export function historyGaps(tables: ReadTables, verb: string, sinceMs: number): 
   const oldest = changesAfter(tables, floor, { rowsMax: 1, bytesMax: 1 });
   const startMs = (oldest.kind === 'changes' ? oldest.changes[0]?.head.modifyTimeMs : undefined) ?? Date.now();
   return sinceMs < startMs ? [`Writes from before ${timeOf(startMs)} can be missing, because the history was compacted.`] : [];
+}
+
+/** Writes have the time of the state, which stays ahead after a wrong clock. */
+export function futureGaps(tables: ReadTables, verb: string, untilMs: number): string[] {
+  const { peopleTimeMs } = readProgress(tables);
+  if (!historyVerbs.includes(verb) || peopleTimeMs < Math.max(untilMs, Date.now() + clockSkewMsMax)) return [];
+  return [`Writes can be missing, because a wrong clock has dated them up to ${timeOf(peopleTimeMs)}. Search without an end.`];
 }
 
 /** The logs that no search of this cluster reaches. The state does not show whether they concern a given time. */
