@@ -22,7 +22,7 @@ export function recommendClusterId({ identity }: Member, options: OptionValues, 
   log.info({ clusterId }, `this member belongs to cluster ${clusterId}. ${advice}`);
 }
 
-/** Warns if the state can outgrow its file before it reaches the quota. A full file stops the member, and then no client can delete anything. */
+/** Warns if the state can outgrow the reserved address space before it reaches the quota. */
 export async function checkMapSize(member: Member, options: OptionValues, log: Log): Promise<void> {
   const mapBytes = options['storage.map_size'];
   const need = { freshness: { kind: 'any' }, appliedIndex: 0, deadline: performance.now() + localReadTimeoutMs } as const;

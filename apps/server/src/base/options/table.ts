@@ -280,7 +280,7 @@ export const optionTable = {
     'map-size',
     size(64 * 2 ** 20, 2 ** 43),
     2 ** 36,
-    'Maximum size of the state file. It must be at least twice the quota, because a member stops when the file is full. Unused address space needs no memory, but counts towards ulimit -v.',
+    'Address space that a member reserves for the state file. It must be at least twice the quota. It does not limit the size of the file. Unused address space needs no memory, but counts towards ulimit -v.',
   ),
   'storage.log_segment_size': option('log-segment-size', size(2 ** 20, 2 ** 32), 64 * 2 ** 20, 'Size of one log file.'),
   'storage.reserve_size': option(

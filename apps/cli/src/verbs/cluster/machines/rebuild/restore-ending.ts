@@ -30,7 +30,7 @@ export async function finishRestore(job: Job, restore: Restore): Promise<void> {
     ...unchecked.map((host) => `If ${host} returns, at once run: ${job.systemctlCommand(host, 'disable')}`),
     ...(aside?.hosts ?? []).map(
       (host) =>
-        `${host} keeps its earlier data and keys in directories whose names end in ${aside!.suffix}. Delete them when you no longer need them.`,
+        `${host} keeps its earlier data and keys in directories whose names end in ${aside!.suffix}. They also have its earlier audit log, which no backup contains. Delete them when you no longer need them.`,
     ),
     ...(retired === ''
       ? []
