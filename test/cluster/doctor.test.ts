@@ -106,7 +106,7 @@ test.each([
   [0n, 0n, 'disk-unknown'],
 ])('a disk with %i of %i MiB free gives the finding %s', async (free, total, id) => {
   const health = regions.get('us').server.modules.get(MemberHealth);
-  const report = { ...health.report(), diskFreeBytes: free << 20n, diskBytes: total << 20n };
+  const report = { ...health.report(0), diskFreeBytes: free << 20n, diskBytes: total << 20n };
   jest.spyOn(health, 'report').mockReturnValueOnce(report);
   expect((await examine(env)).found['disks']).toBe(id);
 });
@@ -115,7 +115,7 @@ test('doctor finds a leader that delivers to no mirror, and keeps the endpoint i
   const { address, modules } = regions.get('us').server;
   const folder = mkdtempSync(join(tmpdir(), 'env-cli-doctor-'));
   const health = modules.get(MemberHealth);
-  const report = { ...health.report(), mirrorsDisabled: true };
+  const report = { ...health.report(0), mirrorsDisabled: true };
   const spy = jest.spyOn(health, 'report').mockReturnValue(report);
   try {
     expect((await examine(env)).ok).toContain('mirrors');

@@ -33,6 +33,7 @@ export function* clocks(facts: Facts): Check {
       );
   if (Math.abs(sentMs - medianMs) > toleranceMs)
     yield warning('client-clock-differs', `This machine is ${offsetOf(sentMs)}.`, 'env-cli doctor');
+  yield* reportedBy(facts, 'history-');
   return `No clock is off by more than about ${formatDuration(toleranceMs / 1000)}.`;
 }
 

@@ -9,6 +9,7 @@ const mildKinds = [
   'backup-not-deleted',
   'backups-earlier-key',
   'backups-hidden',
+  'history-ahead',
 ];
 
 /** `Member 1`, `Members 1, 2`. */

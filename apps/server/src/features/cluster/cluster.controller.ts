@@ -133,7 +133,7 @@ export class ClusterController {
         needed: [...needed],
       })),
     };
-    const withHealth = () => ({ ...status, health: this.health.report() });
+    const withHealth = () => ({ ...status, health: this.health.report(position.peopleTimeMs) });
     if (!allMembers) return responseOf(ClusterStatusResponseSchema, snapshot.header, withHealth());
     const own = this.health.checkIssuers(context.deadline).then(withHealth);
     const encoded = own.then((full) => responseOf(ClusterStatusResponseSchema, snapshot.header, full));

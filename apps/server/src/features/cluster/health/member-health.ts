@@ -21,6 +21,7 @@ import {
   backupWarnings,
   type CertificateEnd,
   certificateWarnings,
+  historyWarnings,
   masterKeyWarnings,
   ownAuthorityNames,
 } from './warnings.ts';
@@ -44,7 +45,8 @@ export class MemberHealth {
     @Inject(AccessControl) private readonly access: AccessControl,
   ) {}
 
-  report(): MessageInitShape<typeof MemberHealthSchema> {
+  /** `historyMs` is the time of the replicated state. */
+  report(historyMs: number): MessageInitShape<typeof MemberHealthSchema> {
     const nowMs = Date.now();
     const schedules = this.schedules.states();
     const keys = this.keyring?.status();
@@ -76,6 +78,7 @@ export class MemberHealth {
         ...authorityWarnings(authorities),
         ...(keys === undefined ? [] : masterKeyWarnings(keys, process.env['KUBERNETES_SERVICE_HOST'] !== undefined)),
         ...schedules.flatMap((schedule) => backupWarnings(schedule, nowMs)),
+        ...historyWarnings(historyMs, nowMs),
       ],
       details: this.#details(nowMs),
     };

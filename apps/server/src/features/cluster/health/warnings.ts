@@ -1,6 +1,6 @@
 import type { X509Certificate } from 'node:crypto';
 
-import { shellWord } from '@env-cli/support';
+import { formatTime, shellWord } from '@env-cli/support';
 
 import type { KeyringStatus } from '../../../calls/secrets/keyring.ts';
 import type { ScheduleState } from '../backup/schedule-state.ts';
@@ -11,6 +11,7 @@ interface Warning {
   readonly kind:
     | 'ca-not-retired'
     | 'master-key-old'
+    | 'history-ahead'
     | `backups-${'earlier-key' | 'hidden'}`
     | `certificate-${'ends' | 'ended'}`
     | `backup-${'overdue' | 'failed' | 'conflict' | 'in-future' | 'not-deleted'}`;
@@ -28,6 +29,9 @@ export const certificateNoticeMs = 30 * 86_400_000;
 const overdueIntervals = 2;
 /** The time that a new leader gets for its first backup. */
 const firstBackupMsMax = 3_600_000;
+
+/** A smaller lead of the history ends before an operator could react. */
+const historyLeadMsMax = 600_000;
 
 const storeNow = 'env-cli backup --now';
 
@@ -134,4 +138,13 @@ function scheduleWarnings(schedule: ScheduleState, nowMs: number): Warning[] {
 
 function timeOf(ms: number): string {
   return `${new Date(ms).toISOString().slice(0, 19).replace('T', ' ')}Z`;
+}
+
+/** `historyMs` is the time of the replicated state, which never goes back. */
+export function historyWarnings(historyMs: number, nowMs: number): Warning[] {
+  if (historyMs - nowMs <= historyLeadMsMax) return [];
+  const description =
+    `New changes are dated ${formatTime(new Date(historyMs))} until that time, because the clock of a leader was ahead, or this one is behind. ` +
+    'Below feature level 7, tokens and grants that end earlier do not work.';
+  return [{ kind: 'history-ahead', description, command: 'env-cli cluster level' }];
 }
