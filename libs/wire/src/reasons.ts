@@ -886,7 +886,7 @@ export const clusterReasons = {
     code: 'UNAUTHENTICATED',
     remedy: 'new-access-token',
     meaning: 'The access token of the call has ended. The request was not executed.',
-    next: 'Get a new token: the SDK does this with the option `credentials`, and the command line with `env-cli login`. For a service, run `env-cli token create`.',
+    next: 'Get a new token: with `env-cli token create` for a service, with `env-cli login` for a person, or with the option `credentials` of the SDK.',
   },
   TOKEN_REJECTED: {
     code: 'UNAUTHENTICATED',
