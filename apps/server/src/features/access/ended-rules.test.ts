@@ -12,6 +12,8 @@ const dayMs = 86_400_000;
 const service = 'service:default/till';
 let app: ProtectedApi;
 
+const list = (pageToken: string) => app.api.calls.call(Access.method.tokens, { pageSize: 2, pageToken }, 'root');
+const show = (pageToken: string) => app.api.calls.call(Access.method.show, { pageSize: 1, pageToken }, 'root');
 const pass = (days: number): void => void (app.api.member.nowMs += days * dayMs);
 const give = (subject: string, days: number) =>
   changeAccess(app.api.member, [{ kind: 'give', grant: { ...grantOf(subject, 'viewer'), untilMs: Date.now() + days * dayMs } }]);
@@ -42,7 +44,6 @@ test.each(['deleted', 'blocked'])('a token counts as expired for years, until it
 test('a list has the tokens that ended within 30 days, and earlier ones do not shorten its pages', async () => {
   for (const [path, days] of Object.entries({ a: 1, b: 1, c: 20, d: 1, e: 90, f: 90 })) await createToken(days, path);
   pass(40);
-  const list = (pageToken: string) => app.api.calls.call(Access.method.tokens, { pageSize: 2, pageToken }, 'root');
   const first = await list('');
   const pages = [first, await list(first.nextPageToken)];
   expect(pages.map(({ tokens }) => tokens.map((token) => token.service).join())).toEqual(['c,e', 'f']);
@@ -50,7 +51,6 @@ test('a list has the tokens that ended within 30 days, and earlier ones do not s
 
 test('a list omits ended grants, and loses no other grant if one ends between two pages', async () => {
   for (const [subject, days] of Object.entries({ a1: 1, a2: 1, a3: 9 })) await give(subject, days);
-  const show = (pageToken: string) => app.api.calls.call(Access.method.show, { pageSize: 1, pageToken }, 'root');
   const first = await show('');
   pass(2);
   expect([first, await show(first.nextPageToken)].map(({ grants }) => grants[0]!.subject)).toEqual(['a1', 'a3']);
