@@ -16,7 +16,8 @@ const ministack = emulatorOrSkip('ministack');
   async () => {
     await using stack = new AsyncDisposableStack();
     const { cluster, open, aws } = stack.adopt(await startClouds(ministack!, 1), (clouds) => clouds.close());
-    const command = async (line: string, exitCode = 0): Promise<string> => (await cli(cluster, `${line} --timeout 2m`, exitCode)).stdout;
+    const command = async (line: string, exitCode = 0): Promise<string> =>
+      (await cli(cluster, `${line} --timeout 2m`, exitCode)).stdout;
     const targets = {
       files: `--file ${join(cluster.directory, 'files')}`,
       params: `${open['Parameter Store'](aws.region).flags} --target-prefix /acme/`,
@@ -28,7 +29,8 @@ const ministack = emulatorOrSkip('ministack');
     const forAll = (line: string): Promise<string[]> => Promise.all(names.map((name) => command(line.replaceAll('@', name))));
     for (const [name, flags] of Object.entries(targets))
       await command(`mirror create ${name} ${flags} --prefix ${name}/ --selector mirrored=yes`);
-    for (const name of ['prod', 'same', 'discarded']) await forAll(`create @/${name} KEY=old LATER=old --label mirrored=yes --wait mirrored`);
+    for (const name of ['prod', 'same', 'discarded'])
+      await forAll(`create @/${name} KEY=old LATER=old --label mirrored=yes --wait mirrored`);
     const backup = join(cluster.directory, 'backup');
     await command(`backup ${backup}`);
     await forAll('set @/prod --secret KEY=new LATER=new SIGNING_KEY=only-copy --wait mirrored');
@@ -36,11 +38,19 @@ const ministack = emulatorOrSkip('ministack');
     await forAll('create @/new DB_PASSWORD=only-copy --label mirrored=yes --wait mirrored');
 
     const output = await loseAndRestore(cluster, backup);
-    const proposals = await eventually('the findings of doctor', async () => {
-      const found = (await command('doctor -o json', 1)).match(/cloud sync pull [^"]*/g) ?? [];
-      expect(found).toEqual(names.toSorted().map((name) => 'cloud sync pull @/discarded @/new @/prod --mirrors @ --overwrite --yes'.replaceAll('@', name)));
-      return found;
-    }, 120_000);
+    const proposals = await eventually(
+      'the findings of doctor',
+      async () => {
+        const found = (await command('doctor -o json', 1)).match(/cloud sync pull [^"]*/g) ?? [];
+        expect(found).toEqual(
+          names
+            .toSorted()
+            .map((name) => 'cloud sync pull @/discarded @/new @/prod --mirrors @ --overwrite --yes'.replaceAll('@', name)),
+        );
+        return found;
+      },
+      120_000,
+    );
     await forAll('set @/prod LATER=after-the-restore');
     await command('cloud sync push', 1);
     await forAll('cloud sync push @/discarded --mirrors @ --overwrite');

@@ -39,10 +39,16 @@ export function reportedContentOf<Variable extends Pick<ChangedVariable, 'name' 
   variablesAt: (revision: number) => readonly Variable[] | null,
 ): { readonly variables: readonly Variable[]; readonly isComplete: boolean }[] {
   if (row === null || row.isAbandoned) return [];
-  return [{ ...row, failed: null }, { ...row, delivered: null }].flatMap((only) => {
+  return [
+    { ...row, failed: null },
+    { ...row, delivered: null },
+  ].flatMap((only) => {
     const report = only.delivered ?? only.failed;
     const all = (report && variablesAt(report.revision)) ?? [];
-    const written = deliveredVariablesOf(only, all.map(({ name, secret }) => ({ name, secret, changedRevision: 0 })));
+    const written = deliveredVariablesOf(
+      only,
+      all.map(({ name, secret }) => ({ name, secret, changedRevision: 0 })),
+    );
     return written.size === 0 ? [] : { variables: all.filter(({ name }) => written.has(name)), isComplete: only.failed === null };
   });
 }

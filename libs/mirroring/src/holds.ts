@@ -44,7 +44,9 @@ export const toBeImported: Hold = {
 };
 
 export function disabledByOthers(writer: Claim['writer']): Hold {
-  return kept(`it was disabled at the target. Set a new value, or write the same one again with \`${syncCommand('push', writer)}\``);
+  return kept(
+    `it was disabled at the target. Set a new value, or write the same one again with \`${syncCommand('push', writer)}\``,
+  );
 }
 
 /** `doctor` recognises the first sentence. */

@@ -44,7 +44,8 @@ export function ownershipOf(
 ): Ownership {
   if (found === null) return 'absent';
   const newest = found.stamps.at(-1);
-  if (newest === undefined) return unstampedKeys?.get(found.key) ?? (found.valueHash === null && !found.isDisabled ? 'absent' : 'unmarked');
+  if (newest === undefined)
+    return unstampedKeys?.get(found.key) ?? (found.valueHash === null && !found.isDisabled ? 'absent' : 'unmarked');
   if (yieldedKeys?.has(found.key)) return 'inherited';
   if (!isOwnFor(found.stamps.at(-1), writer, writer.environment))
     return found.valueHash !== null && ownerlessKeys?.has(found.key) ? 'unmarked' : 'others';

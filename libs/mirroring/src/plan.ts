@@ -45,9 +45,14 @@ export type Step =
       readonly isUpkeep?: true;
     }
   /** `isUrgent`: the value has become a secret, which the target must not have. Neither the delete brake nor a failed write stops it. */
-  | { readonly kind: 'delete'; readonly key: string; readonly found: ObservedKey; readonly isUrgent?: true;
+  | {
+      readonly kind: 'delete';
+      readonly key: string;
+      readonly found: ObservedKey;
+      readonly isUrgent?: true;
       /** Set if the stamp has no origin, and the store shows that the mirror created the key. */
-      readonly isCreated?: true }
+      readonly isCreated?: true;
+    }
   /** Removes the stamp, and changes nothing else. It does not depend on the value. */
   | { readonly kind: 'release'; readonly key: string; readonly found: ObservedKey };
 
@@ -140,7 +145,8 @@ export function plan(request: PlanRequest): Plan {
 function withUpkeep(item: PlanItem, { writer }: Claim): PlanItem {
   const { key, variables, found, action } = item;
   const stamp = found?.stamps.at(-1);
-  if (item.step !== null || item.hold?.needsPerson || !found?.needsUpkeep || !isOwnFor(stamp, writer, writer.environment)) return item;
+  if (item.step !== null || item.hold?.needsPerson || !found?.needsUpkeep || !isOwnFor(stamp, writer, writer.environment))
+    return item;
   const step = { kind: 'mark', key, variables, stamp, found, isUpkeep: true } as const;
   return { ...item, action: action === 'unchanged' ? 'update' : action, step };
 }
@@ -202,7 +208,8 @@ function planWanted(request: PlanRequest, wanted: WantedKey, found: ObservedKey 
   const isRenewed = ownership === 'ours' && found?.needsRenewal === true && !manager?.writesValue;
   if (found !== null && equal && !isRenewed) {
     // A crash can leave a current value without the confirmation that the write is complete. Then the stamp is written again.
-    if (ownership === 'ours' && found.landed && found.stamps.length > 0) return { ...item, action: 'unchanged', step: null, hold };
+    if (ownership === 'ours' && found.landed && found.stamps.length > 0)
+      return { ...item, action: 'unchanged', step: null, hold };
     return { ...item, action: 'adopt', step: { kind: 'mark', key, variables, stamp, found }, hold };
   }
   if (ownership === 'absent' && drift === 'report' && variables.some((name) => request.delivered?.has(name))) {
@@ -251,7 +258,12 @@ function planOrphan(request: PlanRequest, found: ObservedKey, complete: boolean)
   if (!complete && !isSecret)
     return { ...item, action, step: null, hold: blocked('it is deleted after all other keys are written') };
   const step: Step = {
-    kind: 'delete', key, found, ...(isSecret && isMoved && { isUrgent: true }), ...(request.createdKeys?.has(key) && { isCreated: true }) };
+    kind: 'delete',
+    key,
+    found,
+    ...(isSecret && isMoved && { isUrgent: true }),
+    ...(request.createdKeys?.has(key) && { isCreated: true }),
+  };
   return { ...item, action, step, hold: null };
 }
 

@@ -25,7 +25,11 @@ import type { Drift } from './ports.ts';
 import { countWrites, rateLimitedOutcome, rateLimitedPlan } from './rate-limited-plan.ts';
 import { type CloudProvider, TargetError, type WriteCalls } from './provider.ts';
 
-const stampMissing = { class: 'conflict', message: 'its new stamp is not visible yet, or was removed again', retryAfterMs: null } as const;
+const stampMissing = {
+  class: 'conflict',
+  message: 'its new stamp is not visible yet, or was removed again',
+  retryAfterMs: null,
+} as const;
 
 /** The variables that the target does not accept. */
 function missingVariablesOf(source: Source): ReadonlySet<string> {
@@ -111,7 +115,9 @@ export async function attemptDelivery(
     if (planned.kind !== 'plan') return { ...nothing, outcome: outcomeOfNoPlan(planned, attempt) };
     items = planned.items;
     drift = await driftIn(items, job, provider, calls);
-    run.brake.owns(items.filter(({ action, found }) => found?.valueHash != null && action !== 'foreign' && action !== 'release').length);
+    run.brake.owns(
+      items.filter(({ action, found }) => found?.valueHash != null && action !== 'foreign' && action !== 'release').length,
+    );
     const deletes = deletesOf(items);
     if (deletes > 0) {
       items = applyDeleteBrake(items, await run.brake.counts(deletes));
@@ -124,7 +130,9 @@ export async function attemptDelivery(
   }
 
   if (restamping.length > 0) {
-    const marks = run.isRestamped ? restamping.map(({ key }) => ({ key, failure: stampMissing, version: '' })) : await applySteps(restamping, provider, calls);
+    const marks = run.isRestamped
+      ? restamping.map(({ key }) => ({ key, failure: stampMissing, version: '' }))
+      : await applySteps(restamping, provider, calls);
     const failed = marks.filter(({ failure }) => failure !== null);
     if (failed.length > 0) return { ...nothing, outcome: outcomeOf(items, failed, attempt) };
     const second = await attemptDelivery(context, environment, job, { ...run, isRestamped: true });
@@ -139,7 +147,8 @@ export async function attemptDelivery(
   const isInProgress = results.some(({ failure }) => failure?.class === 'in-progress');
   const hasFailed = results.some(({ failure }) => failure !== null && failure.class !== 'in-progress');
   const isDelayed = (allowed.waitMs !== null || isInProgress) && !hasFailed;
-  if (outcome.kind === 'done') run.brake.owns(items.filter(({ variables, hold }) => variables.length > 0 && hold === null).length);
+  if (outcome.kind === 'done')
+    run.brake.owns(items.filter(({ variables, hold }) => variables.length > 0 && hold === null).length);
   const steps = results.filter(({ failure }) => failure === null).length;
   return {
     outcome,

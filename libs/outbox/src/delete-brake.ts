@@ -88,7 +88,12 @@ export class DeleteBrake {
     const others = job.cause === 'due' && job.kind === 'withdraw' ? Math.max(0, withdrawals - 1) : withdrawals;
     // The number of keys of other environments is unknown before they are read. The estimate is that they have as many keys as
     // this one, which is exact for the layout `blob`.
-    return { ownedKeys: ownedKeys(), pendingKeys: others * deletes, recentlyDeletedKeys: this.#recentlyDeleted(), shareMaxPercent };
+    return {
+      ownedKeys: ownedKeys(),
+      pendingKeys: others * deletes,
+      recentlyDeletedKeys: this.#recentlyDeleted(),
+      shareMaxPercent,
+    };
   }
 
   #recentlyDeleted(): number {

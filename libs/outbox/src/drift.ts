@@ -19,7 +19,8 @@ export async function driftIn(
     const repaired = step?.kind === 'write';
     if ((action !== 'foreign-changed' && !isMissing) || (!repaired && hold?.state !== 'UNSYNCED')) continue;
     const deleted = found?.valueHash == null && !found?.isDisabled;
-    const variables = deleted || found?.isDisabled ? item.variables : await changedVariables(item, job.variables ?? [], provider, calls);
+    const variables =
+      deleted || found?.isDisabled ? item.variables : await changedVariables(item, job.variables ?? [], provider, calls);
     drift.push({ key, variables, deleted, repaired });
   }
   return drift;

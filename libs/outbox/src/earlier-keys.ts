@@ -2,7 +2,11 @@ import { type DeliveryContext, SourceUnavailable } from './job.ts';
 import type { PlainVariable } from './provider.ts';
 
 /** The keys for `OutboxSource.recentNames`. */
-export async function recentKeysOf(context: DeliveryContext, environment: string, leadingTo?: number): Promise<readonly string[]> {
+export async function recentKeysOf(
+  context: DeliveryContext,
+  environment: string,
+  leadingTo?: number,
+): Promise<readonly string[]> {
   const names = await context.source.recentNames(context.mirror.id, environment, leadingTo).catch(unavailable);
   return names === null ? [] : keysOf(context, environment, names);
 }

@@ -36,7 +36,9 @@ export async function importDrift(
   },
 ): Promise<ImportOutcome> {
   const { environment, modifyRevision, items, missing, calls } = delivery;
-  const changed = items.filter((item) => item.action === 'foreign-changed' && item.hold !== null && !item.hold.needsPerson && item.variables.length > 0);
+  const changed = items.filter(
+    (item) => item.action === 'foreign-changed' && item.hold !== null && !item.hold.needsPerson && item.variables.length > 0,
+  );
   if (changed.length === 0) return { kind: 'go-on', items };
   if (provider.imported === undefined) return held(items, changed, 'the provider does not support imports');
   const variables: ImportedVariable[] = [];

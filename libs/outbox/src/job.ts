@@ -89,7 +89,14 @@ export async function jobOf(context: DeliveryContext, environment: string): Prom
   const { revision, due, held, content, isInherited = false, hasDelivered = false, protections = [] } = snapshot;
   if (content === null) return null;
   const failedBefore = held?.failed ?? false;
-  const head = { failedBefore, hasDelivered, isInherited, protections, reportedRevision: held?.revision ?? null, restore: snapshot.restore };
+  const head = {
+    failedBefore,
+    hasDelivered,
+    isInherited,
+    protections,
+    reportedRevision: held?.revision ?? null,
+    restore: snapshot.restore,
+  };
   const isDeleted = content.kind === 'absent' && content.isDeleted === true;
   if (due !== null) {
     const job = {
@@ -122,7 +129,15 @@ const noneDelivered: Job['delivered'] = new Set();
 
 type JobHead = Pick<
   Job,
-  'cause' | 'revision' | 'enqueuedIndex' | 'failedBefore' | 'hasDelivered' | 'isInherited' | 'protections' | 'reportedRevision' | 'restore'
+  | 'cause'
+  | 'revision'
+  | 'enqueuedIndex'
+  | 'failedBefore'
+  | 'hasDelivered'
+  | 'isInherited'
+  | 'protections'
+  | 'reportedRevision'
+  | 'restore'
 >;
 
 export async function snapshotOf(context: DeliveryContext, environment: string): Promise<DeliverySnapshot> {

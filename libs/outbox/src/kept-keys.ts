@@ -30,7 +30,8 @@ export async function keptKeysOf(
 ): Promise<ReadonlyMap<string, Hold>> {
   const kept = new Map<string, Hold>();
   const { restore } = job;
-  if (context.isForced || job.isProtectedLeftover || (!restore && !observed.keys.some(({ isDisabled }) => isDisabled))) return kept;
+  if (context.isForced || job.isProtectedLeftover || (!restore && !observed.keys.some(({ isDisabled }) => isDisabled)))
+    return kept;
   const { environment } = writer;
   const wantedKeys = new Map(source.kind === 'wanted' ? source.keys.map((each) => [each.key, each]) : []);
   const mayBeRemoved = restore !== undefined && restore.changed.size > 0 && (source.kind !== 'left' || source.isDeleted);
@@ -55,7 +56,12 @@ export async function keptKeysOf(
 }
 
 /** An object with several variables must stay while any of its values is neither in the cluster nor replaced on purpose. */
-async function hasLostValue({ provider }: DeliveryContext, job: Job, { found, wanted }: Difference, calls: ReadCalls): Promise<boolean> {
+async function hasLostValue(
+  { provider }: DeliveryContext,
+  job: Job,
+  { found, wanted }: Difference,
+  calls: ReadCalls,
+): Promise<boolean> {
   const { changed } = job.restore!;
   const stored = await provider.imported?.(found.key, found, wanted.variables, calls);
   if (stored == null) return wanted.variables.length === 0 || wanted.variables.some((name) => !changed.has(name));
@@ -72,6 +78,8 @@ async function hasNewValue(context: DeliveryContext, job: Job, { environment, fo
   const revision = stamp?.revision ?? job.reportedRevision;
   const earlier = revision === null ? null : await source.earlier(mirror.id, environment, revision).catch(unavailable);
   if (earlier === null) return revision !== null && wanted.variables.some((name) => !job.delivered.has(name));
-  const [before, now] = [earlier, job.variables ?? []].map((each) => variablesHashesOf(context, environment, each).get(found.key));
+  const [before, now] = [earlier, job.variables ?? []].map((each) =>
+    variablesHashesOf(context, environment, each).get(found.key),
+  );
   return before !== now;
 }

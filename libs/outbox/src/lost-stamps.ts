@@ -19,7 +19,10 @@ export async function unstampedKeysOf(
   const { source, mirror, provider, hash } = context;
   const unstamped = new Map<string, 'ours' | 'changed'>();
   // A remark means that the key cannot be read, or was deleted.
-  const bare = keys.filter(({ stamps, valueHash, remark, isDisabled }) => stamps.length === 0 && (isDisabled ?? (valueHash !== null && remark === undefined)));
+  const bare = keys.filter(
+    ({ stamps, valueHash, remark, isDisabled }) =>
+      stamps.length === 0 && (isDisabled ?? (valueHash !== null && remark === undefined)),
+  );
   if (bare.length === 0 || !canLoseStamps(context, job)) return unstamped;
   const byKey = new Map(bare.map((found) => [found.key, found]));
   for (const { variables, isComplete } of await source.reported(mirror.id, environment).catch(unavailable)) {
@@ -27,7 +30,8 @@ export async function unstampedKeysOf(
       const found = byKey.get(key);
       if (found === undefined || content.kind !== 'value') continue;
       const { bytes, attributes = '' } = content;
-      if (found.form?.variablesHash === hash(bytes) || found.valueHash === contentHash(hash, bytes, attributes)) unstamped.set(key, 'ours');
+      if (found.form?.variablesHash === hash(bytes) || found.valueHash === contentHash(hash, bytes, attributes))
+        unstamped.set(key, 'ours');
       // A failed withdrawal does not list the keys of other programs, so only the value proves that a key was delivered.
       else if (isComplete) unstamped.set(key, 'changed');
     }
@@ -40,7 +44,12 @@ export function restampingSteps(items: readonly PlanItem[], { writer, unstampedK
   return items.flatMap(({ key, variables, found, step }): Step[] => {
     if (!unstampedKeys?.has(key) || found === null || (step?.kind !== 'write' && step?.kind !== 'delete')) return [];
     const revision = Math.min(writer.revision, job.reportedRevision ?? 0);
-    const stamp = { ...writer, revision, valueHash: found.isDisabled ? unknownHash : found.valueHash!, origin: 'adopted' } as const;
+    const stamp = {
+      ...writer,
+      revision,
+      valueHash: found.isDisabled ? unknownHash : found.valueHash!,
+      origin: 'adopted',
+    } as const;
     return [{ kind: 'mark', key, variables, stamp, found }];
   });
 }

@@ -30,7 +30,10 @@ async function brokenRulesOf(program: string, seedCount: number): Promise<Readon
   const command = async (line: string): Promise<number> =>
     (await run(`${line} --timeout 2m -e ${cluster.addresses}`.split(' '), { now: () => new Date() })).exitCode;
   const broken = new Map<string, string>();
-  const projects = Array.from({ length: seedCount }, (_, seed) => new AdoptedProject(seed, { google, secrets, client, command, broken }));
+  const projects = Array.from(
+    { length: seedCount },
+    (_, seed) => new AdoptedProject(seed, { google, secrets, client, command, broken }),
+  );
   await Promise.all(
     projects.map(async (project) => {
       await project.adopt();
@@ -52,6 +55,9 @@ test('lost tags, disabled versions, copies, undos and a restore cost an adopted 
 test('a member of 0.6.0 breaks each rule of the sequences on an adopted project', async () => {
   using stack = new DisposableStack();
   const folder = stack.adopt(mkdtempSync(join(tmpdir(), 'env-cli-project-')), (path) => rmSync(path, { recursive: true }));
-  const released = unpackBuild(releasedBuilds().find((build) => levelOf(build) === 6)!, folder);
+  const released = unpackBuild(
+    releasedBuilds().find((build) => levelOf(build) === 6)!,
+    folder,
+  );
   expect(new Set((await brokenRulesOf(released, 5)).keys())).toEqual(new Set(Object.values(rules)));
 });

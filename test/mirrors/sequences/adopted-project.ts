@@ -1,5 +1,3 @@
-import { isDeepStrictEqual } from 'node:util';
-
 import type { Client } from '@env-cli/client';
 
 import type { FakeSecretManager } from '../../../libs/providers/google/src/testing/fake-secret-manager.ts';
@@ -50,7 +48,7 @@ export class AdoptedProject {
     this.#name = `project-${seed}`;
     this.#environment = `shop${seed}/prod`;
     this.#store = secretManager(parts.google, parts.secrets, this.#name);
-    this.#keys = ['A', 'B', 'C'].map((name) => `KEY_${seed}${name}`);
+    this.#keys = ['a', 'b', 'c'].map((name) => `key-${seed}${name}`);
     this.#kinds = seed <= kinds.length ? kinds.slice(seed, seed + 1) : kinds;
   }
 
@@ -82,10 +80,14 @@ export class AdoptedProject {
     this.#values.set(key, null);
     await this.#write(`unset ${this.#environment} ${key}`);
     this.#values.set(key, value);
-    await this.#write(`rollback ${this.#environment} ${environment.modifyRevision} --yes`);
+    await this.#write(`rollback ${this.#environment} ${environment.modifyRevision}`);
+    if (this.#isBroken) return;
     const [{ labels }] = await this.#parts.secrets.client.getSecret({ name: this.#pathOf(key) });
     const [versions] = await this.#parts.secrets.client.listSecretVersions({ parent: this.#pathOf(key) });
-    this.#check(labels?.['team'] === teamTags.team && versions.length > 1 && versions.every(({ state }) => state !== 'DESTROYED'), rules.undo);
+    this.#check(
+      labels?.['team'] === teamTags.team && versions.length > 1 && versions.every(({ state }) => state !== 'DESTROYED'),
+      rules.undo,
+    );
   }
 
   async loseTags(key: string): Promise<void> {
@@ -108,7 +110,7 @@ export class AdoptedProject {
   }
 
   async copy(key: string): Promise<void> {
-    const [copy, added] = [`${this.#environment}-${this.#steps.length}`, `${key}_TEST`];
+    const [copy, added] = [`${this.#environment}-${this.#steps.length}`, `${key}-test`];
     await this.#run(`copy ${this.#environment} ${copy}`);
     await this.#run(`set ${copy} ${added}=true`);
     this.#values.set(added, null);
@@ -117,13 +119,13 @@ export class AdoptedProject {
 
   async scan(rule: string): Promise<void> {
     await this.#parts.command(`cloud sync push --mirrors ${this.#name}`);
-    this.#checkValues(rule);
+    await this.#checkValues(rule);
   }
 
   async #write(line: string): Promise<void> {
     this.#steps.push(line);
     const exitCode = await this.#parts.command(`${line} --wait mirrored`);
-    this.#checkValues(rules.loseTags);
+    await this.#checkValues(rules.loseTags);
     this.#check(exitCode === 0 || this.#disabled.size > 0, rules.loseTags);
   }
 
@@ -132,9 +134,8 @@ export class AdoptedProject {
     this.#check((await this.#parts.command(line)) === 0, 'an ordinary command succeeds');
   }
 
-  #checkValues(rule: string): void {
-    const found = new Map([...this.#values.keys()].map((key) => [key, this.#parts.google.value(key)]));
-    this.#check(isDeepStrictEqual(found, this.#values), rule);
+  async #checkValues(rule: string): Promise<void> {
+    for (const [key, value] of this.#values) this.#check((await this.#store.read(key).catch(() => null)) === value, rule);
   }
 
   /** Only the first violation counts, because later ones can follow from it. */

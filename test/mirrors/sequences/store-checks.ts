@@ -174,7 +174,7 @@ export class StoreChecks {
     const kept = this.#keysOf(environment).filter((key) => this.#mayBeKept(cluster, key, values.get(key)));
     let isComplete = kept.length === 0;
     for (const [key, value] of values) {
- if (kept.includes(key)) continue;
+      if (kept.includes(key)) continue;
       const object = this.store.objects.get(key);
       if (this.#isOwn(key, mirror) && object?.value === value) continue;
       const isForeign =
@@ -201,8 +201,10 @@ export class StoreChecks {
     const event = `${kind} of ${object?.createdMs === null ? 'an older' : 'a created'} object`;
     this.#world.scheduler.count(object?.stamp && !object.stamp.origin ? `${event} without origin` : event);
     this.#world.scheduler.trace?.(`store ${this.#name}: ${event} ${key}`);
-    if (kind === 'write' || kind === 'delete') this.#check(!this.#onlyCopies.has(key), 'a value that a restore has lost stays', key);
-    if (kind === 'write' && object?.isDisabled) this.#check(decodeUtf8(step.bytes) !== object.value, 'a disabled value stays disabled', key);
+    if (kind === 'write' || kind === 'delete')
+      this.#check(!this.#onlyCopies.has(key), 'a value that a restore has lost stays', key);
+    if (kind === 'write' && object?.isDisabled)
+      this.#check(decodeUtf8(step.bytes) !== object.value, 'a disabled value stays disabled', key);
     if (object?.createdMs !== null) return;
     const written = this.#written.get(key) ?? new Set();
     this.#check(object.manager === undefined, 'a managed object is left alone', key);

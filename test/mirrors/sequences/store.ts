@@ -72,7 +72,7 @@ export class Store {
             stamps: stamp === null ? [] : [stamp],
             landed: true,
             valueHash: isDisabled ? null : hash(encodeUtf8(value)),
-...(isDisabled && { isDisabled }),
+            ...(isDisabled && { isDisabled }),
             version: String(version),
             ...(manager && { manager }),
           })),

@@ -15,7 +15,19 @@ import { originalValue, regions, storeNames } from './sequence.ts';
 import { StoreChecks, valuesIn } from './store-checks.ts';
 
 /** After these steps, a mirror must still finish the work that it had before. */
-const harmlessSteps = new Set(['set', 'unset', 'delete', 'wait', 'settle', 'elect', 'compact', 'backup', 'drop-origins', 'lose-tags', 'end']);
+const harmlessSteps = new Set([
+  'set',
+  'unset',
+  'delete',
+  'wait',
+  'settle',
+  'elect',
+  'compact',
+  'backup',
+  'drop-origins',
+  'lose-tags',
+  'end',
+]);
 
 /** Two simulated regions with real mirror workers, and their stores. */
 export class MirrorWorld extends Scenario {
@@ -46,8 +58,8 @@ export class MirrorWorld extends Scenario {
       }),
     'lists-late': (store) => (this.#store(store).listsLate = true),
     'drop-origins': (store) => this.#store(store).dropOrigins(),
-'lose-tags': (store) => this.#checks.get(store)!.loseTags(),
-disable: (store, environment, variable) => this.#checks.get(store)!.disable(environment, variable),
+    'lose-tags': (store) => this.#checks.get(store)!.loseTags(),
+    disable: (store, environment, variable) => this.#checks.get(store)!.disable(environment, variable),
 
     set: (region, environment, variable, value) => this.#write(region, setOf(environment, variable, value)),
     unset: (region, environment, variable) => this.#write(region, { kind: 'unset', environment, variables: [variable] }),
@@ -76,8 +88,10 @@ disable: (store, environment, variable) => this.#checks.get(store)!.disable(envi
       for (const checks of this.#checks.values()) checks.noteCompaction();
     },
     elect: (region) => this.#elect(region),
-    backup: (region) => {this.#backups.set(region, this.backup(region));
-this.#checks.get(region)!.noteBackup();},
+    backup: (region) => {
+      this.#backups.set(region, this.backup(region));
+      this.#checks.get(region)!.noteBackup();
+    },
     restore: (region) => {
       this.restore(this.#backups.get(region)!);
       this.#checks.get(region)!.noteRestore();

@@ -255,7 +255,9 @@ export class FakeCluster implements OutboxSource, ReportSink, ImportSink {
 
   async reported(mirror: number, environment: string): Promise<readonly ReportedContent[]> {
     await this.#checkReachable();
-    return reportedContentOf(this.#rows.get(`${mirror}/${environment}`) ?? null, (revision) => this.#variablesAt(environment, revision));
+    return reportedContentOf(this.#rows.get(`${mirror}/${environment}`) ?? null, (revision) =>
+      this.#variablesAt(environment, revision),
+    );
   }
 
   #variablesAt(environment: string, revision: number): readonly PlainVariable[] | null {

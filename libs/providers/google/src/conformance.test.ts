@@ -91,12 +91,15 @@ describe.each(platforms)('the conformance suite with %s', (provider, template, s
 });
 
 describe('the conformance suite with gcp-runtime-config against our fake', () => {
-  test.each([...conformanceCases, ...inUseCases('adoption', 'tags', 'addOddObjects', 'denyWrites')])('$title', async ({ run }) => {
-    const fake = await FakeRuntimeConfig.start();
-    try {
-      await expect(run(runtimeConfigUnderTest(fake))).resolves.toBeUndefined();
-    } finally {
-      fake.stop();
-    }
-  });
+  test.each([...conformanceCases, ...inUseCases('adoption', 'tags', 'addOddObjects', 'denyWrites')])(
+    '$title',
+    async ({ run }) => {
+      const fake = await FakeRuntimeConfig.start();
+      try {
+        await expect(run(runtimeConfigUnderTest(fake))).resolves.toBeUndefined();
+      } finally {
+        fake.stop();
+      }
+    },
+  );
 });

@@ -50,13 +50,11 @@ export async function removableParameter(
     ...ownerLabelsOf(stamp, labels[liveLabel] ?? null),
   };
   return {
-    versions: (await parameters.versions(key, calls))
-      .toReversed()
-      .map(({ name, disabled }) => ({
-        id: idOf(name),
-        isEnabled: disabled !== true,
-        isRecorded: isRecorded(parameter, idOf(name)),
-      })),
+    versions: (await parameters.versions(key, calls)).toReversed().map(({ name, disabled }) => ({
+      id: idOf(name),
+      isEnabled: disabled !== true,
+      isRecorded: isRecorded(parameter, idOf(name)),
+    })),
     setEnabled: (id, isEnabled) => parameters.setEnabled(key, id, isEnabled, calls),
     async record(ids, state) {
       const record = batchesOf(ids.map(shortHashOf), hashesPerLabel).map(

@@ -120,7 +120,11 @@ async function askCluster(client: Client, { io, settings }: Invocation, hasToken
     ),
     inNamespaces(async function* mirrorsOf(namespace) {
       for (const mirror of (await client.mirrors.list({ ...call, namespace })).mirrors)
-        yield { ...mirror, retryError: await retryErrorOf(client, mirror, call), newerEnvironments: await newerEnvironmentsOf(client, mirror, call) };
+        yield {
+          ...mirror,
+          retryError: await retryErrorOf(client, mirror, call),
+          newerEnvironments: await newerEnvironmentsOf(client, mirror, call),
+        };
     }),
     inNamespaces(async function* findingsOf(namespace) {
       for await (const finding of client.schemas.check({ ...call, namespace })) yield { ...finding, namespace };
@@ -163,11 +167,17 @@ async function retryErrorOf(
 /** The proposed command names this many environments. The next run names further ones. */
 const newerEnvironmentsMax = 200;
 
-async function newerEnvironmentsOf(client: Client, { name, namespace, failedCount }: Mirror, call: CallOptions): Promise<string[]> {
+async function newerEnvironmentsOf(
+  client: Client,
+  { name, namespace, failedCount }: Mirror,
+  call: CallOptions,
+): Promise<string[]> {
   const names: string[] = [];
   if (failedCount === 0) return names;
   for await (const delivery of client.mirrors.status(name, { ...call, namespace, states: ['unsynced', 'blocked-by-policy'] })) {
-    const isNewer = [delivery, ...delivery.variables].some(({ error }) => error.includes('it is newer than the restored backup.'));
+    const isNewer = [delivery, ...delivery.variables].some(({ error }) =>
+      error.includes('it is newer than the restored backup.'),
+    );
     if (isNewer && names.push(delivery.environment) === newerEnvironmentsMax) break;
   }
   return names;

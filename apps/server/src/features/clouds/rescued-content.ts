@@ -22,7 +22,12 @@ export interface Rescue {
   readonly modifyRevision: number;
 }
 
-export function rescueOf(snapshot: Snapshot, namespace: string, definition: MirrorDefinition, environment: string): Rescue | null {
+export function rescueOf(
+  snapshot: Snapshot,
+  namespace: string,
+  definition: MirrorDefinition,
+  environment: string,
+): Rescue | null {
   const { tables } = snapshot;
   const mirror = readMirror(tables, namespace, definition.name);
   if (mirror?.definition.targetKey !== definition.targetKey) return null;
@@ -34,7 +39,7 @@ export function rescueOf(snapshot: Snapshot, namespace: string, definition: Mirr
     return [[each.key, each.kind === 'in' ? each.values[0]! : 'true'] as const];
   });
   const revisions = new Map<string, number>();
-  for (const cursor = found?.variables(); cursor?.next(); ) revisions.set(cursor.name, cursor.changedRevision);
+  for (const cursor = found?.variables(); cursor?.next();) revisions.set(cursor.name, cursor.changedRevision);
   return { restore, revisions, labels: Object.fromEntries(labels), modifyRevision: found?.modifyRevision ?? 0 };
 }
 
@@ -48,12 +53,23 @@ export async function rescuedContentOf(
   await forEachConcurrently(content.objects, async (object) => {
     const stamp = (await object.stamps()).at(-1);
     // Some stores keep only a hash of the owner.
-    if (stamp !== undefined && stamp.epoch < restore.epoch && isMirrorStamp(stamp) && (stamp.clusterId === clusterId || stamp.mirror === '')) stamps.set(object, stamp);
+    if (
+      stamp !== undefined &&
+      stamp.epoch < restore.epoch &&
+      isMirrorStamp(stamp) &&
+      (stamp.clusterId === clusterId || stamp.mirror === '')
+    )
+      stamps.set(object, stamp);
   });
   const objects = content.objects.map((object) => {
     const stamp = stamps.get(object);
     if (stamp === undefined || object.variables === null) return object;
-    return { ...object, variables: object.variables.filter(({ name }) => !restore.changed.has(name) && (revisions.get(name) ?? 0) <= stamp.revision) };
+    return {
+      ...object,
+      variables: object.variables.filter(
+        ({ name }) => !restore.changed.has(name) && (revisions.get(name) ?? 0) <= stamp.revision,
+      ),
+    };
   });
   const hasLost = [...stamps.values()].some((stamp) => isLostStamp(stamp, restore));
   return { content: contentOf(objects), labels: hasLost ? labels : {}, hasLost };

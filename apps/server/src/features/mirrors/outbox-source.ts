@@ -203,7 +203,9 @@ export class MemberOutboxSource implements OutboxSource {
     return this.#read((tables) => {
       const row = this.#rows(tables).find(({ id }) => id === mirror);
       if (row === undefined) return [];
-      return reportedContentOf(readDelivery(tables, mirror, environment), (revision) => this.#variablesAt(tables, row, environment, revision));
+      return reportedContentOf(readDelivery(tables, mirror, environment), (revision) =>
+        this.#variablesAt(tables, row, environment, revision),
+      );
     });
   }
 

@@ -21,7 +21,7 @@ export function restoreFactsOf(
   if ((readDelivery(tables, id, name)?.delivered?.revision ?? 0) > last.below) return null;
   const changed = new Set(recentNamesOf(tables, mirror, name, { first: unbrokenSince(tables, federation, mirror, name) }));
   const found = getEnvironment(tables, { namespace, name, revision: null });
-  for (const cursor = found.kind === 'found' ? found.environment.variables() : null; cursor?.next(); ) {
+  for (const cursor = found.kind === 'found' ? found.environment.variables() : null; cursor?.next();) {
     if (cursor.changedRevision > last.below) changed.add(cursor.name);
     else changed.delete(cursor.name);
   }

@@ -119,10 +119,13 @@ function aboutTargets(mirrors: readonly MirrorRow[]): string {
       return `  ${provider} ${JSON.stringify(place)} (mirror ${name} of the namespace ${namespace}${state})`;
     }),
     'The mirrors keep values that are newer than the backup, and report them as unsynced. To bring them back after the start, run:',
-    ...Array.from(Map.groupBy(mirrors, ({ namespace }) => namespace), ([namespace, own]) => {
-      const names = own.map(({ definition }) => definition.name).join(',');
-      return `  env-cli cloud sync pull --mirrors ${names}${namespace === 'default' ? '' : ` -n ${namespace}`} --overwrite --yes`;
-    }),
+    ...Array.from(
+      Map.groupBy(mirrors, ({ namespace }) => namespace),
+      ([namespace, own]) => {
+        const names = own.map(({ definition }) => definition.name).join(',');
+        return `  env-cli cloud sync pull --mirrors ${names}${namespace === 'default' ? '' : ` -n ${namespace}`} --overwrite --yes`;
+      },
+    ),
     "Without --yes, it lists the changes. 'env-cli doctor' names the environments. To discard those values, run 'env-cli cloud sync push --overwrite'.",
     'For a test, do not start it. Delete the data directory, and restore with --drill.\n',
   ].join('\n');
