@@ -156,5 +156,6 @@ test('an ordinary restore with the same options names its target, and makes all 
     () => connections.region > 0 && connections.audit > 0 && effects().backups && readdirSync(path('backups')).length > 0,
     waitMs,
   );
+  await run(['cloud', 'sync', 'push', '--overwrite', '--timeout', '2m', '-e', cluster.member(1).apiAddress]);
   await until(() => JSON.stringify(atTarget()) === '{"X":"old"}', waitMs);
 }, 600_000);

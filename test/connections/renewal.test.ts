@@ -80,7 +80,7 @@ test('a plain client with grpc-js keeps its connection for a call that began dur
   const headers = { ':method': 'POST', 'content-type': 'application/grpc', 'user-agent': 'grpc-node-js/1' };
   const begin = (): ClientHttp2Stream => session.request({ ...headers, ':path': '/envcli.v1.Environments/Get' }).resume();
   const first = begin();
-  await until(() => attach.mock.calls[0]?.[1].isBusy() === true);
+  await until(() => attach.mock.calls[0]?.[1].isBusy() ?? false);
   const [, connection] = attach.mock.calls[0]!;
   const close = jest.spyOn(connection, 'close');
   connection.renew(0);

@@ -1,19 +1,20 @@
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { connect } from '@env-cli/client';
 import { eventually } from '@env-cli/support/testing';
-import { expect, test } from '@jest/globals';
+import { describe, expect, test } from '@jest/globals';
 
 import { emulatorOrSkip } from '../support/aws-emulators.ts';
+import { LocalCluster } from '../support/cluster.ts';
 import { startClouds } from './adopted-stores/clouds.ts';
 import { cli } from './adopted-stores/command-line.ts';
 import { loseAndRestore } from './adopted-stores/lost-cluster.ts';
 
 const ministack = emulatorOrSkip('ministack');
 
-(ministack === null ? test.skip : test)(
-  'after the loss of a cluster, the printed commands bring back each value that had reached a store (ministack, our fakes) or a file',
-  async () => {
+(ministack === null ? describe.skip : describe)('five mirrors', () => {
+  test('after the loss of a cluster, the printed commands bring back each value that had reached a store (ministack, our fakes) or a file', async () => {
     await using stack = new AsyncDisposableStack();
     const { cluster, open, aws } = stack.adopt(await startClouds(ministack!, 1), (clouds) => clouds.close());
     const command = async (line: string, exitCode = 0): Promise<string> =>
@@ -70,6 +71,42 @@ const ministack = emulatorOrSkip('ministack');
         [`${name}/same`]: 'KEY=old LATER=old',
         [`${name}/discarded`]: 'KEY=old LATER=old',
       });
-  },
-  600_000,
-);
+  }, 600_000);
+});
+
+test('no source, temporary value, mark or slower mirror replaces a value that a restore has lost', async () => {
+  await using stack = new AsyncDisposableStack();
+  const cluster = stack.adopt(await LocalCluster.start({ memberCount: 1 }), (each) => each.close());
+  const path = (name: string): string => join(cluster.directory, name);
+  const run = async (...lines: string[]): Promise<void> => {
+    for (const line of lines) await cli(cluster, `${line} --timeout 2m`);
+  };
+  const valueOf = async (words: string): Promise<string> => (await cli(cluster, `get ${words} --reveal`)).stdout.trim();
+  await run(...['a', 'b'].map((name) => `mirror create ${name} --file ${path(name)}`));
+  await run(...['base', 'timed', 'marked', 'raced'].map((name) => `create s/${name} V=old`), 'link grant s/base s/');
+  await run(
+    'create s/app --parents s/base',
+    'create s/kid --parents s/base',
+    'set s/timed V=brief --for 20s',
+    `backup ${path('backup')}`,
+  );
+  await run(
+    ...['timed', 'base', 'marked', 'raced'].map((name) => `set s/${name} V=new`),
+    'set s/kid V=override W=new',
+    'mirror wait',
+  );
+  await run('mirror pause a', 'set s/raced V=newest', 'mirror wait b');
+
+  await loseAndRestore(cluster, path('backup'));
+  await eventually('the end of the temporary value', async () => (await valueOf('s/timed V')) === 'old');
+  await run('mark s/marked V --secret');
+  await cli(cluster, 'cloud sync push --timeout 2m', 1);
+  expect((await cli(cluster, 'mirror status a')).stderr).not.toContain('--overwrite');
+  const { stdout } = await cli(cluster, 'cloud sync pull --mirrors a,b --overwrite --yes -o json');
+  expect(stdout).toContain('env-cli cloud get s/kid --mirror a --reveal');
+  await cli(cluster, 'cloud sync push --timeout 2m', 1);
+  const values = await Promise.all(['timed V', 'app V', 'marked V', 'kid W', 'raced V'].map((words) => valueOf(`s/${words}`)));
+  expect(values).toEqual(['new', 'new', 'new', 'new', 'newest']);
+  expect(readFileSync(path('a/s/kid.env'), 'utf8')).toContain('V=override');
+  await run('set s/kid V=override', 'mirror wait');
+}, 600_000);

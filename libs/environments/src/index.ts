@@ -146,6 +146,7 @@ export {
   tracksRequests,
 } from './change-requests/request-status.ts';
 export { contentOfInput, inputsOfRequestRow, storedInputsFrom } from './change-requests/stored-inputs.ts';
+export { revertReason } from './temporary/temporary-values.ts';
 export { dueReverts, type Revert, revertsIn } from './temporary/revert-rows.ts';
 export { protectedAmong } from './protections/protected-writes.ts';
 export { partsWithOrigins, RedactedValues, type RedactionOf, refusalOfRedacted } from './redactions/redacted-values.ts';

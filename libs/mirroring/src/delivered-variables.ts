@@ -1,6 +1,6 @@
 import type { DeliveryRow } from './delivery-rows.ts';
 import { selectsVariable } from './selection.ts';
-import { decodeStatus, type DeliveryState, synced } from './status.ts';
+import { decodeStatus, type DeliveryState, type StateWithReason, synced } from './status.ts';
 
 /** A variable, and the revision of its last change. */
 export interface ChangedVariable {
@@ -37,19 +37,20 @@ export function deliveredVariablesOf(row: DeliveryRow | null, variables: readonl
 export function reportedContentOf<Variable extends Pick<ChangedVariable, 'name' | 'secret'>>(
   row: DeliveryRow | null,
   variablesAt: (revision: number) => readonly Variable[] | null,
-): { readonly variables: readonly Variable[]; readonly isComplete: boolean }[] {
+): { readonly variables: readonly Variable[]; readonly failure: StateWithReason | null }[] {
   if (row === null || row.isAbandoned) return [];
   return [
     { ...row, failed: null },
     { ...row, delivered: null },
   ].flatMap((only) => {
     const report = only.delivered ?? only.failed;
-    const all = (report && variablesAt(report.revision)) ?? [];
+    if (report === null) return [];
+    const all = variablesAt(report.revision) ?? [];
     const written = deliveredVariablesOf(
       only,
       all.map(({ name, secret }) => ({ name, secret, changedRevision: 0 })),
     );
-    return written.size === 0 ? [] : { variables: all.filter(({ name }) => written.has(name)), isComplete: only.failed === null };
+    return { variables: all.filter(({ name }) => written.has(name)), failure: only.failed && decodeStatus(only.failed.detail) };
   });
 }
 

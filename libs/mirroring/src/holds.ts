@@ -1,4 +1,4 @@
-import { shellWord } from '@env-cli/support';
+import { keptSentenceIn, keptSentences, shellWord } from '@env-cli/support';
 
 import type { Manager, ObservedKey } from './observed.ts';
 import type { Claim } from './ownership.ts';
@@ -44,15 +44,12 @@ export const toBeImported: Hold = {
 };
 
 export function disabledByOthers(writer: Claim['writer']): Hold {
-  return kept(
-    `it was disabled at the target. Set a new value, or write the same one again with \`${syncCommand('push', writer)}\``,
-  );
+  return kept(`${keptSentences.disabled} Set a new value, or write the same one again with \`${syncCommand('push', writer)}\``);
 }
 
-/** `doctor` recognises the first sentence. */
 export function newerThanBackup(writer: Claim['writer']): Hold {
   return kept(
-    `it is newer than the restored backup. To bring its values back, run \`${syncCommand('pull', writer)} --yes\`. ` +
+    `${keptSentences.newer} To bring its values back, run \`${syncCommand('pull', writer)} --yes\`. ` +
       `To discard them, as far as the delete brake allows, run \`${syncCommand('push', writer)}\``,
   );
 }
@@ -95,8 +92,10 @@ export function outrankedReason(superior: string, kind: 'deliver' | 'withdraw'):
   return `the protected environment ${superior} ${outranked}. ${kind === 'deliver' ? toDeliver : toWithdraw}`;
 }
 
-/** An {@link outrankedReason} without names, for any reader of the environment. Null for another reason. */
-export function outrankedSummaryOf(reason: string): string | null {
+/** An {@link outrankedReason}, or that of a kept key, without names, for any reader of the environment. Null for another reason. */
+export function publicSummaryOf(reason: string): string | null {
+  const sentence = keptSentenceIn(reason);
+  if (sentence !== null) return `${sentence} Ask an administrator`;
   if (!reason.includes(outranked)) return null;
   return `a protected environment ${outranked}. ${reason.includes(toWithdraw) ? toWithdraw : toDeliver}`;
 }

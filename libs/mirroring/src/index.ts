@@ -35,7 +35,7 @@ export { type OutboxChange, MirrorState, type MirrorChangeResult, type Report } 
 export { type DueEnvironment, type OutboxKind, type OutboxRow, readOutbox, readOutboxRow } from './outbox-rows.ts';
 export { canAbandon, followedHome, isResponsible, isStandby, mayExistElsewhere, placementOfMirror } from './region-scope.ts';
 export { hasRowsIn, homeMirrorsOf } from './placement-mirrors.ts';
-export { isLostStamp, type RestoreFacts } from './restore-facts.ts';
+export { isLostStamp, isReplaced, type RestoreFacts } from './restore-facts.ts';
 export { mirrorRowAfterRestore } from './restored-mirror.ts';
 export { renewingIntervalMsOf, scanIntervalMsOf, validityMsOf } from './scan-interval.ts';
 export { adoptionLabelOf, hasAdoptedStore, otherEnvironmentReason, soleEnvironmentOf } from './adopted-selection.ts';
@@ -59,7 +59,7 @@ export {
   type Hold,
   newerThanBackup,
   outrankedReason,
-  outrankedSummaryOf,
+  publicSummaryOf,
   protectedLeftoverReason,
   takeoverReason,
 } from './holds.ts';

@@ -3,6 +3,7 @@ import {
   type Hold,
   isLostStamp,
   isOwnFor,
+  isReplaced,
   newerThanBackup,
   type ObservedKey,
   type PlanRequest,
@@ -34,8 +35,9 @@ export async function keptKeysOf(
     return kept;
   const { environment } = writer;
   const wantedKeys = new Map(source.kind === 'wanted' ? source.keys.map((each) => [each.key, each]) : []);
-  const mayBeRemoved = restore !== undefined && restore.changed.size > 0 && (source.kind !== 'left' || source.isDeleted);
-  const removed = new Set(mayBeRemoved ? keysOf(context, environment, [...restore.changed]) : []);
+  const replaced = [...(restore?.replaced.keys() ?? [])].filter((name) => isReplaced(name, undefined, restore!));
+  const mayBeRemoved = replaced.length > 0 && (source.kind !== 'left' || source.isDeleted);
+  const removed = new Set(mayBeRemoved ? keysOf(context, environment, replaced) : []);
   for (const found of observed.keys) {
     const { key, valueHash, isDisabled } = found;
     const [stamp, wanted] = [found.stamps.at(-1), wantedKeys.get(key)];
@@ -45,7 +47,7 @@ export async function keptKeysOf(
     const isLost = restore && (stamp === undefined ? unstampedKeys?.get(key) === 'changed' : isLostStamp(stamp, restore));
     if (wanted !== undefined && isDisabled) {
       const isNew = isLost
-        ? wanted.variables.some((name) => restore.changed.has(name))
+        ? wanted.variables.some((name) => isReplaced(name, stamp, restore))
         : await hasNewValue(context, job, { environment, found, wanted });
       if (!isNew) kept.set(key, disabledByOthers(writer));
     } else if (isLost && (wanted ? await hasLostValue(context, job, { environment, found, wanted }, calls) : !removed.has(key))) {
@@ -62,11 +64,11 @@ async function hasLostValue(
   { found, wanted }: Difference,
   calls: ReadCalls,
 ): Promise<boolean> {
-  const { changed } = job.restore!;
+  const isNeeded = (name: string): boolean => !isReplaced(name, found.stamps.at(-1), job.restore!);
   const stored = await provider.imported?.(found.key, found, wanted.variables, calls);
-  if (stored == null) return wanted.variables.length === 0 || wanted.variables.some((name) => !changed.has(name));
+  if (stored == null) return wanted.variables.length === 0 || wanted.variables.some(isNeeded);
   const values = new Map(job.variables?.map(({ name, value }) => [name, value]));
-  return stored.some(({ name, value }) => !changed.has(name) && !(values.has(name) && equalBytes(values.get(name)!, value)));
+  return stored.some(({ name, value }) => isNeeded(name) && !(values.has(name) && equalBytes(values.get(name)!, value)));
 }
 
 /** The history decides where it can, because the hash in a stamp also depends on the home and on the form of the disabled value. */

@@ -25,15 +25,24 @@ export async function unstampedKeysOf(
   );
   if (bare.length === 0 || !canLoseStamps(context, job)) return unstamped;
   const byKey = new Map(bare.map((found) => [found.key, found]));
-  for (const { variables, isComplete } of await source.reported(mirror.id, environment).catch(unavailable)) {
-    for (const { key, content } of provider.render(environment, variables)) {
+  for (const { variables, failure } of await source.reported(mirror.id, environment).catch(unavailable)) {
+    const rendered = variables.length === 0 ? [] : provider.render(environment, variables);
+    // A delivery that only holds some keys has deleted those of removed variables, and another program can have used their names since.
+    if (failure?.state === 'UNSYNCED' || failure?.state === 'BLOCKED_BY_POLICY') {
+      const written = new Set(rendered.map(({ key }) => key));
+      for (const [key, ownership] of unstamped) {
+        const isHeld = failure.state === 'UNSYNCED' && failure.reason.startsWith(`${key}: `);
+        if (ownership === 'changed' && !written.has(key) && !isHeld) unstamped.delete(key);
+      }
+    }
+    for (const { key, content } of rendered) {
       const found = byKey.get(key);
       if (found === undefined || content.kind !== 'value') continue;
       const { bytes, attributes = '' } = content;
       if (found.form?.variablesHash === hash(bytes) || found.valueHash === contentHash(hash, bytes, attributes))
         unstamped.set(key, 'ours');
       // A failed withdrawal does not list the keys of other programs, so only the value proves that a key was delivered.
-      else if (isComplete) unstamped.set(key, 'changed');
+      else if (failure === null) unstamped.set(key, 'changed');
     }
   }
   return unstamped;

@@ -519,6 +519,22 @@ describe('the delete brake', () => {
     expect(harness.cluster.heldOf(1)).toEqual([]);
   });
 
+  test('a name that the mirror has deleted belongs to others, also while another key has reported drift', async () => {
+    const harness = newHarness();
+    const { cluster, cloud } = harness;
+    cluster.define(1, { onDrift: 'report', deleteShareMaxPercent: 100 });
+    cluster.write('prod', { A: '1', B: '1' });
+    await harness.startLeader();
+    await harness.settled();
+    cloud.changeExternally('prod--A', 'drift');
+    cluster.write('prod', { A: '1' });
+    await harness.settled();
+    cloud.changeExternally('prod--B', 'theirs');
+    cluster.define(1, { deleteShareMaxPercent: 100 });
+    await harness.settled();
+    expect(cloud.values()).toEqual({ 'prod--A': '1', 'prod--B': 'theirs' });
+  });
+
   test('the delete brake lists the whole target only before it would stop a deletion', async () => {
     const harness = newHarness();
     let lists = 0;

@@ -6,6 +6,7 @@ import type {
   NameRange,
   ProtectedScope,
   RestoreFacts,
+  StateWithReason,
   VariableRefusal,
 } from '@env-cli/mirroring';
 
@@ -58,7 +59,8 @@ export interface OutboxSource {
 
 export interface ReportedContent {
   readonly variables: readonly PlainVariable[];
-  readonly isComplete: boolean;
+  /** Null for the complete delivery. */
+  readonly failure: StateWithReason | null;
 }
 
 /** A mirror in the replicated state. */

@@ -5,6 +5,7 @@ export { ByteReader, ByteWriter, compareBytes, equalBytes, hexOf, integerMax, va
 export { durationText, durationUnitsMs, parseDurationMs } from './duration.ts';
 export { envFileProblem } from './env-file.ts';
 export { EvictingMap } from './evicting-map.ts';
+export { keptSentenceIn, keptSentences } from './kept-objects.ts';
 export { losesDigits } from './exact-number.ts';
 export { expiryForms, parseExpiryMs } from './expiry.ts';
 export { randomSecret, secretBytes, type SecretFormat, secretFormats } from './random-secret.ts';

@@ -62,6 +62,7 @@ export function sequenceOf(seed: number): string[] {
   const disruptive: typeof ordinary = [
     [2, () => `settle; cut; ${imported()}; wait 1000; force ${region()}; settle`],
     [2, () => `backup eu; backup us; ${imported()}; wait 1000; restore ${region()}`],
+    [2, () => `backup eu; set eu ${random.pick(used)} ${random.pick(variables)} lost${random.below(100)}; settle; restore eu`],
     [2, () => `backup ${region()}`],
     [2, () => `restore ${region()}`],
     [3, () => `${any('move move force')} ${region()}`],

@@ -20,7 +20,8 @@ import { encodeReverts, type Revert, revertsOf, storeReverts } from './revert-ro
 
 type SetOperation = Extract<Operation, { readonly kind: 'set' | 'replace' }>;
 
-const reason = encodeUtf8('the end of a temporary value');
+export const revertReason = 'the end of a temporary value';
+const reason = encodeUtf8(revertReason);
 
 const refused = (found: Violation | null): Refusal | null => found && refusalAt('temporary_seconds', found);
 

@@ -96,6 +96,12 @@ describe.each([
       expect(await store.enabled()).toEqual(before);
     });
 
+    test('a new value after a removal leaves the old one disabled, except in a JSON object', async () => {
+      await store.put('1');
+      for (const value of ['1', null, '2']) await deliver(value);
+      expect(await store.enabled()).toEqual([store.definition.layout === 'blob', true]);
+    });
+
     test('a denied removal names the permission, and what a person then disables stays disabled', async () => {
       await store.put('1');
       await deliver('1');

@@ -134,17 +134,26 @@ export class SecretCalls implements StoreCalls {
 
   async #write(step: StepOf<'write'>, calls: WriteCalls): Promise<string> {
     if (step.found === null) return this.#writes.create(step, calls);
-    const found = await this.#restored(step.found, calls);
+    // A new value must not make a leaked one readable again. Only the value itself shows whether a JSON object is the same.
+    const isUndo =
+      this.#target.layout === 'blob' || step.found.stamps.some(({ valueHash }) => valueHash === step.stamp.valueHash);
+    const found = await this.#restored(step.found, calls, isUndo);
     return found === step.found || needsWriteAfterRestore(this.#target, step, found.isDisabled ? null : found.valueHash)
       ? this.#writes.update(step, found, calls)
       : this.#writes.mark({ ...step, kind: 'mark', found }, calls);
   }
 
   /** Undoes the removal of a secret and reads it again. Returns `found` if there is nothing to undo. */
-  async #restored(found: ObservedKey, calls: WriteCalls): Promise<ObservedKey> {
+  async #restored(found: ObservedKey, calls: WriteCalls, isUndo = true): Promise<ObservedKey> {
     const stamp = found.stamps.at(-1);
     if (stamp === undefined || !hasRemoval(this.#secrets.metadata.get(found) ?? {})) return found;
-    const restored = await this.#observe(found.key, await this.#writes.restore(found, calls), stamp.environment, true, calls);
+    const restored = await this.#observe(
+      found.key,
+      await this.#writes.restore(found, calls, isUndo),
+      stamp.environment,
+      true,
+      calls,
+    );
     if (restored === null || versionOf(restored).number !== versionOf(found).number) throw changedMeanwhile(found.key);
     return restored;
   }

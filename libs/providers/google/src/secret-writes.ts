@@ -120,8 +120,9 @@ export class SecretWrites {
   }
 
   /** Undoes a removal, and returns the new metadata. */
-  async restore(found: ObservedKey, calls: WriteCalls): Promise<Secret> {
-    await undoRemoval(await this.#removable(found, calls));
+  async restore(found: ObservedKey, calls: WriteCalls, isUndo: boolean): Promise<Secret> {
+    const removable = await this.#removable(found, calls);
+    await (isUndo ? undoRemoval(removable) : removable.record([], 'owned'));
     return this.#secrets.recent.get(found.key)!.metadata!;
   }
 

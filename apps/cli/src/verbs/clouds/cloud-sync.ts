@@ -1,4 +1,5 @@
 import type { CloudPlace, CloudSyncItem, CloudSyncOutcome, CloudSyncStrategy } from '@env-cli/client';
+import { keptSentenceIn, shellWord } from '@env-cli/support';
 
 import { type ConfirmFlags, isConfirmed } from '../../arguments/confirm.ts';
 import { CliError, exitCodes, usageError } from '../../errors/cli-error.ts';
@@ -82,6 +83,11 @@ export async function sync(
   }
   if (items.some((item) => item.reason === 'STORED_ENVIRONMENT_UNFIT'))
     notes.push('To import the other objects of these environments, add --skip-unfit.');
+  for (const { reason: refusal, place, environment } of items)
+    if (refusal === 'PROTECTED' && place !== null && 'mirror' in place)
+      notes.push(
+        `To request this import, read the values with 'env-cli cloud get ${shellWord(environment)} --mirror ${shellWord(place.mirror)} --reveal', and write them with 'env-cli set --request'.`,
+      );
   if (!isData && items.length + notes.length === 0 && hasTarget(flags)) notes.push(`The ${emptyPlaceText}`);
   for (const note of notes) await printMessage(invocation.io, note);
   for (const item of items) await printWarnings(invocation.io, undeliveredWarnings(undelivered, item));
@@ -107,7 +113,8 @@ function failureOf(strategy: CloudSyncStrategy, items: readonly CloudSyncItem[])
   if (failed.length > 0) {
     // A comparison that failed says nothing about the values. Scripts must not take it for a difference.
     const exitCode = strategy === 'check' ? exitCodes.unavailable : exitCodes.refused;
-    const keepsDrift = strategy === 'push' && failed.some(({ variables }) => variables.length > 0);
+    const hasKept = failed.some(({ error }) => keptSentenceIn(error) !== null);
+    const keepsDrift = strategy === 'push' && !hasKept && failed.some(({ variables }) => variables.length > 0);
     const next = keepsDrift ? ' The drift policy keeps changes of other programs. To replace them, add --overwrite.' : '';
     return new CliError(exitCode, `${countOf(failed, items)} failed: ${namesOf(failed)}.${next}`);
   }
@@ -129,7 +136,8 @@ function summaryOf(items: readonly CloudSyncItem[], flags: ConfirmFlags, strateg
   if (strategy === 'check') return `All environments are equal (${all}).`;
   if (strategy === 'push') return `The mirrors have delivered all environments (${all}). ${formatRepairs(items)}`;
   const imported = items.filter(({ outcome }) => outcome === 'imported').length;
-  if (isConfirmed(flags)) return `Imported ${imported} of ${all}. The others already have all values.`;
+  const rest = items.some(({ error }) => error.includes('skipped: ')) ? ', except for the skipped ones' : '';
+  if (isConfirmed(flags)) return `Imported ${imported} of ${all}. The others already have all values${rest}.`;
   const different = items.filter(({ outcome }) => outcome === 'different');
   const isOverwritten = different.some(({ variables }) => variables.some(({ difference }) => difference === 'changed'));
   if (different.length === 0) return `The cluster already has all values (${all}).`;

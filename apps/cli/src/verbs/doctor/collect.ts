@@ -1,5 +1,6 @@
 import { type CallOptions, type Client, type Credentials, EnvCliError, type Mirror } from '@env-cli/client';
 import { findChangeSinceRun, type Gap, type Scan, type Seen, stateLabel } from '@env-cli/editing';
+import { keptSentences } from '@env-cli/support';
 
 import { exitCodes } from '../../errors/cli-error.ts';
 import { failureOf } from '../../errors/failure.ts';
@@ -175,9 +176,7 @@ async function newerEnvironmentsOf(
   const names: string[] = [];
   if (failedCount === 0) return names;
   for await (const delivery of client.mirrors.status(name, { ...call, namespace, states: ['unsynced', 'blocked-by-policy'] })) {
-    const isNewer = [delivery, ...delivery.variables].some(({ error }) =>
-      error.includes('it is newer than the restored backup.'),
-    );
+    const isNewer = [delivery, ...delivery.variables].some(({ error }) => error.includes(keptSentences.newer));
     if (isNewer && names.push(delivery.environment) === newerEnvironmentsMax) break;
   }
   return names;

@@ -1,5 +1,5 @@
 import type { DeliveryFilter, EnvironmentDelivery, Mirror, MirrorStatusPage, ObjectDrift } from '@env-cli/client';
-import { durationText, shellWord } from '@env-cli/support';
+import { durationText, keptSentenceIn, shellWord } from '@env-cli/support';
 
 import { withClient, type Invocation } from '../../invocation.ts';
 import { printData, printMessage } from '../../output/io.ts';
@@ -35,10 +35,12 @@ export async function status(
   let totals: Totals | null = null;
   let pages = 0;
   let drifted = 0;
+  let hasKept = false;
   await withClient(invocation, async (client) => {
     for await (const page of client.mirrors.status(name, { states, pageSize: statusPageSize }).pages()) {
       pages++;
       drifted += page.items.filter(({ state }) => state === 'unsynced').length;
+      hasKept ||= page.items.some((each) => [each, ...each.variables].some(({ error }) => keptSentenceIn(error) !== null));
       if (totals === null) {
         totals = totalsOf(page);
         if (data === null)
@@ -55,8 +57,13 @@ export async function status(
   const { failedCount, paused, missingRight, scanFailure } = totals!;
   if (scanFailure)
     await printMessage(invocation.io, `The last scan failed at ${formatTime(scanFailure.time)}: ${cell(scanFailure.error)}`);
-  // A withdrawal would delete the changed objects.
-  if (drifted > 0 && !totals!.deleting) {
+  if (hasKept)
+    await printMessage(
+      invocation.io,
+      'The mirror keeps some objects until a person decides. The column ERROR has the next step for each.',
+    );
+  // A withdrawal would delete the changed objects, and a push to all environments would replace the kept ones.
+  if (drifted > 0 && !hasKept && !totals!.deleting) {
     const push = `env-cli cloud sync push --mirrors ${shellWord(name)} --overwrite`;
     await printMessage(
       invocation.io,

@@ -1,5 +1,5 @@
 import type { StuckMirror } from '@env-cli/client';
-import { shellWord } from '@env-cli/support';
+import { keptSentenceIn, shellWord } from '@env-cli/support';
 
 import { cell } from '../../output/table.ts';
 import { oneLine } from '../../output/text.ts';
@@ -30,6 +30,8 @@ function formatStuckMirror({ mirror, reason, environment, state, error }: StuckM
       if (environment === '') {
         return `Mirror ${mirror} could not deliver an environment. Run 'env-cli mirror status ${shellWord(mirror)} --state dead-letter', fix the error, then run ${retry}.`;
       }
+      if (keptSentenceIn(error) !== null)
+        return `Mirror ${mirror} could not deliver ${environment} (${state}): ${oneLine(error)}.`;
       if (state === 'unsynced')
         return `Mirror ${mirror} could not deliver ${environment} (${state}): ${cell(error)}. ${driftAdvice(mirror, environment)}`;
       return `Mirror ${mirror} could not deliver ${environment} (${state}): ${cell(error)}. Fix the error, then run ${retry}.`;

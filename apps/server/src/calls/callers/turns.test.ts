@@ -137,7 +137,8 @@ test.each([
   ['that can all start in time', 90, 0, 0],
   ['of which most cannot start in time', 1_000, 840, 900],
 ])('in a burst of calls %s, only the excess is refused before its deadline', async (_what, count, earlyMin, earlyMax) => {
-  using _clock = jest.spyOn(performance, 'now').mockImplementation(() => loop.timeMs);
+  using clock = jest.spyOn(performance, 'now');
+  clock.mockImplementation(() => loop.timeMs);
   submit('bulk', 1, { ms: allowances.alone.turnMs });
   const timed = { ...call, getDeadline: () => Date.now() + 10_250 };
   const work = (): Promise<number> => Promise.resolve((loop.timeMs += 100));

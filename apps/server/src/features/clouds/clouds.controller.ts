@@ -57,6 +57,7 @@ import { RevocationLag } from '../../calls/rights/revocation-lag.ts';
 import { Writes } from '../../calls/writes/writes.ts';
 import { MEMBER, type Member } from '../../member/member.ts';
 import { OUTBOX, type OutboxView } from '../mirrors/outbox-view.ts';
+import { rescueReason } from '../mirrors/restores.ts';
 import { mirrorOf } from '../mirrors/status.ts';
 import { targetAdapters } from '../mirrors/target-adapters.ts';
 import { adoptedContentOf, type AdoptedState, adoptedStateOf, withSoleEnvironment } from './adopted-content.ts';
@@ -65,7 +66,7 @@ import { clusterEnvironmentOf, differencesOf, lostNamesOf, requireOwnValues } fr
 import { importWriteOf } from './import-write.ts';
 import { definitionOfPlace, requireOwners, federationIdOfPlace, stampNamesOf, storedName } from './place.ts';
 import { readKeyOf, RecentReads } from './recent-reads.ts';
-import { rescuedContentOf, rescueOf } from './rescued-content.ts';
+import { derivedAmong, rescuedContentOf, rescueOf } from './rescued-content.ts';
 import { type ReadObjects, withStore } from './store-session.ts';
 import { type ChangeableStore, createStored, deleteStored, updateStored, versionOf } from './stored-change.ts';
 import { assertImportable, type StoredContent, storedContentOf, withoutReferences, withoutUnfit } from './stored-content.ts';
@@ -216,11 +217,11 @@ export class CloudsController {
       content: all,
       skipped,
       labels,
-      hasLost,
+      lostRevision,
     } = await withStore(this.mirrorWorker, context, definition, async (objects) => {
       const read = await this.#contentOf(context, { definition, clusterId }, stored, objects);
       const own = adopted === null ? { content: read, skipped: [] } : await adoptedContentOf(read, adopted, 'import');
-      return { ...own, labels: {}, hasLost: false, ...(rescue && (await rescuedContentOf(own.content, rescue, clusterId))) };
+      return { ...own, labels: {}, lostRevision: null, ...(rescue && (await rescuedContentOf(own.content, rescue, clusterId))) };
     });
     const { content: fit, unfitObjects } = request.skipUnfit ? withoutUnfit(all) : { content: all, unfitObjects: [] };
     const { content, skippedKeys } = withoutReferences(fit);
@@ -232,10 +233,13 @@ export class CloudsController {
       if (elsewhere !== null) throw new Refused(elsewhere);
       const found = clusterEnvironmentOf(snapshot, namespace, environment);
       const selected = withoutUnselected(definition, content.variables, found);
-      const compared = selectedDifferences(definition, differencesOf(comparable(selected.variables), found, snapshot));
+      const every = selectedDifferences(definition, differencesOf(comparable(selected.variables), found, snapshot));
+      const derived = lostRevision === null ? [] : derivedAmong(every, rescue!, { environment, mirror: definition.name });
+      const compared = every.filter(({ name }) => !derived.some(({ key }) => key === name));
       if (found !== null) requireOwnValues(compared, found);
       return {
-        ...selected,
+        variables: selected.variables,
+        omitted: [...selected.omitted, ...derived],
         differences: compared,
         lost: request.allowEmpty ? [] : lostNamesOf(selected.variables, found, snapshot),
         modifyRevision: (adopted ?? rescue ?? found)?.modifyRevision ?? 0,
@@ -264,9 +268,9 @@ export class CloudsController {
       variables,
       differences,
       labels,
-      reason: request.reason,
+      reason: lostRevision === null ? request.reason : rescueReason(lostRevision, request.reason),
       // A mirror of plain variables would delete the object of a new secret.
-      marksSecrets: (adopted !== null || hasLost) && definition.variables !== 'plain',
+      marksSecrets: (adopted !== null || lostRevision !== null) && definition.variables !== 'plain',
     });
     const done = await this.writes.write(context, write);
     return responseOf(CloudsImportResponseSchema, headerOf(this.member, done.appliedIndex, done.revision), {

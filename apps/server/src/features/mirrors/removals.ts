@@ -87,7 +87,7 @@ export function revisionsBefore(tables: ReadTables, mirror: MirrorRow, name: str
   return revisions;
 }
 
-function rowOf(tables: ReadTables, { namespace }: MirrorRow, name: string): EnvironmentRow | null {
+export function rowOf(tables: ReadTables, { namespace }: MirrorRow, name: string): EnvironmentRow | null {
   const bytes = tables.get('environments', environmentKeyBytes(namespace, name));
   return bytes === undefined ? null : new EnvironmentRow(namespace, name, bytes);
 }

@@ -1,9 +1,20 @@
-import { getEnvironment, refusalOfHome } from '@env-cli/environments';
-import { readClusterIdentity, readProgress, type ReadTables } from '@env-cli/keyspace';
+import { followsGap, refusalOfHome, revertReason } from '@env-cli/environments';
+import { readChange, readClusterIdentity, readProgress, type ReadTables, type VariableCursor } from '@env-cli/keyspace';
 import { type MirrorRow, readDelivery, type RestoreFacts } from '@env-cli/mirroring';
 import type { Federation } from '@env-cli/regions';
+import { decodeUtf8, equalBytes } from '@env-cli/support';
 
-import { recentNamesOf, unbrokenSince } from './removals.ts';
+import { rowOf } from './removals.ts';
+
+/** Maximum number of changes of an environment that are read. Earlier ones replace nothing. */
+const changesMax = 64;
+
+const rescuePattern = /^the values of the lost revision (\d+)/;
+
+/** The reason of an import in the history. It tells other mirrors whether their objects are newer still. */
+export function rescueReason(lostRevision: number, reason: string): string {
+  return `the values of the lost revision ${lostRevision}${reason === '' ? '' : `: ${reason}`}`;
+}
 
 /** Null unless the target of a mirror can have the only copy of values that a restore has lost. */
 export function restoreFactsOf(
@@ -19,11 +30,30 @@ export function restoreFactsOf(
   if (last === undefined || definition.regions === 'follow-home') return null;
   if (federation !== null && refusalOfHome(federation, namespace, name) !== null) return null;
   if ((readDelivery(tables, id, name)?.delivered?.revision ?? 0) > last.below) return null;
-  const changed = new Set(recentNamesOf(tables, mirror, name, { first: unbrokenSince(tables, federation, mirror, name) }));
-  const found = getEnvironment(tables, { namespace, name, revision: null });
-  for (const cursor = found.kind === 'found' ? found.environment.variables() : null; cursor?.next();) {
-    if (cursor.changedRevision > last.below) changed.add(cursor.name);
-    else changed.delete(cursor.name);
+  return { epoch: readClusterIdentity(tables)!.epoch, gaps, replaced: replacedAfter(tables, mirror, name, last.below) };
+}
+
+/** Changes that no client has asked for here do not count: those of a source, a fill, and the end of a temporary value. */
+function replacedAfter(tables: ReadTables, mirror: MirrorRow, name: string, revision: number): RestoreFacts['replaced'] {
+  const replaced = new Map<string, number>();
+  const since = Math.max(revision, readProgress(tables).floor);
+  let position = rowOf(tables, mirror, name)?.newestChange;
+  for (let count = 0; position !== undefined && position.revision > since && count < changesMax; count++) {
+    const change = readChange(tables, position);
+    if (change === null) break;
+    position = change.previous;
+    const reason = decodeUtf8(change.reason);
+    if (reason === revertReason || followsGap(change)) continue;
+    const upTo = Number(rescuePattern.exec(reason)?.[1] ?? Infinity);
+    for (const { name: variable, before, after } of change.variableChanges())
+      if ((after ?? before)!.origin === '' && hasOtherValue(before, after))
+        replaced.set(variable, Math.max(upTo, replaced.get(variable) ?? 0));
   }
-  return { epoch: readClusterIdentity(tables)!.epoch, gaps, changed };
+  return replaced;
+}
+
+/** False in doubt, because a new mark or comment must not discard a lost value. */
+function hasOtherValue(before: VariableCursor | null, after: VariableCursor | null): boolean {
+  if (before === null || after === null) return true;
+  return before.secret === after.secret && !equalBytes(before.hash ?? before.valueBytes, after.hash ?? after.valueBytes);
 }

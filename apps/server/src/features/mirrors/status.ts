@@ -12,7 +12,7 @@ import {
   type DueEnvironment,
   type MirrorRow,
   mirrorVerdict,
-  outrankedSummaryOf,
+  publicSummaryOf,
   readDeliveries,
   readMirror,
   readOutbox,
@@ -217,7 +217,7 @@ function environmentRowsOf({ tables }: Snapshot, { id }: MirrorRow, after: strin
 function deliveryOf({ environment, due, row }: EnvironmentRows, live: LiveStatus | null, showsErrors: boolean) {
   const status = live?.status ?? storedStatus(due, row);
   const full = live?.hangsForMs === undefined ? status.reason : `${status.reason} (since ${isoTimeOf(-live.hangsForMs)})`;
-  const text = showsErrors || full === '' ? full : status.state === 'SYNCED' ? '' : (outrankedSummaryOf(full) ?? concealedError);
+  const text = showsErrors || full === '' ? full : status.state === 'SYNCED' ? '' : (publicSummaryOf(full) ?? concealedError);
   return {
     environment,
     state: wireStates[status.state],

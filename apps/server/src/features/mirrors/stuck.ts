@@ -1,4 +1,4 @@
-import { decodeStatus, type MirrorRow, type Obstacle, outrankedSummaryOf, readDelivery } from '@env-cli/mirroring';
+import { decodeStatus, type MirrorRow, type Obstacle, publicSummaryOf, readDelivery } from '@env-cli/mirroring';
 import { StuckReason } from '@env-cli/wire';
 
 import { drillProblem } from '../../base/drill.ts';
@@ -43,7 +43,7 @@ export function stuckOf(
     ...stuck,
     environment,
     state: wireStateOf(state),
-    error: seesTarget(rights, mirror) ? reason : (outrankedSummaryOf(reason) ?? ''),
+    error: seesTarget(rights, mirror) ? reason : (publicSummaryOf(reason) ?? ''),
   };
 }
 

@@ -127,6 +127,7 @@ function aboutTargets(mirrors: readonly MirrorRow[]): string {
       },
     ),
     "Without --yes, it lists the changes. 'env-cli doctor' names the environments. To discard those values, run 'env-cli cloud sync push --overwrite'.",
+    'Variables that were removed after the backup return to the targets. Remove them again.',
     'For a test, do not start it. Delete the data directory, and restore with --drill.\n',
   ].join('\n');
 }
