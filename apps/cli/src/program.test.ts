@@ -576,7 +576,7 @@ describe('arguments and requests', () => {
     ],
     [
       'an unknown reason of a later version',
-      { mirror: 'files', reason: 9 },
+      { mirror: 'files', reason: 99 },
       "Mirror files needs an operator. To see the reason, run 'env-cli mirror status files'.",
     ],
   ])('set --wait and mirror wait stop at %s, and say what to do', async (_what, stuck, sentence) => {
