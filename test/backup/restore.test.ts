@@ -171,9 +171,12 @@ describe('a restore from a backup that was taken under load', () => {
     });
     expect(after.revision).toBeGreaterThan(newest);
 
-    // The mirror removes the lost write from the target.
-    await client.mirrors.wait();
+    // The mirror keeps the lost write at the target until a person discards it.
     const zero = join(mirrored, `${nameOf(0)}.env`);
+    const push = { environments: [nameOf(0)], timeoutMs: 60_000 };
+    await client.clouds.sync('push', push);
+    expect(readFileSync(zero, 'utf8')).toContain('LOST');
+    await client.clouds.sync('push', { ...push, overwrite: true });
     expect(existsSync(zero) ? readFileSync(zero, 'utf8') : '').not.toContain('LOST');
     const { epoch } = await client.cluster.status();
     expect(epoch).toBeGreaterThan(1);
