@@ -10,7 +10,7 @@ jest.setTimeout(1_800_000);
 
 /** This many seeds also reach the rare fates of an object. */
 const rareSeedsMin = 1_000;
-const seedCount = isFullRun ? rareSeedsMin : 20;
+const seedCount = isFullRun ? rareSeedsMin : 80;
 const situations = [
   ...['mark', 'write', 'release', 'delete'].map((step) => `${step} of an older object`),
   ...['move', 'force', 'rejoin', 'copies'].map((request) => `${request}: done`),
