@@ -83,6 +83,14 @@ const ministack = emulatorOrSkip('ministack');
     expect(await command('export shop/prod --reveal -o dotenv')).toBe('LEAKED=1 ROTATED=2 ');
   });
 
+  test('a pull also skips a disabled secret that the mirror has created', async () => {
+    const { place, command } = await storeWith('Key Vault', {});
+    await command('mirror create m STORE --layout per-variable');
+    await command('create shop LEAKED=1 OTHER=1 --wait mirrored');
+    clouds.azure.vault(place).disable('shop--leaked');
+    expect(await command('cloud sync pull --mirrors m --overwrite --yes')).toContain('skipped: shop--leaked is disabled');
+  });
+
   test('a pull does not leave out a secret whose new version has no stamp', async () => {
     const { store, command } = await storeWith('Key Vault', { rotated: '1' });
     await command('cloud adopt m STORE --into shop/prod --yes');

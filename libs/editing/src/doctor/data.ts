@@ -36,11 +36,12 @@ function* ofMirror(facts: Facts, mirror: MirrorFacts): Generator<Finding> {
   const status = `env-cli mirror status ${words}`;
   if (mirror.fenced) yield problem('mirror-fenced', `Another cluster wrote to the target of ${name}.`, status);
   if (missingRight !== '') yield problem('mirror-without-right', `${name} delivers nothing, because ${missingRight}.`, status);
+  const newerWords = `${newer.map(shellWord).join(' ')} --mirrors ${words} --overwrite`;
   if (newer.length > 0)
     yield problem(
       'mirror-newer',
-      `The target of ${name} has values of ${formatCount(newer.length, 'environment')} that the restored backup lacks. Bring them back, or discard them with 'cloud sync push --overwrite'.`,
-      `env-cli cloud sync pull ${newer.map(shellWord).join(' ')} --mirrors ${words} --overwrite --yes`,
+      `The target of ${name} has values of ${formatCount(newer.length, 'environment')} that the restored backup lacks. Bring them back, or discard them with \`env-cli cloud sync push ${newerWords}\`.`,
+      `env-cli cloud sync pull ${newerWords} --yes`,
     );
   if (failedCount > newer.length)
     yield problem('mirror-failed', `${name} could not deliver ${formatCount(failedCount, 'environment')}.`, status);

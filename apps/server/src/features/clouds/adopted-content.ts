@@ -58,7 +58,7 @@ export function adoptedStateOf(
 
 /**
  * Removes the objects that the adoption has left alone, so that they are no differences. For an import, it also removes the values that
- * the mirror has yet to replace or delete, because they would bring an old secret back, and the disabled ones, which it cannot read.
+ * the mirror has yet to replace or delete, because they would bring an old secret back.
  */
 export async function adoptedContentOf(
   { objects }: StoredContent,
@@ -67,13 +67,12 @@ export async function adoptedContentOf(
 ): Promise<AdoptedContent> {
   const [kept, skipped]: [StoredObject[], SkippedObject[]] = [[], []];
   await forEachConcurrently(objects, async (object) => {
-    const { key, variables, problem } = object;
+    const { key, variables } = object;
     const isKnown = variables?.some(({ name }) => state.variables.has(name)) === true;
     const isDoubtful = purpose === 'import' && variables?.some(({ name }) => isUndelivered(name, state, 0)) === true;
     // Some stores need a call for each stamp.
     const stamp = isKnown && !isDoubtful ? undefined : (await object.stamps()).at(-1);
     if (!isKnown && stamp === undefined) skipped.push({ key, reason: 'is not adopted (see env-cli cloud adopt)' });
-    else if (purpose === 'import' && problem?.endsWith('is disabled')) skipped.push({ key, reason: problem });
     else if (!isDoubtful || stamp === undefined) kept.push(object);
     else {
       const { current = [], old = [] } = Object.groupBy(variables, ({ name }) =>

@@ -223,7 +223,9 @@ export class CloudsController {
       const own = adopted === null ? { content: read, skipped: [] } : await adoptedContentOf(read, adopted, 'import');
       return { ...own, labels: {}, lostRevision: null, ...(rescue && (await rescuedContentOf(own.content, rescue, clusterId))) };
     });
-    const { content: fit, unfitObjects } = request.skipUnfit ? withoutUnfit(all) : { content: all, unfitObjects: [] };
+    // A mirror leaves a disabled object as it is, so that object must not stop the import of the others.
+    const alwaysSkipped = request.place?.place.case === 'mirror' ? 'disabled' : 'none';
+    const { content: fit, unfitObjects } = withoutUnfit(all, request.skipUnfit ? 'all' : alwaysSkipped);
     const { content, skippedKeys } = withoutReferences(fit);
     assertImportable(content, stored);
     const { variables, omitted, differences, lost, modifyRevision, header } = await this.#strongly(context, (snapshot) => {

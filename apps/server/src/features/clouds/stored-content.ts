@@ -71,13 +71,17 @@ export function unfitReasonOf({ variables, problem }: StoredObject): string | nu
 }
 
 /** Removes the objects that the cluster cannot store. References stay, because an import names them separately. */
-export function withoutUnfit({ objects }: StoredContent): {
+export function withoutUnfit(
+  { objects }: StoredContent,
+  which: 'all' | 'disabled' | 'none' = 'all',
+): {
   readonly content: StoredContent;
   readonly unfitObjects: SkippedObject[];
 } {
   const unfitObjects: SkippedObject[] = [];
   const fit = objects.filter((object) => {
-    const reason = object.reference === undefined ? unfitReasonOf(object) : null;
+    const isChosen = which === 'all' || (which === 'disabled' && object.problem?.endsWith('is disabled') === true);
+    const reason = isChosen && object.reference === undefined ? unfitReasonOf(object) : null;
     if (reason !== null) unfitObjects.push({ key: object.key, reason });
     return reason === null;
   });

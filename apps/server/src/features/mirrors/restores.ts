@@ -1,6 +1,13 @@
 import { followsGap, refusalOfHome, revertReason } from '@env-cli/environments';
-import { readChange, readClusterIdentity, readProgress, type ReadTables, type VariableCursor } from '@env-cli/keyspace';
-import { type MirrorRow, readDelivery, type RestoreFacts } from '@env-cli/mirroring';
+import {
+  readChange,
+  readClusterIdentity,
+  readProgress,
+  type ReadTables,
+  type Revision,
+  type VariableCursor,
+} from '@env-cli/keyspace';
+import { followedHome, type MirrorRow, readDelivery, type RestoreFacts } from '@env-cli/mirroring';
 import type { Federation } from '@env-cli/regions';
 import { decodeUtf8, equalBytes } from '@env-cli/support';
 
@@ -26,11 +33,17 @@ export function restoreFactsOf(
   const { gaps } = readProgress(tables);
   const last = gaps.at(-1);
   const { id, namespace, definition } = mirror;
-  // The stamps of a followed home can have the revisions of any region. Such a region gets lost values back from its copies.
-  if (last === undefined || definition.regions === 'follow-home') return null;
+  if (last === undefined) return null;
   if (federation !== null && refusalOfHome(federation, namespace, name) !== null) return null;
   if ((readDelivery(tables, id, name)?.delivered?.revision ?? 0) > last.below) return null;
-  return { epoch: readClusterIdentity(tables)!.epoch, gaps, replaced: replacedAfter(tables, mirror, name, last.below) };
+  const replaced = replacedAfter(tables, mirror, name, last.below);
+  if (definition.regions !== 'follow-home') return { epoch: readClusterIdentity(tables)!.epoch, gaps, replaced };
+  const tenure = followedHome(mirror, federation)?.tenure;
+  const previous = tenure?.previous;
+  // The stamps have the revisions of the previous home. If that is another region, it keeps its own lost writes as conflicts.
+  if (previous == null || !federation!.formerNumbers.some(({ region }) => region === previous.home)) return null;
+  // A copy can have returned some of the lost revisions.
+  return { epoch: tenure!.epoch, gaps: [{ ...last, below: previous.to as Revision }], replaced };
 }
 
 /** Changes that no client has asked for here do not count: those of a source, a fill, and the end of a temporary value. */

@@ -112,8 +112,8 @@ function aboutTargets(mirrors: readonly MirrorRow[]): string {
   if (mirrors.length === 0) return '';
   return [
     'After its start, the cluster takes these targets from the old cluster:',
-    ...mirrors.map(({ namespace, deleting, definition: { name, provider, targetKey, paused, regions } }) => {
-      const state = `${paused ? ', paused' : ''}${deleting ? ', being deleted' : ''}${regions === 'follow-home' ? ', overwrites newer values' : ''}`;
+    ...mirrors.map(({ namespace, deleting, definition: { name, provider, targetKey, paused } }) => {
+      const state = `${paused ? ', paused' : ''}${deleting ? ', being deleted' : ''}`;
       // A key starts with its provider. For files, the slash after it belongs to the path.
       const place = targetKey.slice(provider.length + (provider === 'file' ? 0 : 1));
       return `  ${provider} ${JSON.stringify(place)} (mirror ${name} of the namespace ${namespace}${state})`;
@@ -126,7 +126,7 @@ function aboutTargets(mirrors: readonly MirrorRow[]): string {
         return `  env-cli cloud sync pull --mirrors ${names}${namespace === 'default' ? '' : ` -n ${namespace}`} --overwrite --yes`;
       },
     ),
-    "Without --yes, it lists the changes. 'env-cli doctor' names the environments. To discard those values, run 'env-cli cloud sync push --overwrite'.",
+    "Without --yes, it lists the changes. 'env-cli doctor' names the environments, and the command that discards their newer values.",
     'Variables that were removed after the backup return to the targets. Remove them again.',
     'For a test, do not start it. Delete the data directory, and restore with --drill.\n',
   ].join('\n');
