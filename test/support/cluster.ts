@@ -249,15 +249,19 @@ export class LocalCluster {
     return { ...process.env, ...env, ...memberEnv?.(id), NODE_OPTIONS: '' };
   }
 
-  /** Resolves when all running members are ready. Throws with the log of a member after `timeoutMs`. */
+  /** Resolves when all running members are ready. Throws with the log of a member if it fails meanwhile, or after `timeoutMs`. */
   async ready(timeoutMs = 180_000): Promise<void> {
     const deadline = performance.now() + timeoutMs;
-    for (const member of this.members) {
+    for (const [member, child] of this.members.map((each) => [each, each.process] as const)) {
       while (member.process !== null && !(await this.isReady(member.id))) {
         if (performance.now() > deadline)
           throw new Error(`member ${member.id} is not ready. Its log ends with:\n${member.log.slice(-4000)}`);
         await pause(pollMs);
       }
+      if (member.process === null && (child?.exitCode ?? 0) !== 0)
+        throw new Error(
+          `member ${member.id} exited with code ${child?.exitCode}. Its log ends with:\n${member.log.slice(-4000)}`,
+        );
     }
     const dead = this.members.filter((member) => member.process === null && member.log !== '');
     if (dead.length === this.members.length)

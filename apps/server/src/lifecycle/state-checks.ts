@@ -6,10 +6,8 @@ import type { Log } from '../base/observability/log.ts';
 import type { OptionValues } from '../base/options/table.ts';
 import { quotaBytesMaxFor } from '../features/cluster/quota-capacity.ts';
 import type { Member } from '../member/member.ts';
+import { readAtStart } from '../member/read-at-start.ts';
 import { StartRefused } from '../base/options/exit-codes.ts';
-
-/** Timeout of the read of this member's own limits, in milliseconds. */
-const localReadTimeoutMs = 5_000;
 
 /**
  * Recommends `server.cluster_id` to a member that starts with `server.bootstrap`. Without the id, members that all lost their data
@@ -25,8 +23,7 @@ export function recommendClusterId({ identity }: Member, options: OptionValues, 
 /** Warns if the state can outgrow the reserved address space before it reaches the quota. */
 export async function checkMapSize(member: Member, options: OptionValues, log: Log): Promise<void> {
   const mapBytes = options['storage.map_size'];
-  const need = { freshness: { kind: 'any' }, appliedIndex: 0, deadline: performance.now() + localReadTimeoutMs } as const;
-  const { quotaBytes } = await member.read(need, limitsOf);
+  const { quotaBytes } = await readAtStart(member, limitsOf);
   const quotaBytesMax = quotaBytesMaxFor(mapBytes);
   if (quotaBytes <= quotaBytesMax) return;
   const advice = `Raise storage.map_size to ${2 * quotaBytes}, or set the quota to ${quotaBytesMax} ('env-cli cluster quota')`;
@@ -36,8 +33,7 @@ export async function checkMapSize(member: Member, options: OptionValues, log: L
 /** Refuses `distributed.enabled = false` in a cluster with other members. */
 export async function checkRunsAlone(member: Member, options: OptionValues): Promise<void> {
   if (options['distributed.enabled']) return;
-  const need = { freshness: { kind: 'any' }, appliedIndex: 0, deadline: performance.now() + localReadTimeoutMs } as const;
-  const count = await member.read(need, (tables) => readRoster(tables).members.length);
+  const count = await readAtStart(member, (tables) => readRoster(tables).members.length);
   if (count <= 1) return;
   const next = "Set it to true. To run alone, first remove the other members with 'env-cli member remove'";
   throw new StartRefused('options', `distributed.enabled is false, but the cluster of this member has ${count} members. ${next}`);

@@ -10,6 +10,7 @@ import { until } from '@env-cli/support/testing';
 import { Cluster, Environments, VariableType, View } from '@env-cli/wire';
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
 
+import { MemberUnavailable } from '../../member/member.ts';
 import { FakeMember } from '../../testing/fake-member.ts';
 import { setOperation } from '../../testing/operations.ts';
 import { CallFailed, TestServer, TestClient } from '../../testing/test-server.ts';
@@ -464,4 +465,13 @@ test('a check that is due during the start of the keyring logs no error', async 
   };
   await opened(member, { log: { ...log, error: (fields: unknown) => void errors.push(fields) } });
   expect(errors).toEqual([]);
+});
+
+test('a member starts although a read of its keys misses the deadline, as during the replay of a long log', async () => {
+  const read = member.read.bind(member);
+  member.read = () => {
+    member.read = read;
+    return Promise.reject(new MemberUnavailable('deadline-exceeded', 'the deadline passed before the read was executed.'));
+  };
+  expect((await opened()).sealingId).toBe(1);
 });

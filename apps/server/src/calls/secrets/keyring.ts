@@ -28,6 +28,7 @@ import { assert, equalBytes, hexOf } from '@env-cli/support';
 
 import type { Log } from '../../base/observability/log.ts';
 import { type Member, MemberUnavailable } from '../../member/member.ts';
+import { readAtStart } from '../../member/read-at-start.ts';
 import { framesOf } from '../errors/faults.ts';
 import { invalid, Refused } from '../errors/refusal.ts';
 import { bootstrapKeyring } from './bootstrap-keyring.ts';
@@ -144,7 +145,7 @@ export class Keyring implements Secrets {
 
   /** Returns null if the keys of the cluster have changed in the meantime. */
   static async #tryOpen(member: Member, options: KeyringOptions): Promise<Keyring | null> {
-    const row = await readLocalKeyring(member);
+    const row = await readAtStart(member, readHeldKeyring);
     if (row === null) {
       await bootstrapKeyring(member, options).catch(ignoreUnavailable);
       await pause(bootstrapRetryMs);

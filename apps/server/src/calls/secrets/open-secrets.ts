@@ -8,9 +8,10 @@ import type { OptionValues } from '../../base/options/table.ts';
 import { token } from '../../base/providers.ts';
 import type { Figures } from '../../base/services.ts';
 import type { Member } from '../../member/member.ts';
+import { readAtStart } from '../../member/read-at-start.ts';
 import { KeyHolderChecks } from './key-holder-checks.ts';
 import { Keyring } from './keyring.ts';
-import { localReadNeed, readLocalKeyring } from './keyring-proposals.ts';
+import { localReadNeed, readHeldKeyring } from './keyring-proposals.ts';
 import { LeadershipTransfer } from './leadership-transfer.ts';
 import { keysRefused, masterKeySourcesOf } from './master-key-options.ts';
 import { Resealer } from './resealer.ts';
@@ -44,7 +45,7 @@ export async function openSecrets(
 ): Promise<OpenedSecrets> {
   const sources = masterKeySourcesOf(options, member.identity.clusterId);
   if (sources === null) {
-    if ((await readLocalKeyring(member)) !== null) {
+    if ((await readAtStart(member, readHeldKeyring)) !== null) {
       throw new StartRefused(
         'keys',
         'this cluster encrypts secrets, and this member has no master key. Set --master-key-file, --master-key-command or --master-key-kms as on the other members (docs/security.md)',

@@ -21,6 +21,7 @@ import { framesOf } from '../../calls/errors/faults.ts';
 import type { Secrets } from '../../calls/secrets/secrets.ts';
 import type { Tracer } from '../../calls/tracing/tracer.ts';
 import type { Member } from '../../member/member.ts';
+import { readAtStart } from '../../member/read-at-start.ts';
 import { secretDeliveriesOf } from '../audit/mirror-deliveries.ts';
 import { MirrorCosts } from './costs/mirror-costs.ts';
 import type { DeliverySlots } from './delivery-slots.ts';
@@ -47,8 +48,6 @@ export interface OutboxOptions {
 /** Time limit for running deliveries when the member stops, in milliseconds. */
 const drainMs = 2_000;
 const figuresTimeoutMs = 1_000;
-/** Time limit for the read of the hash key, in milliseconds. A failure ends the start, so it allows for a busy machine. */
-const hashKeyTimeoutMs = 60_000;
 
 /** The outbox worker of this member, with its connections to the member, the providers, the log and the metrics. */
 export class MemberOutbox implements OutboxView {
@@ -248,8 +247,7 @@ async function hashKeyOf(member: Member, secrets: Secrets): Promise<Uint8Array> 
         resolve();
       });
     });
-    const deadline = performance.now() + hashKeyTimeoutMs;
-    const hashKey = await member.read({ freshness: { kind: 'any' }, appliedIndex: 0, deadline }, (tables) =>
+    const hashKey = await readAtStart(member, (tables) =>
       readClusterIdentity(tables) === null ? null : new Uint8Array(secrets.hashKeyIn(tables).export()),
     );
     if (hashKey !== null) return hashKey;

@@ -1,8 +1,9 @@
 import { FederationReader } from '@env-cli/regions';
-import { readProgress } from '@env-cli/keyspace';
+import { readProgress, type ReadTables } from '@env-cli/keyspace';
 import { StartRefused } from '../../base/options/exit-codes.ts';
 import { every, type Service } from '../../base/services.ts';
 import { type Member, MemberUnavailable } from '../../member/member.ts';
+import { readAtStart } from '../../member/read-at-start.ts';
 
 const checkIntervalMs = 1_000;
 const readMsMax = 5_000;
@@ -14,7 +15,11 @@ const readMsMax = 5_000;
 export function regionNameCheck(member: Member, configured: string, onRefused: (error: unknown) => void): Service<() => void> {
   const reader = new FederationReader();
   let checkedIndex = -1;
-  const check = async (): Promise<void> => {
+  const nameIn = (tables: ReadTables): string => {
+    checkedIndex = readProgress(tables).appliedIndex;
+    return reader.read(tables)?.name ?? configured;
+  };
+  const check = async (isAtStart = false): Promise<void> => {
     if (member.view().appliedIndex === checkedIndex) return;
     const need = {
       freshness: { kind: 'any' },
@@ -22,10 +27,7 @@ export function regionNameCheck(member: Member, configured: string, onRefused: (
       deadline: performance.now() + readMsMax,
       skipsStaged: true,
     } as const;
-    const name = await member.read(need, (tables) => {
-      checkedIndex = readProgress(tables).appliedIndex;
-      return reader.read(tables)?.name ?? configured;
-    });
+    const name = await (isAtStart ? readAtStart(member, nameIn) : member.read(need, nameIn));
     if (name === configured) return;
     throw new StartRefused(
       'options',
@@ -35,7 +37,7 @@ export function regionNameCheck(member: Member, configured: string, onRefused: (
   };
   return {
     start: async () => {
-      await check();
+      await check(true);
       return every(checkIntervalMs, () =>
         check().catch((error: unknown) => {
           if (!(error instanceof MemberUnavailable)) onRefused(error);

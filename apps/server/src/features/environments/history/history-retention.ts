@@ -4,6 +4,7 @@ import { type Clocks, RetentionClock } from '../../../base/clocks/retention-cloc
 import type { Log } from '../../../base/observability/log.ts';
 import { internalProposal } from '../../../calls/requests/internal-proposal.ts';
 import { type Member, MemberUnavailable } from '../../../member/member.ts';
+import { readAtStart } from '../../../member/read-at-start.ts';
 
 export interface RetentionOptions extends Clocks {
   /** Age in milliseconds at which changes are deleted. Above 0. */
@@ -55,7 +56,7 @@ export class HistoryRetention {
   }
 
   async #startClock(): Promise<void> {
-    const { peopleTimeMs } = await this.#read(readProgress);
+    const { peopleTimeMs } = await readAtStart(this.#member, readProgress);
     if (peopleTimeMs > 0) this.#clock = new RetentionClock(this.#options, peopleTimeMs);
   }
 
