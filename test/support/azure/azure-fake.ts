@@ -30,6 +30,8 @@ export class AzureFake {
   fate: (request: FakeRequest) => Fate | Promise<Fate> = () => null;
   /** Whether a vault or store also exists from the first request for it on. */
   hasAllStores = false;
+  /** The time in the header `Date` of each response. */
+  nowMs = (): number => Date.now();
   readonly #vaults = new Map<string, KeyVaultFake>();
   readonly #stores = new Map<string, AppConfigurationFake>();
   readonly #server: Server;
@@ -114,6 +116,7 @@ export class AzureFake {
     }
     const { status, headers = {}, body = '' } = response;
     const type = typeof body === 'string' ? 'text/html' : 'application/json; charset=utf-8';
+    outgoing.setHeader('date', new Date(this.nowMs()).toUTCString());
     outgoing.writeHead(status, { 'content-type': type, ...headers }).end(typeof body === 'string' ? body : JSON.stringify(body));
   }
 

@@ -216,7 +216,7 @@ export class KeyVaultCalls implements StoreCalls {
     const renewalMs = renewalMsOf(this.#target, properties);
     if (isMarked && Date.now() - updatedMs > settledMs && !this.#writer.hasOverwritten(key))
       this.#known.set(key, { updatedMs, renewalMs, found });
-    return Date.now() >= renewalMs ? { ...found, needsRenewal: true } : found;
+    return current.readMs >= renewalMs ? { ...found, needsRenewal: true } : found;
   }
 
   /** Reads a key that is wanted and has no value. Null: its name is free. */

@@ -205,6 +205,27 @@ describe('the validity of secrets', () => {
     expect(under.vault.versions('shop--a')).toHaveLength(2);
   });
 
+  test.each([120, -120])(
+    'a clock that is wrong by %i days causes no renewal, and no wrong time in a new version',
+    async (days) => {
+      under.vault.put('shop--a', '1', {}, { nbf: inDays(-1), exp: inDays(89) });
+      await start(validity);
+      await write({ A: '1' });
+      const clocks = [
+        jest.spyOn(fake, 'nowMs').mockReturnValue(Date.now()),
+        jest.spyOn(Date, 'now').mockReturnValue(new Date().getTime() + days * daySeconds * 1_000),
+      ];
+      try {
+        await under.harness.advance(scanMs);
+        await write({ A: '2' });
+      } finally {
+        for (const clock of clocks) clock.mockRestore();
+      }
+      expect([newest('shop--a').nbf! <= inDays(0), daysLeft('shop--a')]).toEqual([true, 90]);
+      expect(under.vault.versions('shop--a')).toHaveLength(2);
+    },
+  );
+
   test('a new validity reaches existing secrets, and they are still renewed after its removal', async () => {
     await start();
     await write({ A: '1' });

@@ -30,6 +30,7 @@ export function nextPropertiesOf(
   { layout, validityMs }: Pick<KeyVaultTarget, 'layout' | 'validityMs'>,
   origin: Stamp['origin'],
   before: SecretProperties | undefined,
+  nowMs: number,
 ): Pick<SetSecretOptions, 'contentType' | 'expiresOn' | 'notBefore'> {
   // The policies that limit the validity also require a content type.
   const needsType = origin !== 'adopted' || validityMs !== null;
@@ -37,7 +38,7 @@ export function nextPropertiesOf(
   const kept = { ...(contentType && { contentType }), ...(before?.notBefore && { notBefore: before.notBefore }) };
   const durationMs = validityMs ?? (before === undefined ? null : validityMsOf(before));
   if (durationMs === null) return kept;
-  const startMs = Math.max(Date.now() - clockSkewMsMax, before?.notBefore?.getTime() ?? 0);
+  const startMs = Math.max(nowMs - clockSkewMsMax, before?.notBefore?.getTime() ?? 0);
   // A date such as 9999-12-31 means "never", and has no later one.
   const expiresOn = new Date(Math.min(startMs + durationMs, Date.UTC(9999, 11, 31)));
   return { ...kept, ...(before?.notBefore && { notBefore: new Date(startMs) }), expiresOn };

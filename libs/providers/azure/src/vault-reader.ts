@@ -17,12 +17,16 @@ export interface Current {
   readonly version: string;
   readonly value: Uint8Array | null;
   readonly properties: SecretProperties;
+  /** The time of the read by the clock of the vault. That of the member can be wrong. */
+  readonly readMs: number;
 }
 
 /** The secrets of one vault. An error never means that a secret is missing. */
 export class VaultReader {
   readonly #clients: RenewedClient<SecretClient>;
   readonly #host: string;
+  /** The time of the last response to the read of a secret, by the clock of the vault. */
+  #readMs = 0;
 
   constructor(clients: RenewedClient<SecretClient>, host: string) {
     this.#clients = clients;
@@ -39,7 +43,11 @@ export class VaultReader {
   async get(key: string, version: string, calls: ReadCalls): Promise<KeyVaultSecret | typeof disabled | null> {
     return readCall(calls, `reading ${key}`, async (abortSignal) => {
       try {
-        const secret = await this.#clients.current.getSecret(key, { abortSignal, ...(version === '' ? {} : { version }) });
+        const secret = await this.#clients.current.getSecret(key, {
+          abortSignal,
+          onResponse: ({ headers }) => void (this.#readMs = Date.parse(headers.get('date') ?? '')),
+          ...(version === '' ? {} : { version }),
+        });
         if (secret.name.toLowerCase() !== key) throw new Error('the response is about another secret');
         return secret;
       } catch (error) {
@@ -55,13 +63,19 @@ export class VaultReader {
   async current(key: string, calls: ReadCalls): Promise<Current | null> {
     const secret = await this.get(key, '', calls);
     if (secret === null) return null;
+    const readMs = this.#readMs || Date.now();
     if (secret === disabled) {
       // An earlier version can be of the same second.
       const newest = (await this.versions(key, calls)).find(({ enabled }) => enabled === false);
       if (newest === undefined) throw changedMeanwhile(key);
-      return { version: newest.version ?? '', value: null, properties: newest };
+      return { version: newest.version ?? '', value: null, properties: newest, readMs };
     }
-    return { version: secret.properties.version ?? '', value: encodeUtf8(secret.value ?? ''), properties: secret.properties };
+    return {
+      version: secret.properties.version ?? '',
+      value: encodeUtf8(secret.value ?? ''),
+      properties: secret.properties,
+      readMs,
+    };
   }
 
   /** The newest stamp in the versions of a secret. Another program that writes a new version does not copy the tags. */

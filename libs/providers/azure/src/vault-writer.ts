@@ -66,7 +66,7 @@ export class VaultWriter {
     const tags = checkedTagsOf(step, current?.properties ?? this.#target);
     const options = {
       tags,
-      ...nextPropertiesOf(this.#target, stamp.origin, current?.properties),
+      ...nextPropertiesOf(this.#target, stamp.origin, current?.properties, current?.readMs ?? Date.now()),
       ...(keepsTimes && isSameValue && keptTimesOf(current.properties)),
     };
     // Programs that list the vault can depend on the case of a name.
