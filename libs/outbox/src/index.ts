@@ -50,5 +50,6 @@ export { isProbeEnvironment } from './probe/probe-object.ts';
 export type { ProbeReport, ProbeStep } from './probe/probe-report.ts';
 export { StopSignal } from './stop-signal.ts';
 export { DeliveryAborted } from './target-calls.ts';
-export { jsonString } from './stored-form.ts';
+export { jsonString, withFields } from './stored-form.ts';
+export { fieldTypesOf } from './field-types.ts';
 export { omitsEnvironments } from './sole-environment.ts';

@@ -68,7 +68,7 @@ export function withoutExposure(wanted: WantedKey, found: ObservedKey | undefine
 }
 
 /** Gives a JSON object of strings the order and the types of existing fields. Returning fields get their `recorded` types. New fields follow as strings. */
-function withFields(
+export function withFields(
   rendered: Uint8Array,
   existing: NonNullable<StoredForm['fields']>,
   recorded: string | undefined,

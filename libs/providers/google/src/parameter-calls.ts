@@ -54,9 +54,17 @@ import {
   versionIdOf,
 } from './parameter-labels.ts';
 import { destroysSurplus, surplusOf } from './old-versions.ts';
-import { hasRemoval, isRecorded, isRemoved, labelsBeforeRemoval, removableParameter } from './parameter-removal.ts';
+import {
+  fingerprintOf,
+  hasRemoval,
+  isRecorded,
+  isRemoved,
+  labelsBeforeRemoval,
+  removableParameter,
+} from './parameter-removal.ts';
 import { idOf, type Parameter, Parameters, stateOf, type Version } from './parameters.ts';
-import { isFinal, removeReversibly, undoRemoval } from './reversible-removal.ts';
+import { isUndo, removedValueOf, withRemovedTypes } from './removed-value.ts';
+import { isFinal, rehearseRemoval, type Removable, removeReversibly, undoRemoval } from './reversible-removal.ts';
 import { labelRules } from './target-options.ts';
 
 type WriteStep = StepOf<'write'>;
@@ -77,8 +85,8 @@ export class ParameterCalls implements StoreCalls {
   readonly #parameters: Parameters;
   /** False after Google has refused to delete an old version. Scans do not repeat the call. */
   #mayDelete = true;
-  /** The results of reads whose removal a write must undo first. */
-  readonly #removed = new WeakSet<ObservedKey>();
+  /** The results of reads whose removal a write must end first, with the fingerprints of their values. */
+  readonly #removed = new WeakMap<ObservedKey, string | undefined>();
 
   constructor(target: GoogleTarget, context: ProviderContext, settings: GoogleSettings) {
     this.#target = target;
@@ -100,7 +108,7 @@ export class ParameterCalls implements StoreCalls {
       const isWanted = wanted === undefined ? keys.includes(key) : content !== undefined;
       if (parameter === null || (isRemoved(parameter) && !isWanted)) return;
       const found = await this.#observe(parameter, environment, content?.kind === 'value' ? content.hash : null, calls);
-      if (hasRemoval(parameter) && found.stamps.length > 0) this.#removed.add(found);
+      if (hasRemoval(parameter) && found.stamps.length > 0) this.#removed.set(found, fingerprintOf(parameter));
       const newest = found.stamps.at(-1);
       const isOurs = isOwnFor(newest, this.#context.owner, environment);
       if (isOurs || keys.includes(key)) observed.push(found);
@@ -112,7 +120,9 @@ export class ParameterCalls implements StoreCalls {
     return executeSteps(steps, {
       write: async (step) => {
         if (step.found === null || !this.#removed.has(step.found)) return this.#write(step, calls);
-        const found = await this.#restore(step.found, calls);
+        const enables = isUndo(step, this.#removed.get(step.found));
+        const found = await this.#restore(step.found, calls, enables);
+        if (!enables) return this.#write({ ...withRemovedTypes(step, this.#context.hash), found }, calls);
         return needsWriteAfterRestore(this.#target, step, found.isDisabled ? null : found.valueHash)
           ? this.#write({ ...step, found }, calls)
           : this.#mark({ ...step, kind: 'mark', found }, calls);
@@ -222,11 +232,16 @@ export class ParameterCalls implements StoreCalls {
     return liveOf(parameter, await this.#parameters.versionIds(key, calls));
   }
 
-  /** Undoes the removal of a parameter and reads it again. */
-  async #restore(found: ObservedKey, calls: WriteCalls): Promise<ObservedKey> {
+  #removable(parameter: Parameter, found: ObservedKey, calls: WriteCalls): Promise<Removable<string>> {
+    return removableParameter(this.#parameters, parameter, removedValueOf(found, this.#context.hash), calls);
+  }
+
+  /** Ends the removal of a parameter and reads it again. */
+  async #restore(found: ObservedKey, calls: WriteCalls, enables = true): Promise<ObservedKey> {
     const { key } = found;
     const stamp = found.stamps.at(-1)!;
-    await undoRemoval(await removableParameter(this.#parameters, await this.#unchanged(key, found, calls), stamp, calls));
+    const removable = await this.#removable(await this.#unchanged(key, found, calls), found, calls);
+    await (enables ? undoRemoval(removable) : removable.record([], 'owned'));
     const parameter = await this.#parameters.get(key, calls);
     if (parameter === null) throw changedMeanwhile(key);
     return this.#observe(parameter, stamp.environment, null, calls);
@@ -300,9 +315,10 @@ export class ParameterCalls implements StoreCalls {
     if ((await this.#parameters.get(key, calls)) === null) return '';
     const parameter = await this.#unchanged(key, found, calls);
     if (!isFinal(step, this.#context.owner)) {
-      await removeReversibly(await removableParameter(this.#parameters, parameter, found.stamps.at(-1)!, calls));
+      await removeReversibly(await this.#removable(parameter, found, calls));
       return '';
     }
+    await rehearseRemoval(found, () => this.#removable(parameter, found, calls));
     const ids = await this.#parameters.versionIds(key, calls);
     // A user deletes the whole parameter.
     const isUser = this.#context.owner.mirror === userOwner;

@@ -1,5 +1,4 @@
 /** The record of a reversible removal in the labels of a parameter. */
-import type { Stamp } from '@env-cli/mirroring';
 import { TargetError, type WriteCalls } from '@env-cli/outbox';
 import { batchesOf } from '@env-cli/provider-common';
 
@@ -7,12 +6,14 @@ import { labelHash } from './label-hash.ts';
 import { labelsProblem } from './obstacles.ts';
 import { adoptedLabelsOf, foreignLabelsOf, type Labels, liveLabel, mirrorLabel, ownerLabelsOf } from './parameter-labels.ts';
 import { idOf, type Parameter, type Parameters } from './parameters.ts';
+import type { RemovedValue } from './removed-value.ts';
 import type { Removable } from './reversible-removal.ts';
 
 /** Replaces the label of the mirror, without which the other labels are no stamp. */
 const removedLabel = 'env-cli-removed';
 /** Followed by a number: short hashes of the IDs of disabled versions. */
 const disabledLabel = 'env-cli-disabled-';
+const fingerprintLabel = 'env-cli-fingerprint';
 /** Together with their separators, the hashes fill the 63 characters of a label. */
 const hashDigits = 7;
 const hashesPerLabel = 8;
@@ -36,18 +37,21 @@ export function isRecorded({ labels }: Parameter, id: string): boolean {
   return Object.entries(labels ?? {}).some(([name, hashes]) => name.startsWith(disabledLabel) && hashes.includes(hash));
 }
 
-/** `stamp` is that of the mirror that removes or restores the parameter. */
+export function fingerprintOf({ labels }: Parameter): string | undefined {
+  return labels?.[fingerprintLabel];
+}
+
 export async function removableParameter(
   parameters: Parameters,
   parameter: Parameter,
-  stamp: Stamp,
+  { stamps, fingerprint = fingerprintOf(parameter) }: RemovedValue,
   calls: WriteCalls,
 ): Promise<Removable<string>> {
   const key = idOf(parameter.name);
   const labels = parameter.labels ?? {};
   const { [mirrorLabel]: mirror, ...rest } = {
     ...adoptedLabelsOf(labels, ''),
-    ...ownerLabelsOf(stamp, labels[liveLabel] ?? null),
+    ...ownerLabelsOf(stamps.at(-1)!, labels[liveLabel] ?? null),
   };
   return {
     versions: (await parameters.versions(key, calls)).toReversed().map(({ name, disabled }) => ({
@@ -60,7 +64,12 @@ export async function removableParameter(
       const record = batchesOf(ids.map(shortHashOf), hashesPerLabel).map(
         (hashes, at) => [`${disabledLabel}${at}`, hashes.join('-')] as const,
       );
-      const own = { ...rest, ...Object.fromEntries(record), [state === 'owned' ? mirrorLabel : removedLabel]: mirror! };
+      const own = {
+        ...rest,
+        ...Object.fromEntries(record),
+        ...(ids.length > 0 && fingerprint !== undefined && { [fingerprintLabel]: fingerprint }),
+        [state === 'owned' ? mirrorLabel : removedLabel]: mirror!,
+      };
       if (labelsProblem(foreignLabelsOf(labels), Object.keys(own).length) !== null)
         throw new TargetError(
           'refused',

@@ -51,6 +51,27 @@ test.each([
   },
 );
 
+test.each([
+  ['listSecretVersions', 'secretmanager.versions.list'],
+  ['disableSecretVersion', 'secretmanager.versions.disable'],
+  ['enableSecretVersion', 'secretmanager.versions.enable'],
+  ['updateParameterVersion', 'parametermanager.parameterVersions.update'],
+])('a test passes without %s, which only adopted objects need, and names %s', async (denied, permission) => {
+  const isSecret = denied.includes('Secret');
+  const fake = await (isSecret ? FakeSecretManager : FakeParameterManager).start();
+  const place = { project: 'test-project', location: '', port: fake.port };
+  const target = isSecret ? secretsUnderTest('per-variable', place) : parametersUnderTest(place);
+  try {
+    fake.before = ({ method }) => {
+      if (method === denied) throw new Refused(status.PERMISSION_DENIED, 'no');
+    };
+    expect(await probeTarget(target)).toMatchObject({ results: 'ok ok ok ok ok', missing: [permission], remaining: [] });
+  } finally {
+    await target.close();
+    fake.stop();
+  }
+});
+
 test('a test does not report the read of a missing workload as ok', async () => {
   const fake = await FakeCloudRun.start();
   try {

@@ -96,10 +96,16 @@ describe.each([
       expect(await store.enabled()).toEqual(before);
     });
 
-    test('a new value after a removal leaves the old one disabled, except in a JSON object', async () => {
+    test('a new value after a removal leaves the old one disabled', async () => {
       await store.put('1');
       for (const value of ['1', null, '2']) await deliver(value);
-      expect(await store.enabled()).toEqual([store.definition.layout === 'blob', true]);
+      expect(await store.enabled()).toEqual([false, true]);
+    });
+
+    test('the return to the value before the removed one leaves the removed one disabled', async () => {
+      await store.put('1');
+      for (const value of ['1', '2', null, '1']) await deliver(value);
+      expect((await store.enabled()).slice(-2)).toEqual([false, true]);
     });
 
     test('a denied removal names the permission, and what a person then disables stays disabled', async () => {

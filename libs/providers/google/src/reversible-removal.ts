@@ -1,6 +1,6 @@
 /** Google cannot undo a deletion. A mirror disables the versions of an object instead, and records them in the object for the way back. */
-import type { StampOwner } from '@env-cli/mirroring';
-import { TargetDenial, userOwner } from '@env-cli/outbox';
+import type { ObservedKey, StampOwner } from '@env-cli/mirroring';
+import { isProbeEnvironment, TargetDenial, TargetError, userOwner } from '@env-cli/outbox';
 import type { StepOf } from '@env-cli/provider-common';
 
 export interface VersionState<Id> {
@@ -21,7 +21,7 @@ export interface Removable<Id> {
 
 /** Whether a step deletes its object for ever. A disabled object must stay, because an undo would otherwise write its value again. */
 export function isFinal({ found, isCreated }: StepOf<'delete'>, owner: StampOwner): boolean {
-  if (owner.mirror === userOwner) return true;
+  if (owner.mirror === userOwner || isProbe(found)) return true;
   return !found.isDisabled && (isCreated === true || found.stamps.at(-1)?.origin === 'created');
 }
 
@@ -50,6 +50,23 @@ export async function undoRemoval<Id>(object: Removable<Id>): Promise<void> {
   if (disabled.length > 0) await object.record(disabled, 'owned');
   for (const id of disabled) await object.setEnabled(id, true);
   await object.record([], 'owned');
+}
+
+/** Lets the test of a mirror notice the missing permissions for a removal and its undo. It passes, because only adopted objects need them. */
+export async function rehearseRemoval<Id>(found: ObservedKey, open: () => Promise<Removable<Id>>): Promise<void> {
+  if (!isProbe(found)) return;
+  try {
+    const object = await open();
+    const version = object.versions.find(({ isEnabled }) => isEnabled);
+    if (version !== undefined) for (const isEnabled of [false, true]) await object.setEnabled(version.id, isEnabled);
+  } catch (error) {
+    if (!(error instanceof TargetError)) throw error;
+  }
+}
+
+function isProbe({ stamps }: ObservedKey): boolean {
+  const stamp = stamps.at(-1);
+  return stamp?.origin === 'created' && isProbeEnvironment(stamp.environment);
 }
 
 function disabledByMirror<Id>({ versions }: Removable<Id>): Id[] {

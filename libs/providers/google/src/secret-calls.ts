@@ -24,8 +24,9 @@ import {
 import type { GoogleSettings } from './google-settings.ts';
 import type { GoogleTarget } from './google-target.ts';
 import { problemOf } from './obstacles.ts';
+import { isUndo, withRemovedTypes } from './removed-value.ts';
 import { managerOf, storedSecrets } from './secret-objects.ts';
-import { beforeRemoval, hasRemoval, isRecorded, isRemoved } from './secret-removal.ts';
+import { beforeRemoval, fingerprintOf, hasRemoval, isRecorded, isRemoved } from './secret-removal.ts';
 import { readAnnotation } from './secret-stamp.ts';
 import { SecretWrites } from './secret-writes.ts';
 import { keyOf, type Secret, Secrets, stampsOf, versionOf } from './secrets.ts';
@@ -134,22 +135,22 @@ export class SecretCalls implements StoreCalls {
 
   async #write(step: StepOf<'write'>, calls: WriteCalls): Promise<string> {
     if (step.found === null) return this.#writes.create(step, calls);
-    // A new value must not make a leaked one readable again. Only the value itself shows whether a JSON object is the same.
-    const isUndo =
-      this.#target.layout === 'blob' || step.found.stamps.some(({ valueHash }) => valueHash === step.stamp.valueHash);
-    const found = await this.#restored(step.found, calls, isUndo);
-    return found === step.found || needsWriteAfterRestore(this.#target, step, found.isDisabled ? null : found.valueHash)
+    const enables = isUndo(step, fingerprintOf(this.#secrets.metadata.get(step.found) ?? {}));
+    const found = await this.#restored(step.found, calls, enables);
+    if (found === step.found) return this.#writes.update(step, found, calls);
+    if (!enables) return this.#writes.update(withRemovedTypes(step, this.#context.hash), found, calls);
+    return needsWriteAfterRestore(this.#target, step, found.isDisabled ? null : found.valueHash)
       ? this.#writes.update(step, found, calls)
       : this.#writes.mark({ ...step, kind: 'mark', found }, calls);
   }
 
   /** Undoes the removal of a secret and reads it again. Returns `found` if there is nothing to undo. */
-  async #restored(found: ObservedKey, calls: WriteCalls, isUndo = true): Promise<ObservedKey> {
+  async #restored(found: ObservedKey, calls: WriteCalls, enables = true): Promise<ObservedKey> {
     const stamp = found.stamps.at(-1);
     if (stamp === undefined || !hasRemoval(this.#secrets.metadata.get(found) ?? {})) return found;
     const restored = await this.#observe(
       found.key,
-      await this.#writes.restore(found, calls, isUndo),
+      await this.#writes.restore(found, calls, enables),
       stamp.environment,
       true,
       calls,

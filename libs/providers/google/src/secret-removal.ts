@@ -1,7 +1,7 @@
 /** The record of a reversible removal in the annotations of a secret. */
-import type { Stamp } from '@env-cli/mirroring';
 import { stampFieldsOf } from '@env-cli/provider-common';
 
+import type { RemovedValue } from './removed-value.ts';
 import {
   disabledAnnotation,
   fieldsOf,
@@ -34,10 +34,14 @@ export function isRecorded({ annotations }: Marks, version: number): boolean {
   return ranges.some(([, first, last]) => version >= Number(first) && version <= Number(last));
 }
 
-/** `stamps` are those of the mirror that removes or restores the secret. */
+export function fingerprintOf(marks: Marks): string | undefined {
+  const { fingerprint } = fieldsOf(beforeRemoval(marks).annotations?.[stampAnnotation] ?? '');
+  return typeof fingerprint === 'string' ? fingerprint : undefined;
+}
+
 export function withRecord(
   marks: Marks,
-  stamps: readonly Stamp[],
+  { stamps, fingerprint = fingerprintOf(marks) }: RemovedValue,
   versions: readonly number[],
   state: 'owned' | 'removed',
 ): Marks {
@@ -46,6 +50,7 @@ export function withRecord(
   const fields = {
     ...fieldsOf(beforeRemoval(marks).annotations?.[stampAnnotation] ?? ''),
     ...stampFieldsOf(stamp, stamps.at(-2)),
+    fingerprint: versions.length > 0 ? fingerprint : undefined,
   };
   return {
     labels: state === 'owned' ? { ...labels, ...labelsOf(stamp) } : labels,

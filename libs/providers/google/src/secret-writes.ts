@@ -6,7 +6,8 @@ import { EvictingMap } from '@env-cli/support';
 import { creationRefused, notFound } from './failure.ts';
 import type { GoogleTarget } from './google-target.ts';
 import { destroysSurplus, hasAlias, keptVersionsOf, surplusOf } from './old-versions.ts';
-import { isFinal, type Removable, removeReversibly, undoRemoval } from './reversible-removal.ts';
+import { removedValueOf } from './removed-value.ts';
+import { isFinal, rehearseRemoval, type Removable, removeReversibly, undoRemoval } from './reversible-removal.ts';
 import { isRecorded, withRecord } from './secret-removal.ts';
 import {
   annotationOf,
@@ -136,6 +137,7 @@ export class SecretWrites {
       await removeReversibly(await this.#removable(found, calls));
       return '';
     }
+    await rehearseRemoval(found, () => this.#removable(found, calls));
     const name = this.#secrets.nameOf(key);
     const call = {
       method: 'deleteSecret',
@@ -195,7 +197,8 @@ export class SecretWrites {
   }
 
   async #removable(found: ObservedKey, calls: WriteCalls): Promise<Removable<number>> {
-    const { key, stamps } = found;
+    const { key } = found;
+    const value = removedValueOf(found, this.#context.hash);
     const { versions, recent } = this.#secrets;
     const name = this.#secrets.nameOf(key);
     const version = versionOf(found).number;
@@ -211,7 +214,7 @@ export class SecretWrites {
       setEnabled: (number, isEnabled) => versions.setEnabled(name, key, number, isEnabled, calls),
       record: async (numbers, state) => {
         const { etag } = secret;
-        secret = await this.#annotate(key, secret, withRecord(secret, stamps, numbers, state), calls);
+        secret = await this.#annotate(key, secret, withRecord(secret, value, numbers, state), calls);
         recent.set(key, etag ?? '', { destroyedVersion: 0, ...recent.get(key), metadata: secret, version });
       },
     };

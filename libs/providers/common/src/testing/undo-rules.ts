@@ -114,6 +114,13 @@ export const undoRules = [
     }
     await shop.mustKeepProperties(before);
   }),
+  rule('a new value after the removal of an environment keeps the types and settings', async (shop) => {
+    const before = await shop.start('adopted');
+    const changed = { ...existing, PORT: '1' };
+    await shop.deliver(null);
+    deepEqual([await shop.deliver(changed), await shop.values()], ['SYNCED', changed]);
+    await shop.mustKeepProperties(before);
+  }),
   rule('a new leader finishes a removal and its undo after each call', async (shop) => {
     const before = await shop.start('adopted');
     for (const calls of [1, 2, 3, 4])
