@@ -1,3 +1,4 @@
+import { isServiceToken } from '@env-cli/identity';
 import { unauthenticatedPrincipal } from '@env-cli/environments';
 
 import type { Callers } from '../callers/callers.ts';
@@ -102,7 +103,11 @@ export class Gate {
   async #prove(call: IncomingCall, token: string): Promise<void> {
     const { access, tokens } = this.#options;
     if (!access.isLoaded) await access.load();
-    await tokens.prove(token, hostOf(call.clientAddress()));
+    await tokens.prove(token, hostOf(call.clientAddress())).catch((error: unknown) => {
+      const hasExpired = error instanceof Refused && error.refusal.code === 'token-expired' && isServiceToken(token);
+      // A client of 0.6.0 would repeat this call, and report its write as a timeout. No client withdraws values because of a session.
+      throw hasExpired && call.getPath() === openSessionPath ? new Refused({ code: 'token-rejected', known: 'expiry' }) : error;
+    });
   }
 
   /** Why the certificate or the access token of a running call no longer proves an identity. Null if it still does. */
@@ -250,6 +255,7 @@ function blockOf({ rules }: AccessControl, principal: string): Refused {
   });
 }
 
+const openSessionPath = '/envcli.v1.Sessions/Open';
 const bearer = /^Bearer +(\S+)$/i;
 
 /** The access token of a call from a client. It counts more than the certificate of the connection, which can belong to a proxy. */
