@@ -144,7 +144,8 @@ const rules = [
     await harness.removeStamps('shop');
     harness.cluster.remove('shop');
     await harness.settled();
-    deepEqual(await harness.target.contents(['shop']), {});
+    const earlier = harness.target.definition.layout === 'blob' ? { ...existing, HOST: 'new' } : { HOST: existing.HOST };
+    deepEqual(await harness.target.contents(['shop']), harness.target.hasObjectPerValue ? { shop: earlier } : {});
     mustHaveNoFailure(harness);
   }),
   inUse('tags', 'the drift policy decides about a changed value without tags', async (harness, account) => {

@@ -29,6 +29,8 @@ export interface TargetUnderTest {
    * Defaults to false.
    */
   readonly hidesValues?: boolean;
+  /** Whether each value is an object of its own. Nothing then proves who owns an earlier one that has lost its stamp. */
+  readonly hasObjectPerValue?: boolean;
   /** Whether the keys are running workloads. Defaults to false. */
   readonly hasWorkloads?: boolean;
   /** Awaited before each call to a real store, because the test clock does not slow these calls down. */

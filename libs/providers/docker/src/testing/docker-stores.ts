@@ -59,6 +59,7 @@ export function dockerUnderTest(
     definition,
     definitionWith: (others, otherLayout) => dockerDefinition(otherLayout, { ...values, ...others }),
     acceptsEmptyValues: false,
+    hasObjectPerValue: true,
     hidesValues: kind === 'secret',
     foldingTemplate: '{environment}--{variable:kebab}',
     // The mirror creates the new object, and then deletes the old one.
