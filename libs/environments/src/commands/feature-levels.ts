@@ -133,9 +133,12 @@ function isEditOfLevel4(edit: AccessEdit): boolean {
   return edit.kind === 'set-issuer' && edit.issuer.settings.includes('"publicClientSecret":');
 }
 
+/** The feature level from which a mirror can have the option `tags`. */
+export const tagsLevel = 7;
+
 /** A member at a lower level cannot list a mirror with an unknown file format or location, and would ignore the locations of replicas. */
 function levelOfMirror({ provider, options, regions, adoption, scanIntervalMs, variables }: MirrorDefinition): number {
-  if (options.some(({ key }) => key === 'tags')) return 7;
+  if (options.some(({ key }) => key === 'tags')) return tagsLevel;
   if (scanIntervalMs !== undefined || variables !== undefined) return choicesLevel;
   if (adoption !== undefined || options.some(isOfLevel6)) return adoptionLevel;
   if (regions !== undefined) return regionsLevel;

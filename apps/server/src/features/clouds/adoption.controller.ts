@@ -73,7 +73,7 @@ export class AdoptionController {
     const { namespace, current } = requested;
     const otherMirrors = await this.#read(context, (snapshot) => otherMirrorsOf(snapshot, requested));
     const open: WithStore = (each, work) => withStore(this.mirrorWorker, context, each, work);
-    const { definition, ...found } = await surveyStore(requested, request, otherMirrors, open);
+    const { definition, ...found } = await surveyStore(requested, { ...request, level }, otherMirrors, open);
     // Without an environment in the names, only the plan finds the objects that do not fit.
     const mayHaveRest = found.skipped.length > 0 || soleEnvironmentOf(definition) !== null;
     const restCommand = mayHaveRest

@@ -33,7 +33,7 @@ export interface Survey {
 /** Lists a store, and proposes the definition of a mirror that keeps its names. */
 export async function surveyStore(
   { definition: requested, current }: ProposedMirror,
-  { into, keepLayout }: { readonly into: string; readonly keepLayout: boolean },
+  { into, keepLayout, level }: { readonly into: string; readonly keepLayout: boolean; readonly level: number },
   otherMirrors: OtherMirrors,
   withStore: WithStore,
 ): Promise<Survey> {
@@ -81,7 +81,7 @@ export async function surveyStore(
   const settings =
     current === null
       ? await withStore(laidOut, (objects) =>
-          settingsNotesOf(definition, found, objects(isUnnamed ? unnamedEnvironment : null, false)),
+          settingsNotesOf(definition, found, objects(isUnnamed ? unnamedEnvironment : null, false), level),
         )
       : [];
   return {

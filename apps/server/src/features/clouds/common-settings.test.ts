@@ -1,0 +1,27 @@
+import type { MirrorDefinition } from '@env-cli/mirroring';
+import type { StoredObject } from '@env-cli/outbox';
+import { expect, test } from '@jest/globals';
+
+import { settingsNotesOf } from './common-settings.ts';
+
+async function* objects(): AsyncGenerator<StoredObject> {
+  yield {
+    key: 'shop/A',
+    environment: 'shop',
+    changedMs: null,
+    secret: true,
+    variables: null,
+    stamps: async () => [],
+    settings: async () => ({ tags: { team: 'shop' }, kmsKeyId: 'alias/shop' }),
+  };
+}
+
+test.each([
+  [6, '--kms-key-id alias/shop'],
+  [7, '--tag team=shop --kms-key-id alias/shop'],
+])('at feature level %i, the plan of an adoption proposes %s', async (level, flags) => {
+  const definition = { options: [] } as unknown as MirrorDefinition;
+  expect(await settingsNotesOf(definition, new Set(['shop/A']), objects(), level)).toEqual([
+    expect.stringContaining(`with ${flags}.`),
+  ]);
+});
