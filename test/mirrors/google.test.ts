@@ -16,6 +16,7 @@ import { TestAuthority } from '../../apps/server/src/testing/certificates.ts';
 import { FakeCloudRun } from '../../libs/providers/google/src/testing/fake-cloud-run.ts';
 import { FakeParameterManager } from '../../libs/providers/google/src/testing/fake-parameter-manager.ts';
 import { FakeSecretManager } from '../../libs/providers/google/src/testing/fake-secret-manager.ts';
+import { folderOf } from '../compat/packed-build.ts';
 import { LocalCluster } from '../support/cluster.ts';
 
 const execute = promisify(execFile);
@@ -152,6 +153,18 @@ describe('a mirror of a real member to Google Cloud (our fakes)', () => {
     expect(cluster!.members[0]!.log).not.toContain('postgres://prod');
     expect(cluster!.members[0]!.log).not.toContain(Buffer.from('postgres://prod').toString('base64'));
   }, 60_000);
+
+  test('the tags of a mirror survive an update by 0.6.0, and an empty option removes them', async () => {
+    await start(serviceAccountKey);
+    const tags = async (): Promise<unknown> => JSON.parse(await cli('mirror', 'list', '-o', 'json')).mirrors[0].target.tags;
+    await cli('mirror', 'create', 'tagged', '--gcp-secret-manager', '--tag', 'team=shop');
+    const released = [join(folderOf('level-6-b6c5635'), 'dist/cli.js'), 'mirror', 'update', 'tagged', '--drift=report'];
+    await execute(process.execPath, released, { env: { ...process.env, ENV_CLI_ENDPOINT: cluster!.addresses } });
+    expect(await tags()).toBe('team=shop');
+    await cli('mirror', 'update', 'tagged', '--tag', '');
+    // A client sends back what it has read, and a member of 0.6.0 would refuse even an empty field.
+    expect(await tags()).toBeUndefined();
+  }, 120_000);
 
   test('a service of Cloud Run starts a new revision with the variables, and refers to the secrets of another mirror', async () => {
     await start(serviceAccountKey);

@@ -39,13 +39,14 @@ export function wireValueOf(target: object, { field, parent }: TargetProperty): 
   return (parent === null ? fields : (fields[parent.localName] as typeof fields | undefined))?.[field.localName];
 }
 
-/** The value of a property in the message of a target. Undefined for a missing duration. */
+/** The value of a property in the message of a target. Undefined for a missing duration or optional field. */
 export function propertyValueOf(target: object, property: TargetProperty): PropertyValue | undefined {
   const { field } = property;
   const value = wireValueOf(target, property);
   // A later version can return a value that this one does not know.
   if (field.enum !== undefined) return enumWordOf(field.enum, (value ?? 0) as number) ?? enumWordOf(field.enum, 0)!;
   if (field.message !== undefined) return value === undefined ? undefined : durationMs(value as Duration);
+  if (field.proto.proto3Optional) return value as PropertyValue | undefined;
   // Nested messages can be missing. Their other fields are strings.
   return (value ?? '') as PropertyValue;
 }

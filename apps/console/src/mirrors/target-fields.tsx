@@ -58,7 +58,11 @@ export function targetOf(provider: string, fields: readonly FormField[], form: F
     ...Object.fromEntries(fields.map((each) => [each.property, valueOf(each, form)])),
   };
   const { localName, message } = messageFieldOf(provider);
-  const value = targetInitOf(message!, ({ name }) => values[name]);
+  // An update keeps an optional field that is absent, so an emptied one is sent.
+  const value = targetInitOf(
+    message!,
+    ({ name, field }) => values[name] ?? (field.proto.proto3Optional && before[name] ? '' : undefined),
+  );
   return create(MirrorTargetSchema, { provider: { case: localName, value } as MirrorTarget['provider'] });
 }
 

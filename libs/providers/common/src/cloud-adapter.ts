@@ -106,6 +106,7 @@ function storedValueOf(
   const value = optionOf(definition)(option.key!) || (option.default ?? '');
   // Clients send a target back, and earlier members refuse fields that they do not know.
   if (option.argument === 'duration' && option.default === '0' && value === '0') return undefined;
+  if (field.proto.proto3Optional && value === '') return undefined;
   if (field.scalar === ScalarType.BOOL) return value === option.choices![1];
   return field.scalar === ScalarType.INT32 ? Number(value) : value;
 }

@@ -2,7 +2,7 @@ import { readMirrorOwner } from '@env-cli/access';
 import { deliveryFactsOf } from '@env-cli/environments';
 import { custodyOf, isStandby, type MirrorDefinition, type MirrorRow, mirrorVerdict } from '@env-cli/mirroring';
 import { formatLabelSelector } from '@env-cli/mirroring';
-import type { TargetDefinition } from '@env-cli/provider-common';
+import { optionOf, type TargetDefinition } from '@env-cli/provider-common';
 import type { ProviderSettings } from '@env-cli/provider-registry';
 import { create } from '@bufbuild/protobuf';
 import { durationFromMs } from '@bufbuild/protobuf/wkt';
@@ -153,8 +153,11 @@ function targetDefinitionFor(
   if (provider?.case !== undefined) {
     // An empty prefix selects the default of the member. A mirror to a whole store shows one too, and must keep it.
     const isWholeStore = current?.options.some(({ key, value }) => key === 'prefix' && value === '') === true;
-    const value =
+    const given =
       isWholeStore && 'prefix' in provider.value ? { ...provider.value, prefix: provider.value.prefix || '/' } : provider.value;
+    // A client of 0.6.0 does not know the tags, and must not remove them.
+    const tags = ('tags' in given ? given.tags : undefined) ?? (current === null ? '' : optionOf(current)('tags'));
+    const value = tags === '' ? given : { ...given, tags };
     return withUnchangedNames(
       refusingInvalidTarget(() => targetAdapters.definitionOf({ case: provider.case, value }, settings, current !== null)),
       current,
