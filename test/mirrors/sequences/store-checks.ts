@@ -171,7 +171,7 @@ export class StoreChecks {
   #checkDelivery(cluster: Cluster, mirror: MirrorRow, environment: string): boolean {
     if (!selects(mirror, environment, liveIn(cluster, environment)?.labels() ?? null)) return true;
     const values = valuesIn(cluster, environment);
-    const kept = this.#keysOf(environment).filter((key) => this.#mayBeKept(cluster, key, values.get(key)));
+    const kept = this.#keysOf(environment).filter((key) => this.#mayBeKept(cluster, mirror, key, values.get(key)));
     let isComplete = kept.length === 0;
     for (const [key, value] of values) {
       if (kept.includes(key)) continue;
@@ -189,10 +189,16 @@ export class StoreChecks {
     return true;
   }
 
-  #mayBeKept({ progress: { gaps }, first }: Cluster, key: string, wanted: string | undefined): boolean {
+  #mayBeKept(
+    { progress: { gaps }, first, federation }: Cluster,
+    mirror: MirrorRow,
+    key: string,
+    wanted: string | undefined,
+  ): boolean {
     const { stamp, value, isDisabled = false } = this.store.objects.get(key) ?? {};
     if (isDisabled || !stamp || value === wanted) return isDisabled;
-    return stamp.epoch < readClusterIdentity(first.tables)!.epoch && gaps.some(({ below }) => stamp.revision > below);
+    const { epoch } = followedHome(mirror, federation)?.tenure ?? readClusterIdentity(first.tables)!;
+    return stamp.epoch < epoch && gaps.some(({ below }) => stamp.revision > below);
   }
 
   #checkStep(step: Step): void {
