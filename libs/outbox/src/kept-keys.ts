@@ -46,8 +46,9 @@ export async function keptKeysOf(
     // Without its stamp, another value can be that of a lost revision too.
     const isLost = restore && (stamp === undefined ? unstampedKeys?.get(key) === 'changed' : isLostStamp(stamp, restore));
     if (wanted !== undefined && isDisabled) {
+      const isStamped = wanted.content.kind === 'value' && wanted.content.hash === stamp?.valueHash;
       const isNew = isLost
-        ? wanted.variables.some((name) => isReplaced(name, stamp, restore))
+        ? !isStamped && wanted.variables.some((name) => isReplaced(name, stamp, restore))
         : await hasNewValue(context, job, { environment, found, wanted });
       if (!isNew) kept.set(key, disabledByOthers(writer));
     } else if (isLost && (wanted ? await hasLostValue(context, job, { environment, found, wanted }, calls) : !removed.has(key))) {

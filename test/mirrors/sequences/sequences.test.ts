@@ -63,6 +63,14 @@ test.each([
     'a release right after a write deletes nothing',
     'set eu pay/b A old; create eu both; settle; set eu pay/a A old; wait 2; end eu both release',
   ],
+  [
+    'a lost value stays through a compaction and a second restore',
+    'create eu eu copies; backup eu; set eu own/a B lost13; settle; restore eu; compact eu; backup eu; restore eu',
+  ],
+  [
+    'a value stays disabled if a restored region gets it back from a copy',
+    'set us pay/a B old; create eu eu copies,narrow,leave; wait 250; restore eu; disable eu pay/a B; create eu eu',
+  ],
 ])('%s', async (_rule, steps) => {
   expect(await brokenRuleOf(steps.split('; '))).toBeNull();
 });

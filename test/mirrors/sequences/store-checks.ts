@@ -1,3 +1,4 @@
+import { restoreRevisionStep } from '@env-cli/environments';
 import { readClusterIdentity } from '@env-cli/keyspace';
 import {
   custodyOf,
@@ -198,7 +199,8 @@ export class StoreChecks {
     const { stamp, value, isDisabled = false } = this.store.objects.get(key) ?? {};
     if (isDisabled || !stamp || value === wanted) return isDisabled;
     const { epoch } = followedHome(mirror, federation)?.tenure ?? readClusterIdentity(first.tables)!;
-    return stamp.epoch < epoch && gaps.some(({ below }) => stamp.revision > below);
+    const hasDroppedGap = (gaps[0]?.below ?? 0) >= restoreRevisionStep;
+    return stamp.epoch < epoch && (hasDroppedGap || gaps.some(({ below }) => stamp.revision > below));
   }
 
   #checkStep(step: Step): void {

@@ -1,10 +1,10 @@
-import { followsGap, refusalOfHome, revertReason } from '@env-cli/environments';
+import { followsGap, refusalOfHome, restoreRevisionStep, revertReason } from '@env-cli/environments';
 import {
   readChange,
   readClusterIdentity,
   readProgress,
   type ReadTables,
-  type Revision,
+  toRevision,
   type VariableCursor,
 } from '@env-cli/keyspace';
 import { followedHome, type MirrorRow, readDelivery, type RestoreFacts } from '@env-cli/mirroring';
@@ -35,15 +35,20 @@ export function restoreFactsOf(
   const { id, namespace, definition } = mirror;
   if (last === undefined) return null;
   if (federation !== null && refusalOfHome(federation, namespace, name) !== null) return null;
-  if ((readDelivery(tables, id, name)?.delivered?.revision ?? 0) > last.below) return null;
+  const delivered = readDelivery(tables, id, name)?.delivered?.revision ?? 0;
+  if (delivered > last.below) return null;
   const replaced = replacedAfter(tables, mirror, name, last.below);
-  if (definition.regions !== 'follow-home') return { epoch: readClusterIdentity(tables)!.epoch, gaps, replaced };
+  // A second restore drops the gaps of a compacted history. The mirror may have delivered nothing since such a gap.
+  const above = gaps[0]!.below - (gaps[0]!.below % restoreRevisionStep);
+  const dropped = delivered < above ? [{ below: toRevision(delivered), above: toRevision(above) }] : [];
+  if (definition.regions !== 'follow-home')
+    return { epoch: readClusterIdentity(tables)!.epoch, gaps: [...dropped, ...gaps], replaced };
   const tenure = followedHome(mirror, federation)?.tenure;
   const previous = tenure?.previous;
   // The stamps have the revisions of the previous home. If that is another region, it keeps its own lost writes as conflicts.
   if (previous == null || !federation!.formerNumbers.some(({ region }) => region === previous.home)) return null;
   // A copy can have returned some of the lost revisions.
-  return { epoch: tenure!.epoch, gaps: [{ ...last, below: previous.to as Revision }], replaced };
+  return { epoch: tenure!.epoch, gaps: [{ ...last, below: toRevision(previous.to) }], replaced };
 }
 
 /** Changes that no client has asked for here do not count: those of a source, a fill, and the end of a temporary value. */
