@@ -13,6 +13,7 @@ export type {
   View,
   WriteOptions,
 } from './calls/options.ts';
+export type { Warning } from './calls/warning.ts';
 export type { Header } from './calls/header.ts';
 export type { Environment, Variable, VariableType } from './environments/environment.ts';
 export type { Change, ChangeKind, VariableChange } from './environments/change.ts';

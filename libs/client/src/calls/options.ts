@@ -64,6 +64,8 @@ export interface WriteOptions extends CallOptions, HomeOptions {
   readonly awaitMirrors?: AwaitMirrors;
   /** Writes nothing. The result has the changes in `preview`, and the call rejects as the write would. Defaults to false. */
   readonly dryRun?: boolean;
+  /** A dry run that returns only `preview.warnings`, and needs only the rights of the write. Needs members of version 0.7.0. */
+  readonly warningsOnly?: boolean;
   /** Rejects with TOO_MANY_DEPENDENTS unless all dependents change in the revision of the write. Defaults to false. */
   readonly atomic?: boolean;
   /** Freezes the dependents that cannot be resolved. By default, they refuse the write. */

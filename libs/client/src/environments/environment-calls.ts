@@ -10,6 +10,7 @@ import type { Sent } from '../instances/sent-wait.ts';
 import type { StuckMirror } from '../mirrors/mirror.ts';
 import type { Updates } from './operation.ts';
 import type { CallOptions, ReadOptions, View, WriteOptions } from '../calls/options.ts';
+import type { Warning } from '../calls/warning.ts';
 import type { Lag } from './lag.ts';
 
 /** One environment. The header can be from a later state, because several responses can share it. */
@@ -128,8 +129,12 @@ export interface WriteAnswer {
       readonly differing: readonly string[];
       readonly uncompared: readonly string[];
     }[];
-    /** What else the write causes, in English. From version 0.6.0 on, it is present if the write removes an environment or a variable. */
+    /** The message of each warning. A member of version 0.6.0 has only these, for fewer rules. */
     readonly notes?: readonly string[];
+    /** Absent if the member is earlier than version 0.7.0. */
+    readonly warnings?: readonly Warning[];
+    /** Only with `warnings`: set if a named environment can have a temporary value before or after the write. */
+    readonly hasTemporaryValues?: true;
   };
   /** Absent if the write affects no dependent, or if it is `replayed`. */
   readonly dependents?: Dependents;

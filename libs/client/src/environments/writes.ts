@@ -13,6 +13,7 @@ import {
 import type { Calls } from '../calls/calls.ts';
 import { headerOf } from '../calls/header.ts';
 import type { WriteOptions } from '../calls/options.ts';
+import { warningOf } from '../calls/warning.ts';
 import { requestOf } from '../change-requests/change-request.ts';
 import { notedWrite } from '../change-requests/noted-write.ts';
 import type { ReturnReaders } from '../change-requests/return-reads.ts';
@@ -64,7 +65,7 @@ export class Writes {
         timeoutMs: options.timeoutMs ?? this.#calls.defaults.timeoutMs,
         send: (operations, rest) => this.write({ ...request, operations }, rest),
       });
-    if (options.dryRun) return await this.#preview(request, options);
+    if (options.dryRun || options.warningsOnly) return await this.#preview(request, options);
     if (options.request || options.at !== undefined) return await this.#submit(request, options);
     if (options.awaitSent !== undefined) return await this.#sent(request, options);
     const { awaitMirrors, timeoutMs = this.#calls.defaults.timeoutMs } = options;
@@ -128,7 +129,7 @@ export class Writes {
     const bounds = this.#calls.bounds(options);
     const read = hasRevision(request) ? { ...options, home: options.home ?? false } : options;
     return await this.#calls.read(read, async ({ options: { home }, began }) => {
-      const message = create(PreviewRequestSchema, { write: { ...write, home } });
+      const message = create(PreviewRequestSchema, { write: { ...write, home }, warningsOnly: options.warningsOnly ?? false });
       const response = await this.#calls.unary(Service.method.preview, message, bounds, { repeatable: 'repeatable', began });
       const header = headerOf(response.header, home);
       return { header, revision: header.revision, changed: response.changes.length > 0, ...unwritten, ...previewOf(response) };
@@ -189,6 +190,8 @@ export function previewOf({
           uncompared,
         })),
         notes: consequences.notes,
+        ...(consequences.checked && { warnings: consequences.warnings.map(warningOf) }),
+        ...(consequences.hasTemporaryValues && { hasTemporaryValues: true }),
       }),
     },
   };
