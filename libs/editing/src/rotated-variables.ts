@@ -71,7 +71,7 @@ export async function rotatedAfter(history: AsyncIterable<PastChange>, revision:
 }
 
 /** The variables that a rotator has changed itself. The change of a dependent has the reason of its source. */
-function rotatedIn({ reason, variables }: PastChange): string[] {
+export function rotatedIn({ reason, variables }: PastChange): string[] {
   if (!rotationReason.test(reason)) return [];
   return variables.flatMap(({ name, before, after }) => {
     const { origin, template } = (after ?? before)!;

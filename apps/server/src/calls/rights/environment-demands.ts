@@ -94,6 +94,7 @@ export function previewedWrite({ write }: Pick<PreviewRequest, 'write'>): WriteR
 /** A preview also shows the present values. That of a restore shows whether two secrets are equal. */
 export function demandsOfPreview(request: PreviewRequest, mirrors: MirrorSelections): readonly Demand[] {
   const write = previewedWrite(request);
+  if (request.warningsOnly) return demandsOfWrite(write, mirrors);
   return [
     ...demandsOfWrite(write, mirrors),
     ...write.operations.map(({ environment, action }) =>

@@ -98,7 +98,7 @@ const environments = {
       home: 'harmless',
     },
   },
-  preview: { requires: demandsOfPreview, fields: { write: 'checked' } },
+  preview: { requires: demandsOfPreview, fields: { write: 'checked', warningsOnly: 'checked' } },
   explain: {
     requires: ({ namespace, name }) => readsOne({ namespace, name }),
     fields: { ...named, variable: 'harmless', options: 'harmless' },

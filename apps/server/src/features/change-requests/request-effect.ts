@@ -4,7 +4,6 @@ import { type ChangeReader, VariableFinder } from '@env-cli/keyspace';
 import { isResponsible, readMirrors, selects } from '@env-cli/mirroring';
 import { type ChangeRequestsShowResponseSchema, PreviewResponseSchema } from '@env-cli/wire';
 
-import { problemOfReturn } from '../../calls/errors/request-problems.ts';
 import { rpcStatusOf } from '../../calls/errors/status.ts';
 import type { ReadRequirements } from '../../calls/reads/read-requirements.ts';
 import type { Snapshot } from '../../calls/reads/snapshot.ts';
@@ -15,16 +14,12 @@ import { shownRefusal } from '../../calls/rights/shown-refusal.ts';
 import { withBlindInputs } from '../../calls/writes/blind-inputs.ts';
 import { previewOf } from '../../calls/writes/checked-proposals.ts';
 import { consequencesOf } from '../environments/previews/consequences.ts';
-import { PreviewSight, shownCountOf, type TriedWrite } from '../environments/previews/preview-sight.ts';
+import { PreviewSight, shownCountOf } from '../environments/previews/preview-sight.ts';
 import { respondToPreview } from '../environments/responses.ts';
 import { lateDependentsOf } from './late-dependents.ts';
 import { hiddenOriginsOf } from './request-origins.ts';
-import { forecastReturns, revertsAt } from './return-forecast.ts';
 
 export type Review = Omit<MessageInitShape<typeof ChangeRequestsShowResponseSchema>, '$typeName'>;
-
-/** Environments of a request whose returns are tried. */
-const forecastsMax = 4;
 
 /** The named environments, the protected dependents, and then the others. A response that is too large loses its end. */
 export function inReviewOrder(
@@ -78,9 +73,7 @@ export function effectOf(
   };
   const sight = new PreviewSight(snapshot, tried, hiddenOriginsOf(snapshot, request));
   const surroundings = { federation: state.federation, request: request.number };
-  const common = consequencesOf(snapshot, surroundings, tried, sight);
-  const notes = [...(common?.notes ?? []), ...notesOfBlockedReturns(snapshot, tried), ...late.notes];
-  const consequences = notes.length === 0 ? common : { moves: common?.moves ?? [], notes };
+  const consequences = consequencesOf(snapshot, surroundings, tried, sight, [...sight.notes, ...late.notes]);
   const changed = new Set(
     tried.changes.filter((each) => finders.has(each.name) && shownCountOf(each, sight) > 0).map(({ name }) => name),
   );
@@ -96,19 +89,6 @@ export function effectOf(
   }
   const problem = 'The changes are too large for a review. Close the request, and submit one for each environment.';
   return { noPreview: problem, notApprovable: problem };
-}
-
-function notesOfBlockedReturns({ secrets }: Snapshot, { tables, namespace, body }: TriedWrite): string[] {
-  return [...new Set(body.operations.map(({ environment }) => environment))]
-    .filter((environment) => revertsAt(tables, { namespace, environment }).length > 0)
-    .slice(0, forecastsMax)
-    .flatMap((environment) =>
-      [...forecastReturns({ tables, secrets }, { namespace, environment })].flatMap(([variable, obstacle]) =>
-        obstacle === null
-          ? []
-          : `${variable} in ${environment} is temporary, and could not return, because ${problemOfReturn(obstacle)}.`,
-      ),
-    );
 }
 
 function mirrorsOf(

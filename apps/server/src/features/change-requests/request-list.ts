@@ -25,7 +25,7 @@ import { responseOf } from '../../calls/responses/response.ts';
 import { isFolder } from '../../calls/rights/demand.ts';
 import { requestMessageOf } from './request-messages.ts';
 import { seesRequest } from './request-rights.ts';
-import { forecastReturns } from './return-forecast.ts';
+import { forecastReturns } from '../environments/previews/return-forecast.ts';
 
 /** The work of one page. A row costs one step for each environment or value, and a listed request reads its environments. */
 const pageStepsMax = 1_000;

@@ -23,7 +23,7 @@ import { propose } from '../../calls/writes/proposer.ts';
 import { type Member, MemberUnavailable, type Proposal } from '../../member/member.ts';
 import { lapsedApprovalsOf, standingOfAuthor } from './request-actors.ts';
 import { requestStateOf } from './request-state.ts';
-import { revertsAt } from './return-forecast.ts';
+import { revertsAt } from '../environments/previews/return-forecast.ts';
 
 /** Commands that are proposed at the same time. Each takes a whole entry. */
 const batchMax = 16;

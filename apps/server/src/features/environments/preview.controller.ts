@@ -1,6 +1,13 @@
 import { create } from '@bufbuild/protobuf';
 import { protectedAmong } from '@env-cli/environments';
-import { Consistency, type PreviewRequest, PreviewRequestSchema, ReadOptionsSchema, type WriteRequest } from '@env-cli/wire';
+import {
+  Consistency,
+  type PreviewRequest,
+  PreviewRequestSchema,
+  PreviewResponseSchema,
+  ReadOptionsSchema,
+  type WriteRequest,
+} from '@env-cli/wire';
 import { Controller, Inject } from '@nestjs/common';
 import { GrpcMethod } from '@nestjs/microservices';
 
@@ -13,7 +20,9 @@ import { placementsOf, requireForwardable } from '../../calls/regions/placed-nam
 import { isWrittenHere, requireOneHome, writtenNames } from '../../calls/regions/write-route.ts';
 import { namespaceOf } from '../../calls/requests/requested-names.ts';
 import type { Encoded } from '../../calls/requests/service-definition.ts';
+import { responseOf } from '../../calls/responses/response.ts';
 import { previewedWrite } from '../../calls/rights/environment-demands.ts';
+import { demandsOfRestores } from '../../calls/writes/restored-secrets.ts';
 import { CheckedPreviews } from './checked-previews.ts';
 import { consequencesOf } from './previews/consequences.ts';
 import { PreviewSight } from './previews/preview-sight.ts';
@@ -30,16 +39,20 @@ export class PreviewController {
   @GrpcMethod('envcli.v1.Environments', 'Preview')
   async preview(request: PreviewRequest, context: CallContext): Promise<Encoded> {
     const write = previewedWrite(request);
+    const { warningsOnly } = request;
     return await this.previews.run(context, write, (preview) =>
       this.#serve(request, context, (snapshot, requirements) => {
         const { tables, rights } = snapshot;
+        if (warningsOnly) rights.require(() => demandsOfRestores(write, tables, snapshot.laterSecrets));
         const tried = { ...preview(snapshot, this.#isAtCopy(snapshot, write)), namespace: namespaceOf(write) };
         // A caller that needs no approval can write at once, and then read the result.
         const needsApproval =
           protectedAmong(tables, tried.namespace, rights.identity.principal, tried.body.operations).length > 0;
         const sight = needsApproval ? new PreviewSight(snapshot, tried) : null;
         const surroundings = { federation: this.reads.regions?.known.in(tables) ?? null };
-        const consequences = consequencesOf(snapshot, surroundings, tried, sight);
+        const consequences = consequencesOf(snapshot, surroundings, tried, sight, warningsOnly ? [] : sight?.notes);
+        if (warningsOnly)
+          return responseOf(PreviewResponseSchema, snapshot.header, { consequences: { ...consequences, moves: [] } });
         return respondToPreview(snapshot, requirements, tried, { sight, consequences });
       }),
     );

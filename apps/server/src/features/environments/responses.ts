@@ -189,7 +189,7 @@ export function respondToHistory(
 interface PreviewParts {
   /** Null if the view decides alone. */
   readonly sight: PreviewSight | null;
-  readonly consequences: Consequences | undefined;
+  readonly consequences: Consequences;
   /** Leaves the space to the new values of the first changes. */
   readonly isBrief?: boolean;
 }
@@ -241,8 +241,7 @@ export function respondToPreview(
     if (rights.allows('list', { namespace, name })) writer.string(previewField.frozen, name);
   for (const name of protectedAmong(snapshot.tables, namespace, rights.identity.principal, preview.body.operations))
     writer.string(previewField.protected, name);
-  if (consequences !== undefined)
-    writer.presentBytes(previewField.consequences, toBinary(ConsequencesSchema, create(ConsequencesSchema, consequences)));
+  writer.presentBytes(previewField.consequences, toBinary(ConsequencesSchema, create(ConsequencesSchema, consequences)));
   return writer.take();
 }
 

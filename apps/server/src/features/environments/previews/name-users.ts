@@ -1,5 +1,5 @@
 import { everyNamespace } from '@env-cli/access';
-import { notesOfRotations, notesOfWriters, stateLabel, stateVariable } from '@env-cli/editing';
+import { notesOfRotations, notesOfWriters, type StateEnvironment, stateIn, stateLabel, stateVariable } from '@env-cli/editing';
 import {
   type ChangeRequest,
   isInScope,
@@ -25,6 +25,11 @@ export interface Surroundings {
   readonly request?: number;
 }
 
+interface Rotations {
+  readonly states: readonly (StateEnvironment & { readonly name: string })[];
+  readonly isComplete: boolean;
+}
+
 /** The search for the states of rotations takes up to 50 ms. */
 const rotationScan = { rowsMax: 1_000, bytesMax: 1024 * 1024, scanMax: 20_000 } as const;
 
@@ -36,7 +41,7 @@ export class NameUsers {
   readonly #policies: PolicySet;
   readonly #mirrors: readonly MirrorRow[];
   #requests: readonly ChangeRequest[] | undefined;
-  #rotations: ReturnType<typeof list> | undefined;
+  #rotations: Rotations | undefined;
 
   constructor(snapshot: Snapshot, namespace: string, surroundings: Surroundings) {
     this.#snapshot = snapshot;
@@ -121,22 +126,31 @@ export class NameUsers {
   }
 
   notesOfRotations(name: string, advice: string): string[] {
+    const { states, isComplete } = (this.#rotations ??= this.#readRotations());
+    return [
+      ...notesOfRotations(states, name, advice),
+      ...(isComplete ? [] : [`Not checked, because the namespace is too large: whether a rotation writes to ${name}.`]),
+    ];
+  }
+
+  rotatedVariables(name: string): string[] {
+    const { states } = (this.#rotations ??= this.#readRotations());
+    return states.map(stateIn).flatMap((state) => (state?.environment === name ? (state.variables ?? []) : []));
+  }
+
+  #readRotations(): Rotations {
     const { tables, rights, secrets } = this.#snapshot;
     const namespace = this.#namespace;
     const ranges = rights.rangesOf('read', { namespace, name: '' });
     const labels = [{ kind: 'has', key: stateLabel }] as const;
-    const page = (this.#rotations ??= list(tables, { namespace, ranges, labels, after: null, revision: null, ...rotationScan }));
+    const page = list(tables, { namespace, ranges, labels, after: null, revision: null, ...rotationScan });
     const states = (page.kind === 'page' ? page.environments : []).map((state) => {
       const cursor = state.cursorAt(stateVariable);
       const value =
         !cursor || cursor.secret ? null : decodeUtf8(plaintextOf(secrets, { namespace, environment: state.name }, cursor));
       return { name: state.name, variables: [{ name: stateVariable, value }] };
     });
-    const isComplete = page.kind === 'page' && page.next === null;
-    return [
-      ...notesOfRotations(states, name, advice),
-      ...(isComplete ? [] : [`Not checked, because the namespace is too large: whether a rotation writes to ${name}.`]),
-    ];
+    return { states, isComplete: page.kind === 'page' && page.next === null };
   }
 
   #allowsCluster(verb: 'audit' | 'inspect'): boolean {

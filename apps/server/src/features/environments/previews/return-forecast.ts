@@ -1,12 +1,12 @@
 import { checkValue, type Obstacle, type Revert, revertsIn } from '@env-cli/environments';
 import type { ReadTables } from '@env-cli/keyspace';
 
-import type { Snapshot } from '../../calls/reads/snapshot.ts';
-import { internalProposal } from '../../calls/requests/internal-proposal.ts';
-import { resolvedTextOf } from '../../calls/secrets/secrets.ts';
-import { previewOf, withChecks } from '../../calls/writes/checked-proposals.ts';
-import { matchesPattern } from '../../calls/writes/patterns.ts';
-import type { Proposal } from '../../member/member.ts';
+import type { Snapshot } from '../../../calls/reads/snapshot.ts';
+import { internalProposal } from '../../../calls/requests/internal-proposal.ts';
+import { resolvedTextOf } from '../../../calls/secrets/secrets.ts';
+import { previewOf, withChecks } from '../../../calls/writes/checked-proposals.ts';
+import { matchesPattern } from '../../../calls/writes/patterns.ts';
+import type { Proposal } from '../../../member/member.ts';
 
 /** The values of one write return together. Each write needs one preview, and a second one under a schema. */
 const previewsMax = 16;
