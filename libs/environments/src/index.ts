@@ -153,3 +153,4 @@ export { protectedAmong } from './protections/protected-writes.ts';
 export { partsWithOrigins, RedactedValues, type RedactionOf, refusalOfRedacted } from './redactions/redacted-values.ts';
 export type { Redaction } from './redactions/redaction.ts';
 export { movesAmong } from './changes/moves.ts';
+export type { LinkGrant } from './links/link-properties.ts';
