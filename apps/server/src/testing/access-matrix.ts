@@ -98,6 +98,7 @@ export const requests: readonly (readonly [form: string, method: DescMethod, req
   ['give a link grant', Environments.method.write, write({ case: 'linkGrants', value: { give: [{ scope: 'a' }] } })],
   ['revoke a link grant', Environments.method.write, write({ case: 'linkGrants', value: { revoke: ['a'] } })],
   ['set', Environments.method.preview, (place) => ({ write: write(set)(place) })],
+  ['warnings', Environments.method.preview, (place) => ({ write: write(set)(place), warningsOnly: true })],
   ['masked', Environments.method.history, read(View.MASKED)],
   ['masked', Environments.method.diff, ({ namespace, name }) => ({ namespace, name, otherName: name })],
   ['', Environments.method.sealingKey, nothing],

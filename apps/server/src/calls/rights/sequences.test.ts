@@ -184,7 +184,8 @@ class Scenario {
       for (const name of sources) {
         const copy = templateOperation(name, 'COPY', '${KEY}');
         for (const unmark of [keepOperation(name, 'KEY', { secret: false }), restoreOperation(name, 4n)]) {
-          const seen = textOf(await preview(unmark, copy).catch(refusalOf));
+          const warned = calls.call(method.preview, { write: { operations: [unmark, copy] }, warningsOnly: true }, caller);
+          const seen = textOf([await warned.catch(refusalOf), await preview(unmark, copy).catch(refusalOf)]);
           for (const { value } of this.#values)
             if (secrets.includes(value) && seen.includes(value)) this.violations.push(`previewed ${value}`);
         }

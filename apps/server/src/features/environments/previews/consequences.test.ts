@@ -71,12 +71,13 @@ async function addMirror(fields: object = {}): Promise<void> {
   const target = { provider: 'aws-ssm', targetKey: 'aws-ssm/x', options: [], layout: 'per-variable', labels: [] } as const;
   const rules = { onLeave: 'delete', onDrift: 'overwrite', deleteShareMaxPercent: 50, paused: false } as const;
   const definition = { name: 'm', prefix: prod, ...target, ...rules, ...fields };
-  await app.api.member.propose(internalProposal({ kind: 'create-mirror', definition }, { principal: 'root' }), Infinity);
+  const proposal = internalProposal({ kind: 'create-mirror', definition }, { principal: 'root' });
+  expect((await app.api.member.propose(proposal, Infinity)).result.kind).toBe('applied');
 }
 
 async function adopt(provider: string): Promise<void> {
   await app.write([{ environment: prod, action: { case: 'label', value: { set: { 'mirror/m': 'true' } } } }]);
-  await addMirror({ provider, labels: [{ kind: 'has', key: 'mirror/m' }] });
+  await addMirror({ provider, targetKey: `${provider}/x`, labels: [{ kind: 'has', key: 'mirror/m' }] });
 }
 
 const family = [grant(prod), child(kid, prod)];
