@@ -29,6 +29,7 @@ const problems = {
   'continued line': `a line ends with a backslash, which remains a part of the value. ${joinAdvice}`,
   'escape of properties': String.raw`the backslash of \: \= or \uXXXX remains a part of the value. For a file of Java, add --format properties.`,
   dollars: "$$ remains $$. To read it as $, as Compose does, add --format compose-env. For text, quote the value with '…'.",
+  escapedDollar: String.raw`the backslash of \$ remains a part of the value, although Next.js and Vite remove it. To get only $, quote the value with "…".`,
   outside: "a $NAME remains text, although a shell or Compose would replace it. Write its value, or quote the value with '…'.",
   vercel: `a backslash or a quote was read as in dotenv, but Vercel escapes only line breaks. ${vercelAdvice}`,
 } as const;
@@ -59,12 +60,17 @@ export function originWarnings(
   return variables.flatMap((each) => {
     const isExpanded = isShell || isCompose || each.isExported;
     const found = [
-      shellProblemOf(each, isShell),
+      shellProblemOf(each, isShell) ?? (keepsEscapedDollar(each, isExpanded) ? problems.escapedDollar : null),
       hasDoubledDollar(each, hasTemplates) ? problems.dollars : null,
       isExpanded && outside.has(each.name) && !referring.has(each) ? problems.outside : null,
     ];
     return found.filter((problem) => problem !== null).map((problem) => warning(each, problem));
   });
+}
+
+/** Double quotes remove the backslash. In a file for a shell or Compose, single quotes keep it on purpose. */
+function keepsEscapedDollar({ written, value }: DotenvVariable, isExpanded: boolean): boolean {
+  return value.includes('\\$') && !written.startsWith('"') && !(isExpanded && written.startsWith("'"));
 }
 
 /** It compares each line separately, because a file that was edited after the download can have other lines too. */

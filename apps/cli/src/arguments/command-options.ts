@@ -45,11 +45,15 @@ export function addAllowEmptyOption(command: Command): Command {
   return command.option('--allow-empty', 'let an empty value or a placeholder replace a secret');
 }
 
+export function addIncludeRotatedOption(command: Command): Command {
+  return command.option('--include-rotated', 'also change variables that a rotation writes; their login may then fail');
+}
+
 export function addDryRunOption(command: Command): Command {
   return command.option('--dry-run', 'show the changes, and write nothing');
 }
 
-/** Adds the option that `confirmDeletion` reads. */
+/** Adds the option that `confirmChange` reads. */
 export function addYesOption(command: Command): Command {
   return command.option('--yes', 'do not ask first; the question appears only on a terminal');
 }
@@ -58,7 +62,7 @@ export function addYesOption(command: Command): Command {
 export function addWaitOption(command: Command): Command {
   const text =
     'wait until all mirrors have delivered the change (at most 30 s), all dependents are resolved or frozen (60 s), or it was sent to all subscribed instances (60 s)';
-  return command
+  return addYesOption(command)
     .addOption(new Option('--wait <for>', text).choices(['mirrored', 'resolved', 'sent']))
     .option('--freeze', 'freeze the dependents that would refuse the change')
     .option('--atomic', 'write only if all dependents change in the same revision')

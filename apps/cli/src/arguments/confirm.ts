@@ -1,3 +1,5 @@
+import { Readable } from 'node:stream';
+
 import { refusedError } from '../errors/cli-error.ts';
 import type { Invocation } from '../invocation.ts';
 import { type Io, printMessage, writeTo } from '../output/io.ts';
@@ -16,11 +18,16 @@ export function isConfirmed({ yes = false, dryRun = false }: ConfirmFlags): bool
  * Lets a user on a terminal cancel a verb that deletes data. `loss` completes "This deletes". Scripts get no question, because the verbs were
  * released without one.
  */
-export async function confirmDeletion({ io, settings }: Invocation, flags: ConfirmFlags, loss: string): Promise<void> {
+export function confirmDeletion(invocation: Invocation, flags: ConfirmFlags, loss: string): Promise<void> {
+  return confirmChange(invocation, flags, `This deletes ${loss}.`);
+}
+
+/** The same question after warnings, or after `sentence`. */
+export async function confirmChange({ io, settings }: Invocation, flags: ConfirmFlags, sentence?: string): Promise<void> {
   if (flags.yes === true || flags.dryRun === true || !hasUser(io)) return;
   // A flag or a variable can replace the endpoint of the context.
   const { from } = settings.origins.endpoint;
-  await printMessage(io, `This deletes ${loss}.`);
+  if (sentence !== undefined) await printMessage(io, sentence);
   await confirm(io, `Continue ${from.startsWith('context ') ? `in the ${from}` : `at ${settings.endpoint}`}?`);
 }
 
@@ -42,14 +49,26 @@ function hasTerminal(io: Io): boolean {
 export async function confirm(io: Io, question: string): Promise<void> {
   if (!hasTerminal(io))
     throw refusedError('there is no terminal for a confirmation. Nothing was changed. If the lines above are correct, add --yes');
+  if (!(await agrees(io, question))) throw refusedError('cancelled. Nothing was changed.');
+}
+
+export async function agrees(io: Io, question: string): Promise<boolean> {
   await writeTo(io.stderr, `${question} [y/N] `);
-  let reply = '';
-  // A terminal delivers one line at a time.
-  for await (const line of io.stdin) {
-    reply = Buffer.from(line).toString();
-    break;
-  }
+  const reply = Buffer.from((await nextLine(io)) ?? '').toString();
   // Ctrl-D does not end the line of the question.
   if (!reply.endsWith('\n')) await writeTo(io.stderr, '\n');
-  if (!/^y(es)?$/i.test(reply.trim())) throw refusedError('cancelled. Nothing was changed.');
+  return /^y(es)?$/i.test(reply.trim());
+}
+
+/** A terminal delivers one line at a time. A loop would close it, but a further question or an editor can need it. */
+async function nextLine({ stdin }: Io): Promise<Uint8Array | string | undefined> {
+  if (!(stdin instanceof Readable)) return (await stdin[Symbol.asyncIterator]().next()).value as string | undefined;
+  if (!stdin.readable) return undefined;
+  return await new Promise((resolve, reject) => {
+    const end = (line?: Uint8Array): void => {
+      stdin.off('data', end).off('end', end).off('error', reject).pause();
+      resolve(line);
+    };
+    stdin.on('data', end).on('end', end).on('error', reject).resume();
+  });
 }

@@ -72,10 +72,9 @@ export class Writes {
     const waitMs = awaitMirrors === undefined ? 0 : (awaitMirrors.timeoutMs ?? mirrorsWaitMsDefault);
     const bounds = this.#calls.bounds(options, timeoutMs + waitMs);
     const bytes = encodeWrite(this.#calls.namespace(options), request, options.reason ?? '', awaitMirrors, options);
-    if (!this.#hasLevel4 && (options.temporaryMs !== undefined || request.operations.some(hasIgnorableField))) {
+    if (!this.#hasLevel4 && needsLevel4(request, options)) {
       // A member of level 2 would store an empty value, or a permanent one. This preview succeeds only in a cluster that can have no such member.
       await this.#preview(request, options);
-      this.#hasLevel4 = true;
     }
     let home = options.home === false ? undefined : options.home;
     const withHome =
@@ -131,6 +130,7 @@ export class Writes {
     return await this.#calls.read(read, async ({ options: { home }, began }) => {
       const message = create(PreviewRequestSchema, { write: { ...write, home }, warningsOnly: options.warningsOnly ?? false });
       const response = await this.#calls.unary(Service.method.preview, message, bounds, { repeatable: 'repeatable', began });
+      this.#hasLevel4 ||= needsLevel4(request, options);
       const header = headerOf(response.header, home);
       return { header, revision: header.revision, changed: response.changes.length > 0, ...unwritten, ...previewOf(response) };
     });
@@ -195,6 +195,10 @@ export function previewOf({
       }),
     },
   };
+}
+
+function needsLevel4({ operations }: Write, { temporaryMs }: WriteOptions): boolean {
+  return temporaryMs !== undefined || operations.some(hasIgnorableField);
 }
 
 function hasIgnorableField(operation: Operation): boolean {

@@ -1,11 +1,10 @@
 import type { Client, EnvCliError, Environment, Operation, Reason, WriteAnswer } from '@env-cli/client';
 
-import { ProtectedError, refusedError } from '../../errors/cli-error.ts';
+import { CliError, ProtectedError, refusedError } from '../../errors/cli-error.ts';
 import { writtenRevision } from '../../output/written-revision.ts';
 import { printDryRun } from '../environments/dry-run.ts';
 import type { EmptyFlags } from '../environments/empty-values.ts';
-import { printMirrorMoves } from '../environments/mirror-moves.ts';
-import { SecretMarksHint } from '../environments/secret-marks-hint.ts';
+import { sendWrite } from '../environments/send-write.ts';
 import { formatLosses, guardOf } from '../import/value-guard.ts';
 import { afterEdit, mergeEdit, type EditConflict, type MergedEdit } from './edit-merge.ts';
 import {
@@ -162,13 +161,16 @@ async function write({ invocation, environment, flags, before: first }: EditSess
       const conditions = [{ kind: 'at-revision', environment, revision }] as const;
       const home = before?.home === undefined ? {} : { home: before.home };
       try {
-        const response = await client.environments.write({ operations, conditions }, { ...options, ...home });
-        await printMirrorMoves(invocation.io, client, environment, response);
-        const hint = new SecretMarksHint(invocation);
-        if (flags.dryRun !== true && !submits(flags)) hint.addOperations(operations);
-        await hint.print(client);
+        const { response } = await sendWrite(
+          invocation,
+          client,
+          { operations, conditions, options: { ...options, ...home } },
+          flags,
+        );
         return { response, merged: merges > 0 };
       } catch (error) {
+        // A no to the question must not lose the text.
+        if (error instanceof CliError) throw new EditError(null, 'you have not accepted the warning');
         // The environment can have changed its region while the editor was open.
         const { reason, outcomeUnknown, offeredHome } = error as EnvCliError;
         const hasMoved = offeredHome !== undefined && !outcomeUnknown;

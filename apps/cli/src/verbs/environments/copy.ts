@@ -7,13 +7,16 @@ import { readOptions, withClient, type Invocation } from '../../invocation.ts';
 import { printMessage } from '../../output/io.ts';
 import { writtenRevision } from '../../output/written-revision.ts';
 import { oneLine } from '../../output/text.ts';
+import { skippedField } from '../import/kept-values.ts';
+import type { RotatedFlags } from '../lifecycle/rotated-values.ts';
 import { submits } from '../requests/submission.ts';
 import { temporaryNamesOf } from '../requests/temporary-values.ts';
-import { printMirrorMoves } from './mirror-moves.ts';
+import type { EmptyFlags } from './empty-values.ts';
 import { writeModeOf } from './mirror-wait.ts';
+import { sendWrite } from './send-write.ts';
 import { confirm, type WriteFlags } from './write.ts';
 
-export interface CopyFlags extends WriteFlags {
+export interface CopyFlags extends WriteFlags, EmptyFlags, RotatedFlags {
   readonly replace?: boolean;
   readonly create?: boolean;
   readonly flatten?: boolean;
@@ -29,7 +32,7 @@ export async function copy(invocation: Invocation, source: string, target: strin
   const { replace = false, ifRevision } = flags;
   invocation.attempt = { environment: source, atRevision: invocation.settings.revision };
   let temporary: readonly string[] = [];
-  const response = await withClient(invocation, async (client) => {
+  const { response, rotated } = await withClient(invocation, async (client) => {
     const { environment: sourceEnvironment } = await client.environments.get(source, readOptions(invocation, 'full'));
     const copied = flags.flatten ? sourceEnvironment : { ...sourceEnvironment, variables: ownVariables(sourceEnvironment) };
     temporary = [...(await temporaryNamesOf(client, copied)).temporary];
@@ -41,23 +44,26 @@ export async function copy(invocation: Invocation, source: string, target: strin
     const origin = `copy of ${source} at revision ${sourceEnvironment.modifyRevision}`;
     // A review hides the copied secrets from a reader that may not reveal this origin.
     const reason = submits(flags) && flags.reason !== undefined ? `${origin}: ${flags.reason}` : (flags.reason ?? origin);
-    const written = await client.environments.write(
-      {
-        operations: copyOperations(target, flags.flatten ? flattened(sourceEnvironment) : sourceEnvironment, before),
-        conditions,
+    const write = {
+      operations: copyOperations(target, flags.flatten ? flattened(sourceEnvironment) : sourceEnvironment, before),
+      conditions,
+      options: {
+        reason,
+        ...writeModeOf(flags),
+        ...(ifRevision === undefined && before?.home !== undefined && { home: before.home }),
       },
-      { reason, ...writeModeOf(flags), ...(ifRevision === undefined && before?.home !== undefined && { home: before.home }) },
-    );
-    if (before !== null) await printMirrorMoves(invocation.io, client, target, written);
-    return written;
+      guarded: before,
+      keepsRotated: before !== null && flags.includeRotated !== true,
+    };
+    return await sendWrite(invocation, client, write, flags);
   });
   if (temporary.length > 0)
     await printMessage(invocation.io, `Temporary in ${source}, but without a return in ${target}: ${temporary.join(', ')}.`);
   await confirm(
     invocation,
-    response,
+    { ...response, ...skippedField(rotated.length) },
     flags,
-    `${oneLine(target)} is a copy of ${oneLine(source)}, at revision ${writtenRevision(response)}`,
+    `${oneLine(target)} is a copy of ${oneLine(source)}${rotated.length > 0 ? ' except for the rotated variables' : ''}, at revision ${writtenRevision(response)}`,
   );
 }
 

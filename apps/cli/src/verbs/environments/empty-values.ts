@@ -1,4 +1,4 @@
-import type { Client, Condition, Updates, WriteAnswer } from '@env-cli/client';
+import type { Client, Condition, Environment, Operation, Updates } from '@env-cli/client';
 import { placeholderOf } from '@env-cli/formats';
 
 import { refusedError } from '../../errors/cli-error.ts';
@@ -6,7 +6,7 @@ import type { Invocation } from '../../invocation.ts';
 import { printMessage } from '../../output/io.ts';
 import { oneLine } from '../../output/text.ts';
 import { readIfAllowed } from '../import/kept-values.ts';
-import { formatLosses, guardOf, type Loss, placeholdersOf, untilUnchanged } from '../import/value-guard.ts';
+import { formatLosses, guardOf, type Loss, placeholdersOf, unchangedConditions, untilUnchanged } from '../import/value-guard.ts';
 
 export interface EmptyFlags {
   readonly allowEmpty?: boolean;
@@ -14,32 +14,43 @@ export interface EmptyFlags {
 
 /** A write with these conditions replaces only the examined values. `home`: the region of their revisions. */
 interface Guard {
+  readonly guarded: Environment | null;
   readonly conditions: readonly Condition[];
   readonly home?: string;
 }
 
-/** Calls `write`, unless an empty value or a placeholder would replace a secret. Reads the environment only if there is such a value. */
-export async function writeWithoutLosses(
+/** Gives `write` the state that an empty value or a placeholder would replace. Reads the environment only if there is such a value. */
+export async function withGuard<Result>(
   client: Client,
   { environment, variables }: { readonly environment: string; readonly variables: Updates },
   { allowEmpty, ifRevision }: EmptyFlags & { readonly ifRevision?: number },
-  write: (guard: Guard) => Promise<WriteAnswer>,
-): Promise<WriteAnswer> {
-  if (allowEmpty === true || placeholdersOf(variables).size === 0) return await write({ conditions: [] });
+  write: (guard: Guard) => Promise<Result>,
+): Promise<Result> {
+  if (allowEmpty === true || placeholdersOf(variables).size === 0) return await write({ guarded: null, conditions: [] });
   let wasUnread = false;
-  const readAndWrite = async (): Promise<WriteAnswer> => {
+  const readAndWrite = async (): Promise<Result> => {
     // After a refused read, the conditions let only new variables pass. If they fail, the user needs the reason of that refusal.
     const present = wasUnread
       ? (await client.environments.get(environment, { view: 'masked' })).environment
       : await readIfAllowed(client, environment, 'masked');
     wasUnread = present === null;
-    const { losses, conditions } = await guardOf(client, environment, present, variables);
-    if (losses.length > 0) throw lossError(environment, losses);
-    if (present?.home === undefined) return await write({ conditions });
+    const guard = {
+      guarded: present,
+      conditions: unchangedConditions(environment, present, [...placeholdersOf(variables).keys()]),
+    };
+    if (present?.home === undefined) return await write(guard);
     // `--if-revision` names a revision of the called region, and already covers all variables.
-    return await write(ifRevision === undefined ? { conditions, home: present.home } : { conditions: [] });
+    return await write(ifRevision === undefined ? { ...guard, home: present.home } : { ...guard, conditions: [] });
   };
   return await (ifRevision === undefined ? untilUnchanged(readAndWrite) : readAndWrite());
+}
+
+export async function assertNoLosses(client: Client, present: Environment, operations: readonly Operation[]): Promise<void> {
+  for (const operation of operations) {
+    if (operation.kind !== 'set') continue;
+    const { losses } = await guardOf(client, operation.environment, present, operation.variables);
+    if (losses.length > 0) throw lossError(operation.environment, losses);
+  }
 }
 
 export function lossError(environment: string, losses: readonly Loss[]): Error {

@@ -1,6 +1,7 @@
 import type { ChangeRequest, Sent, WriteAnswer, WriteOptions } from '@env-cli/client';
 import { shellWord } from '@env-cli/support';
 
+import type { ConfirmFlags } from '../../arguments/confirm.ts';
 import { CliError, exitCodes } from '../../errors/cli-error.ts';
 import type { Invocation } from '../../invocation.ts';
 import { printMessage } from '../../output/io.ts';
@@ -10,7 +11,7 @@ import { formatStuckMirrors, hiddenMirror } from '../mirrors/stuck-mirrors.ts';
 import { printReturnNotes } from '../requests/return-notes.ts';
 import { type SubmitFlags, submits } from '../requests/submission.ts';
 
-export interface WaitFlags extends SubmitFlags {
+export interface WaitFlags extends SubmitFlags, ConfirmFlags {
   /** The reason of an emergency. */
   readonly emergency?: string;
   readonly wait?: 'mirrored' | 'resolved' | 'sent';

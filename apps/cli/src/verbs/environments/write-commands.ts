@@ -11,15 +11,14 @@ import {
   addAllowEmptyOption,
   addDryRunOption,
   addExamples,
+  addIncludeRotatedOption,
   addOutputOption,
   addReadOptions,
   addRevealOption,
   addWaitOption,
   addWriteOptions,
-  addYesOption,
   secretFlagsCheck,
 } from '../../arguments/command-options.ts';
-import { confirmDeletion, type ConfirmFlags, withNamespace } from '../../arguments/confirm.ts';
 import { TimeOption } from '../../arguments/time-option.ts';
 import { setAction, type ProgramState } from '../../verb-action.ts';
 import type { CopyFlags } from './copy.ts';
@@ -130,7 +129,7 @@ export function addCopyVerb(program: Command, state: ProgramState): void {
     .option('--flatten', 'copy resolved values in place of parents and templates')
     .option('--create', 'with --replace: create the target if it does not exist');
   addExamples(
-    addDryRunOption(copy),
+    addDryRunOption(addIncludeRotatedOption(addAllowEmptyOption(copy))),
     [
       'env-cli copy payments/staging payments/prod',
       'env-cli copy payments/staging payments/prod --replace',
@@ -182,18 +181,14 @@ export function addDeleteVerb(program: Command, state: ProgramState): void {
       'delete the environments with this prefix whose --delete-after has passed; without a terminal, needs --yes',
     ).conflicts(['ifRevision', 'freeze', 'request', 'at', 'emergency']),
   );
-  addExamples(addYesOption(addDryRunOption(remove)), [
+  addExamples(addDryRunOption(remove), [
     'env-cli delete payments/old',
     'env-cli delete payments/old --if-revision 12',
     'env-cli delete --expired pr/ --yes',
   ]);
-  setAction<WriteFlags & ConfirmFlags & { expired?: boolean }>(remove, state, async (invocation, { one }, flags) => {
+  setAction<WriteFlags & { expired?: boolean }>(remove, state, async (invocation, { one }, flags) => {
     if (flags.expired === true)
       return await (await import('../lifecycle/delete-expired.ts')).deleteExpired(invocation, one(0), flags);
-    const loss =
-      `the environment ${withNamespace(invocation, one(0))}. A rollback can restore it until the history is compacted. ` +
-      'Mirrors withdraw its objects, also adopted ones';
-    await confirmDeletion(invocation, flags, loss);
     await (await import('./write.ts')).remove(invocation, one(0), flags);
   });
 }

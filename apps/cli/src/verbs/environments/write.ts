@@ -1,6 +1,6 @@
 import type {
   Condition,
-  SetOptions,
+  Operation,
   TemplateUpdate,
   Updates,
   VariableType,
@@ -10,6 +10,7 @@ import type {
 } from '@env-cli/client';
 
 import { readAssignments } from '../../arguments/assignments.ts';
+import { withNamespace } from '../../arguments/confirm.ts';
 import { withClient, type Invocation } from '../../invocation.ts';
 import { printMessage } from '../../output/io.ts';
 import { printAsData } from '../../output/data-output.ts';
@@ -17,14 +18,12 @@ import { usageError } from '../../errors/cli-error.ts';
 import { formatTime, oneLine } from '../../output/text.ts';
 import { writtenRevision } from '../../output/written-revision.ts';
 import { expiryChangeOf } from '../lifecycle/expiry.ts';
-import { warnOfLostOverrides } from '../links/lost-overrides.ts';
 import { printSubmission, submits } from '../requests/submission.ts';
 import { printDryRun } from './dry-run.ts';
-import { type EmptyFlags, warnOfEmptyValues, writeWithoutLosses } from './empty-values.ts';
+import { type EmptyFlags, warnOfEmptyValues, withGuard } from './empty-values.ts';
 import { generatedValues } from './generated-values.ts';
-import { printMirrorMoves } from './mirror-moves.ts';
 import { endWrite, type WaitFlags, writeModeOf } from './mirror-wait.ts';
-import { SecretMarksHint } from './secret-marks-hint.ts';
+import { sendWrite } from './send-write.ts';
 
 export interface WriteFlags extends WaitFlags {
   readonly ifRevision?: number;
@@ -75,38 +74,37 @@ export async function set(
     variables: Object.keys(variables),
     fields: { temporary_seconds: '--for' },
   };
-  const hint = new SecretMarksHint(invocation);
-  hint.add(environment, variables);
   await withClient(invocation, async (client) => {
     const expiry = await expiryChangeOf(client, environment, flags);
-    const { ifRevision: _revision, createIfAbsent = false, ...options } = setOptions({ ...flags, returns: 'cancel' });
-    const response = await writeWithoutLosses(client, { environment, variables }, flags, ({ conditions, ...place }) =>
-      client.environments.write(
-        {
-          operations: [
-            { kind: 'set', environment, variables, createIfAbsent },
-            ...(expiry === null ? [] : [{ kind: 'label', environment, set: expiry.set, remove: expiry.remove } as const]),
-          ],
-          conditions: [...revisionConditions(environment, flags), ...conditions],
-        },
-        { ...options, ...place, ...(flags.for !== undefined && { temporaryMs: Math.ceil(flags.for / 1_000) * 1_000 }) },
-      ),
-    );
-    if (mayChangeMarks(variables)) await printMirrorMoves(invocation.io, client, environment, response);
+    const operations: Operation[] = [{ kind: 'set', environment, variables, createIfAbsent: flags.create === true }];
+    if (expiry !== null) operations.push({ kind: 'label', environment, set: expiry.set, remove: expiry.remove });
+    const options = {
+      ...writeOptionsOf({ ...flags, returns: 'cancel' }),
+      ...(flags.for !== undefined && { temporaryMs: Math.ceil(flags.for / 1_000) * 1_000 }),
+    };
+    const { response } = await withGuard(client, { environment, variables }, flags, ({ guarded, conditions: pins, ...place }) => {
+      const conditions = [...revisionConditions(environment, flags), ...pins];
+      return sendWrite(invocation, client, { operations, conditions, guarded, options: { ...options, ...place } }, flags);
+    });
     const end =
       flags.for === undefined
         ? (expiry?.note ?? '')
         : `. The earlier definitions return at about ${formatTime(new Date(invocation.io.now().getTime() + flags.for))}`;
-    await confirm(invocation, response, flags, `${environment} is at revision ${writtenRevision(response)}${end}`, () =>
-      hint.print(client),
-    );
+    await confirm(invocation, response, flags, `${environment} is at revision ${writtenRevision(response)}${end}`);
   });
   await warnOfEmptyValues(invocation, assignments, variables, flags);
 }
 
-/** Whether updates can make a variable a secret, or plain. */
-export function mayChangeMarks(variables: Updates): boolean {
-  return Object.values(variables).some((update) => typeof update !== 'string' && ('template' in update || 'secret' in update));
+/** Connects, and sends a write of one operation. */
+export async function writeOne(
+  invocation: Invocation,
+  operation: Operation,
+  flags: WriteFlags,
+  loss?: string,
+): Promise<WriteAnswer> {
+  const conditions = revisionConditions(operation.environment, flags);
+  const write = { operations: [operation], conditions, options: writeOptionsOf(flags), ...(loss !== undefined && { loss }) };
+  return (await withClient(invocation, (client) => sendWrite(invocation, client, write, flags))).response;
 }
 
 /** `env-cli unset ENVIRONMENT NAME…`. */
@@ -118,12 +116,7 @@ export async function unset(
 ): Promise<void> {
   assertOnlyNames('unset', names);
   invocation.attempt = { environment, ifRevision: flags.ifRevision, variables: names };
-  const response = await withClient(invocation, async (client) => {
-    const result = await client.environments.unset(environment, names, setOptions(flags));
-    // An inherited variable with another mark can take the place of a removed one.
-    await printMirrorMoves(invocation.io, client, environment, result);
-    return result;
-  });
+  const response = await writeOne(invocation, { kind: 'unset', environment, names }, flags);
   await confirm(invocation, response, flags, `${environment} is at revision ${writtenRevision(response)}`);
 }
 
@@ -144,28 +137,19 @@ export async function create(
 ): Promise<void> {
   const variables = await readUpdates(invocation, assignments, flags);
   invocation.attempt = { environment, variables: Object.keys(variables), fields: { parents: '--parents' } };
-  const { label: labels = {}, description = '', reason = '', parents = [] } = flags;
-  const hint = new SecretMarksHint(invocation);
-  hint.add(environment, variables);
+  const { label: labels = {}, description = '', parents = [] } = flags;
   await withClient(invocation, async (client) => {
     const expiry = await expiryChangeOf(client, environment, flags);
-    const response = await client.environments.create(environment, {
-      variables,
-      labels: { ...labels, ...expiry?.set },
-      description,
-      parents,
-      reason,
-      ...writeModeOf(flags),
-    });
+    const operations: Operation[] = [
+      { kind: 'create', environment, variables, labels: { ...labels, ...expiry?.set }, description },
+    ];
+    if (parents.length > 0) operations.push({ kind: 'set-parents', environment, parents });
+    const { response } = await sendWrite(invocation, client, { operations, options: writeOptionsOf(flags) }, flags);
     await confirm(
       invocation,
       response,
       flags,
       `${environment} was created at revision ${writtenRevision(response)}${expiry?.note ?? ''}`,
-      async () => {
-        await hint.print(client);
-        await warnOfLostOverrides(invocation, client, environment, parents);
-      },
     );
   });
   await warnOfEmptyValues(invocation, assignments, variables, flags);
@@ -174,15 +158,8 @@ export async function create(
 /** `env-cli delete ENVIRONMENT`. */
 export async function remove(invocation: Invocation, environment: string, flags: WriteFlags): Promise<void> {
   invocation.attempt = { environment, ifRevision: flags.ifRevision };
-  const response = await withClient(invocation, async (client) => {
-    const result = await client.environments.delete(environment, setOptions(flags));
-    const notes =
-      flags.dryRun === true
-        ? (result.preview?.notes ?? (await (await import('../lifecycle/name-notes.ts')).notesOfRemoval(client, environment)))
-        : [];
-    for (const note of notes) await printMessage(invocation.io, note);
-    return result;
-  });
+  const loss = `the environment ${withNamespace(invocation, environment)}. A rollback can restore it until the history is compacted`;
+  const response = await writeOne(invocation, { kind: 'delete', environment }, flags, loss);
   await confirm(
     invocation,
     response,
@@ -222,14 +199,8 @@ export function propertiesOf({ secret, type, comment, expires }: PropertyFlags):
   };
 }
 
-export function setOptions(flags: WriteFlags & { readonly create?: boolean }): SetOptions & WriteOptions {
-  const { ifRevision, reason, create: createIfAbsent } = flags;
-  return {
-    ...(ifRevision === undefined ? {} : { ifRevision }),
-    ...(reason === undefined ? {} : { reason }),
-    ...(createIfAbsent === undefined ? {} : { createIfAbsent }),
-    ...writeModeOf(flags),
-  };
+export function writeOptionsOf(flags: WriteFlags): WriteOptions {
+  return { ...(flags.reason !== undefined && { reason: flags.reason }), ...writeModeOf(flags) };
 }
 
 /** The condition of `--if-revision`. */

@@ -1,8 +1,10 @@
-import type { Client, Condition, Environment, Operation, SetOptions, Updates, Variable, WriteAnswer } from '@env-cli/client';
+import type { Client, Condition, Environment, Operation, Updates, Variable, WriteOptions } from '@env-cli/client';
 import { type ResolvedVariable, withContainers } from '@env-cli/formats';
 
+import type { Invocation } from '../../invocation.ts';
+import { sendWrite, type SentWrite } from '../environments/send-write.ts';
+import type { ImportFlags } from './import-flags.ts';
 import {
-  type EmptyFlags,
   type FileContent,
   type KeptValues,
   keptValuesOf,
@@ -11,10 +13,12 @@ import {
   readIfAllowed,
   withoutKept,
 } from './kept-values.ts';
+import { detectedSecrets } from './secret-marks.ts';
 import { untilUnchanged } from './value-guard.ts';
 
-export interface FileWrite {
-  readonly response: WriteAnswer;
+export interface FileWrite extends SentWrite {
+  /** The new variables that are secrets because of their names or values. */
+  readonly detected: readonly string[];
   /** The inherited variables and templates to which the file gives an own value. */
   readonly overridden: readonly string[];
   /** The variables that are secrets because they contain one. */
@@ -26,47 +30,65 @@ export interface FileWrite {
 
 /** Writes the variables of a file, unless one of them would replace a secret by an empty value or a placeholder. */
 export async function writeFileVariables(
+  invocation: Invocation,
   client: Client,
   file: FileContent,
-  options: SetOptions,
-  flags: EmptyFlags,
+  options: WriteOptions,
+  flags: ImportFlags,
 ): Promise<FileWrite> {
-  const write = (): Promise<FileWrite> => readAndWrite(client, file, options, flags);
+  const write = (): Promise<FileWrite> => readAndWrite(invocation, client, file, options, flags);
   return await (needsGuard(file, flags) ? untilUnchanged(write) : write());
 }
 
-async function readAndWrite(client: Client, file: FileContent, options: SetOptions, flags: EmptyFlags): Promise<FileWrite> {
+async function readAndWrite(
+  invocation: Invocation,
+  client: Client,
+  file: FileContent,
+  options: WriteOptions,
+  flags: ImportFlags,
+): Promise<FileWrite> {
   const { environment } = file;
-  const { ifRevision, createIfAbsent = false } = options;
+  const { ifRevision, create: createIfAbsent = false } = flags;
   const replace = flags.replace === true;
   const masked = await readIfAllowed(client, environment, 'masked');
   const kept = await keptValuesOf(client, file, masked, flags);
   if (kept.problem !== null) throw lossError(kept.problem, `Nothing was written to ${environment}. `);
   const before = masked?.variables ?? [];
-  const containers = secretContainers(file, before).filter(({ name }) => !kept.names.has(name));
+  const detected = await detectedSecrets(
+    invocation,
+    { environment, variables: withoutKept(file.variables, kept, null) },
+    before,
+    flags,
+  );
+  const declared = { ...file.variables };
+  for (const name of detected) {
+    const update = declared[name]!;
+    declared[name] = { ...(typeof update === 'string' ? { value: update } : update), secret: true };
+  }
+  const containers = secretContainers({ ...file, variables: declared }, before).filter(({ name }) => !kept.names.has(name));
   const given: Updates = {
-    ...file.variables,
+    ...declared,
     ...Object.fromEntries(
       containers.map(({ name, value }) => [name, { ...propertiesOf(file.variables[name]!), value, secret: true }]),
     ),
   };
-  const found = { marked: containers.map(({ name }) => name), before, kept };
-  const send = (
+  const found = { detected, marked: containers.map(({ name }) => name), before, kept };
+  const send = async (
     operations: readonly Operation[],
     revision: number | undefined,
     home: string | undefined,
-  ): Promise<WriteAnswer> => {
+  ): Promise<SentWrite> => {
     const atRevision: Condition[] = revision === undefined ? [] : [{ kind: 'at-revision', environment, revision }];
-    return client.environments.write(
-      { operations, conditions: [...atRevision, ...kept.conditions] },
-      { ...options, ...(ifRevision === undefined && home !== undefined && { home }) },
-    );
+    const write = { operations, conditions: [...atRevision, ...kept.conditions] };
+    const placed = { ...options, ...(ifRevision === undefined && home !== undefined && { home }) };
+    if (flags.isBulk) return { response: await client.environments.write(write, placed), warnings: null, rotated: [] };
+    return await sendWrite(invocation, client, { ...write, options: placed, keepsRotated: !flags.includeRotated }, flags);
   };
   if (masked === null || !(masked.links?.parents.length || masked.variables.some(isDerived))) {
     const variables = withoutKept(given, kept, replace ? masked : null);
     const operation: Operation = { kind: replace ? 'replace' : 'set', environment, variables, createIfAbsent };
-    const response = await send([operation], ifRevision, kept.conditions.length === 0 ? undefined : masked?.home);
-    return { ...found, response, overridden: [] };
+    const sent = await send([operation], ifRevision, kept.conditions.length === 0 ? undefined : masked?.home);
+    return { ...found, ...sent, overridden: [] };
   }
   // An export contains resolved values, so a derived variable with an equal value keeps its link.
   const written = withoutKept(given, kept, null);
@@ -77,7 +99,7 @@ async function readAndWrite(client: Client, file: FileContent, options: SetOptio
   const derived = derivedOf(present);
   const linked = new Set(derived.filter((each) => holds(each, written[each.name]!)).map(({ name }) => name));
   const removed = present.variables.filter(({ name, origin }) => replace && origin === undefined && !Object.hasOwn(given, name));
-  const response = await send(
+  const sent = await send(
     [
       { kind: 'set', environment, variables: Object.fromEntries(Object.entries(written).filter(([name]) => !linked.has(name))) },
       { kind: 'unset', environment, names: removed.map(({ name }) => name) },
@@ -85,7 +107,7 @@ async function readAndWrite(client: Client, file: FileContent, options: SetOptio
     ifRevision ?? (replace ? present.modifyRevision : undefined),
     present.home,
   );
-  return { ...found, response, overridden: derived.map(({ name }) => name).filter((name) => !linked.has(name)) };
+  return { ...found, ...sent, overridden: derived.map(({ name }) => name).filter((name) => !linked.has(name)) };
 }
 
 /** The variables into which a reference has copied a secret. A variable keeps its present mark, unless the import declares one. */

@@ -4,6 +4,7 @@ import { namesArgument, repeatedArgument } from '../../arguments/argument-parser
 import {
   addDryRunOption,
   addExamples,
+  addIncludeRotatedOption,
   addOutputOption,
   addWaitOption,
   addWriteOptions,
@@ -34,7 +35,8 @@ export function addImportVerb(program: Command, state: ProgramState): void {
       '--no-secret',
       'declare that variables without another mark are not secrets: removes their marks in the cluster, and stores them without encryption',
     )
-    .option('--secret-names <names>', 'mark these variables as secrets: A,B,C', namesArgument);
+    .option('--secret-names <names>', 'mark these variables as secrets: A,B,C', namesArgument)
+    .addOption(new Option('--detect-secrets', 'mark the new variables whose names or values may be secrets').conflicts('secret'));
   addReaderOptions(importVerb, 'jsonl')
     .option('--resolve-references', 'in a dotenv file, replace ${NAME} and ${NAME:-default} with the values of earlier lines')
     .addOption(
@@ -48,9 +50,9 @@ export function addImportVerb(program: Command, state: ProgramState): void {
     )
     .option('--flatten', 'in JSON Lines, import the resolved values of environments with links');
   addExamples(
-    addDryRunOption(importVerb),
+    addDryRunOption(addIncludeRotatedOption(importVerb)),
     [
-      'env-cli import .env payments/dev --create',
+      'env-cli import .env payments/dev --create --detect-secrets',
       'env-cli import prod.json payments/prod --secret-names API_KEY,DB_PASSWORD',
       'env-cli import - payments/dev < .env',
       'env-cli import appsettings.json payments/dev --nested flatten',
@@ -63,7 +65,7 @@ export function addImportVerb(program: Command, state: ProgramState): void {
 Without a known extension, JSON, manifests and Compose files are recognized, and any other file is dotenv.
 Secrets and ConfigMaps, and JSON of Vault, Doppler, Infisical, Parameter Store, Secrets Manager and Consul need no option,
 and keep their secret marks. Encrypted and compressed files are refused.
-The verb names values that look like secrets. 'env-cli mark' marks them.
+On a terminal, the verb offers the marks of --detect-secrets. Existing variables keep their marks.
 Inherited variables and templates keep their links if the file has their present values.
 An empty value or a placeholder, such as [SENSITIVE] or op://…, replaces a secret only with --allow-empty.
 

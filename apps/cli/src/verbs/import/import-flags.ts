@@ -1,12 +1,16 @@
 import type { ImportFormat, StructureOptions } from '@env-cli/formats';
 
 import type { WriteFlags } from '../environments/write.ts';
+import type { RotatedFlags } from '../lifecycle/rotated-values.ts';
 import type { EmptyFlags } from './kept-values.ts';
 
-export interface ImportFlags extends WriteFlags, EmptyFlags, StructureOptions {
+export interface ImportFlags extends WriteFlags, EmptyFlags, RotatedFlags, StructureOptions {
   readonly create?: boolean;
   readonly secret?: boolean;
   readonly secretNames?: readonly string[];
+  readonly detectSecrets?: boolean;
+  /** No flag: the import has too many writes for previews and questions. */
+  readonly isBulk?: boolean;
   readonly format?: ImportFormat | 'jsonl';
   /** Replace references in dotenv files by the values of earlier lines. */
   readonly resolveReferences?: boolean;

@@ -15,15 +15,16 @@ import { printAsData } from '../../output/data-output.ts';
 import { printMessage } from '../../output/io.ts';
 import { inputBytesOf, RateProgress } from '../../output/progress.ts';
 import { formatCount, oneLine } from '../../output/text.ts';
+import { printWarnings } from '../../output/warnings.ts';
 import { untilAborted } from '../../until-aborted.ts';
 import { withInterruption } from '../backup/interruption.ts';
 import { endDryRuns, printPreview } from '../environments/dry-run.ts';
 import { MirrorWait } from '../environments/mirror-wait.ts';
-import { SecretMarksHint } from '../environments/secret-marks-hint.ts';
 import type { ImportFlags } from './import-flags.ts';
 import { folderOfPrefix } from './import-folder.ts';
 import { skippedField } from './kept-values.ts';
 import { LineWriter, type FailedLine } from './line-writer.ts';
+import { BulkHints } from './secret-marks.ts';
 import { placeholdersOf } from './value-guard.ts';
 
 /** Time limit of a write without --timeout, in milliseconds. An import continues after the election of a leader. */
@@ -46,7 +47,7 @@ export async function importLines(invocation: Invocation, file: string, prefix: 
   const isDry = flags.dryRun === true;
   const progress = new RateProgress(io, 'environment', file === '-' ? null : await sizeOf(file));
   const wait = new MirrorWait(flags);
-  const hint = new SecretMarksHint(invocation);
+  const hints = new BulkHints();
   const notes: string[] = [];
   let noteCount = 0;
   const note = (sentence: string): void => void (noteCount++ < notesMax && notes.push(sentence));
@@ -69,7 +70,7 @@ export async function importLines(invocation: Invocation, file: string, prefix: 
           throw new LineError(line, `${environment.name} has no variables. To remove all its variables, add --allow-empty`);
         const variables = flags.secret === false ? declaredPlain(environment.variables) : environment.variables;
         const name = folderOfPrefix(prefix) + environment.name;
-        hint.add(name, variables);
+        hints.add(invocation, { environment: name, variables });
         for (const [variable, value] of flags.skipEmpty === true ? [] : placeholdersOf(variables)) {
           const problem = placeholderProblem(value);
           if (problem !== null) note(`${from}, line ${line} (${oneLine(variable)}): ${problem}`);
@@ -109,7 +110,7 @@ export async function importLines(invocation: Invocation, file: string, prefix: 
     if (noteCount > notesMax)
       notes.push(`${formatCount(noteCount - notesMax, 'more warning')} about empty values and placeholders.`);
     for (const sentence of notes) await printMessage(io, sentence);
-    if (!isInterrupted && !isDry) await hint.print(client);
+    if (!isInterrupted && !isDry && writer.written > 0) await printWarnings(io, hints.lines);
     return writer;
   };
 
@@ -154,6 +155,7 @@ function checkFlags(flags: ImportFlags): void {
     ['--if-revision', flags.ifRevision, 'it applies to a single environment'],
     ['--secret', flags.secret === true ? true : undefined, 'each line marks its own secrets'],
     ['--secret-names', flags.secretNames, 'each line marks its own secrets'],
+    ['--detect-secrets', flags.detectSecrets, 'each line marks its own secrets'],
     ['--resolve-references', flags.resolveReferences, 'it requires a dotenv file'],
     ['--templates', flags.templates, 'it requires a dotenv file'],
     ['--comments', flags.comments, 'each line has its own comments'],

@@ -1,9 +1,17 @@
 import { stat } from 'node:fs/promises';
 
 import type { Client, Updates, WriteAnswer, WriteOptions } from '@env-cli/client';
-import { type FileVariables, foreignFormatOf, type ImportFormat, importFormatOf, parseVariables } from '@env-cli/formats';
+import {
+  type FileVariables,
+  foreignFormatOf,
+  type ImportFormat,
+  importFormatOf,
+  parseVariables,
+  withContainers,
+} from '@env-cli/formats';
 import { shellWord } from '@env-cli/support';
 
+import { hasUser } from '../../arguments/confirm.ts';
 import { CliError, exitCodes, refusedError, usageError } from '../../errors/cli-error.ts';
 import { inputLimits, inputName, InputTotal, readInput } from '../../formats/bounded-input.ts';
 import { withClient, type Invocation } from '../../invocation.ts';
@@ -13,21 +21,24 @@ import { Progress } from '../../output/progress.ts';
 import { formatCount } from '../../output/text.ts';
 import { writtenRevision } from '../../output/written-revision.ts';
 import { endDryRuns, printPreview } from '../environments/dry-run.ts';
-import { hasChoosingMirror, printMirrorMoves } from '../environments/mirror-moves.ts';
 import { MirrorWait, writeModeOf } from '../environments/mirror-wait.ts';
-import { SecretMarksHint } from '../environments/secret-marks-hint.ts';
-import { confirm, mayChangeMarks, setOptions } from '../environments/write.ts';
+import { confirm, writeOptionsOf } from '../environments/write.ts';
 import { shellNameWarnings } from '../run/shell-names.ts';
 import { printRequests, submits } from '../requests/submission.ts';
-import { writeFileVariables } from './file-write.ts';
+import { type FileWrite, writeFileVariables } from './file-write.ts';
 import type { ImportFlags } from './import-flags.ts';
 import { readFolder } from './import-folder.ts';
 import { keptValuesOf, lossError, needsGuard, readIfAllowed, skippedField } from './kept-values.ts';
+import { layerWarnings } from './layered-files.ts';
 import { listNames, summarizeNames } from './name-list.ts';
+import { BulkHints, hintsOfFolder, markAdvice, undeclaredNames } from './secret-marks.ts';
 import { placeholdersOf } from './value-guard.ts';
 
 /** Maximum number of concurrent writes. */
 const concurrentWritesMax = 16;
+
+/** A folder with more files is a bulk import, which makes no previews. */
+const previewedFilesMax = 20;
 
 type ImportAnswer = WriteAnswer & ReturnType<typeof skippedField>;
 
@@ -93,18 +104,19 @@ async function importVariables(invocation: Invocation, source: VariablesFile, fl
   const names = Object.keys(variables);
   if (names.length === 0) assertMayBeEmpty(from, flags);
   invocation.attempt = { environment, ifRevision: flags.ifRevision, mayCreate: true, variables: names };
-  const hint = new SecretMarksHint(invocation, { comparesFolder: flags.secretNames === undefined });
-  hint.add(environment, variables, read.resolved);
   await withClient(invocation, async (client) => {
-    const response = await write(invocation, client, read, flags, writeModeOf(flags));
-    const { skippedVariables: keptCount = 0 } = response;
+    const result = await write(invocation, client, read, flags, writeModeOf(flags));
+    const { response } = result;
+    const keptCount = names.filter((name) => result.kept.names.has(name) || result.rotated.includes(name)).length;
     const foreign = format === null ? foreignFormatOf(file) : null;
     if (foreign !== null)
       await printMessage(io, `${from} was read as dotenv, because env-cli does not read ${foreign}. Check the values.`);
     await printWarnings(invocation, [read]);
-    if (mayChangeMarks(variables)) await printMirrorMoves(io, client, environment, response);
     const sentence = `${environment} has the values of ${from} (${keptCount === 0 ? '' : `${names.length - keptCount} of `}${formatCount(names.length, 'variable')}), at revision ${writtenRevision(response)}`;
-    await confirm(invocation, response, flags, sentence, () => hint.print(client));
+    await confirm(invocation, response, flags, sentence, async () => {
+      if (invocation.output !== 'table' || flags.secretNames !== undefined) return;
+      for (const hint of await hintsOfFolder(invocation, client, environment, result.unnoticed)) await printMessage(io, hint);
+    });
   });
 }
 
@@ -141,14 +153,16 @@ async function importFolder(invocation: Invocation, folder: string, prefix: stri
   const progress = new Progress(invocation.io, 'environments', imports.length);
   const written: ImportAnswer[] = [];
   const wait = new MirrorWait(flags);
-  const hint = new SecretMarksHint(invocation);
-  for (const { environment, variables, resolved } of imports) hint.add(environment, variables, resolved);
+  const isBulk = imports.length > previewedFilesMax;
+  const heirs = new Set<string>();
+  const hints = new BulkHints();
+  if (isBulk && !flags.detectSecrets) for (const file of imports) hints.add(invocation, file);
   try {
     await withClient(invocation, async (client) => {
       for (const group of await groupsOf(client, imports, flags))
-        await writeAll(invocation, client, { imports: group, flags, written, progress, wait });
+        await writeAll(invocation, client, { imports: group, flags: { ...flags, isBulk }, written, heirs, progress, wait });
       progress.end();
-      if (flags.dryRun !== true && !submits(flags)) await hint.print(client);
+      if (flags.dryRun !== true && !submits(flags)) for (const hint of hints.lines) await printMessage(invocation.io, hint);
     });
   } catch (error) {
     progress.end();
@@ -167,6 +181,7 @@ async function importFolder(invocation: Invocation, folder: string, prefix: stri
   }
   await printWarnings(invocation, imports);
   if (foreign !== null) await printMessage(invocation.io, foreign);
+  for (const warning of layerWarnings(imports, (name) => heirs.has(name))) await printMessage(invocation.io, warning);
   const changed = written.filter((response) => response.changed).length;
   const skippedCount = skippedField(written.reduce((sum, { skippedVariables = 0 }) => sum + skippedVariables, 0));
   if (flags.dryRun === true) {
@@ -237,6 +252,8 @@ interface Writing {
   readonly flags: ImportFlags;
   /** Grows as writes are acknowledged. */
   readonly written: ImportAnswer[];
+  /** The written environments that have inherited variables. */
+  readonly heirs: Set<string>;
   readonly progress: Progress;
   readonly wait: MirrorWait;
 }
@@ -245,19 +262,23 @@ interface Writing {
 async function writeAll(
   invocation: Invocation,
   client: Client,
-  { imports, flags, written, progress, wait }: Writing,
+  { imports, flags, written, heirs, progress, wait }: Writing,
 ): Promise<void> {
-  const mayMove = imports.some(({ variables }) => mayChangeMarks(variables)) && (await hasChoosingMirror(invocation.io, client));
+  // A question needs the terminal for itself.
+  const mayAsk = !flags.isBulk && hasUser(invocation.io);
   const rest = imports.values();
   let failed = false;
   const worker = async (): Promise<void> => {
     for (const each of rest) {
       if (failed) return;
       try {
-        const response = await wait.write((options) => write(invocation, client, each, flags, options));
+        const response = await wait.write(async (options) => {
+          const result = await write(invocation, client, each, flags, options);
+          if (result.before.some(({ origin }) => origin !== undefined)) heirs.add(each.environment);
+          return result.response;
+        });
         written.push(response);
-        if (mayMove && mayChangeMarks(each.variables)) await printMirrorMoves(invocation.io, client, each.environment, response);
-        progress.add(1);
+        if (!mayAsk) progress.add(1);
       } catch (error) {
         if (!failed)
           invocation.attempt = { environment: each.environment, mayCreate: true, variables: Object.keys(each.variables) };
@@ -267,7 +288,7 @@ async function writeAll(
     }
   };
   // Waits for all writes, because the cluster may still execute writes that were sent before the error.
-  const ended = await Promise.allSettled(Array.from({ length: concurrentWritesMax }, worker));
+  const ended = await Promise.allSettled(Array.from({ length: mayAsk ? 1 : concurrentWritesMax }, worker));
   const refused = ended.find((each) => each.status === 'rejected');
   if (refused !== undefined) throw refused.reason;
 }
@@ -343,16 +364,20 @@ function assertMayBeEmpty(from: string, { replace, allowEmpty }: ImportFlags): v
   throw refusedError(`${from} contains no variables. Nothing was written. ${advice}`);
 }
 
+/** `unnoticed`: the written plain variables about which neither the user nor a warning has said anything. */
 async function write(
-  { io }: Invocation,
+  invocation: Invocation,
   client: Client,
   file: Import,
   { wait: _wait, ...flags }: ImportFlags,
   wait: WriteOptions,
-): Promise<ImportAnswer> {
-  const options = { ...setOptions(flags), ...wait };
+): Promise<FileWrite & { readonly response: ImportAnswer; readonly unnoticed: ReadonlySet<string> }> {
+  const { io } = invocation;
+  const options = { ...writeOptionsOf(flags), ...wait };
   const { environment, from, variables, dollarWords } = file;
-  const { response, overridden, marked, before, kept } = await writeFileVariables(client, file, options, flags);
+  const result = await writeFileVariables(invocation, client, file, options, flags);
+  const { response, warnings, rotated, overridden, detected, marked, before, kept } = result;
+  if (detected.length > 0) await printMessage(io, `Detected as secrets in ${environment}: ${listNames(detected)}.`);
   if (kept.note !== null) await printMessage(io, kept.note);
   if (marked.length > 0)
     await printMessage(io, `These values of ${from} contain a secret, so they are secrets too: ${summarizeNames(marked)}.`);
@@ -370,5 +395,18 @@ async function write(
       io,
       `The file overrides inherited variables or templates of ${environment}: ${summarizeNames(overridden)}.`,
     );
-  return { ...response, ...skippedField(kept.names.size) };
+  const suspects = warnings?.flatMap((each) => (each.code === 'LOOKS_LIKE_SECRET' ? each.variables : [])) ?? [];
+  const settled = before
+    .filter(({ name, secret, origin }) => secret || (origin && !overridden.includes(name)))
+    .map(({ name }) => name);
+  const noticed = new Set([...suspects, ...settled, ...detected, ...marked, ...rotated, ...kept.names]);
+  const unnoticed = new Set(undeclaredNames(variables, (name) => !noticed.has(name)));
+  // The member cannot know what a reference has copied.
+  const containers = [...withContainers(suspects, file.resolved)].filter((name) => unnoticed.has(name));
+  if (containers.length > 0)
+    await printMessage(
+      io,
+      `These contain a value that looks like a secret: ${listNames(containers)}. ${markAdvice(invocation, environment, containers)}`,
+    );
+  return { ...result, unnoticed, response: { ...response, ...skippedField(kept.names.size + rotated.length) } };
 }

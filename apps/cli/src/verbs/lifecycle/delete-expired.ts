@@ -11,7 +11,8 @@ import { printData, printMessage } from '../../output/io.ts';
 import { formatCount, formatTime, oneLine } from '../../output/text.ts';
 import { endDryRun } from '../environments/dry-run.ts';
 import { MirrorWait } from '../environments/mirror-wait.ts';
-import type { WriteFlags } from '../environments/write.ts';
+import { sendWrite } from '../environments/send-write.ts';
+import { revisionConditions, type WriteFlags } from '../environments/write.ts';
 import { folderOfPrefix } from '../import/import-folder.ts';
 import { expiryObstacle } from './expiry.ts';
 
@@ -66,11 +67,17 @@ export async function deleteExpired(invocation: Invocation, given: string, flags
         continue;
       }
       invocation.attempt = { environment: name };
-      const options = { ifRevision, home, reason: flags.reason ?? `expired at ${formatTime(time)}` } as const;
+      const write = {
+        operations: [{ kind: 'delete', environment: name } as const],
+        conditions: revisionConditions(name, { ifRevision }),
+      };
+      const options = { home, reason: flags.reason ?? `expired at ${formatTime(time)}` } as const;
       try {
         // In a dry run, the dependents still exist and would refuse the deletion.
         if (flags.dryRun !== true || dependents.length === 0)
-          await wait.write((mode) => client.environments.delete(name, { ...options, ...mode }));
+          await wait.write(
+            async (mode) => (await sendWrite(invocation, client, { ...write, options: { ...options, ...mode } }, flags)).response,
+          );
       } catch (error) {
         const { message, exitCode } = failureOf(error, invocation.attempt, io.now());
         if (exitCode === exitCodes.unavailable) throw error;

@@ -6,6 +6,7 @@ import type { Invocation } from '../../invocation.ts';
 import { printMessage } from '../../output/io.ts';
 import { oneLine } from '../../output/text.ts';
 import { writeModeOf } from '../environments/mirror-wait.ts';
+import { sendWrite } from '../environments/send-write.ts';
 import { confirm, revisionConditions, type WriteFlags } from '../environments/write.ts';
 import { submits } from '../requests/submission.ts';
 import { changedError, tooManyError } from './linked-reader.ts';
@@ -22,29 +23,9 @@ export interface LinkedWrite {
 /** A temporary value ends within 30 days. */
 const temporaryMsMax = 30 * 24 * 3_600_000;
 
-/** Sends a write, and returns it with the notes of its preview. `earlierNotes` computes them for members that report none. */
-export async function writeWithNotes(
-  client: Client,
-  write: LinkedWrite,
-  flags: WriteFlags,
-  earlierNotes: () => Promise<readonly string[]>,
-): Promise<{ readonly response: WriteAnswer; readonly notes: string[] }> {
-  const { ifRevision, dryRun } = flags;
-  const tried = await writeLinked(
-    client,
-    write,
-    dryRun ? flags : { dryRun: true, ...(ifRevision !== undefined && { ifRevision }) },
-  ).catch((error: EnvCliError) => {
-    // The write itself reports other refusals. For this one, it would first propose a request that is refused too.
-    if (dryRun || error.reason === 'PROTECTION_INCOMPLETE') throw error;
-    return null;
-  });
-  const notes = [...(tried?.preview?.notes ?? (await earlierNotes()))];
-  return { response: dryRun ? tried! : await writeLinked(client, write, flags), notes };
-}
-
 /** Sends the write of a rename or a move. It fails if an environment has changed since its read, or if a dependent would fail. */
-async function writeLinked(
+export async function writeLinked(
+  invocation: Invocation,
   client: Client,
   { operations, read, origin, mayHaveDependents }: LinkedWrite,
   flags: WriteFlags,
@@ -57,7 +38,7 @@ async function writeLinked(
   const reason = [origin, flags.emergency ?? flags.reason].filter(Boolean).join(': ');
   // The cluster would freeze a new dependent that does not fit into the revision, and not refuse the write.
   const options = { ...writeModeOf({ ...flags, atomic: mayHaveDependents }), reason, home } as const;
-  return await client.environments.write({ operations, conditions }, options).catch((error: EnvCliError) => {
+  const sent = await sendWrite(invocation, client, { operations, conditions, options }, flags).catch((error: EnvCliError) => {
     const { environment = subject, source = subject, dependent } = error.details?.metadata ?? {};
     if (error.reason === 'CONDITION_FAILED' && (flags.ifRevision ?? modifyRevision) === modifyRevision)
       throw changedError(environment);
@@ -70,6 +51,7 @@ async function writeLinked(
     if (dependent !== 'true') throw error;
     throw refusedError(oneLine(`nothing was changed, because a dependent would fail. ${error.message}`));
   });
+  return sent.response;
 }
 
 /** The cluster keeps the definition that returns after a temporary value, and no write can change or move it. */

@@ -9,8 +9,7 @@ import { oneLine } from '../../output/text.ts';
 import { writtenRevision } from '../../output/written-revision.ts';
 import { assertOnlyNames, type WriteFlags } from '../environments/write.ts';
 import { LinkedReader } from './linked-reader.ts';
-import { assertNoTemporaryValue, confirmWithNotes, writeWithNotes } from './linked-write.ts';
-import { notesOfRename } from './name-notes.ts';
+import { assertNoTemporaryValue, confirmWithNotes, writeLinked } from './linked-write.ts';
 import { notesOfRunningPrograms } from './running-programs.ts';
 
 interface Rename {
@@ -48,15 +47,12 @@ export async function rename(invocation: Invocation, names: Rename, flags: Write
     const operations = planRename(planned, read);
     const write = { operations, read, origin: `renamed from ${from}`, mayHaveDependents: isGranted };
     const family = familyOf(planned.roots, read);
-    const { response, notes } = await writeWithNotes(client, write, flags, () =>
-      notesOfRename(client, names, family, found.uses),
-    );
-    const running = await notesOfRunningPrograms(
+    const response = await writeLinked(invocation, client, write, flags);
+    const notes = await notesOfRunningPrograms(
       client,
       family.map(({ name }) => name),
       names,
     );
-    notes.push(...running);
     const others = [...new Set(operations.map((each) => each.environment))].filter((name) => name !== environment);
     if (response.changed && response.preview === undefined) {
       notes.unshift(...listNote('Also updated', others));

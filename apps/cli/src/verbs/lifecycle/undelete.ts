@@ -3,10 +3,12 @@ import { listNote, partialUndelete, planClone } from '@env-cli/editing';
 import { shellWord } from '@env-cli/support';
 
 import { CliError, exitCodes } from '../../errors/cli-error.ts';
+import { proposedCommand } from '../../errors/link-advice.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
+import { formatLinkScope } from '../../output/link-text.ts';
 import { writtenRevision } from '../../output/written-revision.ts';
 import { writeModeOf } from '../environments/mirror-wait.ts';
-import { linkGrantCommand } from '../environments/rollback.ts';
+import { sendWrite } from '../environments/send-write.ts';
 import type { WriteFlags } from '../environments/write.ts';
 import { expiryWarnings } from './expiry.ts';
 import { confirmWithNotes } from './linked-write.ts';
@@ -18,18 +20,16 @@ export async function undelete(invocation: Invocation, environment: string, flag
     const { deletion, home } = await readDeletion(client, environment);
     const revision = deletion.revision - 1;
     const { operations, omitted } = await planOf(client, environment, { revision, home }, deletion);
-    const response = await client.environments.write(
-      { operations, conditions: [{ kind: 'absent', environment }] },
-      {
-        reason: flags.reason ?? `undo of the deletion at revision ${deletion.revision}`,
-        ...writeModeOf({ ...flags, returns: 'restore' }),
-        home,
-      },
-    );
-    // A deletion ends the link grants like a revocation, so only a maintainer can give them again.
-    const grants = (deletion.linksBefore?.grants ?? []).map(
-      (grant) => `A link grant does not return. To give it again, run ${linkGrantCommand(invocation, environment, grant)}.`,
-    );
+    const reason = flags.reason ?? `undo of the deletion at revision ${deletion.revision}`;
+    const options = { reason, ...writeModeOf({ ...flags, returns: 'restore' }), home };
+    const write = { operations, conditions: [{ kind: 'absent', environment } as const], options };
+    const { response, warnings } = await sendWrite(invocation, client, write, flags);
+    // A deletion ends the link grants like a revocation. The member knows that only if the write is a restore.
+    const isWarned = warnings?.some(({ code }) => code === 'LINK_GRANT_NOT_RESTORED');
+    const grants = (isWarned ? [] : (deletion.linksBefore?.grants ?? [])).map(({ scope, variables }) => {
+      const words = [environment, formatLinkScope(scope), ...(variables.length === 0 ? [] : ['--only', variables.join()])];
+      return `A link grant does not return. To give it again, run ${proposedCommand(invocation.settings.namespace, 'link', 'grant', ...words)}.`;
+    });
     const notes = [
       ...listNote('These variables are redacted, and do not return', omitted),
       ...grants,

@@ -4,8 +4,8 @@ import { planVariableRollback, rotatedProblem } from '@env-cli/editing';
 import { CliError, exitCodes, refusedError } from '../../errors/cli-error.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
 import { writtenRevision } from '../../output/written-revision.ts';
-import { printMirrorMoves } from '../environments/mirror-moves.ts';
 import { writeModeOf } from '../environments/mirror-wait.ts';
+import { sendWrite } from '../environments/send-write.ts';
 import { assertOnlyNames, revisionConditions, type WriteFlags } from '../environments/write.ts';
 import { confirmWithNotes } from './linked-write.ts';
 import { readRotated, type RotatedFlags } from './rotated-values.ts';
@@ -47,14 +47,12 @@ export async function rollbackVariables(
       return { kind: 'variable-at-revision', environment, variable, revision: changed };
     });
     invocation.attempt = { environment, ifRevision: flags.ifRevision };
-    const response = await environments.write(
-      {
-        operations: planVariableRollback(names, present, past),
-        conditions: [...revisionConditions(environment, flags), ...pins],
-      },
-      { reason: flags.reason ?? `rollback to revision ${revision}`, ...writeModeOf({ ...flags, returns: 'restore' }) },
-    );
-    await printMirrorMoves(invocation.io, client, environment, response);
+    const write = {
+      operations: planVariableRollback(names, present, past),
+      conditions: [...revisionConditions(environment, flags), ...pins],
+      options: { reason: flags.reason ?? `rollback to revision ${revision}`, ...writeModeOf({ ...flags, returns: 'restore' }) },
+    };
+    const { response } = await sendWrite(invocation, client, write, flags);
     const notes = [
       ...revealed
         .filter(({ valueHash }) => valueHash === '')

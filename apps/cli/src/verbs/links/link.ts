@@ -7,17 +7,16 @@ import { printData, printMessage } from '../../output/io.ts';
 import { formatLinkGrant, formatLinkScope } from '../../output/link-text.ts';
 import { cell, formatTable } from '../../output/table.ts';
 import { oneLine } from '../../output/text.ts';
-import { printWarnings, readForWarning } from '../../output/warnings.ts';
 import { writtenRevision } from '../../output/written-revision.ts';
-import { printMirrorMoves } from '../environments/mirror-moves.ts';
-import { assertOnlyNames, confirm, setOptions, type WriteFlags } from '../environments/write.ts';
-import { submits } from '../requests/submission.ts';
-import { warnOfLostOverrides } from './lost-overrides.ts';
-import { notesOfRevocation } from './revocation-notes.ts';
-import { warnOfUngrantedParts } from './ungranted-parts.ts';
-
-/** The read for the notes must not hold up a revocation. */
-const hintTimeoutMs = 2_000;
+import { sendWrite } from '../environments/send-write.ts';
+import {
+  assertOnlyNames,
+  confirm,
+  revisionConditions,
+  type WriteFlags,
+  writeOne,
+  writeOptionsOf,
+} from '../environments/write.ts';
 
 export interface GrantFlags extends WriteFlags {
   readonly only?: readonly string[];
@@ -34,23 +33,25 @@ export async function grant(invocation: Invocation, source: string, scope: strin
     fields: { link_grants: only.length === 0 ? `'${scope}'` : 'the scope or --only' },
   };
   await withClient(invocation, async (client) => {
-    const { environments, links } = client;
-    const present = only.length === 0 || replace ? null : (await environments.get(source)).environment;
+    const present = only.length === 0 || replace ? null : (await client.environments.get(source)).environment;
     const earlier = present?.links?.grants.find((each) => each.scope === scope)?.variables;
     if (earlier?.length === 0)
       throw refusedError(
         `${formatLinkScope(scope)} can already use all variables of ${source}. To limit the grant, add --replace.`,
       );
     const given = { scope, variables: [...new Set([...(earlier ?? []), ...only])] };
-    const unchanged = present !== null &&
-      ifRevision === undefined && { ifRevision: present.modifyRevision, home: present.home ?? (false as const) };
-    const response = await links.grant(source, given, { ...setOptions(flags), ...unchanged });
+    const isPinned = present !== null && ifRevision === undefined;
+    const write = {
+      operations: [{ kind: 'link-grants', environment: source, give: [given] } as const],
+      conditions: revisionConditions(source, isPinned ? { ifRevision: present.modifyRevision } : flags),
+      options: { ...writeOptionsOf(flags), ...(isPinned && { home: present.home ?? (false as const) }) },
+    };
+    const { response } = await sendWrite(invocation, client, write, flags);
     await confirm(
       invocation,
       response,
       flags,
       `${source} is granted to ${formatLinkGrant(given)}, at revision ${writtenRevision(response)}`,
-      () => warnOfUngrantedParts(invocation, client, source, { scope, variables: only }),
     );
   });
 }
@@ -58,24 +59,14 @@ export async function grant(invocation: Invocation, source: string, scope: strin
 /** `env-cli link revoke SOURCE SCOPE`. A mistyped scope must not look like a success. */
 export async function revoke(invocation: Invocation, source: string, scope: string, flags: WriteFlags): Promise<void> {
   invocation.attempt = { environment: source, ifRevision: flags.ifRevision, fields: { link_grants: `'${scope}'` } };
-  const { before, response } = await withClient(invocation, async (client) => ({
-    before: await readForWarning(
-      invocation,
-      'what the dependents keep, and whether other link grants cover them',
-      async () => (await client.environments.get(source, { timeoutMs: hintTimeoutMs })).environment,
-    ),
-    response: await client.links.revoke(source, scope, setOptions(flags)),
-  }));
+  const response = await writeOne(invocation, { kind: 'link-grants', environment: source, revoke: [scope] }, flags);
   const named = `link grant with the scope ${oneLine(formatLinkScope(scope))}`;
   if (!response.changed && response.request === undefined) {
     const command = proposedCommand(invocation.settings.namespace, 'link', 'show', source);
     throw new CliError(exitCodes.notFound, `${source} has no ${named}. To list its link grants, run ${command}.`);
   }
   const sentence = `The ${named} was removed from ${source} at revision ${writtenRevision(response)}`;
-  const printNotes = (): Promise<void> => printWarnings(invocation.io, before === null ? [] : notesOfRevocation(before, scope));
-  // `confirm` prints notes only after a write.
-  if (response.preview !== undefined || submits(flags)) await printNotes();
-  await confirm(invocation, response, flags, sentence, printNotes);
+  await confirm(invocation, response, flags, sentence);
 }
 
 /** `env-cli link parents ENVIRONMENT PARENT…`. */
@@ -88,19 +79,15 @@ export async function setParents(
   if ((parents.length === 0) !== (flags.none === true)) throw usageError('link parents needs either the parents or --none');
   invocation.attempt = { environment, ifRevision: flags.ifRevision, fields: { parents: 'the parents' } };
   const names = parents.flatMap((each) => each.split(','));
-  await withClient(invocation, async (client) => {
-    const response = await client.links.setParents(environment, names, setOptions(flags));
-    await printMirrorMoves(invocation.io, client, environment, response);
-    await confirm(invocation, response, flags, `${environment} is at revision ${writtenRevision(response)}`, () =>
-      warnOfLostOverrides(invocation, client, environment, names),
-    );
-  });
+  const response = await writeOne(invocation, { kind: 'set-parents', environment, parents: names }, flags);
+  await confirm(invocation, response, flags, `${environment} is at revision ${writtenRevision(response)}`);
 }
 
-/** `env-cli link detach ENVIRONMENT`. */
+/** `env-cli link detach ENVIRONMENT`. It changes no value and no mark, so it needs no preview. */
 export async function detach(invocation: Invocation, environment: string, flags: WriteFlags): Promise<void> {
   invocation.attempt = { environment, ifRevision: flags.ifRevision };
-  const response = await withClient(invocation, ({ links }) => links.detach(environment, setOptions(flags)));
+  const options = { ...writeOptionsOf(flags), ...(flags.ifRevision !== undefined && { ifRevision: flags.ifRevision }) };
+  const response = await withClient(invocation, ({ links }) => links.detach(environment, options));
   await confirm(invocation, response, flags, `${environment} has only own values, at revision ${writtenRevision(response)}`);
 }
 

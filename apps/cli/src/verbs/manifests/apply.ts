@@ -10,9 +10,7 @@ import { cell, type Column, formatTable } from '../../output/table.ts';
 import { formatCount } from '../../output/text.ts';
 import { printWarnings } from '../../output/warnings.ts';
 import { skippedField } from '../import/kept-values.ts';
-import { mirrorMovesOf } from '../environments/mirror-moves.ts';
-import { SecretMarksHint } from '../environments/secret-marks-hint.ts';
-import { warnOfLostOverrides } from '../links/lost-overrides.ts';
+import { printPreviewWarnings } from '../environments/write-warnings.ts';
 import { emptyScopeWarnings } from '../schemas/scope-warnings.ts';
 import { readForecast } from '../mirrors/forecast.ts';
 import { definitionWarnings, earlierLeaderWarnings, withdrawsObjects } from '../mirrors/mirror-warnings.ts';
@@ -43,7 +41,8 @@ const columns: readonly Column[] = [
   { title: 'NOTE', optional: true, wraps: true },
 ];
 
-const secretAdvice = "Add 'secret: true' in the manifest. Unless the file is encrypted, also seal the value with 'env-cli seal'.";
+const secretAdvice =
+  "Add 'secret: true' in the manifest for each secret. Unless the file is encrypted, also seal the value with 'env-cli seal'.";
 const noDifference = 'The cluster already matches the files.';
 
 /** `env-cli apply -f PATH`. */
@@ -56,14 +55,12 @@ export async function apply(invocation: Invocation, flags: ApplyFlags): Promise<
     const items = itemsOf(plan);
     // The plan is printed also if its preview is refused.
     const preview = dryRun && plan.brake === null ? previewPlan(client, plan, flags, io.now()) : Promise.resolve(noPreview);
-    const { previewed, notes, effects: inherited } = await preview.catch(() => noPreview);
+    const { previewed, tried, notes, effects: inherited } = await preview.catch(() => noPreview);
     const effects = [...plan.schemas.flatMap((step) => step.effects), ...inherited];
     await printTable(invocation, [...items, ...effects]).catch(ignoreClosedPipe);
-    const changes = async () =>
-      (await (dryRun ? preview : previewPlan(client, plan, flags, io.now())).catch(() => noPreview)).changes;
-    if (plan.brake === null && plan.environments.length > 0)
-      for (const note of await mirrorMovesOf(client, changes)) await printMessage(io, note);
-    const writer = new PlanWriter(client, flags, io.now);
+    const operations = plan.environments.flatMap((step) => step.operations);
+    const foreseen = await printPreviewWarnings(invocation, tried, operations, flags);
+    const writer = new PlanWriter(invocation, client, flags);
     try {
       if (plan.brake !== null) throw refusedError(`${plan.brake}. Nothing was written.`);
       if (submits(flags) && plan.schemas.length + plan.mirrors.length > 0)
@@ -98,11 +95,7 @@ export async function apply(invocation: Invocation, flags: ApplyFlags): Promise<
       ? `${countsOf(items)}. Nothing was written. To apply the plan, omit --dry-run.`
       : outcomeOf(writer, plan, invocation.settings.namespace);
     if (invocation.output === 'table') await printMessage(io, [...notes, outcome].join('\n'));
-    for (const { manifest } of dryRun ? [] : plan.environments)
-      if (manifest) await warnOfLostOverrides(invocation, client, manifest.name, manifest.parents ?? []);
-    const hint = new SecretMarksHint(invocation, { advice: secretAdvice });
-    hint.addOperations(plan.environments.flatMap(({ operations }) => operations));
-    await hint.print(client, dryRun ? await changes() : null);
+    if ((foreseen ?? writer.warnings).some(({ code }) => code === 'LOOKS_LIKE_SECRET')) await printMessage(io, secretAdvice);
     if (flags.wait === 'mirrored' && writer.mirrors.length > 0) {
       const command = proposedCommand(invocation.settings.namespace, 'mirror', 'wait', ...writer.mirrors);
       await printMessage(

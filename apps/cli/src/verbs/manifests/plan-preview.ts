@@ -1,4 +1,4 @@
-import { type Change, type Client, EnvCliError, type WriteAnswer } from '@env-cli/client';
+import { type Client, EnvCliError, type WriteAnswer } from '@env-cli/client';
 
 import { formatCount } from '../../output/text.ts';
 import { writeModeOf } from '../environments/mirror-wait.ts';
@@ -9,13 +9,13 @@ import { exceedsOneWrite, writeSteps } from './step-write.ts';
 export interface PlanPreview {
   /** Whether a member has tried the write of the environments and accepted it. */
   readonly previewed: boolean;
-  readonly changes: readonly Change[];
+  readonly tried?: WriteAnswer['preview'];
   readonly effects: readonly Effect[];
   /** Sentences about the limits of the preview. */
   readonly notes: readonly string[];
 }
 
-export const noPreview: PlanPreview = { previewed: false, changes: [], effects: [], notes: [] };
+export const noPreview: PlanPreview = { previewed: false, effects: [], notes: [] };
 
 /** Lets a member try the write of the environments. Throws its refusal. Earlier members and callers who cannot write get no preview. */
 export async function previewPlan(client: Client, plan: Plan, flags: WriteFlags, now: Date): Promise<PlanPreview> {
@@ -26,9 +26,15 @@ export async function previewPlan(client: Client, plan: Plan, flags: WriteFlags,
     // Members would record a denial for each dry run of a reader.
     const { allowed, mode } = await client.access.canI('write', { environment: steps[0]!.condition.environment });
     if (!allowed && mode !== 'off') return noPreview;
-    const response = await writeSteps(client, steps, writeModeOf({ ...flags, dryRun: true }));
-    const changes = response.preview?.changes ?? [];
-    return { previewed: true, changes, effects: effectsOf(plan, response), notes: [...notes, ...dependentNotesOf(response)] };
+    const response = await writeSteps(client, steps, (write) =>
+      client.environments.write(write, writeModeOf({ ...flags, dryRun: true, returns: 'cancel' })),
+    );
+    return {
+      previewed: true,
+      tried: response.preview,
+      effects: effectsOf(plan, response),
+      notes: [...notes, ...dependentNotesOf(response)],
+    };
   } catch (error) {
     if (!(error instanceof EnvCliError)) throw error;
     if (error.code === 'UNIMPLEMENTED') return noPreview;

@@ -1,10 +1,12 @@
 import { isDeepStrictEqual } from 'node:util';
 
-import type { Client } from '@env-cli/client';
+import type { Client, Warning } from '@env-cli/client';
 
 import { CliError } from '../../errors/cli-error.ts';
+import type { Invocation } from '../../invocation.ts';
 import { formatCount } from '../../output/text.ts';
 import { MirrorWait } from '../environments/mirror-wait.ts';
+import { sendWrite } from '../environments/send-write.ts';
 import { submits } from '../requests/submission.ts';
 import { changedSincePlan, locatedError, locatedWriteError, needsSplit, withNothingWritten } from './located-error.ts';
 import { mirrorDifferences } from './mirror-step.ts';
@@ -21,17 +23,18 @@ export class PlanWriter {
   readonly mirrors: string[] = [];
   /** The names of the schemas that were created or changed. */
   readonly schemas: string[] = [];
+  readonly warnings: Warning[] = [];
   readonly wait: MirrorWait;
   readonly #client: Client;
   readonly #flags: WriteFlags;
-  readonly #now: () => Date;
+  readonly #invocation: Invocation;
   #writtenObjects = 0;
 
-  constructor(client: Client, flags: WriteFlags, now: () => Date) {
+  constructor(invocation: Invocation, client: Client, flags: WriteFlags) {
     this.wait = new MirrorWait({ ...flags, returns: 'cancel' });
     this.#client = client;
     this.#flags = flags;
-    this.#now = now;
+    this.#invocation = invocation;
   }
 
   /** The message of a failure says how much of the plan was written. */
@@ -39,7 +42,7 @@ export class PlanWriter {
     const { schemas, environments, mirrors } = plan;
     try {
       // A wrong link in the files must not leave a changed schema.
-      if (schemas.length > 0) await previewPlan(this.#client, plan, this.#flags, this.#now());
+      if (schemas.length > 0) await previewPlan(this.#client, plan, this.#flags, this.#invocation.io.now());
       for (const step of schemas) await this.#writeSchema(step);
       if (environments.length > 0) await this.#writeEnvironments(environments);
       for (const step of mirrors) await this.#writeMirror(step);
@@ -49,7 +52,7 @@ export class PlanWriter {
         const part = `${this.#writtenObjects} of ${formatCount(schemas.length + environments.length + mirrors.length, 'object')}`;
         throw new CliError(
           error.exitCode,
-          `${error.message.replace(' Nothing was written.', '')} The plan was applied in part: the first ${part}. The next run continues.`,
+          `${error.message.replace(/ Nothing was (?:written|changed)\./, '')} The plan was applied in part: the first ${part}. The next run continues.`,
         );
       }
       throw withNothingWritten(error);
@@ -60,14 +63,19 @@ export class PlanWriter {
   async #writeEnvironments(steps: readonly EnvironmentStep[]): Promise<void> {
     try {
       const { changed, revision } = await this.wait.write((wait) =>
-        writeSteps(this.#client, steps, { reason: this.#flags.reason ?? 'env-cli apply', ...wait }),
+        writeSteps(this.#client, steps, async (write) => {
+          const options = { reason: this.#flags.reason ?? 'env-cli apply', ...wait };
+          const { response, warnings } = await sendWrite(this.#invocation, this.#client, { ...write, options }, this.#flags);
+          this.warnings.push(...(warnings ?? []));
+          return response;
+        }),
       );
       if (changed) this.revisions.push(revision);
       this.#writtenObjects += steps.length;
     } catch (error) {
       // The parts of a request would be approved separately.
       if (steps.length === 1 || submits(this.#flags) || !exceedsOneWrite(error))
-        throw locatedWriteError(error, steps, this.#now());
+        throw locatedWriteError(error, steps, this.#invocation.io.now());
       if (this.#flags.split !== true) throw needsSplit(steps);
       const half = Math.ceil(steps.length / 2);
       await this.#writeEnvironments(steps.slice(0, half));
@@ -81,7 +89,7 @@ export class PlanWriter {
       if (!isDeepStrictEqual(await storedSchema(this.#client, name), current)) throw changedSincePlan(`schema ${name}`);
       await this.#client.schemas.put(schema);
     } catch (error) {
-      throw locatedError(error, source, this.#now());
+      throw locatedError(error, source, this.#invocation.io.now());
     }
     this.schemas.push(name);
     this.#writtenObjects++;
@@ -98,7 +106,7 @@ export class PlanWriter {
         await mirrors.update(definition);
       }
     } catch (error) {
-      throw locatedError(error, source, this.#now());
+      throw locatedError(error, source, this.#invocation.io.now());
     }
     this.mirrors.push(name);
     this.#writtenObjects++;

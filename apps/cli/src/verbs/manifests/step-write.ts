@@ -1,4 +1,4 @@
-import { type Client, EnvCliError, type WriteAnswer, type WriteOptions } from '@env-cli/client';
+import { type Client, type Condition, EnvCliError, type Operation, type WriteAnswer } from '@env-cli/client';
 
 import type { EnvironmentStep } from './plan.ts';
 
@@ -8,12 +8,16 @@ const attemptsMax = 8;
 const changesMax = 16;
 
 /** Sends steps as one write. A plan compares definitions, so it stays valid after inherited changes, such as those of an earlier part. */
-export async function writeSteps(client: Client, steps: readonly EnvironmentStep[], options: WriteOptions): Promise<WriteAnswer> {
+export async function writeSteps(
+  client: Client,
+  steps: readonly EnvironmentStep[],
+  send: (write: { readonly operations: readonly Operation[]; readonly conditions: readonly Condition[] }) => Promise<WriteAnswer>,
+): Promise<WriteAnswer> {
   const operations = steps.flatMap((step) => step.operations);
   const conditions = new Map(steps.map(({ condition }) => [condition.environment, condition]));
   for (let attempt = 1; ; attempt++) {
     try {
-      return await client.environments.write({ operations, conditions: [...conditions.values()] }, options);
+      return await send({ operations, conditions: [...conditions.values()] });
     } catch (error) {
       if (!(error instanceof EnvCliError) || error.reason !== 'CONDITION_FAILED' || attempt === attemptsMax) throw error;
       const { environments } = await client.environments.batchGet([...conditions.keys()], { consistency: 'strong' });

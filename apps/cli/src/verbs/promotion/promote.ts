@@ -11,14 +11,15 @@ import { writtenRevision } from '../../output/written-revision.ts';
 import { variableLine } from '../environments/change-lines.ts';
 import { haveSameParents, readTarget } from '../environments/copy.ts';
 import { endDryRun, printPreview } from '../environments/dry-run.ts';
-import { printMirrorMoves } from '../environments/mirror-moves.ts';
+import type { EmptyFlags } from '../environments/empty-values.ts';
 import { endWrite, writeModeOf } from '../environments/mirror-wait.ts';
+import { sendWrite } from '../environments/send-write.ts';
 import { assertOnlyNames, type WriteFlags } from '../environments/write.ts';
 import { printSubmission, submits } from '../requests/submission.ts';
 import { temporaryNamesOf } from '../requests/temporary-values.ts';
 import { type LastPromotion, lastPromotion } from './last-promotion.ts';
 
-export interface PromoteFlags extends WriteFlags {
+export interface PromoteFlags extends WriteFlags, EmptyFlags {
   readonly create?: boolean;
 }
 
@@ -62,18 +63,13 @@ export async function promote(invocation: Invocation, promotion: Promotion, flag
     const plan = await planOf(invocation, client, promotion, flags);
     const { from, to, steps } = plan;
     invocation.attempt = { environment: target, ifRevision: flags.ifRevision ?? to?.modifyRevision };
-    const response = await client.environments.write(
-      {
-        operations: await operationsOf(target, plan),
-        conditions: conditionsOf(promotion, to, flags),
-      },
-      {
-        reason: reasonOf(from, flags),
-        ...writeModeOf(flags),
-        ...(to?.home !== undefined && { home: to.home }),
-      },
-    );
-    await printMirrorMoves(invocation.io, client, target, response);
+    const write = {
+      operations: await operationsOf(target, plan),
+      conditions: conditionsOf(promotion, to, flags),
+      options: { reason: reasonOf(from, flags), ...writeModeOf(flags), ...(to?.home !== undefined && { home: to.home }) },
+      guarded: to,
+    };
+    const { response } = await sendWrite(invocation, client, write, flags);
     if (submits(flags)) {
       // Standard output has only the request.
       if (invocation.output === 'table')

@@ -1,6 +1,7 @@
 import type { Command } from 'commander';
 
 import {
+  addAllowEmptyOption,
   addDryRunOption,
   addExamples,
   addOutputOption,
@@ -39,7 +40,7 @@ export function addPromoteVerb(program: Command, state: ProgramState): void {
     'create the target if it does not exist',
   );
   addExamples(
-    promote,
+    addAllowEmptyOption(promote),
     [
       'env-cli promote payments/staging payments/prod --dry-run',
       'env-cli promote payments/staging payments/prod',

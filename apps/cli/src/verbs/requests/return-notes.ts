@@ -1,10 +1,32 @@
-import type { ReturnNote, WriteAnswer } from '@env-cli/client';
+import type { ReturnNote, Warning, WriteAnswer } from '@env-cli/client';
 import { unreachable } from '@env-cli/support';
 
 import { proposedCommand } from '../../errors/link-advice.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
 import { printMessage } from '../../output/io.ts';
 import { formatTime, oneLine } from '../../output/text.ts';
+
+const codeByEffect = {
+  kept: 'STILL_TEMPORARY',
+  cancelled: 'RETURN_CANCELLED',
+  blocked: 'RETURN_BLOCKED',
+  absent: 'RETURN_MISSING',
+};
+
+/** These notes get no line. They stay in their response, because it is also printed as data. */
+const omitted = new WeakSet<ReturnNote>();
+
+/** After the warnings of a member, only an effect that it has not foreseen is worth a line. */
+export function omitWarnedReturns(notes: WriteAnswer['returns'], warnings: readonly Warning[]): void {
+  for (const note of notes ?? []) {
+    if (note.effect === 'unknown') continue;
+    const same = warnings.filter(
+      ({ code, environment }) => code === codeByEffect[note.effect] && environment === note.environment,
+    );
+    if ((note.effect === 'kept' && note.isCertain) || same.some(({ variables }) => variables.includes(note.variable)))
+      omitted.add(note);
+  }
+}
 
 /** Prints what a write means for temporary values, also beside data output. Variables that return together share a line. */
 export async function printReturnNotes(invocation: Invocation, notes: WriteAnswer['returns'], isDone: boolean): Promise<void> {
@@ -18,6 +40,7 @@ export async function printReturnNotes(invocation: Invocation, notes: WriteAnswe
       await printMessage(io, oneLine(line));
       continue;
     }
+    if (omitted.has(note)) continue;
     const key = JSON.stringify({ ...note, variable: '' });
     groups.set(key, [...(groups.get(key) ?? []), note]);
   }

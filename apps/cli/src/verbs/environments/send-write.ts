@@ -1,0 +1,78 @@
+import type { Client, Condition, EnvCliError, Environment, Operation, Warning, WriteAnswer, WriteOptions } from '@env-cli/client';
+
+import { confirmChange, confirmDeletion, type ConfirmFlags } from '../../arguments/confirm.ts';
+import type { Invocation } from '../../invocation.ts';
+import { printMessage } from '../../output/io.ts';
+import { notesOfFailedCheck, printWarnings } from '../../output/warnings.ts';
+import { listNames } from '../import/name-list.ts';
+import { omitWarnedReturns } from '../requests/return-notes.ts';
+import { assertNoLosses, type EmptyFlags } from './empty-values.ts';
+import { previewWarnings, printPreviewWarnings } from './write-warnings.ts';
+
+export interface VerbWrite {
+  readonly operations: readonly Operation[];
+  readonly conditions?: readonly Condition[];
+  readonly options: WriteOptions;
+  /** The state to which the conditions bind the write. A placeholder replaces one of its secrets only with `--allow-empty`. */
+  readonly guarded?: Environment | null;
+  /** Leaves out the changes of rotated variables. */
+  readonly keepsRotated?: boolean;
+  /** Completes "This deletes". With it, a terminal always gets a question. */
+  readonly loss?: string;
+}
+
+export interface SentWrite {
+  readonly response: WriteAnswer;
+  /** Null after a failed preview, and at a member before version 0.7.0. */
+  readonly warnings: readonly Warning[] | null;
+  /** The variables that `keepsRotated` has left out. */
+  readonly rotated: readonly string[];
+}
+
+/** Sends the write of a verb, or its dry run. First it prints the warnings of the member, and lets a user on a terminal cancel. */
+export async function sendWrite(
+  invocation: Invocation,
+  client: Client,
+  write: VerbWrite,
+  flags: ConfirmFlags & EmptyFlags,
+): Promise<SentWrite> {
+  const { operations, conditions = [], options, guarded, loss } = write;
+  const send = (mode: WriteOptions): Promise<WriteAnswer> => client.environments.write({ operations, conditions }, mode);
+  if (guarded && flags.allowEmpty !== true) await assertNoLosses(client, guarded, operations);
+  const tried = options.dryRun ? await send(options) : null;
+  const { preview, failure }: Awaited<ReturnType<typeof previewWarnings>> =
+    tried ?? (await previewWarnings(invocation, write, send));
+
+  const rotated = preview?.warnings?.flatMap(({ code, variables }) => (code === 'ROTATED_VARIABLE' ? variables : [])) ?? [];
+  if (write.keepsRotated && rotated.length > 0) {
+    const kept = `Not changed in ${operations[0]!.environment}, because a rotation writes them: ${listNames(rotated)}.`;
+    await printMessage(invocation.io, `${kept} To change them too, add --include-rotated.`);
+    const rest = { ...write, operations: operations.map((each) => keeping(rotated, each)), keepsRotated: false };
+    return { ...(await sendWrite(invocation, client, rest, flags)), rotated };
+  }
+
+  const warnings = await printPreviewWarnings(invocation, preview, operations, flags);
+  if (loss !== undefined) await confirmDeletion(invocation, flags, loss);
+  else if (warnings?.some(({ needsConfirmation }) => needsConfirmation)) await confirmChange(invocation, flags);
+
+  // The option `returns` costs further calls.
+  const { returns: _returns, ...plain } = options;
+  const response =
+    tried ??
+    (await send(warnings === null || preview?.hasTemporaryValues ? options : plain).catch((error: EnvCliError) => {
+      // The refusal of the write would propose a request that is refused too.
+      throw failure?.reason === 'PROTECTION_INCOMPLETE' && !error.outcomeUnknown ? failure : error;
+    }));
+  if (failure) await printWarnings(invocation.io, notesOfFailedCheck('what else this write causes', failure));
+  if (warnings !== null) omitWarnedReturns(response.returns, warnings);
+  return { response, warnings, rotated: [] };
+}
+
+/** The operation without its changes of these variables. */
+function keeping(names: readonly string[], operation: Operation): Operation {
+  if (operation.kind === 'unset') return { ...operation, names: operation.names.filter((name) => !names.includes(name)) };
+  if (operation.kind !== 'set' && operation.kind !== 'replace') return operation;
+  const entries = Object.entries(operation.variables).filter(([name]) => !names.includes(name));
+  if (operation.kind === 'replace') for (const name of names) entries.push([name, { keepValue: true }]);
+  return { ...operation, variables: Object.fromEntries(entries) };
+}

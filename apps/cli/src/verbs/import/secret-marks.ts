@@ -1,0 +1,88 @@
+import type { Client, Environment, Updates, Variable } from '@env-cli/client';
+import { looksLikeSecret, proposesSecret } from '@env-cli/editing';
+
+import { agrees, hasUser } from '../../arguments/confirm.ts';
+import { proposedCommand } from '../../errors/link-advice.ts';
+import type { Invocation } from '../../invocation.ts';
+import { printMessage } from '../../output/io.ts';
+import { oneLine } from '../../output/text.ts';
+import type { ImportFlags } from './import-flags.ts';
+import type { FileContent } from './kept-values.ts';
+import { listNames } from './name-list.ts';
+
+/** The one page of a folder that is searched for marks. */
+const folderPage = { pageSize: 100, timeoutMs: 2000 };
+
+/** The environments of a bulk import that get a hint, and those whose values are examined. More would slow it down. */
+const hintsMax = 5;
+const examinedMax = 1000;
+
+/** The variables for which the import says nothing about a mark, and which pass the test. */
+export function undeclaredNames(variables: Updates, test: (name: string, value: string) => boolean): string[] {
+  return Object.entries(variables).flatMap(([name, update]) => {
+    if (typeof update === 'string') return test(name, update) ? name : [];
+    const value = 'template' in update ? update.template : update.value;
+    return update.secret === undefined && value !== undefined && test(name, value) ? name : [];
+  });
+}
+
+/** The new variables that become secrets by `--detect-secrets`, or by the answer of a user on a terminal. */
+export async function detectedSecrets(
+  { io }: Invocation,
+  { environment, variables }: FileContent,
+  before: readonly Variable[],
+  flags: ImportFlags,
+): Promise<readonly string[]> {
+  const mayAsk = hasUser(io) && !flags.yes && !flags.dryRun && !flags.isBulk && flags.secretNames === undefined;
+  if (!flags.detectSecrets && !mayAsk) return [];
+  const existing = new Set(before.map(({ name }) => name));
+  const names = undeclaredNames(variables, (name, value) => !existing.has(name) && proposesSecret(name, value));
+  if (flags.detectSecrets || names.length === 0) return names;
+  await printMessage(io, `These new variables of ${environment} may be secrets: ${listNames(names)}.`);
+  return (await agrees(io, 'Mark them as secrets?')) ? names : [];
+}
+
+/** A bulk import has no preview, so its hints know only the input. They contain no values. */
+export class BulkHints {
+  readonly lines: string[] = [];
+  #examined = 0;
+
+  add(invocation: Invocation, { environment, variables }: FileContent): void {
+    if (invocation.output !== 'table' || this.lines.length > hintsMax || this.#examined++ >= examinedMax) return;
+    const names = undeclaredNames(variables, looksLikeSecret);
+    if (names.length === 0) return;
+    const hint = `These look like secrets, and have no mark in the input: ${listNames(names)}. ${markAdvice(invocation, environment, names)}`;
+    this.lines.push(this.lines.length < hintsMax ? hint : 'More environments have values that look like secrets.');
+  }
+}
+
+export function markAdvice({ settings: { namespace } }: Invocation, environment: string, names: readonly string[]): string {
+  const command = proposedCommand(namespace, 'mark', environment, ...names, '--secret');
+  return oneLine(`To mark ${names.length === 1 ? 'it' : 'them'}, run ${command}.`);
+}
+
+/** A file loses the marks of the environment from which it was exported. Names the one of the folder in which most of `plain` are secrets. */
+export async function hintsOfFolder(
+  invocation: Invocation,
+  client: Client,
+  environment: string,
+  plain: ReadonlySet<string>,
+): Promise<string[]> {
+  const [model] = (plain.size === 0 ? [] : await folderOf(client, environment).catch(() => []))
+    .map(({ name, variables }) => ({
+      name,
+      secrets: variables.flatMap((each) => (each.secret && plain.has(each.name) ? each.name : [])),
+    }))
+    // Environments of subfolders are less likely to be the source of the file.
+    .toSorted((a, b) => b.secrets.length - a.secrets.length || a.name.split('/').length - b.name.split('/').length);
+  if (model === undefined || model.secrets.length === 0 || model.name === environment) return [];
+  const { name, secrets } = model;
+  const problem = `${listNames(secrets)} ${secrets.length === 1 ? 'is a secret' : 'are secrets'} in ${name}, but not in ${environment}.`;
+  return [`${problem} ${markAdvice(invocation, environment, secrets)} 'env-cli copy' keeps secret marks.`];
+}
+
+async function folderOf({ environments }: Client, environment: string): Promise<readonly Environment[]> {
+  const prefix = environment.slice(0, environment.lastIndexOf('/') + 1);
+  for await (const { items } of environments.list({ prefix, ...folderPage }).pages()) return items;
+  return [];
+}
