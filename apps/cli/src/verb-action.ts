@@ -44,7 +44,7 @@ export function setAction<F extends object>(
   command: Command,
   state: ProgramState,
   action: (invocation: Invocation, operands: Operands, flags: F) => Promise<number | void>,
-  { paged = false } = {},
+  { paged = false }: { readonly paged?: boolean | 'dry run' } = {},
 ): void {
   command.action(async (...actionArguments: unknown[]) => {
     state.verb = pathOf(command);
@@ -62,7 +62,9 @@ export function setAction<F extends object>(
     state.color = settings.color;
     state.io.proposedNamespace = proposedNamespaceOf(verb, flags.namespace);
     const output = flags.output ?? 'table';
-    const pager = paged && settings.pager !== null ? await pagerFor(state.io, settings.pager) : null;
+    // The pager holds messages back, so it would hide the question before a write.
+    const isPaged = paged === 'dry run' ? 'dryRun' in flags : paged;
+    const pager = isPaged && settings.pager !== null ? await pagerFor(state.io, settings.pager) : null;
     const io = pager?.io ?? state.io;
     const invocation: Invocation = { io, settings, style: styleFor(io.stdout, io, settings.color), output, attempt: {} };
     state.invocation = invocation;

@@ -169,7 +169,7 @@ export function addRollbackVerb(program: Command, state: ProgramState): void {
           await import('../lifecycle/variable-rollback.ts')
         ).rollbackVariables(invocation, one(0), Number(one(1)), many(2), flags);
     },
-    { paged: true },
+    { paged: 'dry run' },
   );
 }
 

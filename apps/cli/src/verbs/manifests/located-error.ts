@@ -62,6 +62,6 @@ export function needsSplit({ length }: readonly EnvironmentStep[]): CliError {
 
 export function withNothingWritten(error: CliError): CliError {
   // The outcome of a write without a response is unknown.
-  if (error.exitCode === exitCodes.unavailable || error.message.includes('Nothing was written')) return error;
+  if (error.exitCode === exitCodes.unavailable || /Nothing was (?:written|changed)/.test(error.message)) return error;
   return new CliError(error.exitCode, `${error.message} Nothing was written.`);
 }
