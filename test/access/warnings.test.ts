@@ -70,7 +70,7 @@ test('edit and apply name a plain value that looks like a secret, unless the fil
     { name: 'PUBLIC_PASSWORD', value: secret, secret: false },
   ];
   const apply = (flag = ''): Promise<string> => output('lea', `apply -f -${flag}`, manifest('Environment', { variables }));
-  expect(await apply(' --dry-run')).toMatch(/^DB_PASSWORD looks like a secret, but every viewer of payments\/web could read it/m);
+  expect(await apply(' --dry-run')).toMatch(/^DB_PASSWORD looks like a secret, but every viewer of payments\/web can read it/m);
   const texts = [await output('lea', 'edit payments/edited --create', { env }), await apply()];
   expect(texts).toEqual([expect.stringContaining('env-cli mark'), expect.stringContaining("Add 'secret: true' in the manifest")]);
   for (const text of texts) {

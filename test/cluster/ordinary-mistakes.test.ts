@@ -170,7 +170,7 @@ describe('empty values and placeholders', () => {
 
 test('a value that is set again without --for stays after the end of the temporary one', async () => {
   await given('create pool POOL_SIZE=10', 'set pool POOL_SIZE=40 --for 1h');
-  expect(await given('set pool POOL_SIZE=40')).toMatchObject(ends(0, 'has cancelled the return of POOL_SIZE'));
+  expect(await given('set pool POOL_SIZE=40')).toMatchObject(ends(0, 'would no longer return'));
   expect((await world.admin.requests.temporaryValues({ scope: 'pool' }).pages().next()).value?.items ?? []).toEqual([]);
 });
 

@@ -13,7 +13,7 @@ interface Scene {
   /** A revision with the first credential and `POOL=1`. */
   readonly before: number;
   /** Runs a command as a developer who cannot read the state of the rotation. Returns its exit code and its output. */
-  readonly attempt: (line: string) => Promise<string>;
+  readonly attempt: (line: string, stdin?: string) => Promise<string>;
 }
 
 /** `NAME/db` after a second publication, with `POOL=2`. */
@@ -24,8 +24,8 @@ async function rotated(name: string): Promise<Scene> {
   await rotation.step('--now');
   await cli(`set ${name}/db POOL=2`);
   const env = await serviceEnv(`${name}-developer`, 'developer', `${name}/db`);
-  const attempt = async (line: string): Promise<string> => {
-    const { exitCode, stdout, stderr } = await run(line.split(' '), { env, now: () => new Date() });
+  const attempt = async (line: string, stdin = ''): Promise<string> => {
+    const { exitCode, stdout, stderr } = await run(line.split(' '), { env, stdin, now: () => new Date() });
     return `${exitCode} ${stderr}${stdout}`;
   };
   return { rotation, before, attempt };
@@ -195,4 +195,24 @@ test('a rollback after a repair works although a compaction has removed the earl
   await cli('set short/db POOL=3');
   expect(await attempt(`rollback short/db ${floor}`)).toMatch(/^0 /);
   expect(await variablesOf('short/db')).toEqual(repaired);
+});
+
+test('an import and a copy keep the rotated variables, unless the user includes them', async () => {
+  const { rotation, before, attempt } = await rotated('stale');
+  await cli(`copy stale/db stale/old --revision ${before}`);
+  await cli('access grant service:default/stale-developer developer stale/old');
+  const present = await variablesOf('stale/db');
+  const file = 'DB_USER=a\nDB_PASSWORD=earlier\nPOOL=3';
+  for (const [line, stdin, POOL] of [
+    ['import - stale/db --dry-run', file, '2'],
+    ['import - stale/db', file, '3'],
+    ['import - stale/db --replace', 'POOL=4', '4'],
+    ['copy stale/old stale/db --replace', '', '1'],
+  ] as const) {
+    expect(await attempt(line, stdin)).toMatch(/^0 Not changed .*: DB_PASSWORD, DB_USER\. .*--include-rotated(?![^]*DB_)/);
+    expect(await variablesOf('stale/db')).toEqual({ ...present, POOL });
+  }
+  expect(await rotation.step()).toMatchObject({ stop: null, user: 'b' });
+  expect(await attempt('import - stale/db --include-rotated', file)).toMatch(/^0 A rotation writes DB_PASSWORD, DB_USER/);
+  expect(await variablesOf('stale/db')).toMatchObject({ DB_USER: 'a' });
 });

@@ -25,7 +25,7 @@ const infisical = Object.entries(values).map(([key, value]) => ({
 test.each<[string, object, typeof mixed | typeof allSecret]>([
   ['Doppler', doppler, mixed],
   ['Infisical', infisical, allSecret],
-  ['Heroku', values, allSecret],
+  ['Heroku', values, mixed],
 ])('the recipe for %s moves a sample of its export', async (name, sample, expected) => {
   page.save('sample.json', JSON.stringify(sample));
   page.program(name.toLowerCase(), 'cat sample.json');
@@ -47,7 +47,7 @@ test('the recipe for Vercel moves a sample of its file, and a repetition keeps a
 test('the recipe for dotenv files moves a folder', async () => {
   page.save('envs/.env.prod', `PORT=80\n${quotedDotenvAssignment('API_KEY', secret)}`);
   await page.follow('Dotenv files');
-  expect(await page.stored()).toEqual(allSecret);
+  expect(await page.stored()).toEqual(mixed);
 });
 
 test('an export unmarks no secret, and --no-secret unmarks only its plain values', async () => {

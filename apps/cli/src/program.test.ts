@@ -544,7 +544,7 @@ describe('arguments and requests', () => {
   test('set --wait mirrored reports the mirrors that have not delivered the change', async () => {
     fakeMember.handlers['Environments.Write'] = () => ({ revision: 15n, changed: true, mirrorsBehind: ['files'] });
     const { exitCode, stderr } = await run(['set', 'e', 'A=1', '--wait', 'mirrored']);
-    expect(fakeMember.calls.at(0)?.request).toMatchObject({ awaitMirrors: {} });
+    expect(fakeMember.writes.at(0)?.request).toMatchObject({ awaitMirrors: {} });
     expect(exitCode).toBe(5);
     expect(stderr).toContain('e is at revision 15.');
     expect(stderr).toContain("not delivered to all mirrors within 30 s. To see the reason, run 'env-cli mirror status files'.");
@@ -637,7 +637,7 @@ describe('arguments and requests', () => {
     const path = join(folder, 'key.txt');
     await writeFile(path, 'from a file\n\n');
     await run(['set', 'e', `A=@${path}`, 'B=-', '--secret'], { stdin: 'from stdin\r\n' });
-    expect(fakeMember.calls[0]?.request).toMatchObject({
+    expect(fakeMember.writes[0]?.request).toMatchObject({
       operations: [
         {
           set: {

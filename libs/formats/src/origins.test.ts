@@ -13,6 +13,8 @@ const vercel = '# Created by Vercel CLI\n';
 test.each([
   ['.env', 'A=hunter2$$1', 'hunter2$$1', '--format compose-env'],
   ['.env', 'A="$$2y$$hunter2"', '$$2y$$hunter2', '--format compose-env'],
+  ['.env', 'A=hunter2\\$lake', 'hunter2\\$lake', 'Next.js and Vite'],
+  ['.env', "A='hunter2\\$lake'", 'hunter2\\$lake', 'Next.js and Vite'],
   ['.env', 'A=$(pass show hunter2)', '$(pass show hunter2)', 'a command of a shell'],
   ['.env', 'A="x$(cat hunter2)"', 'x$(cat hunter2)', 'a command of a shell'],
   ['.envrc', 'A=`cat hunter2`', 'cat hunter2', 'a command of a shell'],

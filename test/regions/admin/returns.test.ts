@@ -54,21 +54,20 @@ async function raise(flags = ''): Promise<void> {
   await say(`set E X=40 --for 2h${flags}`);
 }
 
-const cancelled = 'The write has cancelled the return of X in E at';
-const wouldCancel = 'The write would cancel the return of X in E at';
+const cancelled = /^These are temporary in E, and would no longer return at \S+: X\.(?![^]*cancel)/m;
 const kept = /Still temporary: X in E\. .* run 'env-cli mark E X --expires never'/;
 
 describe.each(['', ' --no-secret'])('a value from `set --for%s`', (flags) => {
   test.each<[string, () => string, string | RegExp, boolean]>([
     ['set', () => 'set E X=40', cancelled, false],
     ['set with a mark', () => 'set E X=40 --no-secret', cancelled, false],
-    ['apply', () => `apply -f ${manifest()}`, /no longer temporary[^]*has cancelled[^]*Applied/, false],
+    ['apply', () => `apply -f ${manifest()}`, /no longer temporary[^]*no longer return[^]*Applied/, false],
     ['the proposed command', () => 'mark E X --expires never', cancelled, false],
     ['unset', () => 'unset E X', cancelled, false],
-    ['delete', () => 'delete E --yes', cancelled, false],
-    ['a dry run of set', () => 'set E X=40 --dry-run', wouldCancel, true],
-    ['a schedule', () => 'set E X=40 --at 1h', /^request \d+[^]*would cancel the return of X/, true],
-    ['a write of another variable', () => 'set E Y=1', kept, true],
+    ['delete', () => 'delete E --yes', 'has cancelled the return of X in E', false],
+    ['a dry run of set', () => 'set E X=40 --dry-run', cancelled, true],
+    ['a schedule', () => 'set E X=40 --at 1h', /^request \d+[^]*would no longer return/, true],
+    ['a write of another variable', () => 'set E Y=1', /^E is at revision \d+\.\n$/, true],
     ['mark --secret', () => 'mark E X --secret', kept, true],
     ['mark --no-secret', () => 'mark E X --no-secret', kept, true],
     ['import', () => `import ${file('env', 'X=40\n')} E`, kept, true],
@@ -82,13 +81,13 @@ describe.each(['', ' --no-secret'])('a value from `set --for%s`', (flags) => {
 });
 
 test('a rollback and an undelete say that they bring a temporary value without its return', async () => {
-  const absent = /has brought X in E back with the expiry .*, but without a return/;
+  const absent = /(?:brings|has brought) X in E back with .*, but without a return/;
   await raise();
   const raised = revision();
   await say('set E X=50');
   expect(await say(`rollback E ${raised}`)).toMatch(absent);
   await say('set E X=50');
-  expect(await say(`rollback E ${raised} --dry-run`)).toContain('would bring X in E back');
+  expect(await say(`rollback E ${raised} --dry-run`)).toContain('brings X in E back');
   expect(await say(`rollback E ${raised} X`)).toMatch(absent);
   await say('delete E --yes');
   expect(await say('undelete E')).toMatch(absent);
@@ -99,7 +98,7 @@ test('the write that blocks a return warns, and the list shows the obstacle', as
   await say('set E HOST=h --for 1h');
   const cause = 'the template URL in E would refer to a missing variable';
   expect(await say('set E --template URL=${HOST}/')).toMatch(
-    new RegExp(`Warning: HOST in E cannot return at .*, because ${cause}`),
+    new RegExp(`HOST in E is temporary, and could not return, because ${cause}`),
   );
   expect(await say('request list E')).toContain(cause);
 });
@@ -108,11 +107,7 @@ test('at a copy, `set` makes a temporary value permanent, and keeps any other ex
   await raise();
   await say('set E CERT=c --expires 7d');
   const output = await say('set E X=40 CERT=c', 'us');
-  expect([output.includes('has cancelled the return of X in E'), output.includes('CERT'), await isTemporary()]).toEqual([
-    true,
-    false,
-    false,
-  ]);
+  expect([cancelled.test(output), output.includes('CERT'), await isTemporary()]).toEqual([true, false, false]);
   expect(await say('get E -o json')).toContain('expireTime');
 });
 
@@ -151,7 +146,7 @@ test('at a copy whose feed is late, `set` reaches the home and cancels the retur
     const written = say('set E X=40 --timeout 10m', 'us');
     await until(async () => !(await isTemporary()));
     resolve();
-    expect(await written).toContain('has cancelled the return of X in E');
+    expect(await written).toMatch(cancelled);
   } finally {
     regions.network.beforeResponse = null;
     resolve();

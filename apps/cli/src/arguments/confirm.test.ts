@@ -1,7 +1,11 @@
+import { PassThrough } from 'node:stream';
+
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 
+import type { Io } from '../output/io.ts';
 import { FakeMember } from '../testing/fake-member.ts';
 import { run, type RunOptions, type RunResult } from '../testing/run-program.ts';
+import { agrees } from './confirm.ts';
 
 const terminal = { stdinIsTerminal: true, stderrIsTerminal: true };
 let member: FakeMember;
@@ -36,9 +40,9 @@ describe.each([
   ['placement remove shop/', 'the placement shop/'],
   ['region remove ap', 'all copies in the region ap'],
 ])('%s', (line, loss) => {
-  test('a deletion names the loss and the cluster on a terminal, and sends nothing after a no', async () => {
+  test('a deletion names the loss and the cluster on a terminal, and changes nothing after a no', async () => {
     const { exitCode, stderr } = await cli(line, { ...terminal, stdin: 'n\n' });
-    expect([exitCode, member.requests]).toEqual([1, []]);
+    expect([exitCode, methods()]).toEqual([1, line.startsWith('delete') ? ['Environments.Preview'] : []]);
     expect(stderr).toContain(`This deletes ${loss}`);
     expect(stderr).toContain(`Continue at ${member.address}? [y/N] `);
     expect(stderr).toContain('cancelled');
@@ -122,4 +126,15 @@ test.each(['access revoke bob', 'access revoke bob --and-made', 'cluster compact
 
 test('after Ctrl-D at a question, the message starts on a new line', async () => {
   expect((await cli('delete a', terminal)).stderr).toContain('[y/N] \n');
+});
+
+test('a question leaves the terminal open for the next one', async () => {
+  const stdin = new PassThrough();
+  const io = { stdin, stderr: new PassThrough() } as unknown as Io;
+  const answers = [];
+  for (const type of [() => stdin.write('n\n'), () => stdin.write('y\n'), () => stdin.end(), () => {}]) {
+    type();
+    answers.push(await agrees(io, 'Continue?'));
+  }
+  expect(answers).toEqual([false, true, false, false]);
 });

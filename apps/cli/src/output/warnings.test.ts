@@ -30,10 +30,8 @@ afterEach(() => member.stop());
 test.each([
   ['cluster compact 3 --yes', 'Regions.Status', 'whether other regions still need this history'],
   ['redact app PASSWORD --yes', 'Environments.List', 'whether a rotation has also stored these values'],
-  ['mark app PASSWORD --secret', 'Environments.Uses', 'whether the mark has reached all dependents'],
-  ['mark app PASSWORD --secret', 'Mirrors.List', 'whether variables move between mirrors'],
-  ['set app DB_PASSWORD=Zx81kqPw0d', 'Environments.Get', 'whether a secret in app lacks its mark'],
-  ['link revoke base app', 'Environments.Get', 'what the dependents keep, and whether other link grants cover them'],
+  ['set app A=1', 'Environments.Preview', 'what else this write causes'],
+  ['link revoke base app', 'Environments.Preview', 'what else this write causes'],
   ['access revoke lea viewer app', 'Regions.List', 'whether other regions need the same command'],
   ['access revoke lea viewer app', 'Access.WhoAmI', 'whether access control is on'],
 ])('%s succeeds although %s fails, and says what it could not check', async (line, method, question) => {

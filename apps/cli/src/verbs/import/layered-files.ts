@@ -19,7 +19,8 @@ export function layerWarnings(
   const others = lacking.slice(1).map((each) => each.environment);
   return [
     `${environment} does not inherit from ${base}, and its file lacks ${summarizeNames(names)}. ` +
-      `To combine them, use 'env-cli run ${shellWord(`${base},${environment}`)} -- COMMAND' or 'env-cli link parents ${shellWord(environment)} ${shellWord(base)}'.` +
+      `To combine them, use 'env-cli run ${shellWord(`${base},${environment}`)} -- COMMAND', or link them with ` +
+      `'env-cli link grant ${shellWord(base)} ${shellWord(environment)}' and 'env-cli link parents ${shellWord(environment)} ${shellWord(base)}'.` +
       (others.length === 0 ? '' : ` Check ${summarizeNames(others)} too.`),
   ];
 }

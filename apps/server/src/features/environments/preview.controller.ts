@@ -16,7 +16,8 @@ import { forwardedRead } from '../../calls/leader-calls.ts';
 import type { ReadHandler } from '../../calls/reads/read-handler.ts';
 import { Reads } from '../../calls/reads/reads.ts';
 import type { Snapshot } from '../../calls/reads/snapshot.ts';
-import { placementsOf, requireForwardable } from '../../calls/regions/placed-names.ts';
+import { homeNameOf, placementsOf, requireForwardable } from '../../calls/regions/placed-names.ts';
+import { revisionsIn } from '../../calls/regions/write-revisions.ts';
 import { isWrittenHere, requireOneHome, writtenNames } from '../../calls/regions/write-route.ts';
 import { namespaceOf } from '../../calls/requests/requested-names.ts';
 import type { Encoded } from '../../calls/requests/service-definition.ts';
@@ -37,7 +38,8 @@ export class PreviewController {
   ) {}
 
   @GrpcMethod('envcli.v1.Environments', 'Preview')
-  async preview(request: PreviewRequest, context: CallContext): Promise<Encoded> {
+  async preview(given: PreviewRequest, context: CallContext): Promise<Encoded> {
+    const request = given.warningsOnly ? this.#atHome(given) : given;
     const write = previewedWrite(request);
     const { warningsOnly } = request;
     return await this.previews.run(context, write, (preview) =>
@@ -56,6 +58,16 @@ export class PreviewController {
         return respondToPreview(snapshot, requirements, tried, { sight, consequences });
       }),
     );
+  }
+
+  /** Only the home knows its mirrors and temporary values. A write with revisions of this region cannot be tried there. */
+  #atHome(request: PreviewRequest): PreviewRequest {
+    const write = previewedWrite(request);
+    const federation = this.reads.regions?.known.recent ?? null;
+    if (federation === null || write.home !== undefined || isWrittenHere(federation, write) || revisionsIn(write).length > 0)
+      return request;
+    const home = homeNameOf(federation, placementsOf(federation, writtenNames(write))[0] ?? null);
+    return home === federation.name ? request : { ...request, write: { ...write, home } };
   }
 
   #serve(request: PreviewRequest, context: CallContext, respond: ReadHandler['respond']): Promise<Encoded> {

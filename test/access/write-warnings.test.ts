@@ -1,0 +1,113 @@
+import { mkdirSync } from 'node:fs';
+import { join } from 'node:path';
+
+import { expect, jest, test } from '@jest/globals';
+
+import type { RunOptions } from '../../apps/cli/src/testing/run-program.ts';
+import { attempt, file, folder, output, secret, useApprovalCluster, valueOf } from './approval-cluster.ts';
+
+jest.setTimeout(120_000);
+useApprovalCluster(1);
+
+const application = `NODE_ENV=production\nWORKERS=2\nSIGNUP=true\nPAYMENT_SECRET_KEY=${secret}\nDATABASE_URL=postgres://shop:${secret}@db.example/shop\n`;
+const cli = (line: string, options?: RunOptions): Promise<string> => output('lea', line, options);
+const answering = (stdin: string): RunOptions => ({ stdinIsTerminal: true, stderrIsTerminal: true, stdin });
+const revisionIn = (text: string): string => /at revision (\d+)/.exec(text)![1]!;
+
+async function secretsOf(name: string): Promise<string[]> {
+  const { environment } = JSON.parse(await cli(`get ${name} -o json`)) as {
+    environment: { variables: { name: string; secret: boolean }[] };
+  };
+  return environment.variables.filter((each) => each.secret).map((each) => each.name);
+}
+
+test('an ordinary day prints no warning, and asks nothing', async () => {
+  let messages = '';
+  const step = async (line: string): Promise<string> => {
+    const { stderr } = await attempt('lea', line, { ...answering('n\n'), env: { PATH: process.env['PATH']! } });
+    messages += stderr;
+    return stderr;
+  };
+  await step(`import ${file('.env', application)} payments/day/dev --create --detect-secrets`);
+  await step('set payments/day/dev WORKERS=4 PARTNER=acme');
+  await step(`set payments/day/dev PAYMENT_SECRET_KEY=${secret}2`);
+  const marked = revisionIn(await step('mark payments/day/dev PARTNER --secret'));
+  await step('promote payments/day/dev payments/day/prod WORKERS DATABASE_URL --create');
+  await step('run payments/day/dev -- true');
+  await step('unset payments/day/dev SIGNUP');
+  await step(`rollback payments/day/dev ${marked}`);
+  expect(messages.replaceAll(folder, '').replaceAll('payments/day/', '').replaceAll(/ \d+/g, ' N').trim().split('\n')).toEqual([
+    'Detected as secrets in dev: PAYMENT_SECRET_KEY, DATABASE_URL.',
+    'dev has the values of /.env (5 variables), at revision N.',
+    ...Array.from({ length: 3 }, () => 'dev is at revision N.'),
+    expect.stringMatching(/^Anyone who has read .* run 'env-cli uses dev PARTNER --copies'\.$/),
+    'prod is at revision N.',
+    'dev is at revision N.',
+    'dev has the state of revision N again. Its new revision is N.',
+  ]);
+});
+
+test('a rollback that shows a secret warns first, and asks only on a terminal', async () => {
+  const line = `rollback payments/shown ${revisionIn(await cli('create payments/shown KEY=1'))}`;
+  for (const [flags, options, exitCode, asks] of [
+    ['', answering('n\n'), 1, true],
+    ['', answering('y\n'), 0, true],
+    [' --yes', answering('n\n'), 0, false],
+    [' -o json', {}, 0, false],
+  ] as const) {
+    await cli('mark payments/shown KEY --secret');
+    const result = await attempt('lea', line + flags, options);
+    expect(result).toMatchObject({ exitCode, stderr: expect.stringMatching(/^KEY loses the secret mark/) });
+    expect([result.stderr.includes('[y/N]'), await secretsOf('payments/shown')]).toEqual([asks, exitCode === 0 ? [] : ['KEY']]);
+  }
+});
+
+test('a rollback without the right reveal works, and records no denial', async () => {
+  const revision = revisionIn(await output('root', 'create blind/app A=1 --generate KEY'));
+  for (const line of ['set blind/app A=2', 'access grant leo writer blind/']) await output('root', line);
+  expect(await output('leo', `rollback blind/app ${revision}`)).toMatch(/^blind\/app has the state .*\n$/);
+  expect(await output('root', 'access denials')).not.toContain('leo');
+  await attempt('leo', 'get blind/app --reveal');
+  expect(await output('root', 'access denials')).toContain('leo');
+});
+
+test.each(['promote payments/from payments/to KEY', 'copy payments/from payments/to --replace'])(
+  '%s empties a secret only with --allow-empty',
+  async (line) => {
+    await cli('set payments/from KEY= --create');
+    await cli('set payments/to KEY=kept --secret --create');
+    await expect(cli(line)).rejects.toThrow(/KEY would become empty.*--allow-empty/);
+    expect(await valueOf('payments/to', 'KEY')).toBe('kept');
+    await cli(`${line} --allow-empty`);
+    expect(await valueOf('payments/to', 'KEY')).toBe('');
+  },
+);
+
+test.each([
+  ['option', ' --detect-secrets', {}, ['PAYMENT_SECRET_KEY']],
+  ['yes', '', answering('y\n'), ['PAYMENT_SECRET_KEY']],
+  ['no', '', answering('n\n'), []],
+  ['script', '', {}, []],
+])('an import marks only new variables, and only on request: %s', async (name, flags, options, secrets) => {
+  await cli(`create payments/${name} DATABASE_URL=local`);
+  expect(await cli(`import ${file('.env', application)} payments/${name}${flags}`, options)).not.toContain(secret);
+  expect(await secretsOf(`payments/${name}`)).toEqual(secrets);
+});
+
+test('an import says that the file of a mode does not inherit from .env, until the proposed commands link them', async () => {
+  mkdirSync(join(folder, 'web'));
+  file('web/.env', 'SITE_NAME=shop\nPOOL_SIZE=5\n');
+  file('web/.env.production', 'POOL_SIZE=20\n');
+  const line = `import ${join(folder, 'web')} shop/ --create`;
+  const text = await output('root', line);
+  expect(text).toMatch(/^shop\/production does not inherit from shop, .* SITE_NAME\. .*run shop,shop\/production/);
+  for (const [command] of text.matchAll(/env-cli link [^']*/g)) await output('root', command);
+  expect(await output('root', line)).toMatch(/^Imported 2/);
+});
+
+test('set warns of a name that differs from another one only in case', async () => {
+  await cli('import - payments/chamber --create --secret', { stdin: '{"db_password":"old"}' });
+  expect(await cli('set payments/chamber --secret DB_PASSWORD=new')).toMatch(
+    /^payments\/chamber already has db_password, which keeps/,
+  );
+});
