@@ -29,13 +29,11 @@ test('mark --secret names the frozen dependents in which viewers can still read 
     'create payments/cold --template URL=db://${payments/base:A} --template OTHER=${payments/base:B}',
     'create hidden/cold --template URL=db://${payments/base:A}',
   );
-  expect(await output('lea', 'mark payments/base B --secret')).not.toContain('frozen');
+  expect(await output('lea', 'mark payments/base B --secret')).not.toContain('can still read');
   await given('link revoke payments/base /');
-  expect(await output('lea', 'mark payments/base B UNUSED --secret')).not.toContain('frozen');
-  expect(await output('lea', 'mark payments/base A --secret')).toContain('viewers can still read A in payments/cold.');
-  expect(await output('dev', 'mark payments/base A --secret')).toContain(
-    'viewers can still read A in hidden/cold, payments/cold.',
-  );
+  expect(await output('lea', 'mark payments/base B UNUSED --secret')).not.toContain('can still read');
+  expect(await output('lea', 'mark payments/base A --secret')).toContain('viewers can still read URL in payments/cold.');
+  expect(await output('dev', 'mark payments/base A --secret')).toContain('Some dependents of payments/base were not checked.');
 });
 
 test('link revoke names a wider link grant that still applies, and the secrets that dependents keep', async () => {

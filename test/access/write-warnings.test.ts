@@ -64,7 +64,7 @@ test('a rollback that shows a secret warns first, and asks only on a terminal', 
 
 test('a rollback without the right reveal works, and records no denial', async () => {
   const revision = revisionIn(await output('root', 'create blind/app A=1 --generate KEY'));
-  for (const line of ['set blind/app A=2', 'access grant leo writer blind/']) await output('root', line);
+  for (const line of ['set blind/app A=2', 'access grant leo editor blind/']) await output('root', line);
   expect(await output('leo', `rollback blind/app ${revision}`)).toMatch(/^blind\/app has the state .*\n$/);
   expect(await output('root', 'access denials')).not.toContain('leo');
   await attempt('leo', 'get blind/app --reveal');

@@ -67,7 +67,7 @@ test('a resolved value that replaces a template with a secret part stays a secre
 
 test('the proposed mark of a probable secret includes the values that contain it', async () => {
   const result = await cli('import - hint --create --resolve-references', 'TOKEN=hush-of-the-feed\nFEED=/${TOKEN}');
-  expect(result).toMatchObject(ends(0, 'mark hint FEED TOKEN --secret'));
+  for (const name of ['FEED', 'TOKEN']) expect(result).toMatchObject(ends(0, `mark hint ${name} --secret`));
 });
 
 test.each(['templates', 'resolve-references', 'create'])('import --%s names a $NAME of an inherited variable', async (flag) => {

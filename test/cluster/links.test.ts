@@ -377,7 +377,7 @@ test('running followers learn of the start and the end of a freeze, and no comma
 test('the rollback of a deletion lists the lost link grants', async () => {
   const revision = await createFamily('undo');
   await ok('delete undo/base --freeze');
-  expect(await ok(`rollback undo/base ${revision}`)).toMatch(/has the definition.*'env-cli link grant undo\/base undo\/'/s);
+  expect(await ok(`rollback undo/base ${revision}`)).toMatch(/'env-cli link grant undo\/base undo\/'.*has the definition/s);
   await ok('link grant undo/base undo/');
   expect(await ok('check undo/')).toContain('0 problems');
 });

@@ -149,7 +149,7 @@ test('a rollback refuses the name of a rotated variable, and restores it only wi
   );
   expect(await variablesOf('named/db')).toMatchObject({ POOL: '2', DB_USER: 'b' });
   expect(await attempt(`rollback named/db ${before} POOL`)).toMatch(/^0 /);
-  expect(await attempt(`rollback named/db ${before} --include-rotated`)).not.toContain('rotat');
+  expect(await attempt(`rollback named/db ${before} --include-rotated`)).toMatch(/^0 A rotation writes .*\n.* again\. /);
   expect(await variablesOf('named/db')).toMatchObject({ POOL: '1', DB_USER: 'a' });
 });
 

@@ -75,7 +75,7 @@ test.each([
   expect(await cli(line.replace('FOLDER', path), stdin)).toMatchObject(ends(0, `run 'env-cli mark ${mark}'.`));
 });
 
-test.each(['--secret', '--no-secret'])('set %s prints no hint about secrets', async (flag) => {
+test.each(['--no-secret', '--secret'])('set %s prints no hint about secrets', async (flag) => {
   expect((await cli(`set quiet TOKEN=${secret} --create ${flag}`)).stderr).toMatch(/^quiet is at revision \d+\.\n$/);
 });
 

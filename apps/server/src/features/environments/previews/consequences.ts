@@ -1,4 +1,5 @@
 import type { MessageInitShape } from '@bufbuild/protobuf';
+import { readMirrors } from '@env-cli/mirroring';
 import type { ConsequencesSchema } from '@env-cli/wire';
 
 import type { Snapshot } from '../../../calls/reads/snapshot.ts';
@@ -43,6 +44,13 @@ export function consequencesOf(
   const users = new NameUsers(snapshot, namespace, surroundings);
   const moves = movesIn(write.changes.filter((change) => named.some((each) => each.change === change)));
   const temporary = named.filter(mayHaveTemporaryValues);
+  const mayMoveUnseen =
+    named.some(({ variables }) =>
+      variables.some(({ before, after }) => (before?.secret ?? false) !== (after?.secret ?? false)),
+    ) &&
+    sight === null &&
+    write.changes.some(({ name }) => !canRead(name)) &&
+    readMirrors(snapshot.tables, namespace).some(({ definition }) => definition.variables !== undefined);
   const budget = { dependents: dependentsMax };
   const warnings = limited([
     // A moved environment has the same variables as before.
@@ -56,6 +64,7 @@ export function consequencesOf(
     ...temporary.flatMap((each, at) => warningsOfReturns(each, at < forecastsMax)),
     ...warningsOfNames(snapshot, users, write, moves),
     ...write.changes.filter(({ name }) => canRead(name)).flatMap((change) => warningsOfTargets(change, users, sight)),
+    ...warningsOf('INCOMPLETE', '', mayMoveUnseen ? ['Variables of further environments can move between mirrors too.'] : []),
     ...warningsOf('INCOMPLETE', '', omissions),
   ]);
   return {
