@@ -54,7 +54,7 @@ async function raise(flags = ''): Promise<void> {
   await say(`set E X=40 --for 2h${flags}`);
 }
 
-const cancelled = /^These are temporary in E, and would no longer return at \S+: X\.(?![^]*cancel)/m;
+const cancelled = /^These are temporary in E, and would no longer return at .*: X\.(?![^]*cancel)/m;
 const kept = /Still temporary: X in E\. .* run 'env-cli mark E X --expires never'/;
 
 describe.each(['', ' --no-secret'])('a value from `set --for%s`', (flags) => {
