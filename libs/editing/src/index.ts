@@ -23,7 +23,7 @@ export { lostMajorityOf } from './doctor/majority.ts';
 export { warningsOf } from './doctor/member-warnings.ts';
 export { copiedVariables, flattened, partialUndelete, planClone } from './environment-copy.ts';
 export { planMove } from './environment-move.ts';
-export { type MarkedVariable, notesOfChoices } from './choice-notes.ts';
+export { notesOfChoices } from './choice-notes.ts';
 export { compareLinkedRow } from './linked-comparison.ts';
 export {
   listNote,

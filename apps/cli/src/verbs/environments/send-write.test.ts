@@ -49,7 +49,7 @@ test('the pager does not hold back the question of a rollback', async () => {
   member.handlers['Environments.Preview'] = () => ({ consequences: { checked: true, warnings } });
   let shown = '';
   const stdin = (async function* answer() {
-    yield /^Careful\.\nContinue/.test(shown) ? 'y\n' : 'n\n';
+    yield shown.startsWith('Careful.\nContinue') ? 'y\n' : 'n\n';
   })();
   const terminal = { stdinIsTerminal: true, stdoutIsTerminal: true, stderrIsTerminal: true, rows: 24, env: { PAGER: 'more' } };
   expect(await cli('rollback app 3', { ...terminal, stdin, onMessage: (text) => (shown = text) })).toMatchObject({
