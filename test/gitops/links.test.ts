@@ -155,7 +155,9 @@ test('a plan stays valid after an inherited change, but not after another one', 
   expect(await writeSteps(client, steps, { dryRun: true })).toMatchObject({ changed: true });
   await client.environments.set('race/prod', { NEW: 'manual' });
   await client.environments.set('race/base', { LEVEL: 'info' });
-  await expect(writeSteps(client, steps, {})).rejects.toMatchObject({ reason: 'CONDITION_FAILED' });
+  await expect(writeSteps(client, steps, (request) => client.environments.write(request))).rejects.toMatchObject({
+    reason: 'CONDITION_FAILED',
+  });
 });
 
 test('the examples of links and schemas in the manual apply', async () => {

@@ -1,7 +1,7 @@
 export { adoptionNoteOf, withExclusions } from './adoption-note.ts';
 export { type CellRelation, type ComparedRow, compareStages, isEmptyValue } from './comparison.ts';
 export { canRebase, isConflict, rebased } from './conflict.ts';
-export { coversName, type DefinedEnvironment, type DefinedVariable, type PlannedOperation, type Update } from './definition.ts';
+export { type DefinedEnvironment, type DefinedVariable, type PlannedOperation, type Update } from './definition.ts';
 export { deletionOrder } from './deletion-order.ts';
 export { tokenNoticeDays } from './doctor/access.ts';
 export { blockCommandOf, formatShare, heavyCallerFindings } from './doctor/callers.ts';
