@@ -152,7 +152,9 @@ test('a plan stays valid after an inherited change, but not after another one', 
   const manifests = parseManifests('f', environmentYaml('race/prod', { NEW: '1' }));
   const { environments: steps } = await makePlan(client, manifests, {}, new Date());
   await client.environments.set('race/base', { LEVEL: 'debug' });
-  expect(await writeSteps(client, steps, { dryRun: true })).toMatchObject({ changed: true });
+  expect(await writeSteps(client, steps, (request) => client.environments.write(request, { dryRun: true }))).toMatchObject({
+    changed: true,
+  });
   await client.environments.set('race/prod', { NEW: 'manual' });
   await client.environments.set('race/base', { LEVEL: 'info' });
   await expect(writeSteps(client, steps, (request) => client.environments.write(request))).rejects.toMatchObject({

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { type Client, connect } from '@env-cli/client';
 import { afterAll, beforeAll, beforeEach, describe, expect, jest, test } from '@jest/globals';
 
+import type { Invocation } from '../../apps/cli/src/invocation.ts';
 import { writeFileVariables } from '../../apps/cli/src/verbs/import/file-write.ts';
 import { LineWriter } from '../../apps/cli/src/verbs/import/line-writer.ts';
 import { attempt, cluster, file, folder, output, secret, submit, useApprovalCluster } from '../access/approval-cluster.ts';
@@ -201,7 +202,8 @@ describe.each([1, 600])('with %d empty values', (emptyCount) => {
   const variables = Object.fromEntries(Array.from({ length: emptyCount }, (_, at) => [`NEW_${at}`, '']));
 
   test('a file does not empty a secret that was set between its read and its write', async () => {
-    await expect(writeFileVariables(overtakenClient(), { environment: name, variables }, {}, {})).rejects.toThrow(
+    const invocation = { io: { env: { CI: 'true' } }, settings: { timeoutMs: 10_000 } } as unknown as Invocation;
+    await expect(writeFileVariables(invocation, overtakenClient(), { environment: name, variables }, {}, {})).rejects.toThrow(
       'NEW_0 would become empty',
     );
     expect(await valuesOf()).toEqual({ ...stored, NEW_0: secret });
