@@ -3,9 +3,7 @@
  * this rule needs no right to read the state of the rotation.
  */
 import { type DefinedVariable, type PlannedOperation, updateOf } from './definition.ts';
-
-/** The reason that a rotator gives for each write: its generation and its phase. */
-const rotationReason = /^rotation \d+: (?:prepared|draining|idle)$/;
+import { parseReason } from './reason.ts';
 
 /** The newest changes of an environment that one rollback examines. */
 const examinedChangesMax = 100_000;
@@ -72,7 +70,7 @@ export async function rotatedAfter(history: AsyncIterable<PastChange>, revision:
 
 /** The variables that a rotator has changed itself. The change of a dependent has the reason of its source. */
 export function rotatedIn({ reason, variables }: PastChange): string[] {
-  if (!rotationReason.test(reason)) return [];
+  if (!parseReason(reason).isRotation) return [];
   return variables.flatMap(({ name, before, after }) => {
     const { origin, template } = (after ?? before)!;
     return origin === undefined && template === undefined ? name : [];

@@ -1,4 +1,4 @@
-import { listNote, partialUndelete, planClone } from '@env-cli/editing';
+import { listNote, parseReason, partialUndelete, planClone } from '@env-cli/editing';
 import { type Change, ChangeKind, View } from '@env-cli/wire/messages';
 import { useQuery, type UseQueryResult } from '@tanstack/react-query';
 import { Trash2 } from 'lucide-react';
@@ -88,7 +88,7 @@ export function RestoreButton({ name, look }: { readonly name: string; readonly 
   );
 }
 
-const isMove = ({ reason, environment }: Change): boolean => reason.includes(`moved from ${environment}`);
+const isMove = ({ reason, environment }: Change): boolean => parseReason(reason).movedFrom === environment;
 const namesPerPage = 1000;
 
 /** The environment that the revision of a move has created. Undefined if the user cannot list it. */

@@ -1,4 +1,4 @@
-import { contentOf, type Edit, isSecretAfter, type PendingChange, startOf } from '@env-cli/editing';
+import { contentOf, type Edit, isSecretAfter, parseReason, type PendingChange, startOf } from '@env-cli/editing';
 import { type ChangeRequest, type Variable, View } from '@env-cli/wire/messages';
 
 import { api } from '../api/clients.ts';
@@ -12,7 +12,7 @@ import { changesOf } from './request-changes.tsx';
 export function obstacleOfResume(request: ChangeRequest, missing: RightCheck): string | null {
   const { targets, runTime, temporarySeconds, reason } = request;
   // It would delete the present value, and give the new name an earlier one.
-  if (reason.startsWith('renamed from ')) return 'It has the value from the time of the rename. Rename the variable again.';
+  if (parseReason(reason).renamedFrom) return 'It has the value from the time of the rename. Rename the variable again.';
   if (runTime !== undefined || temporarySeconds > 0n) return 'Schedules and temporary values need the command line.';
   if (targets.some(({ actions }) => actions.some((action) => action !== 'set' && action !== 'unset')))
     return 'It changes more than variables. Make the change again in its dialog.';

@@ -1,4 +1,5 @@
 import type { Client, EnvCliError, Environment, Variable } from '@env-cli/client';
+import { parseReason } from '@env-cli/editing';
 
 import { formatTime, oneLine } from '../../output/text.ts';
 
@@ -116,7 +117,7 @@ async function presentNameOf(
 ): Promise<string> {
   try {
     const [last] = (await environments.history(name, { namespace, pageSize: 1, home: false }).pages().next()).value?.items ?? [];
-    if (left === 0 || last?.kind !== 'deleted' || !last.reason.includes(`moved from ${name}`)) return name;
+    if (left === 0 || last?.kind !== 'deleted' || parseReason(last.reason).movedFrom !== name) return name;
     const { revision } = last;
     for await (const each of environments.list({ namespace, revision, namesOnly: true, pageSize: 1_000, home: false }))
       if (each.createRevision === revision) return await presentNameOf(environments, namespace, each.name, left - 1);

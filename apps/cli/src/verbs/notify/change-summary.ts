@@ -1,10 +1,8 @@
+import { parseReason } from '@env-cli/editing';
 import { shellWord } from '@env-cli/support';
 
 import { formatCount } from '../../output/text.ts';
 import { type Event, idOf, namesMax, type Summary, textOf } from './event.ts';
-
-/** The cluster writes these beginnings of a reason. Such changes are rare and important, and a `viewer` gets no alarm for an emergency. */
-const notableReason = /^(?:emergency: |request \d)/;
 
 /** One event in place of a change or a summary, and of the change that follows it. Null for other events, which keep their own lines. */
 export function summarized(earlier: Event, later: Event): Event | null {
@@ -29,7 +27,9 @@ function summaryOf({ type, data }: Event): Summary | null {
   if (type !== 'environment.changed' && type !== 'dependents.changed') return null;
   const change = { firstRevision: data.revision, lastRevision: data.revision, principals: [data.principal] };
   if (type === 'dependents.changed') return { ...change, count: data.environmentCount, environments: data.environments };
-  return notableReason.test(data.reason) ? null : { ...change, count: 1, environments: [data.environment] };
+  const { isEmergency, request } = parseReason(data.reason);
+  // Such changes are rare and important, and a `viewer` gets no alarm for an emergency.
+  return isEmergency || request !== undefined ? null : { ...change, count: 1, environments: [data.environment] };
 }
 
 function someOf(names: readonly string[]): string {

@@ -1,4 +1,5 @@
 import type { ChangeRequest, RequestReview } from '@env-cli/client';
+import { parseReason } from '@env-cli/editing';
 
 import { listText, namesMax } from './event.ts';
 
@@ -20,7 +21,7 @@ export function effectSentences(request: ChangeRequest, grants: readonly string[
     return names.length === 0 ? [] : [`It ${verb} ${listText(names)}.`];
   };
   const [deleted, created] = [targetsWith(request, 'delete'), targetsWith(request, 'create')];
-  if (deleted.length === 1 && created.length === 1 && request.reason.includes(`moved from ${deleted[0]}`))
+  if (deleted.length === 1 && created.length === 1 && parseReason(request.reason).movedFrom === deleted[0])
     return [`It moves ${deleted[0]} to ${created[0]}.`];
   return [
     ...sentence('deletes', 'delete'),

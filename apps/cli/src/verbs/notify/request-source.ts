@@ -1,4 +1,5 @@
 import { type Change, type ChangeRequest, EnvCliError } from '@env-cli/client';
+import { parseReason } from '@env-cli/editing';
 
 import type { RequestPosition } from './position.ts';
 import { grantSentences, targetsWith } from './request-effects.ts';
@@ -30,7 +31,7 @@ export class RequestSource {
   /** Queues the steps of the requests that have made these changes. If the list fails, the changes do not wait for it. */
   async precede(changes: readonly Change[]): Promise<void> {
     // The reason only spares a call. It does not prove that a request has made the change.
-    if (!changes.some((change) => /^request \d/.test(change.reason) && !this.hasReported(change))) return;
+    if (!changes.some((change) => parseReason(change.reason).request !== undefined && !this.hasReported(change))) return;
     try {
       await this.poll();
       this.#context.health.worked('requests');
@@ -42,8 +43,8 @@ export class RequestSource {
 
   /** Whether an event `request.applied` names all of a change. Numbers and revisions recur in other regions and clusters. */
   hasReported({ revision, reason, causes, region }: Change): boolean {
-    const number = Number(/^request (\d+)/.exec(reason)?.[1]);
-    if (Number.isNaN(number) || causes !== undefined || region !== undefined) return false;
+    const number = parseReason(reason).request;
+    if (number === undefined || causes !== undefined || region !== undefined) return false;
     return this.#position?.applied?.some((each) => each[0] === number && each[1] === revision) === true;
   }
 

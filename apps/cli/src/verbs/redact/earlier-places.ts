@@ -1,4 +1,5 @@
 import type { Client } from '@env-cli/client';
+import { parseReason } from '@env-cli/editing';
 
 interface VariablePlace {
   readonly environment: string;
@@ -18,11 +19,10 @@ export async function earlierPlacesOf(
   const places = new Map<string, VariablePlace>();
   let count = 0;
   for await (const change of environments.history(environment, { pageSize })) {
-    // The reason of a request starts with its number and its approvers.
-    const [, action, from] = /^(?:request \d+.*?: )?(renamed|moved) from ([\w./-]+)/.exec(change.reason) ?? [];
-    for (const { name, before, after } of from === undefined ? [] : change.variables) {
+    const { movedFrom, renamedFrom } = parseReason(change.reason);
+    for (const { name, before, after } of (movedFrom ?? renamedFrom) ? change.variables : []) {
       if (!variables.includes(name) || before !== null || after?.origin !== undefined) continue;
-      const place = action === 'moved' ? { environment: from!, variable: name } : { environment, variable: from! };
+      const place = { environment: movedFrom ?? environment, variable: renamedFrom ?? name };
       places.set(JSON.stringify(place), place);
     }
     if (++count === changesMax) break;

@@ -1,3 +1,4 @@
+import { parseReason } from '@env-cli/editing';
 import {
   afterPrefix,
   changeAt,
@@ -83,8 +84,7 @@ function addEarlierNames(tables: ReadTables, scope: Scope, environment: string, 
     const before = toRevision(head.createRevision - 1);
     // The name can have belonged to another environment before.
     if (name === environment) open.push([name, before]);
-    // The reason of a request starts with its number and its approvers.
-    const [, earlier] = /^(?:request \d+.*?: )?moved from ([a-z0-9][\w./-]*)/.exec(decodeUtf8(creation.reason)) ?? [];
+    const earlier = parseReason(decodeUtf8(creation.reason)).movedFrom;
     if (earlier === undefined) continue;
     open.push([earlier, before]);
     const isInside = scope.environment.endsWith('/') ? earlier.startsWith(scope.environment) : earlier === environment;

@@ -1,3 +1,4 @@
+import { parseReason } from '@env-cli/editing';
 import { type ChangeRequest, getEnvironment, isListed, type Person, type Protection } from '@env-cli/environments';
 import type { ReadTables } from '@env-cli/keyspace';
 import { decodeUtf8 } from '@env-cli/support';
@@ -9,13 +10,13 @@ import { type Demand, forOne } from '../../calls/rights/demand.ts';
 /** The environments from which a copy, a promotion or a move can have taken the secrets of a request. */
 function originsOf(tables: ReadTables, { namespace, reason, targets }: ChangeRequest): string[] {
   // The values of a copy pass through the client, which names their origin only in the reason.
-  const copied = /^(?:copy|promotion) of (\S+) at revision /.exec(decodeUtf8(reason))?.slice(1) ?? [];
+  const { copiedFrom = '' } = parseReason(decodeUtf8(reason));
   const deleted = targets.filter(({ actions }) => actions.includes('delete'));
   const isNew = ({ environment: name, actions }: ChangeRequest['targets'][number]): boolean =>
     actions.includes('create') ||
     (actions.length > 0 && getEnvironment(tables, { namespace, name, revision: null }).kind !== 'found');
   const moved = deleted.length > 0 && targets.some(isNew) ? deleted : [];
-  return [...copied.filter(isEnvironmentName), ...moved.map(({ environment }) => environment)];
+  return [...[copiedFrom].filter(isEnvironmentName), ...moved.map(({ environment }) => environment)];
 }
 
 /** The origins of a request that the caller may not reveal. */

@@ -1,3 +1,4 @@
+import { parseReason } from '@env-cli/editing';
 import { followsGap, refusalOfHome, restoreRevisionStep, revertReason } from '@env-cli/environments';
 import {
   readChange,
@@ -15,8 +16,6 @@ import { rowOf } from './removals.ts';
 
 /** Maximum number of changes of an environment that are read. Earlier ones replace nothing. */
 const changesMax = 64;
-
-const rescuePattern = /^the values of the lost revision (\d+)/;
 
 /** The reason of an import in the history. It tells other mirrors whether their objects are newer still. */
 export function rescueReason(lostRevision: number, reason: string): string {
@@ -62,7 +61,7 @@ function replacedAfter(tables: ReadTables, mirror: MirrorRow, name: string, revi
     position = change.previous;
     const reason = decodeUtf8(change.reason);
     if (reason === revertReason || followsGap(change)) continue;
-    const upTo = Number(rescuePattern.exec(reason)?.[1] ?? Infinity);
+    const upTo = parseReason(reason).lostRevision ?? Infinity;
     for (const { name: variable, before, after } of change.variableChanges())
       if ((after ?? before)!.origin === '' && hasOtherValue(before, after))
         replaced.set(variable, Math.max(upTo, replaced.get(variable) ?? 0));
