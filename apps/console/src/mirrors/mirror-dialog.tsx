@@ -2,7 +2,15 @@ import { create, toJsonString } from '@bufbuild/protobuf';
 import { durationFromMs, durationMs } from '@bufbuild/protobuf/wkt';
 import { type FormField, providerForms } from '@env-cli/provider-registry/forms';
 import { durationText, parseDurationMs } from '@env-cli/support';
-import { DriftPolicy, type Mirror, MirrorSchema, RegionPolicy, VariableChoice, WithdrawalPolicy } from '@env-cli/wire/messages';
+import {
+  DriftPolicy,
+  type Mirror,
+  MirrorSchema,
+  type MirrorsPreviewResponse,
+  RegionPolicy,
+  VariableChoice,
+  WithdrawalPolicy,
+} from '@env-cli/wire/messages';
 import { Plus } from 'lucide-react';
 import { type ReactNode, useRef, useState } from 'react';
 import { flushSync } from 'react-dom';
@@ -74,7 +82,7 @@ export function definitionOf(mirror: Mirror | undefined): string {
 /** Creates a mirror, or changes `current`. Nothing is stored before the review. */
 export function MirrorDialog({ prefix = '', current }: { readonly prefix?: string; readonly current?: Mirror }): ReactNode {
   const [provider, setProvider] = useState(current ? providerOf(current) : providerForms[0]!.name);
-  const [reviewed, setReviewed] = useState<Mirror>();
+  const [reviewed, setReviewed] = useState<MirrorsPreviewResponse>();
   const [region, more] = [useOwnRegion(), useRef<HTMLDetailsElement>(null)];
   const [fields, values] = [fieldsOfProvider(provider, current !== undefined), valuesOf(current?.target)];
   const followsHome = current?.regions === RegionPolicy.FOLLOW_HOME;
@@ -106,7 +114,7 @@ export function MirrorDialog({ prefix = '', current }: { readonly prefix?: strin
     if (definitionOf(preview.current) !== definitionOf(current))
       throw new Error('The mirror was changed or deleted meanwhile. Close this dialog, and start again.');
     if (reviewed === undefined) {
-      setReviewed(preview.mirror);
+      setReviewed(preview);
       return staysOpen;
     }
     await api.mirrors[current ? 'update' : 'create']({ mirror });
@@ -130,7 +138,7 @@ export function MirrorDialog({ prefix = '', current }: { readonly prefix?: strin
         })
       }
     >
-      {reviewed && <MirrorReview mirror={reviewed} current={current} onBack={() => setReviewed(undefined)} />}
+      {reviewed && <MirrorReview preview={reviewed} current={current} onBack={() => setReviewed(undefined)} />}
       <div className="stack definition" hidden={reviewed !== undefined}>
         <div className="pair">
           {!current && <Input label="Name" name="name" required />}

@@ -1,5 +1,11 @@
 import { type JsonObject, toJson } from '@bufbuild/protobuf';
-import { type Mirror, MirrorTargetSchema, VariableChoice, WithdrawalPolicy } from '@env-cli/wire/messages';
+import {
+  type Mirror,
+  type MirrorsPreviewResponse,
+  MirrorTargetSchema,
+  VariableChoice,
+  WithdrawalPolicy,
+} from '@env-cli/wire/messages';
 import { useQuery } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
 
@@ -9,7 +15,7 @@ import { capitalized, counted } from '../base/wording.ts';
 import { Button } from '../controls/button.tsx';
 import { Facts, Tag } from '../controls/labels.tsx';
 import { Table } from '../controls/page.tsx';
-import { Callout, Loaded } from '../controls/states.tsx';
+import { Callout, Loaded, Unchecked, Warnings } from '../controls/states.tsx';
 import { Forecast } from './forecast.tsx';
 import { selects } from './mirror-queries.ts';
 import { providerOf, selectionOf } from './mirror-state.ts';
@@ -46,14 +52,14 @@ function contentOf({ variables: choice }: Mirror, variables: readonly { readonly
 }
 
 interface ReviewProps {
-  /** With the defaults of the cluster. */
-  readonly mirror: Mirror;
+  readonly preview: MirrorsPreviewResponse;
   readonly current: Mirror | undefined;
   readonly onBack: () => void;
 }
 
 /** The environments that a definition would write and withdraw. */
-export function MirrorReview({ mirror, current, onBack }: ReviewProps): ReactNode {
+export function MirrorReview({ preview, current, onBack }: ReviewProps): ReactNode {
+  const mirror = preview.mirror!;
   const query = useQuery({
     queryKey: ['selection', mirror.prefix, mirror.selector],
     queryFn: () =>
@@ -79,6 +85,8 @@ export function MirrorReview({ mirror, current, onBack }: ReviewProps): ReactNod
           Back
         </Button>
       </div>
+      <Warnings of={preview.warnings.map(({ message }) => message)} />
+      {!preview.checked && <Unchecked />}
       <TargetFacts mirror={mirror} />
       <Forecast change={{ case: current ? 'update' : 'create', value: { mirror } }} />
       <Loaded query={query} rows={3}>

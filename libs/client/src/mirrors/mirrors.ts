@@ -53,6 +53,7 @@ import { type MirrorTestAnswer, mirrorTestOf } from './mirror-test.ts';
 import type { CallOptions, ReadOptions } from '../calls/options.ts';
 import { numberOf, wireNumber } from '../encoding/numbers.ts';
 import { activeTraceparent } from '../calls/trace-context.ts';
+import { type Warning, warningOf } from '../calls/warning.ts';
 
 export interface MirrorAnswer {
   readonly header: Header;
@@ -62,6 +63,8 @@ export interface MirrorAnswer {
 export interface MirrorPreview extends MirrorAnswer {
   /** The existing mirror with this name, or null. */
   readonly current: Mirror | null;
+  /** What the definition shows or destroys at the target. Absent if the member is earlier than version 0.7.0. */
+  readonly warnings?: readonly Warning[];
 }
 
 export interface MirrorStatusOptions extends CallOptions {
@@ -154,7 +157,7 @@ export class Mirrors {
   async preview(definition: MirrorDefinition, options: CallOptions = {}): Promise<MirrorPreview> {
     const request = create(MirrorsPreviewRequestSchema, { mirror: wireMirror(this.#calls.namespace(options), definition) });
     const how = { repeatable: 'repeatable', began: null } as const;
-    const { header, mirror, current } = await this.#calls.unary(
+    const { header, mirror, current, checked, warnings } = await this.#calls.unary(
       Service.method.preview,
       request,
       this.#calls.bounds(options),
@@ -164,6 +167,7 @@ export class Mirrors {
       header: headerOf(header),
       mirror: mirrorOf(requireMirror(mirror)),
       current: current === undefined ? null : mirrorOf(current),
+      ...(checked && { warnings: warnings.map(warningOf) }),
     };
   }
 

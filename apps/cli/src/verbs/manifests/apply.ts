@@ -13,7 +13,7 @@ import { skippedField } from '../import/kept-values.ts';
 import { printPreviewWarnings } from '../environments/write-warnings.ts';
 import { emptyScopeWarnings } from '../schemas/scope-warnings.ts';
 import { readForecast } from '../mirrors/forecast.ts';
-import { definitionWarnings, earlierLeaderWarnings, withdrawsObjects } from '../mirrors/mirror-warnings.ts';
+import { earlierLeaderWarnings, withdrawsObjects } from '../mirrors/mirror-warnings.ts';
 import { keepCommand } from '../requests/return-notes.ts';
 import { printRequests, submits } from '../requests/submission.ts';
 import { withNothingWritten } from './located-error.ts';
@@ -140,10 +140,10 @@ async function planAndWarn(
   const declared = plan.environments.flatMap(({ manifest }) => manifest?.name ?? []);
   for (const warning of [...plan.warnings, ...(await emptyScopeWarnings(client, schemas, declared))])
     await printMessage(io, warning).catch(ignoreClosedPipe);
-  for (const { manifest, current } of plan.mirrors) {
+  for (const { manifest, current, warnings: previewed } of plan.mirrors) {
     const { definition } = manifest;
     const change = { definition, current };
-    const warnings = await definitionWarnings(invocation, client, change);
+    const warnings = [...previewed];
     if (withdrawsObjects(change)) {
       const { error } = await readForecast(invocation, client, { kind: 'update', definition }, 'change');
       warnings.push(...earlierLeaderWarnings(change, error));

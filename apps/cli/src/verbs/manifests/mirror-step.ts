@@ -1,17 +1,19 @@
 import type { Mirror, MirrorPreview } from '@env-cli/client';
 
+import { definitionWarnings } from '../mirrors/mirror-warnings.ts';
 import { formatTarget } from '../mirrors/target-options.ts';
 import type { MirrorManifest } from './manifest.ts';
 import { mirrorFields } from './mirror-manifest.ts';
 import type { MirrorStep, PlanItem } from './plan.ts';
 
 /** The step that gives a mirror the definition of its manifest. Null if there is no difference. */
-export function mirrorStepOf(manifest: MirrorManifest, { current, mirror }: MirrorPreview): MirrorStep | null {
+export function mirrorStepOf(manifest: MirrorManifest, preview: MirrorPreview): MirrorStep | null {
+  const { current, mirror } = preview;
   const items: readonly PlanItem[] =
     current === null
       ? [{ kind: 'Mirror', name: mirror.name, key: '', action: 'create', note: formatTarget(mirror) }]
       : mirrorDifferences(current, mirror);
-  return items.length === 0 ? null : { manifest, items, current };
+  return items.length === 0 ? null : { manifest, items, current, warnings: definitionWarnings(preview) };
 }
 
 export function mirrorDifferences(current: Mirror, wanted: Mirror): readonly PlanItem[] {

@@ -44,6 +44,7 @@ export interface MirrorStep {
   readonly items: readonly PlanItem[];
   /** The mirror as the plan saw it. */
   readonly current: Mirror | null;
+  readonly warnings: readonly string[];
 }
 
 /** Contains only the objects that differ. */

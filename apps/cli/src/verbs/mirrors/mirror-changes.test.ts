@@ -17,7 +17,7 @@ beforeEach(async () => {
     'Mirrors.List': () => ({ mirrors: [stored] }),
     'Mirrors.Create': ({ mirror }) => ({ mirror }),
     'Mirrors.Update': ({ mirror }) => ({ mirror }),
-    'Mirrors.Preview': ({ mirror }) => ({ mirror }),
+    'Mirrors.Preview': ({ mirror }) => ({ mirror, checked: true }),
     'Mirrors.Delete': () => ({}),
     'Mirrors.Wait': () => new FakeRefusal('NOT_FOUND', 'MIRROR_NOT_FOUND', 'gone'),
   });
@@ -126,8 +126,8 @@ test('cloud cost shows the other mirrors if one cannot be read, and then fails',
   });
 });
 
-function selectVariable(secret: boolean): void {
-  member.handlers['Environments.List'] = () => ({ environments: [{ name: 'shop', variables: [{ name: 'KEY', secret }] }] });
+function warnOf(message: string): void {
+  member.handlers['Mirrors.Preview'] = ({ mirror }) => ({ mirror, checked: true, warnings: [{ message }] });
 }
 
 function storeMirror(provider: string, value: object, fields: object = {}): void {
@@ -136,41 +136,34 @@ function storeMirror(provider: string, value: object, fields: object = {}): void
 }
 
 test.each([
-  ['--aws-lambda', true],
-  ['--aws-ecs --dry-run', true],
-  ['--gcp-cloud-run --location l -o json', true],
-  ['--gcp-functions --location l', true],
-  ['--azure-container-instances --resource-group g --plain-values', true],
-  ['--consul', true],
-  ['--azure-container-instances --resource-group g', false],
-  ['--aws-lambda --secrets-from other', false],
-  ['--consul --variables plain', false],
-  ['--aws-ssm', false],
-])('mirror create %s warns that its target shows secrets, if it selects one: %s', async (flags, shows) => {
-  for (const secret of [true, false]) {
-    selectVariable(secret);
-    const { exitCode, stderr } = await cli(`mirror create m ${flags}`);
-    expect([exitCode, stderr.includes('writes secrets as ordinary values')]).toEqual([0, shows && secret]);
-  }
+  'mirror create m --consul',
+  'mirror create m --consul --dry-run -o json',
+  'mirror update m --own',
+  'apply -f - --dry-run',
+])('%s shows the warnings of the member, or says that an earlier member has none', async (line) => {
+  const spec = { target: { provider: 'aws-ssm' } };
+  const stdin = JSON.stringify({ apiVersion: 'env-cli.io/v1', kind: 'Mirror', metadata: { name: 'm' }, spec });
+  warnOf('It shows secrets.');
+  expect(await cli(line, { stdin })).toMatchObject({
+    exitCode: 0,
+    stderr: expect.stringContaining('Warning: It shows secrets.'),
+  });
+  member.handlers['Mirrors.Preview'] = ({ mirror }) => ({ mirror });
+  expect(await cli(line, { stdin })).toMatchObject({ exitCode: 0, stderr: expect.stringContaining('is incomplete') });
 });
 
-test('mirror create succeeds, and warns of shown secrets, if it cannot list the environments', async () => {
-  member.handlers['Environments.List'] = () => new FakeRefusal('PERMISSION_DENIED', 'ACCESS_DENIED', 'no right');
+test('mirror create succeeds if its preview fails, and says so', async () => {
+  member.handlers['Mirrors.Preview'] = () => new FakeRefusal('PERMISSION_DENIED', 'ACCESS_DENIED', 'no right');
   expect(await cli('mirror create m --aws-lambda')).toMatchObject({
     exitCode: 0,
-    stderr: expect.stringContaining('--secrets-from'),
+    stderr: expect.stringContaining('Could not check'),
   });
 });
 
 test.each([
-  ['awsLambda', '--prefix other/', 'writes secrets as ordinary values'],
-  ['awsLambda', '--existing-variables replace', 'No rollback or withdrawal restores'],
-  ['awsSsm', '--encrypt-adopted', 'stay readable as plain text'],
   ['awsSsm', '--prefix other/', 'also deletes its adopted objects'],
-  ['awsSsm', '--downgrade-tier --dry-run', 'resource shares are lost'],
   ['awsSsm', '--variables plain -o json', 'A store can keep earlier versions'],
 ])('an update of a mirror to %s with %s says "%s", and an ordinary update has no warning', async (provider, flags, warning) => {
-  selectVariable(true);
   storeMirror(provider, {});
   expect((await cli(`mirror update m ${flags}`)).stderr).toContain(warning);
   expect((await cli('mirror update m --drift report')).stderr).not.toContain('Warning');
@@ -178,8 +171,8 @@ test.each([
 
 test.each([
   ['has no open delivery', 0n, [], /^Mirror m was changed/],
-  ['finishes', 1n, [{ behind: ['m'] }, {}], /Do not pause or delete.*has delivered all parameters/s],
-  ['is stuck', 1n, [{ behind: ['m'], stuck: [{ mirror: 'm' }] }], /Do not pause or delete.*has not finished/s],
+  ['finishes', 1n, [{ behind: ['m'] }, {}], /Waiting up to.*has delivered all parameters/s],
+  ['is stuck', 1n, [{ behind: ['m'], stuck: [{ mirror: 'm' }] }], /Waiting up to.*has not finished/s],
 ])(
   '--no-downgrade-tier waits for deleted parameters as long as needed if the mirror %s',
   async (_case, pendingCount, waits, text) => {
@@ -227,6 +220,7 @@ test('the plan of a manifest that narrows a mirror warns only if the leader runs
 });
 
 test('mirror update has warned of a downgrade if the outcome of its write is unknown', async () => {
+  warnOf('To stop it, use --no-downgrade-tier.');
   member.handlers['Mirrors.Update'] = () => new FakeRefusal('UNAVAILABLE', 'OUTCOME_UNKNOWN', 'no leader');
   expect(await cli('mirror update m --downgrade-tier')).toMatchObject({
     exitCode: 5,

@@ -133,11 +133,17 @@ async function store(
   const { forecast, error } = await readForecast(invocation, client, planned, canAsk && effect ? 'question' : 'change');
   const remains = effect ? remainingSecretsOf(planned.definition, forecast) : '';
   const losses = earlierLeaderWarnings({ ...planned, current }, error);
-  const warnings = [...(await definitionWarnings(invocation, client, { ...planned, current })), ...losses];
+  // The change and its preview would get the same refusal.
+  const isRefused = error?.code === 'INVALID_ARGUMENT' || error?.code === 'PERMISSION_DENIED';
+  const previewed = isRefused
+    ? null
+    : await readForWarning(invocation, 'the effects of the mirror', (options) =>
+        client.mirrors.preview(planned.definition, options),
+      );
+  const warnings = [...(previewed ? definitionWarnings(previewed) : []), ...losses];
   const asks = canAsk && (effect != null || losses.length > 0);
   if (asks) {
-    // The update would be refused too.
-    if (error?.code === 'INVALID_ARGUMENT' || error?.code === 'PERMISSION_DENIED') throw error;
+    if (isRefused) throw error;
     const subject = withNamespace(invocation, planned.definition.name);
     await printMessage(
       invocation.io,
@@ -173,15 +179,13 @@ async function preview(invocation: Invocation, client: Client, changeOf: () => P
   const { effect, current: listed, ...change } = await changeOf();
   const { forecast, error } = await readForecast(invocation, client, change, 'dry-run');
   if (error !== null && error.code !== 'UNIMPLEMENTED') throw error;
-  const { mirror, current } = await client.mirrors.preview(change.definition);
+  const previewed = await client.mirrors.preview(change.definition);
+  const { mirror, current } = previewed;
   // Members without forecasts have not checked this.
   if (change.kind === 'create' && current !== null)
     throw new CliError(exitCodes.conflict, `mirror ${mirror.name} already exists.`);
   const redefinition = { ...change, current: listed };
-  await printWarnings(invocation.io, [
-    ...(await definitionWarnings(invocation, client, redefinition)),
-    ...earlierLeaderWarnings(redefinition, error),
-  ]);
+  await printWarnings(invocation.io, [...definitionWarnings(previewed), ...earlierLeaderWarnings(redefinition, error)]);
   if (await printAsData(invocation, { dryRun: true, mirror, forecast })) return;
   const remains = effect ? remainingSecretsOf(change.definition, forecast) : '';
   const subject = `This would ${change.kind} the mirror ${mirror.name}, which writes to ${formatTarget(mirror)}.`;
@@ -195,7 +199,7 @@ async function preview(invocation: Invocation, client: Client, changeOf: () => P
 async function awaitParameters(invocation: Invocation, client: Client, name: string): Promise<void> {
   const { io, settings } = invocation;
   const totalMsMax = settings.origins.timeout.from === 'default' ? parameterReturnMsMax : settings.timeoutMs;
-  await printMessage(io, `Waiting up to ${totalMsMax / 1000} s for these parameters.`);
+  await printMessage(io, `Waiting up to ${totalMsMax / 1000} s for the deleted parameters.`);
   const look = await readForWarning(invocation, 'the progress of the mirror', () =>
     awaitPendingWork(io, client, name, { totalMsMax }),
   );

@@ -8,6 +8,7 @@ import type { Snapshot } from '../../calls/reads/snapshot.ts';
 import { namespaceOf } from '../../calls/requests/requested-names.ts';
 import type { Encoded } from '../../calls/requests/service-definition.ts';
 import { responseOf } from '../../calls/responses/response.ts';
+import { definitionWarnings, maySelectSecrets } from './definition-warnings.ts';
 import { definitionOf, wireMirrorOf } from './definition.ts';
 import { requireControl, requireDefinition } from './mirror-rights.ts';
 import { demandsOfChange } from './protected-mirrors.ts';
@@ -19,8 +20,11 @@ import { requireSecretsForWorkloads } from './variable-choice.ts';
 export function respondToPreview(snapshot: Snapshot, mirror: Mirror, settings: ProviderSettings): Encoded {
   requireMirrorName(mirror);
   const current = readMirror(snapshot.tables, namespaceOf(mirror), mirror.name);
+  const wanted = checkedMirrorOf(snapshot, mirror, current, settings);
   return responseOf(MirrorsPreviewResponseSchema, snapshot.header, {
-    mirror: wireMirrorOf(snapshot, checkedMirrorOf(snapshot, mirror, current, settings)),
+    mirror: wireMirrorOf(snapshot, wanted),
+    warnings: [...definitionWarnings(wanted.definition, current, () => maySelectSecrets(snapshot.tables, wanted))],
+    checked: true,
     ...(current === null ? {} : { current: wireMirrorOf(snapshot, current) }),
   });
 }

@@ -1,0 +1,87 @@
+import { list } from '@env-cli/environments';
+import type { ReadTables } from '@env-cli/keyspace';
+import { formatLabelSelector, type MirrorDefinition, type MirrorRow } from '@env-cli/mirroring';
+import { optionOf } from '@env-cli/provider-common';
+import { shellWord } from '@env-cli/support';
+
+interface DefinitionWarning {
+  readonly code: string;
+  readonly message: string;
+  readonly command?: string;
+}
+
+/** Limits the search for a secret. A larger selection counts as one with secrets. */
+const searchLimits = { rowsMax: 1_000, scanMax: 5_000, bytesMax: 4 * 1024 * 1024 };
+
+/** What a definition destroys or shows at the target. `selectsSecrets` is called only if the result depends on it. */
+export function* definitionWarnings(
+  wanted: MirrorDefinition,
+  current: Pick<MirrorRow, 'definition' | 'pendingCount' | 'failedCount'> | null,
+  selectsSecrets: () => boolean,
+): Iterable<DefinitionWarning> {
+  const { name } = wanted;
+  // Another selection can bring a known effect to further environments.
+  const sameSelection = current && selectionOf(current.definition) === selectionOf(wanted) ? current.definition : null;
+  const exposure = exposureOf(wanted);
+  if (exposure !== null && !(sameSelection && exposureOf(sameSelection)) && selectsSecrets())
+    yield { code: 'MIRROR_SHOWS_SECRETS', message: `The mirror ${name} writes secrets as ordinary values. ${exposure}` };
+  if (replacesVariables(wanted) && !(sameSelection && replacesVariables(sameSelection)))
+    yield {
+      code: 'MIRROR_REPLACES_VARIABLES',
+      message:
+        `The mirror ${name} replaces variables that a workload already has. No rollback or withdrawal restores their old values. ` +
+        'To keep them, use --existing-variables refuse.',
+    };
+  if (wanted.provider === 'aws-ssm' && wanted.adoption?.encrypt && !current?.definition.adoption?.encrypt)
+    yield {
+      code: 'MIRROR_ENCRYPTS_ADOPTED',
+      message:
+        `When the mirror ${name} encrypts an adopted parameter, programs get ciphertext unless they ask for decryption. ` +
+        'Earlier versions of the parameter stay readable as plain text, so change its value too.',
+    };
+  if (downgrades(wanted)) {
+    const command = `env-cli mirror update ${shellWord(name)} --no-downgrade-tier`;
+    const message =
+      `The mirror ${name} deletes each advanced parameter that fits the standard tier, and creates it again. ` +
+      'Programs cannot read it for 30 s or more. Its old versions, labels and resource shares are lost. ' +
+      `Later writes start no such change. To stop it, or before you repeat it, run '${command}'.`;
+    yield { code: 'MIRROR_DOWNGRADES_TIER', message, command };
+  } else if (current && downgrades(current.definition) && current.pendingCount + current.failedCount > 0) {
+    const command = `env-cli mirror wait ${shellWord(name)}`;
+    const message =
+      'Parameters that were deleted for the change of their tier can still be missing. ' +
+      `Do not pause or delete the mirror until '${command}' succeeds, or they stay missing.`;
+    yield { code: 'MIRROR_DOWNGRADE_UNFINISHED', message, command };
+  }
+}
+
+/** A caller that can define the mirror has the right `reveal` for all these environments. */
+export function maySelectSecrets(tables: ReadTables, { namespace, definition: { prefix, labels } }: MirrorRow): boolean {
+  const ranges = [{ names: prefix, isPrefix: true }];
+  const page = list(tables, { namespace, ranges, labels, after: null, revision: null, ...searchLimits });
+  if (page.kind === 'refused' || page.next !== null) return true;
+  for (const environment of page.environments)
+    for (const cursor = environment.variables(); cursor.next();) if (cursor.secret) return true;
+  return false;
+}
+
+const selectionOf = ({ prefix, labels }: MirrorDefinition): string => `${prefix} ${formatLabelSelector(labels)}`;
+const downgrades = (definition: MirrorDefinition): boolean => optionOf(definition)('downgrade') === 'on';
+const replacesVariables = (definition: MirrorDefinition): boolean => optionOf(definition)('existing') === 'replace';
+
+const visibleWorkloads: Readonly<Record<string, string>> = {
+  'aws-lambda': 'function',
+  'aws-ecs': 'task definition',
+  'gcp-cloud-run': 'service',
+  'gcp-functions': 'function',
+};
+
+/** Who can read secrets at the target, and the remedy. Null if the target protects them, or gets none. */
+function exposureOf(definition: MirrorDefinition): string | null {
+  const [{ provider, variables }, option] = [definition, optionOf(definition)];
+  if (variables === 'plain' || option('secrets_from')) return null;
+  if (provider === 'consul-kv')
+    return 'Consul does not encrypt them. Protect them with its ACLs and TLS, or leave them out with --variables plain.';
+  const workload = option('plain_values') === 'on' ? 'container group' : visibleWorkloads[provider];
+  return workload === undefined ? null : `Anyone who can view a ${workload} can read them. To keep them out, use --secrets-from.`;
+}
