@@ -182,8 +182,6 @@ export function requestJourneys(stage: Stage): void {
     await visitor.inspect('temporary');
     await visitor.edit('POOL', '9');
     await visitor.save();
-    await visitor.sees('LOG_LEVEL in web/staging is still temporary until');
-    await visitor.inspect('temporary-kept');
     await visitor.visit('/environments/web/');
     await visitor.push('Promote');
     await visitor.sees('skips the temporary values of web/staging: LOG_LEVEL');
@@ -194,7 +192,7 @@ export function requestJourneys(stage: Stage): void {
     expect([before.length, await temporaryValues()]).toEqual([1, before]);
     await visitor.visit('/environments/web/staging');
     await visitor.edit('LOG_LEVEL', 'warn');
+    await visitor.sees(/return of LOG_LEVEL in web\/staging/);
     await visitor.save();
-    await visitor.sees('The return of LOG_LEVEL in web/staging on');
   });
 }

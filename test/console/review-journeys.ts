@@ -52,28 +52,6 @@ export function reviewJourneys(stage: Stage): void {
     expect((await shown.last().boundingBox())!.height).toBeLessThan(30);
   });
 
-  test('a save says so if it could not read the temporary values, before or after the write', async () => {
-    const { environments } = stage.admin;
-    await environments.create('unread/dev', { variables: { LEVEL: 'info', POOL: '8' } });
-    await environments.set('unread/dev', { LEVEL: 'debug' }, { temporaryMs: 3_600_000 });
-    const visitor = await stage.person('/environments/unread/dev');
-    const { page } = visitor;
-    const lists = '**/envcli.v1.ChangeRequests/List';
-    const failLists = () => page.route(lists, (route) => route.abort());
-    for (const moment of ['before', 'after']) {
-      await visitor.edit('POOL', moment);
-      if (moment === 'before') await failLists();
-      else await page.route('**/Write', (route) => failLists().then(() => route.continue()));
-      await visitor.save();
-      // The notes of the previous save stay until this one begins.
-      await visitor.sees('Saved unread/dev');
-      await visitor.sees('Not checked, because the temporary values of unread/dev could not be read');
-      await visitor.sees('Run env-cli request list unread/dev');
-      expect(await stage.stored('unread/dev')).toMatchObject({ POOL: moment });
-      await page.unroute(lists);
-    }
-  });
-
   test('a move says what an earlier member does not check, the old name leads to the new one, and only a deleted one can be restored from the list', async () => {
     const { environments } = stage.admin;
     for (const name of ['gone/old', 'gone/test']) await environments.create(name, { variables: { POOL: '8' } });

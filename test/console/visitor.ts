@@ -93,7 +93,14 @@ export class Visitor {
     return this.page.getByRole('button', { name, exact: true }).last();
   }
 
+  /** A save stops at a warning that was not on screen yet. */
+  #loadingReview(): Locator {
+    return this.page.locator('.panel:has(.effects[aria-busy=true])');
+  }
+
   async push(name: string | RegExp): Promise<void> {
+    await this.button(name).first().waitFor({ state: 'attached' });
+    await this.#loadingReview().getByRole('button', { name }).first().waitFor({ state: 'detached' });
     await this.reach(this.button(name).and(this.page.locator(':not([aria-disabled=true])')));
     await this.press('Enter');
   }
@@ -158,6 +165,7 @@ export class Visitor {
     // The shortcuts do nothing while a dialog still stages its changes.
     await this.page.locator('dialog:not(.review)').waitFor({ state: 'detached' });
     await this.button(/^Save [\d,]+ change/).waitFor();
+    await this.#loadingReview().waitFor({ state: 'detached' });
     await this.press('Control+s');
     await this.page.keyboard.insertText(reason);
     await this.press('Control+Enter');

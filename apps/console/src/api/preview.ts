@@ -26,15 +26,22 @@ const refusalCodes = new Set([Code.InvalidArgument, Code.FailedPrecondition]);
 
 /**
  * Tries a write without applying it. `key` stands for the write and for the state on screen, and must contain no value. The choice to
- * freeze ends with its key.
+ * freeze ends with its key. With `warningsOnly`, a restore needs no right `reveal`, and the result has no changes.
  */
-export function usePreview(key: string, build: (() => PreviewedWrite | Promise<PreviewedWrite>) | null): Preview {
+export function usePreview(
+  key: string,
+  build: (() => PreviewedWrite | Promise<PreviewedWrite>) | null,
+  { warningsOnly = false } = {},
+): Preview {
   const [frozenKey, setFrozenKey] = useState<string | null>(null);
   const freezes = frozenKey === key;
   const { data, error, isLoading, refetch } = useQuery({
-    queryKey: ['effects', key, freezes, build === null],
+    queryKey: ['effects', key, freezes, warningsOnly, build === null],
     queryFn: async ({ signal }) =>
-      api.environments.preview({ write: requestOf({ ...(await build!()), conditions: [], reason: '', freezes }) }, { signal }),
+      api.environments.preview(
+        { write: requestOf({ ...(await build!()), conditions: [], reason: '', freezes }), warningsOnly },
+        { signal },
+      ),
     enabled: build !== null,
     refetchOnWindowFocus: false,
     structuralSharing: false,
@@ -43,12 +50,25 @@ export function usePreview(key: string, build: (() => PreviewedWrite | Promise<P
     result: error === null ? data : undefined,
     isLoading,
     error,
-    isRefused: error instanceof ConnectError && refusalCodes.has(error.code) && !isTemporary(error),
+    // Earlier members refuse `warningsOnly` itself.
+    isRefused: !warningsOnly && error instanceof ConnectError && refusalCodes.has(error.code) && !isTemporary(error),
     retry: () => void (build !== null && refetch()),
     canFreeze: freezes || (error !== null && problemOf(error).metadata['dependent'] === 'true'),
     freezes,
     setFreezes: (chosen) => setFrozenKey(chosen ? key : null),
   };
+}
+
+/** A member waits up to 3 s for a silent peer or region. */
+const warningsWaitMsMax = 5_000;
+
+/** The warnings of a write whose preview is not on screen. A failure stops no write, which reports its own refusal. */
+export function readWarnings({ operations, home }: PreviewedWrite, freezes = false): Promise<readonly string[]> {
+  const write = requestOf({ operations, home, conditions: [], reason: '', freezes });
+  return api.environments.preview({ write }, { timeoutMs: warningsWaitMsMax }).then(
+    ({ consequences }) => consequences?.notes ?? [],
+    () => [],
+  );
 }
 
 /** Why a dialog cannot send its write yet, or null. */

@@ -19,7 +19,6 @@ import { isTemporary, problemOf } from './problem.ts';
 import { requestAction, rereadProtections } from './protections.ts';
 import { queries } from './queries.ts';
 import { rereadRequests } from './requests.ts';
-import { watchReturns } from './return-notes.ts';
 
 export type OperationInit = MessageInitShape<typeof OperationSchema>;
 export type ActionInit = NonNullable<OperationInit['action']>;
@@ -47,8 +46,8 @@ export class UnknownOutcome extends Error {}
 /** The result of the last submission, until the next write or edit. */
 export const submitted = new Store<ChangeRequestsSubmitResponse | null>(null);
 
-/** The warnings of the last write. They stay until the next write, because a write can lead to another screen. */
-export const writeNotes = new Store<readonly string[]>([]);
+/** Whether the last write was an emergency. It stays until the next write, because a write can lead to another screen. */
+export const raisedAlarm = new Store(false);
 
 /** Earlier members refuse fields that they do not know, so the request has only those that it needs. */
 export function requestOf({ home, freezes, isEmergency, ...content }: Omit<Write, 'isRequest'>): WriteRequest {
@@ -67,11 +66,15 @@ const retryPauseMs = 500;
 /** The only way of the console to change an environment. Returns null for a request, whose result is in {@link submitted}. */
 export async function write({ isRequest, ...content }: Write): Promise<WriteResponse | null> {
   submitted.set(null);
-  writeNotes.set([]);
+  raisedAlarm.set(false);
   try {
-    if (!isRequest) return await applyAndNote(content);
-    submitted.set(await submit(content));
-    return null;
+    if (isRequest) {
+      submitted.set(await submit(content));
+      return null;
+    }
+    const response = await apply(content);
+    raisedAlarm.set(content.isEmergency === true);
+    return response;
   } catch (error) {
     // A refusal can have a cause that is newer than the preview on screen.
     void queries.invalidateQueries({ queryKey: ['effects'] });
@@ -105,21 +108,6 @@ async function submit(content: Omit<Write, 'isRequest'>): Promise<ChangeRequests
   if (content.home !== '') throw new Error(inOtherRegion(content.home));
   const request = { write: requestOf(content), submissionId: crypto.getRandomValues(new Uint8Array(16)) };
   return await retriedChange(() => api.requests.submit(request), 'The cluster may have stored the request. Check the requests.');
-}
-
-const namesOf = (operations: readonly OperationInit[]): string[] => [
-  ...new Set(operations.map(({ environment = '' }) => environment)),
-];
-
-async function applyAndNote(content: Omit<Write, 'isRequest'>): Promise<WriteResponse> {
-  const report = await watchReturns(
-    namesOf(content.operations.filter(({ action }) => action?.case !== 'create')),
-    namesOf(content.operations.filter(({ action }) => action?.case === 'restore')),
-  );
-  const response = await apply(content);
-  const alarm = 'This emergency write has raised an alarm, which stays until an operator clears it.';
-  writeNotes.set([...(content.isEmergency ? [alarm] : []), ...(await report())]);
-  return response;
 }
 
 /** Sends one write in a session of its own, so that the cluster applies it once, however often it is repeated. */

@@ -4,7 +4,7 @@ import { type ReactNode, useState } from 'react';
 import type { Preview } from '../api/preview.ts';
 import { counted } from '../base/wording.ts';
 import { Checkbox } from '../controls/fields.tsx';
-import { Callout, Failure, Warnings } from '../controls/states.tsx';
+import { Callout, Failure, Unchecked, Warnings } from '../controls/states.tsx';
 import { DifferenceList } from '../values/difference-list.tsx';
 
 interface EffectsProps {
@@ -17,10 +17,10 @@ interface EffectsProps {
   readonly hasNote?: (note: string) => boolean;
 }
 
-/** The refusal of a write, or its changes through links. */
+/** The refusal of a write, or its warnings and its changes through links. */
 export function Effects({ preview, ...selection }: EffectsProps): ReactNode {
   return (
-    <div className="effects stack tight" role="group" aria-label="Effects" aria-live="polite">
+    <div className="effects stack tight" role="group" aria-label="Effects" aria-live="polite" aria-busy={preview.isLoading}>
       {preview.isRefused && <Failure error={preview.error} retry={preview.retry} />}
       {preview.error && !preview.isRefused && (
         <small>No preview is available. The cluster checks the write when you send it.</small>
@@ -34,6 +34,7 @@ export function Effects({ preview, ...selection }: EffectsProps): ReactNode {
         />
       )}
       <IndirectChanges result={preview.result} {...selection} />
+      {preview.result && !preview.result.consequences?.checked && <Unchecked />}
     </div>
   );
 }

@@ -72,15 +72,17 @@ export function writeOf(changes: readonly PendingChange[], present: readonly Sho
   return { operations, conditions, home };
 }
 
-/** Saves the pending changes of these environments in one revision, or submits them as one request. */
+/** Saves the pending changes of these environments in one revision, or submits them as one request. `review` can reject to stop that. */
 export async function save(
   present: readonly Shown[],
   options: Pick<Write, 'reason' | 'freezes' | 'isRequest' | 'isEmergency'>,
+  review: (planned: Pick<Write, 'operations' | 'home'>) => Promise<void>,
 ): Promise<void> {
   const changes = [...pending.get().values()].filter(({ environment }) => present.some(({ name }) => name === environment));
   const planned = writeOf(changes, present);
   saving.set(new Set(changes));
   try {
+    await review(planned);
     const response = await write({ ...planned, ...options });
     savedDependents.set(response?.dependents);
     const earlier = resumed.get();

@@ -4,7 +4,7 @@ import { type ReactNode, useEffect } from 'react';
 import { useLocation } from 'wouter';
 
 import { useEnvironments } from '../api/environments.ts';
-import { submitted, writeNotes } from '../api/write.ts';
+import { raisedAlarm, submitted } from '../api/write.ts';
 import { useStore } from '../base/store.ts';
 import { counted } from '../base/wording.ts';
 import { Button } from '../controls/button.tsx';
@@ -15,8 +15,6 @@ import { RequestLink } from '../requests/request-labels.tsx';
 import { RunAfterImport } from './import-run.tsx';
 import { closeReceipt, savedDependents, savedNames } from './pending.ts';
 
-const notesMax = 4;
-
 /** Confirms a write, and shows how it reaches the mirrors. It ends on another screen. */
 export function Receipt(): ReactNode {
   const names = useStore(savedNames);
@@ -24,10 +22,10 @@ export function Receipt(): ReactNode {
   const { data = [] } = useEnvironments(names);
   const [route] = useLocation();
   const submission = useStore(submitted);
-  const notes = useStore(writeNotes);
+  const hasAlarm = useStore(raisedAlarm);
   useEffect(() => closeReceipt(), [route]);
   if (submission !== null) return <Submission request={submission.request} />;
-  if (names.length === 0 && notes.length === 0) return null;
+  if (names.length === 0 && !hasAlarm) return null;
   return (
     <aside className="receipt stack tight" aria-label="Last save" aria-live="polite">
       <div className="line">
@@ -37,12 +35,9 @@ export function Receipt(): ReactNode {
         </strong>
         <Button look="quiet" icon={X} label="Close" onClick={close} />
       </div>
-      {notes.slice(0, notesMax).map((note) => (
-        <Callout key={note} tone="warn">
-          {note}
-        </Callout>
-      ))}
-      {notes.length > notesMax && <small>{counted(notes.length - notesMax, 'further note')} on temporary values</small>}
+      {hasAlarm && (
+        <Callout tone="warn">This emergency write has raised an alarm, which stays until an operator clears it.</Callout>
+      )}
       <RunAfterImport key={names.join()} saved={names} />
       {dependents && (
         <small>
@@ -59,7 +54,7 @@ export function Receipt(): ReactNode {
 }
 
 function close(): void {
-  writeNotes.set([]);
+  raisedAlarm.set(false);
   closeReceipt();
 }
 

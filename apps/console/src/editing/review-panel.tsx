@@ -7,6 +7,7 @@ import { flushSync } from 'react-dom';
 import { type Shown, useEachEnvironment } from '../api/environments.ts';
 import { useIdentity } from '../api/identity.ts';
 import { loginState } from '../api/login.ts';
+import { readWarnings } from '../api/preview.ts';
 import { problemOf } from '../api/problem.ts';
 import { hasCommandKey, isNarrow, useWindowEvent } from '../base/browser-state.ts';
 import { useStore } from '../base/store.ts';
@@ -14,7 +15,7 @@ import { counted, formatNumber } from '../base/wording.ts';
 import { Button } from '../controls/button.tsx';
 import { Dialog, Modal, openDialog } from '../controls/dialog.tsx';
 import { announce } from '../controls/notice.tsx';
-import { Failure } from '../controls/states.tsx';
+import { Failure, Warnings } from '../controls/states.tsx';
 import { useMirrorsOfDependents } from '../mirrors/dependent-mirrors.tsx';
 import { useMirrorsOf } from '../mirrors/mirror-queries.ts';
 import { useApproval } from '../requests/approval.tsx';
@@ -49,11 +50,22 @@ export function ReviewPanel(): ReactNode {
   const isPreviewed = (saved: readonly string[]): boolean => saved.join() === preview.names.join();
   const approvalOf = useApproval(names);
   const approval = approvalOf();
+  const previewed = preview.result?.consequences?.notes ?? [];
+  const [late, setLate] = useState({ byKey, notes: [] as readonly string[] });
+  const lateNotes = late.byKey === byKey ? late.notes.filter((note) => !previewed.includes(note)) : [];
   const write = useMutation({
     mutationFn: async (environments: readonly Shown[]): Promise<void> => {
       const saved = environments.map(({ name }) => name);
       const { isRequest, isEmergency } = approvalOf(saved);
-      await save(environments, { reason, freezes: preview.freezes && isPreviewed(saved), isRequest, isEmergency });
+      const freezes = preview.freezes && isPreviewed(saved);
+      await save(environments, { reason, freezes, isRequest, isEmergency }, async (planned) => {
+        // The user can be faster than the preview, or save other environments than it has.
+        if (!preview.isLoading && isPreviewed(saved)) return;
+        const notes = await readWarnings(planned, freezes);
+        if (notes.every((note) => previewed.includes(note) || lateNotes.includes(note))) return;
+        setLate({ byKey, notes });
+        throw new Error('Nothing was saved yet. Read the warnings, and save again.');
+      });
       // The choice covers one write, also if further changes stay.
       if (isEmergency) approval.endEmergency();
     },
@@ -162,6 +174,7 @@ export function ReviewPanel(): ReactNode {
       </div>
       <div className="stack tight">
         <Effects preview={preview} named={names} isShown={(environment, name) => byKey.has(keyOf({ environment, name }))} />
+        <Warnings of={lateNotes} />
         <Failure
           error={(isRepeated ? null : error) ?? (identity.isError ? null : (reads.find((each) => each.isError)?.error ?? null))}
         />

@@ -9,6 +9,7 @@ import { api } from '../api/clients.ts';
 import { listNames } from '../api/environments.ts';
 import { firstPages } from '../api/findings.ts';
 import { useMissingRight } from '../api/identity.ts';
+import { obstacleOf, usePreview } from '../api/preview.ts';
 import { slowPollMs, usePages } from '../api/queries.ts';
 import { read, type ReadSource } from '../api/read.ts';
 import { type OperationInit, write } from '../api/write.ts';
@@ -22,6 +23,7 @@ import { Age } from '../controls/labels.tsx';
 import { announce } from '../controls/notice.tsx';
 import { Section, Table } from '../controls/page.tsx';
 import { Empty, Loaded, More, Warnings } from '../controls/states.tsx';
+import { Effects } from '../editing/effects.tsx';
 import { useApproval } from '../requests/approval.tsx';
 import { operationsOf, readDefinition } from './definitions.ts';
 import { expiryNotes } from './move-plan.ts';
@@ -130,6 +132,13 @@ function RestoreDialog({ name }: { readonly name: string }): ReactNode {
     const state = await readDefinition(name, { revision, variables: kept, view: kept.length > 0 ? View.FULL : View.MASKED });
     return operationsOf(planClone({ ...state, variables: state.variables.filter((each) => kept.includes(each.name)) }, name));
   };
+  const { data } = query;
+  // A partial restore reveals secrets, which must wait for the decision of the user.
+  const preview = usePreview(
+    `undelete ${name} ${data?.revision}`,
+    data && partial === null ? async () => ({ operations: await operationsAt(data.revision - 1n), home: data.home }) : null,
+    { warningsOnly: true },
+  );
   const submit = async (fields: FormFields): Promise<void> => {
     const { revision, home } = query.data!;
     await write({
@@ -157,7 +166,7 @@ function RestoreDialog({ name }: { readonly name: string }): ReactNode {
     <Dialog
       title={`Restore ${name}`}
       action={action('Restore')}
-      blocked={query.data ? (partial?.kept.length ? noReveal : null) : 'The deletion is not known.'}
+      blocked={query.data ? (partial?.kept.length ? noReveal : obstacleOf(preview)) : 'The deletion is not known.'}
       onSubmit={submit}
     >
       <Loaded query={query} rows={2}>
@@ -172,6 +181,7 @@ function RestoreDialog({ name }: { readonly name: string }): ReactNode {
           )
         }
       </Loaded>
+      <Effects preview={{ ...preview, canFreeze: false }} named={[name]} />
       {reasonField()}
     </Dialog>
   );

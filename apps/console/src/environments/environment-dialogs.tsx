@@ -5,7 +5,7 @@ import { readEnvironments, type Shown } from '../api/environments.ts';
 import { useMissingRight } from '../api/identity.ts';
 import { obstacleOf, usePreview } from '../api/preview.ts';
 import { FieldError } from '../api/problem.ts';
-import { type ActionInit, type OperationInit, writeIfUnchanged } from '../api/write.ts';
+import { type ActionInit, type ConditionInit, type OperationInit, writeIfUnchanged } from '../api/write.ts';
 import { routeOf } from '../base/place.ts';
 import { counted } from '../base/wording.ts';
 import { Dialog } from '../controls/dialog.tsx';
@@ -19,7 +19,7 @@ import { useMirrorsOf } from '../mirrors/mirror-queries.ts';
 import { useApproval } from '../requests/approval.tsx';
 import { ValueField } from '../values/value-field.tsx';
 import { homeOfNewName, useNewName } from './copy-dialogs.tsx';
-import { type Plan, PlanDialog } from './plan-dialog.tsx';
+import { type Plan, PlanDialog, unchanged } from './plan-dialog.tsx';
 
 const labelsField = {
   label: 'Labels',
@@ -77,33 +77,46 @@ export function CreateDialog({ name: proposed }: { readonly name: string }): Rea
 
 export function LabelsDialog({ seen }: { readonly seen: Shown }): ReactNode {
   const [description, setDescription] = useState(seen.description);
-  const approval = useApproval([seen.name])();
-  const submit = async (fields: FormFields): Promise<void> => {
-    const labels = labelsIn(fields('labels'));
+  const [typed, setTyped] = useState(
+    Object.entries(seen.labels)
+      .map((pair) => pair.join('='))
+      .join(', '),
+  );
+  const plan = (): Promise<Plan> => {
+    const labels = labelsIn(typed);
     const set = Object.entries(labels).filter(([key, value]) => seen.labels[key] !== value);
     const remove = Object.keys(seen.labels).filter((key) => !Object.hasOwn(labels, key));
     const actions: ActionInit[] = [{ case: 'describe', value: { description } }];
     if (set.length + remove.length > 0) actions.push({ case: 'label', value: { set: Object.fromEntries(set), remove } });
+    const operations = actions.map((action) => ({ environment: seen.name, action }));
+    return Promise.resolve({ operations, home: seen.home, conditions });
+  };
+  const conditions = async (): Promise<ConditionInit[]> => {
     // A change of a variable in the meantime is no conflict.
     const [present] = await readEnvironments([seen.name]);
     const [before, now] = [seen, present!].map((each) => JSON.stringify([each.labels, each.description]));
     if (before !== now) throw new Error('Another write has changed the labels or the description. Open this dialog again.');
-    await writeIfUnchanged(present!, actions, fields('reason'), approval);
+    return [unchanged(present!)];
   };
   return (
-    <Dialog title={`Labels and description of ${seen.name}`} action={approval.action('Save')} onSubmit={submit}>
+    <PlanDialog
+      title={`Labels and description of ${seen.name}`}
+      action="Save"
+      review="if needed"
+      named={[seen.name]}
+      input={[String(seen.modifyRevision), typed, description]}
+      plan={plan}
+    >
       <Input
         {...labelsField}
         hint="Mirrors can select environments by their labels."
-        defaultValue={Object.entries(seen.labels)
-          .map((pair) => pair.join('='))
-          .join(', ')}
+        value={typed}
+        onChange={({ target }) => setTyped(target.value)}
       />
       <Field label="Description" field="description">
         {(id) => <ValueField id={id} className="prose" rows={2} value={description} onChange={setDescription} />}
       </Field>
-      {approval.reasonField()}
-    </Dialog>
+    </PlanDialog>
   );
 }
 
@@ -125,7 +138,9 @@ export function DeleteDialog({ seen }: { readonly seen: Shown }): ReactNode {
       title={`Delete ${seen.name}?`}
       action={approval.action('Delete')}
       isDangerous
-      blocked={typed === seen.name ? (seen.grants.length > 0 ? obstacleOf(preview) : null) : 'Type the name first.'}
+      blocked={
+        typed === seen.name ? (seen.grants.length > 0 || preview.isLoading ? obstacleOf(preview) : null) : 'Type the name first.'
+      }
       onSubmit={submit}
     >
       <p>

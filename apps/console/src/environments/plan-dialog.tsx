@@ -2,7 +2,7 @@ import { useQuery } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
 
 import { useMissingRight } from '../api/identity.ts';
-import { obstacleOf, usePreview } from '../api/preview.ts';
+import { obstacleOf, readWarnings, usePreview } from '../api/preview.ts';
 import { problemOf } from '../api/problem.ts';
 import { queries } from '../api/queries.ts';
 import { type ConditionInit, write, type Write } from '../api/write.ts';
@@ -44,14 +44,14 @@ interface PlanDialogProps {
   /** Stands for all input that the plan depends on. */
   readonly input: unknown;
   readonly plan: () => Promise<Plan>;
-  /** `at once` needs no step of the user. `if needed` writes without a review unless the plan has notes or needs link grants. */
+  /** `at once` needs no step of the user. `if needed` writes without a review unless the plan has notes or warnings, or needs link grants. */
   readonly review: 'at once' | 'first' | 'if needed';
   /** Whether a protection does not apply to this write. */
   readonly isExempt?: boolean;
   /** Stands in for the notes of the preview, which an earlier member lacks. */
   readonly unchecked?: string;
   /** Not called for a request. */
-  readonly onWritten: () => void;
+  readonly onWritten?: () => void;
   readonly children?: ReactNode;
 }
 
@@ -103,7 +103,8 @@ export function PlanDialog({
     // From here on, the dialog shows a failure of this plan at its field.
     setSubmittedKey(key);
     const { operations, conditions, grants, notes = [], origin, ...options } = await queries.fetchQuery(planning);
-    if (!data && (review !== 'if needed' || grants.length + notes.length > 0)) {
+    const needsReview = review !== 'if needed' || grants.length + notes.length > 0;
+    if (!data && (needsReview || (await readWarnings({ ...options, operations: operations(gives) })).length > 0)) {
       setReviewed(key);
       return staysOpen;
     }
@@ -119,7 +120,7 @@ export function PlanDialog({
       if (problemOf(cause).reason !== 'CONDITION_FAILED') throw cause;
       throw new Error('An environment has changed meanwhile, and nothing was written. Review the change again.', { cause });
     });
-    return isRequest || onWritten();
+    return isRequest || onWritten?.();
   };
   const own = preview.result?.changes.find(({ environment }) => environment === shown);
   return (

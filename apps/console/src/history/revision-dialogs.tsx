@@ -82,14 +82,17 @@ export function RollbackDialog({
   const rotated = query.data?.rotated ?? [];
   const actions = (): Promise<ActionInit[]> => rollbackActions({ name, home }, revision, rotated);
   const { isRequest, isEmergency, action: titleOf, reasonField } = useApproval([name])();
-  const canPreview = useMissingRight()('reveal', name) === null && query.isSuccess;
+  const warningsOnly = useMissingRight()('reveal', name) !== null;
+  // The actions reveal the rotated values.
+  const canPreview = query.isSuccess && !(warningsOnly && rotated.length > 0);
   const preview = usePreview(
     `rollback ${name} ${revision} ${query.data?.seen.modifyRevision}`,
     canPreview ? async () => ({ operations: (await actions()).map((action) => ({ environment: name, action })), home }) : null,
+    { warningsOnly },
   );
   // Links are resolved with the present sources, so only the preview has the real result.
   const previewed =
-    preview.result?.truncated === false
+    !warningsOnly && preview.result?.truncated === false
       ? (preview.result.changes.find(({ environment }) => environment === name) ?? { variables: [] })
       : undefined;
   const hasLinks = links !== undefined || [...(query.data?.seen.variables.values() ?? [])].some(isDerived);
