@@ -1,4 +1,4 @@
-import type { Environment } from '@env-cli/client';
+import { type Client, EnvCliError, type Environment } from '@env-cli/client';
 import {
   type Declaration,
   type DeclarationPlan,
@@ -28,7 +28,7 @@ import { type EnvironmentObject, environments } from './environment-object.ts';
 import type { Installation } from './installation.ts';
 import { declarationFindingOf } from './obstacle.ts';
 import { withOwnVersion } from './own-version.ts';
-import { refuseLosses, unmarkedSecrets } from './secret-losses.ts';
+import { refuseLosses } from './secret-losses.ts';
 
 interface Declaring {
   readonly kube: Kube;
@@ -43,6 +43,9 @@ interface Declared extends Pick<Outcome, 'declared' | 'drifted' | 'record'> {
   /** The state after the declaration. */
   readonly environment: Environment | null;
 }
+
+/** A member waits up to 3 s for a silent peer or region. */
+const previewMsMax = 5_000;
 
 /** Writes what an object declares. A refused declaration changes nothing, and the environment is still delivered. */
 export async function declare(declaring: Declaring, before: Environment | null): Promise<Declared> {
@@ -130,9 +133,23 @@ async function planChange(
   before: Environment,
   record: DeclarationRecord | null,
 ): Promise<DeclarationPlan> {
-  const plan = planDeclaration(declaration, before, record);
+  const temporary = await temporaryNamesOf(client, before, declaration.values);
+  const plan = planDeclaration(declaration, before, record, temporary);
   if (before.links === undefined || (plan.kind !== 'write' && declaration.definition === null)) return plan;
-  return planDeclaration(declaration, await withOwnVersion(client, before), record);
+  return planDeclaration(declaration, await withOwnVersion(client, before), record, temporary);
+}
+
+/** Asks the cluster only if a declared variable has an expiry that the object does not declare. Only the home knows the returns. */
+async function temporaryNamesOf({ requests }: Client, environment: Environment, values: DeclaredValues): Promise<string[]> {
+  const names: string[] = [];
+  const expiring = environment.variables.flatMap(({ name, expireTime }) => (expireTime && values.get(name)) ?? []);
+  if (expiring.every(({ expireMs }) => expireMs !== undefined)) return names;
+  try {
+    for await (const { variable } of requests.temporaryValues({ scope: environment.name })) names.push(variable);
+  } catch (error) {
+    if (!(error instanceof EnvCliError && ['NOT_HOME', 'EARLIER_VERSION'].includes(error.reason))) throw error;
+  }
+  return names;
 }
 
 /** A new revision of a secret need not be drift: its comment can have changed, or its value can have returned. */
@@ -166,16 +183,19 @@ async function write(
   const conditions = [{ kind: 'at-revision', environment, revision: before?.modifyRevision ?? 0 }] as const;
   // As with `env-cli link revoke`, a dependent cannot prevent the loss of its grant.
   const options = { reason: `kubernetes ${keyOf(metadata)}`, ...(plan.links.narrows && { freezeDependents: true }) };
+  const place = { object: keyOf(metadata), environment };
+  // Unlike `warningsOnly`, a dry run also returns the notes of an earlier member.
+  const tried = await client.environments
+    .write({ operations, conditions }, { ...options, dryRun: true, timeoutMs: previewMsMax })
+    .catch(() => null);
+  const { warnings, notes = [] } = tried?.preview ?? {};
+  if (warnings === undefined) for (const note of notes) log.warn(place, note);
+  else for (const { code, variables, message } of warnings) log.warn({ ...place, code, variables }, message);
   const { revision, dependents } = await client.environments.write({ operations, conditions }, options);
-  const variables = unmarkedSecrets(plan.set, before);
-  if (variables.length > 0)
-    log.warn(
-      { object: keyOf(metadata), environment, variables },
-      'secrets became plain variables, which all readers of the environment see. To keep them secret, declare them with valueFrom or as sealed values',
-    );
+  if (tried === null) log.warn(place, 'the declaration was written without a check for warnings, because its preview failed');
   if (dependents?.frozen)
     log.warn(
-      { object: keyOf(metadata), environment, frozenCount: dependents.frozen },
+      { ...place, frozenCount: dependents.frozen },
       "the declaration froze dependents, whose Secrets keep their earlier content. Run 'env-cli check', and repair their links",
     );
   return revision;

@@ -11,24 +11,38 @@ const stored = [
   { name: 'KEY', value: 'real', secret: true },
   { name: 'UNUSED', value: '', secret: true },
   { name: 'PORT', value: '80', secret: false },
+  { name: 'POOL', value: '50', secret: false, expireTime: new Date(1) },
+  { name: 'LICENCE', value: 'l', secret: false, expireTime: new Date(1) },
 ];
 const before = { name: 'shop/web', labels: {}, description: '', version: 1, variables: stored } as unknown as Environment;
 const from = (key: string): Pick<Declared, 'valueFrom'> => ({ valueFrom: { secretKeyRef: { name: 'source', key } } });
 
+interface Cluster {
+  /** Gets the logged warnings and the writes, in their order. */
+  readonly events?: object[];
+  readonly frozen?: number;
+  /** Null if it fails. */
+  readonly preview?: object | null;
+}
+
 /** The message of the condition, and the number of writes. */
 async function outcomeOf(
   variable: Declared,
-  warnings: object[] = [],
-  frozen = 0,
+  { events = [], frozen = 0, preview = {} }: Cluster = {},
 ): Promise<readonly [string | undefined, number]> {
   let writes = 0;
   const data = { empty: '', masked: btoa('[SENSITIVE]'), real: btoa('other') };
+  const write = ({ operations }: { operations: object[] }, { dryRun = false }) => {
+    if (dryRun) return preview ? Promise.resolve({ preview }) : Promise.reject(new Error('no response'));
+    events.push(operations[0]!);
+    return Promise.resolve({ revision: ++writes, dependents: { frozen } });
+  };
   const declaring = {
     kube: { get: () => Promise.resolve({ metadata, data }) },
     installation: { clusterUid: () => Promise.resolve('here') },
-    log: { warn: (fields: object) => warnings.push(fields) },
+    log: { warn: (fields: object, message: string) => events.push({ ...fields, message }) },
     actor: {
-      client: { environments: { write: () => Promise.resolve({ revision: ++writes, dependents: { frozen } }) } },
+      client: { environments: { write }, requests: { temporaryValues: () => [{ variable: 'POOL' }] } },
       environment: before.name,
       principal: null,
       read: () => Promise.resolve(before),
@@ -58,18 +72,32 @@ test.each<Declared>([
   expect(await outcomeOf(variable)).toEqual(['The cluster has accepted the declaration.', 1]);
 });
 
-test.each<[Declared, readonly object[]]>([
-  [{ name: 'KEY', value: 'visible' }, [{ object: 'shop/web', environment: 'shop/web', variables: ['KEY'] }]],
-  [{ name: 'KEY', ...from('real') }, []],
-  [{ name: 'PORT', value: '81' }, []],
-])('the declaration %j logs the secrets that it makes plain', async (variable, expected) => {
-  const warnings: object[] = [];
-  await outcomeOf(variable, warnings);
-  expect(warnings).toEqual(expected);
+const warning = { code: 'SECRET_BECOMES_PLAIN', variables: ['KEY'], message: 'KEY becomes plain.' };
+const written = { kind: 'set' };
+
+test.each<[string, object | null, object[]]>([
+  [
+    'the warnings before its write',
+    { warnings: [warning], notes: [warning.message] },
+    [{ object: 'shop/web', ...warning }, written],
+  ],
+  ['the notes of an earlier member', { notes: ['A note.'] }, [{ message: 'A note.' }, written]],
+  ['a failed preview, which stops no write', null, [written, { message: expect.stringContaining('preview failed') }]],
+])('a declaration logs %s', async (_what, preview, expected) => {
+  const events: object[] = [];
+  await outcomeOf({ name: 'KEY', value: 'visible' }, { events, preview });
+  expect(events).toMatchObject(expected);
+});
+
+test('a declaration makes an equal temporary value permanent, and keeps another expiry', async () => {
+  const events: object[] = [];
+  await outcomeOf({ name: 'POOL', value: '50' }, { events });
+  await outcomeOf({ name: 'LICENCE', value: 'l' }, { events });
+  expect(events).toMatchObject([{ variables: { POOL: { value: '50', expireTime: null } } }, { kind: 'label' }]);
 });
 
 test('a declaration that freezes dependents logs their number', async () => {
-  const warnings: object[] = [];
-  await outcomeOf({ name: 'PORT', value: '81' }, warnings, 2);
-  expect(warnings).toMatchObject([{ frozenCount: 2 }]);
+  const events: object[] = [];
+  await outcomeOf({ name: 'PORT', value: '81' }, { events, frozen: 2 });
+  expect(events).toMatchObject([written, { frozenCount: 2 }]);
 });

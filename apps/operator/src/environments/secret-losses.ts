@@ -20,11 +20,3 @@ export function refuseLosses(set: DeclarationWrite['set'], before: Stored | null
     "Correct the object or the Secret of valueFrom. If you intend that value, write it first with 'env-cli set' and --allow-empty.";
   throw new Obstacle(fails('Refused', `An empty value or a placeholder would replace ${lost.name}. ${advice}`));
 }
-
-/** The secrets that a write replaces by plain values. */
-export function unmarkedSecrets(set: DeclarationWrite['set'], before: Stored | null): string[] {
-  return (before?.variables ?? []).flatMap(({ name, secret }) => {
-    const declared = set.get(name) ?? {};
-    return secret && 'secret' in declared && declared.secret === false ? name : [];
-  });
-}

@@ -47,6 +47,7 @@ export function planDeclaration(
   declaration: Declaration,
   environment: StoredEnvironment | null,
   record: DeclarationRecord | null,
+  temporary: readonly string[] = [],
 ): DeclarationPlan {
   const { declarer, values, providers, principal, parents = [], linkGrants = [] } = declaration;
   const current = environment?.labels ?? {};
@@ -56,7 +57,10 @@ export function planDeclaration(
   if (finding) return { kind: 'refused', finding };
 
   const overwrite = declaration.drift === 'overwrite' || record?.generation !== declaration.generation;
-  const changes = variableChanges({ values, stored: environment?.variables ?? [], records: record?.variables ?? [] }, overwrite);
+  const changes = variableChanges(
+    { values, stored: environment?.variables ?? [], records: record?.variables ?? [], temporary },
+    overwrite,
+  );
   const links = linkChanges({ declared: declaration, stored: environment?.links, record }, overwrite);
   const drifted = [...links.drifted, ...changes.drifted];
   const ends = values.size + providers.length + parents.length + linkGrants.length === 0;

@@ -38,6 +38,8 @@ export interface Comparison {
   readonly values: DeclaredValues;
   readonly stored: readonly StoredVariable[];
   readonly records: readonly VariableRecord[];
+  /** The stored variables that will return to an earlier value. */
+  readonly temporary?: readonly string[];
 }
 
 export interface VariableChanges {
@@ -48,14 +50,19 @@ export interface VariableChanges {
 }
 
 /** With `overwrite`, the object also wins against changes in the cluster. */
-export function variableChanges({ values, stored, records }: Comparison, overwrite: boolean): VariableChanges {
+export function variableChanges({ values, stored, records, temporary = [] }: Comparison, overwrite: boolean): VariableChanges {
   const [variables, recorded] = [ownByName(stored), byName(records)];
   const set = new Map<string, WrittenValue>();
   const drifted: string[] = [];
   for (const [name, value] of values) {
     const [variable, record] = [variables.get(name), recorded.get(name)];
-    if (value === null || (variable && isEqual(value, variable, record))) continue;
-    if (!overwrite && record !== undefined && !isAsRecorded(variable, record)) drifted.push(name);
+    if (value === null) continue;
+    const isSame = variable !== undefined && isEqual(value, variable, record);
+    // A write of the present value cancels its return only if it removes the expiry.
+    const endsReturn = temporary.includes(name) && value.expireMs === undefined && !('generate' in value);
+    if (isSame && !endsReturn) continue;
+    if (!isSame && !overwrite && record !== undefined && !isAsRecorded(variable, record)) drifted.push(name);
+    else if (endsReturn) set.set(name, { ...value, expireMs: 0 });
     else set.set(name, 'generate' in value && variable ? { keepValue: true, expireMs: value.expireMs ?? 0 } : value);
   }
   const unset = records.filter((record) => !values.has(record.name) && isAsRecorded(variables.get(record.name), record));
