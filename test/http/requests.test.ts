@@ -175,3 +175,31 @@ test('a stop ends streams and waits, and lets an open request finish', async () 
   expect(String((await once(socket, 'data'))[0])).toContain('200 OK');
   await closed;
 });
+
+test('a write in JSON without a value does not empty a secret, and its refusal names keepValue', async () => {
+  const environment = 'absent';
+  const write = (action: string, ...variables: object[]) => ({ operations: [{ environment, [action]: { variables } }] });
+  const value = async () => (await user.send('/v1/environments/absent?variable=KEY', { headers: { 'x-env-cli': 'true' } })).text;
+  const variables = [{ name: 'KEY', value: 'real', secret: true }, { name: 'PLAIN' }];
+  await user.call('Environments/Write', { operations: [{ environment, set: { variables, createIfAbsent: true } }] });
+  for (const [method, request] of [
+    ['Environments/Write', write('set', { name: 'KEY', comment: 'of the bank' })],
+    ['Environments/Write', write('replace', { name: 'KEY', value: null, secret: true })],
+    ['Environments/Preview', { write: write('set', { name: 'KEY', keepValue: false }) }],
+    ['ChangeRequests/Submit', { write: write('set', { name: 'KEY' }) }],
+  ] as const)
+    expect(await user.call(method, request)).toMatchObject({
+      outcome: '400 INVALID_FIELD',
+      json: { message: expect.stringMatching(/variables\[0\]\.value: .* KEY.*keepValue/) },
+    });
+  for (const update of [
+    { name: 'KEY', keepValue: true },
+    { name: 'KEY', keep_value: true },
+    { name: 'PLAIN' },
+    { name: 'NEW', secret: true },
+  ])
+    expect((await user.call('Environments/Write', write('set', update))).outcome).toBe('200');
+  expect(await value()).toBe('real');
+  await user.call('Environments/Write', write('set', { name: 'KEY', value: '' }));
+  expect(await value()).toBe('');
+});

@@ -13,16 +13,21 @@ import { ListRequestSchema } from '@env-cli/wire';
 import { type Failure, refusal } from '../failure.ts';
 import { limits } from '../limits.ts';
 import type { Step } from '../listener/conversions.ts';
+import { type AbsentValues, absentValuesIn } from './absent-values.ts';
 import { isObject, parseObject } from './bounded-json.ts';
 
 /** Converts a request into the binary form, so that it passes the same checks as a request of gRPC. */
-export async function binaryOf(type: DescMessage, body: Buffer, step: Step): Promise<Uint8Array> {
+export async function binaryOf(
+  type: DescMessage,
+  body: Buffer,
+  step: Step,
+): Promise<{ request: Uint8Array; absent: AbsentValues | null }> {
   const json = await parseObject(body, step);
   const message = await step(() => decoded(type, json));
   if (message === null)
     throw await step(() => problemIn(type, json, 'request') ?? invalid('request', `a valid ${type.typeName}`));
   if (isMessage(message, ListRequestSchema)) message.pageSize = Math.min(message.pageSize, limits.jsonPageSizeMax);
-  return step(() => toBinary(type, message));
+  return step(() => ({ request: toBinary(type, message), absent: absentValuesIn(type, json) }));
 }
 
 /** Discards the error of the decoder, because it quotes the rejected value. */

@@ -20,6 +20,7 @@ import { limits } from '../limits.ts';
 import type { Exchange, Route } from '../listener/exchange.ts';
 import { contentTypeOf, readBody } from '../listener/request-body.ts';
 import type { Login } from '../login/login.ts';
+import { requireValuesOfSecrets } from './absent-values.ts';
 import { endOfStream, enveloped, onlyMessageOf } from './envelope.ts';
 import { binaryOf } from './json-request.ts';
 import { jsonOf } from './json-response.ts';
@@ -97,7 +98,7 @@ class MethodCall {
     const body = await readBody(exchange, () => this.#backend.identify(call));
     const response = await before(
       call.deadlineMs,
-      this.#execute(body, (request) => this.#backend.unary(call, request)),
+      this.#execute(call, body, (request) => this.#backend.unary(call, request)),
       deadlinePassed,
     );
     if (largeReads.has(this.#method.name)) exchange.reserve(response.length);
@@ -120,7 +121,7 @@ class MethodCall {
       const { token, endMs = Infinity } = login.credentialsOf(exchange) ?? {};
       const call = this.#callWith(token);
       const body = onlyMessageOf(await readBody(exchange, () => this.#backend.identify(call)));
-      const sent = this.#execute(body, (request) => this.#backend.stream(call, request, send));
+      const sent = this.#execute(call, body, (request) => this.#backend.stream(call, request, send));
       await before(Math.min(endMs, call.deadlineMs), sent, endMs < call.deadlineMs ? loginEnded : deadlinePassed);
       exchange.finish(endOfStream());
     } catch (error) {
@@ -143,12 +144,12 @@ class MethodCall {
   }
 
   /** The start of a call decodes its request, so it is a step too. The queue does not wait for its result. */
-  async #execute<T>(body: Buffer, start: (request: Uint8Array) => Promise<T>): Promise<T> {
+  async #execute<T>(call: ApiCall, body: Buffer, start: (request: Uint8Array) => Promise<T>): Promise<T> {
     if (body.length <= limits.promptBytesMax && !this.#isJson) return start(body);
     const { result } = await this.#exchange.convert(body.length, async (step) => {
-      const request = this.#isJson ? await binaryOf(this.#method.input, body, step) : body;
+      const { request, absent } = this.#isJson ? await binaryOf(this.#method.input, body, step) : { request: body, absent: null };
       return step(() => {
-        const started = start(request);
+        const started = absent ? requireValuesOfSecrets(this.#backend, call, absent).then(() => start(request)) : start(request);
         // It can fail during the pause after this step.
         started.catch(() => undefined);
         return { result: started };
