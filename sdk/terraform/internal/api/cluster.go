@@ -19,6 +19,9 @@ const (
 // readAttemptsMax lets a read survive the loss of its member.
 const readAttemptsMax = 3
 
+// previewTimeMax limits the delay of a plan whose cluster does not exist yet.
+const previewTimeMax = 10 * time.Second
+
 // reason appears in the history and in grants.
 const reason = "terraform"
 

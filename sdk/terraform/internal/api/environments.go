@@ -22,6 +22,9 @@ type Variable struct {
 	Secret              bool
 	Revision            int64 `json:"modifyRevision,string"`
 	Template            *Template
+	ExpireTime          string
+	// Temporary is set by MarkTemporary.
+	Temporary bool `json:"-"`
 }
 
 // Template defines a variable. Text is nil if the value is masked.
@@ -88,6 +91,24 @@ func (c *Cluster) Get(ctx context.Context, key Key, selection Selection) (Enviro
 	return response.Environment, err
 }
 
+// MarkTemporary finds the variables that will return to an earlier value. Only the home knows them, so a failure marks none.
+func (c *Cluster) MarkTemporary(ctx context.Context, key Key, live Environment) {
+	hasMore := slices.ContainsFunc(live.Variables, func(v Variable) bool { return v.Origin == "" && v.ExpireTime != "" })
+	for token := ""; hasMore; {
+		var page struct {
+			TemporaryValues []struct{ Variable string }
+			NextPageToken   string
+		}
+		err := c.read(ctx, "ChangeRequests/List", Object{"namespace": key.Namespace, "scope": key.Name, "temporaryValues": true, "pageToken": token}, &page)
+		for _, value := range page.TemporaryValues {
+			if variable := live.Own(value.Variable); variable != nil {
+				variable.Temporary = true
+			}
+		}
+		token, hasMore = page.NextPageToken, err == nil && page.NextPageToken != ""
+	}
+}
+
 // Written is the result of a write.
 type Written struct {
 	Revision   int64 `json:",string"`
@@ -102,22 +123,58 @@ type Decision func(live Environment) ([]Object, error)
 func (c *Cluster) Change(ctx context.Context, key Key, decide Decision) (Written, error) {
 	var written Written
 	err := untilUncontested(ctx, "CONDITION_FAILED", func() error {
-		live, err := c.Get(ctx, key, Selection{})
-		if err != nil {
+		request, operations, err := c.decided(ctx, key, decide)
+		if request == nil {
 			return err
 		}
-		operations, err := decide(live)
-		if err != nil || len(operations) == 0 {
-			return err
-		}
-		for _, operation := range operations {
-			operation["environment"] = key.Name
-		}
-		conditions := []Object{{"environment": key.Name, "modifyRevision": live.Revision}}
-		request := Object{"namespace": key.Namespace, "operations": operations, "conditions": conditions, "reason": reason}
 		return withVariableName(c.Call(ctx, "Environments/Write", request, &written), operations)
 	})
 	return written, err
+}
+
+// decided returns the conditional write for the present state. It is nil after an error, and if there is nothing to write.
+func (c *Cluster) decided(ctx context.Context, key Key, decide Decision) (request Object, operations []Object, err error) {
+	live, err := c.Get(ctx, key, Selection{})
+	if err != nil {
+		return nil, nil, err
+	}
+	c.MarkTemporary(ctx, key, live)
+	if operations, err = decide(live); err != nil || len(operations) == 0 {
+		return nil, nil, err
+	}
+	for _, operation := range operations {
+		operation["environment"] = key.Name
+	}
+	conditions := []Object{{"environment": key.Name, "modifyRevision": live.Revision}}
+	return Object{"namespace": key.Namespace, "operations": operations, "conditions": conditions, "reason": reason}, operations, nil
+}
+
+// Warning is an effect of a write that its author may not expect.
+type Warning struct{ Code, Message string }
+
+// Preview returns the warnings of a Change. It has none if the write cannot be decided yet, which Change itself reports.
+func (c *Cluster) Preview(ctx context.Context, key Key, decide Decision) ([]Warning, error) {
+	ctx, cancel := context.WithTimeout(ctx, previewTimeMax)
+	defer cancel()
+	request, _, _ := c.decided(ctx, key, decide)
+	if request == nil {
+		return nil, nil
+	}
+	// Other resources can write to the environment meanwhile.
+	delete(request, "conditions")
+	var response struct {
+		Consequences struct {
+			Checked  bool
+			Warnings []Warning
+			Notes    []string
+		}
+	}
+	err := c.read(ctx, "Environments/Preview", Object{"write": request}, &response)
+	found := response.Consequences
+	if !found.Checked && len(found.Notes) > 0 {
+		return []Warning{{"Notes", strings.Join(found.Notes, "\n")}}, err
+	}
+	return found.Warnings, err
 }
 
 // withVariableName completes a refusal that names a variable by its position, which a configuration does not show.

@@ -9,6 +9,8 @@ import (
 	"env-cli.invalid/sdk/terraform/internal/api"
 )
 
+const noExpiry = "1970-01-01T00:00:00Z"
+
 // Change leads from the state to the plan.
 type Change struct {
 	From, To Set
@@ -32,6 +34,10 @@ func (c Change) Operations(live api.Environment) ([]api.Object, error) {
 	for _, name := range slices.Sorted(maps.Keys(c.To)) {
 		if c.Touches(name) {
 			update, err := c.update(name, live)
+			if present := live.Own(name); err == nil && present != nil && present.Temporary && update["keepValue"] == nil {
+				// A write of the present value would otherwise keep its return.
+				update["expireTime"] = noExpiry
+			}
 			updates = append(updates, update)
 			refusals = append(refusals, err)
 		}

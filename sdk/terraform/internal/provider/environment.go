@@ -26,6 +26,39 @@ type environmentModel struct {
 	Name string `tfsdk:"name"`
 }
 
+func (m environmentModel) place() (*content, string) { return &m.content, m.Name }
+
+func (m environmentModel) writeFrom(state environmentModel, change owned.Change) api.Decision {
+	return func(live api.Environment) ([]api.Object, error) {
+		var creation []api.Object
+		switch isNew := state.Name == ""; {
+		case isNew && live.Exists():
+			return nil, api.Refuse("ENVIRONMENT_EXISTS", "%s exists. Nothing was written. To manage it, import it with the id %q.", m.Name, m.Name)
+		case isNew:
+			creation = []api.Object{{"create": api.Object{}}}
+		case !live.Exists():
+			return nil, api.Changed(m.Name)
+		}
+		forProperties, conflict := state.operationsTo(m.properties, live)
+		forVariables, err := change.Operations(live)
+		return slices.Concat(creation, forProperties, forVariables), errors.Join(conflict, err)
+	}
+}
+
+func (m environmentModel) deletion(live api.Environment) ([]api.Object, error) {
+	change := owned.Change{From: m.variables()}
+	if !live.Exists() {
+		return nil, nil
+	}
+	if names := change.From.Foreign(live); len(names) > 0 {
+		return nil, api.Refuse("ENVIRONMENT_NOT_EMPTY",
+			"%s has variables that this resource does not manage, such as %s. Nothing was deleted. Remove them, or use 'env-cli delete'.",
+			m.Name, strings.Join(names[:min(len(names), namesShownMax)], ", "))
+	}
+	_, conflict := change.Operations(live)
+	return []api.Object{{"delete": api.Object{}}}, conflict
+}
+
 func (environmentResource) Metadata(_ context.Context, _ resource.MetadataRequest, resp *resource.MetadataResponse) {
 	resp.TypeName = "envcli_environment"
 }
@@ -35,6 +68,11 @@ func (environmentResource) Schema(_ context.Context, _ resource.SchemaRequest, r
 	resp.Schema.Attributes = contentAttributes()
 	resp.Schema.Attributes["name"] = identifier("The name, such as payments/prod.")
 	maps.Copy(resp.Schema.Attributes, propertyAttributes)
+}
+
+func (r environmentResource) ModifyPlan(ctx context.Context, req resource.ModifyPlanRequest, resp *resource.ModifyPlanResponse) {
+	r.checkPlan(ctx, req, resp)
+	warnOfPlan[environmentModel](ctx, r.owner, req, resp)
 }
 
 func (r environmentResource) Create(ctx context.Context, req resource.CreateRequest, resp *resource.CreateResponse) {
@@ -56,20 +94,7 @@ func (r environmentResource) Update(ctx context.Context, req resource.UpdateRequ
 func (r environmentResource) apply(ctx context.Context, state environmentModel, plan *environmentModel, config tfsdk.Config, diags *diag.Diagnostics) bool {
 	plan.Namespace = r.namespace(plan.Namespace)
 	change := owned.Change{From: state.variables(), To: plan.variables(), Secrets: secretsOf(ctx, config, diags)}
-	ok := r.write(ctx, plan.key(plan.Name), change, func(live api.Environment) ([]api.Object, error) {
-		var creation []api.Object
-		switch isNew := state.Name == ""; {
-		case isNew && live.Exists():
-			return nil, api.Refuse("ENVIRONMENT_EXISTS", "%s exists. Nothing was written. To manage it, import it with the id %q.", plan.Name, plan.Name)
-		case isNew:
-			creation = []api.Object{{"create": api.Object{}}}
-		case !live.Exists():
-			return nil, api.Changed(plan.Name)
-		}
-		forProperties, conflict := state.operationsTo(plan.properties, live)
-		forVariables, err := change.Operations(live)
-		return slices.Concat(creation, forProperties, forVariables), errors.Join(conflict, err)
-	}, diags)
+	ok := r.write(ctx, plan.key(plan.Name), change, plan.writeFrom(state, change), diags)
 	plan.setVariables(change.To)
 	return ok
 }
@@ -92,19 +117,7 @@ func (r environmentResource) Delete(ctx context.Context, req resource.DeleteRequ
 	if !r.isKnown(&resp.Diagnostics) || !load(ctx, req.State, &state, &resp.Diagnostics) {
 		return
 	}
-	change := owned.Change{From: state.variables()}
-	r.write(ctx, state.key(state.Name), change, func(live api.Environment) ([]api.Object, error) {
-		if !live.Exists() {
-			return nil, nil
-		}
-		if names := change.From.Foreign(live); len(names) > 0 {
-			return nil, api.Refuse("ENVIRONMENT_NOT_EMPTY",
-				"%s has variables that this resource does not manage, such as %s. Nothing was deleted. Remove them, or use 'env-cli delete'.",
-				state.Name, strings.Join(names[:min(len(names), namesShownMax)], ", "))
-		}
-		_, conflict := change.Operations(live)
-		return []api.Object{{"delete": api.Object{}}}, conflict
-	}, &resp.Diagnostics)
+	r.write(ctx, state.key(state.Name), owned.Change{From: state.variables()}, state.deletion, &resp.Diagnostics)
 }
 
 func (r environmentResource) ImportState(ctx context.Context, req resource.ImportStateRequest, resp *resource.ImportStateResponse) {

@@ -45,7 +45,7 @@ func (owner) ValidateConfig(ctx context.Context, req resource.ValidateConfigRequ
 	}
 }
 
-func (o owner) ModifyPlan(ctx context.Context, req resource.ModifyPlanRequest, resp *resource.ModifyPlanResponse) {
+func (o owner) checkPlan(ctx context.Context, req resource.ModifyPlanRequest, resp *resource.ModifyPlanResponse) {
 	o.planNamespace(ctx, req, resp)
 	if req.Plan.Raw.IsNull() || req.Plan.Raw.Equal(req.State.Raw) {
 		return

@@ -19,6 +19,21 @@ type variablesModel struct {
 	Environment string `tfsdk:"environment"`
 }
 
+func (m variablesModel) place() (*content, string) { return &m.content, m.Environment }
+
+func (m variablesModel) writeFrom(_ variablesModel, change owned.Change) api.Decision {
+	return func(live api.Environment) ([]api.Object, error) {
+		if !live.Exists() {
+			return nil, api.NotFound(m.key(m.Environment))
+		}
+		return change.Operations(live)
+	}
+}
+
+func (m variablesModel) deletion(live api.Environment) ([]api.Object, error) {
+	return owned.Change{From: m.variables()}.Operations(live)
+}
+
 func (variablesResource) Metadata(_ context.Context, _ resource.MetadataRequest, resp *resource.MetadataResponse) {
 	resp.TypeName = "envcli_variables"
 }
@@ -27,6 +42,11 @@ func (variablesResource) Schema(_ context.Context, _ resource.SchemaRequest, res
 	resp.Schema.Description = "Some variables of an existing environment."
 	resp.Schema.Attributes = contentAttributes()
 	resp.Schema.Attributes["environment"] = identifier("The name of the environment.")
+}
+
+func (r variablesResource) ModifyPlan(ctx context.Context, req resource.ModifyPlanRequest, resp *resource.ModifyPlanResponse) {
+	r.checkPlan(ctx, req, resp)
+	warnOfPlan[variablesModel](ctx, r.owner, req, resp)
 }
 
 func (r variablesResource) Create(ctx context.Context, req resource.CreateRequest, resp *resource.CreateResponse) {
@@ -46,14 +66,8 @@ func (r variablesResource) Update(ctx context.Context, req resource.UpdateReques
 
 func (r variablesResource) apply(ctx context.Context, known owned.Set, plan *variablesModel, config tfsdk.Config, diags *diag.Diagnostics) bool {
 	plan.Namespace = r.namespace(plan.Namespace)
-	key := plan.key(plan.Environment)
 	change := owned.Change{From: known, To: plan.variables(), Secrets: secretsOf(ctx, config, diags)}
-	ok := r.write(ctx, key, change, func(live api.Environment) ([]api.Object, error) {
-		if !live.Exists() {
-			return nil, api.NotFound(key)
-		}
-		return change.Operations(live)
-	}, diags)
+	ok := r.write(ctx, plan.key(plan.Environment), change, plan.writeFrom(variablesModel{}, change), diags)
 	plan.setVariables(change.To)
 	return ok
 }
@@ -73,8 +87,7 @@ func (r variablesResource) Read(ctx context.Context, req resource.ReadRequest, r
 func (r variablesResource) Delete(ctx context.Context, req resource.DeleteRequest, resp *resource.DeleteResponse) {
 	var state variablesModel
 	if r.isKnown(&resp.Diagnostics) && load(ctx, req.State, &state, &resp.Diagnostics) {
-		change := owned.Change{From: state.variables()}
-		r.write(ctx, state.key(state.Environment), change, change.Operations, &resp.Diagnostics)
+		r.write(ctx, state.key(state.Environment), owned.Change{From: state.variables()}, state.deletion, &resp.Diagnostics)
 	}
 }
 
