@@ -310,6 +310,10 @@ test('under a protection, each verb needs a request or an emergency, and nothing
     /but not free\/b: .*the protection of guarded\/[^]*open requests/,
   );
   expect(await output('history free/b')).toContain('moved from guarded/b: an outage');
+  expect(await output('audit search --environment free/b')).toContain('--environment guarded/b');
+  await given("rename free/b B D --emergency 'an outage'", 'set free/b A=2 D=2');
+  expect(await output('redact free/b A --yes')).toContain('env-cli redact guarded/b A');
+  expect(await output('redact free/b D --yes')).toContain('env-cli redact free/b B');
   expect(await output('protect free --self-approval')).toContain(
     'free is a folder. To protect all environments below it, write free/.',
   );

@@ -192,7 +192,7 @@ export function requestJourneys(stage: Stage): void {
     expect([before.length, await temporaryValues()]).toEqual([1, before]);
     await visitor.visit('/environments/web/staging');
     await visitor.edit('LOG_LEVEL', 'warn');
-    await visitor.sees(/return of LOG_LEVEL in web\/staging/);
+    await visitor.sees(/would no longer return at .*: LOG_LEVEL/);
     await visitor.save();
   });
 }

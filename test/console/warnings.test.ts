@@ -1,4 +1,8 @@
-import { expect, jest, test } from '@jest/globals';
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+
+import { afterAll, expect, jest, test } from '@jest/globals';
 
 import { run } from '../../apps/cli/src/testing/run-program.ts';
 import { describeWhere } from '../support/capability.ts';
@@ -7,8 +11,52 @@ import { Stage } from './stage.ts';
 
 jest.setTimeout(120_000);
 
-describeWhere('the page of the cluster', chromiumMissing, () => {
-  const stage = new Stage(1);
+describeWhere('warnings in the console', chromiumMissing, () => {
+  /** Takes the place of an empty Consul. */
+  const consul = createServer((_request, response) => response.writeHead(404).end());
+  const stage = new Stage(1, 'all', async () => {
+    await once(consul.listen(0, '127.0.0.1'), 'listening');
+    return { env: { CONSUL_HTTP_ADDR: `http://127.0.0.1:${(consul.address() as AddressInfo).port}` } };
+  });
+  afterAll(() => void consul.close());
+
+  test('the console shows the warnings of the member before a save, a rollback and a new mirror', async () => {
+    const { environments } = stage.admin;
+    const { revision } = await environments.create('shop/prod', { variables: { KEY: 'x', POOL: '10' } });
+    await environments.set('shop/prod', { KEY: { keepValue: true, secret: true } });
+    const temporary = await environments.set('shop/prod', { POOL: '50' }, { temporaryMs: 3_600_000 });
+    const editor = await stage.holder('editor', 'shop/');
+    await editor.visit('/environments/shop/prod');
+    // The first preview gets no response, so the user is faster.
+    const held = Promise.withResolvers<unknown>();
+    await editor.page.route('**/Preview', held.resolve, { times: 1 });
+    await editor.edit('POOL', '20');
+    await held.promise;
+    await editor.button('Save 1 change').click();
+    await editor.sees('Read the warnings, and save again');
+    await editor.sees(/would no longer return at .*: POOL/);
+    await editor.inspect('warning-save');
+    expect(await stage.stored('shop/prod')).toMatchObject({ POOL: '50' });
+    await editor.button('Save 1 change').click();
+    await editor.sees('Saved shop/prod');
+
+    await editor.visit('/environments/shop/prod?tab=history');
+    await editor.push(`Restore all to here: revision ${temporary.revision}`);
+    await editor.sees('but without a return');
+    const visitor = await stage.person('/environments/shop/prod?tab=history');
+    await visitor.push(`Restore all to here: revision ${revision}`);
+    await visitor.sees('KEY loses the secret mark');
+    await visitor.inspect('warning-rollback');
+    await visitor.push('Cancel');
+
+    await visitor.visit('/mirrors');
+    await visitor.push('New mirror');
+    await visitor.fill('Name', 'consul');
+    await visitor.page.getByLabel('Target', { exact: true }).selectOption('consul-kv');
+    await visitor.push('Review');
+    await visitor.sees('The mirror consul writes secrets as ordinary values');
+    await visitor.inspect('warning-mirror');
+  });
 
   test('the console warns about a certificate that ends', async () => {
     const visitor = await stage.person('/cluster');

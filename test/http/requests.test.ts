@@ -47,6 +47,34 @@ test.each<readonly [string, string | Buffer, string, string]>([
   expect(JSON.stringify([reply.text, details, api.events, api.server.faults])).not.toContain('MARKED');
 });
 
+test('a write in JSON without a value does not empty a secret, and its refusal names keepValue', async () => {
+  const environment = 'absent';
+  const write = (action: string, ...variables: object[]) => ({ operations: [{ environment, [action]: { variables } }] });
+  const value = async () => (await user.send('/v1/environments/absent?variable=KEY', { headers: { 'x-env-cli': 'true' } })).text;
+  const variables = [{ name: 'KEY', value: 'real', secret: true }, { name: 'PLAIN' }];
+  await user.call('Environments/Write', { operations: [{ environment, set: { variables, createIfAbsent: true } }] });
+  for (const [method, request] of [
+    ['Environments/Write', write('set', { name: 'KEY', comment: 'of the bank' })],
+    ['Environments/Write', write('replace', { name: 'KEY', value: null, secret: true })],
+    ['Environments/Preview', { write: write('set', { name: 'KEY', keepValue: false }) }],
+    ['ChangeRequests/Submit', { write: write('set', { name: 'KEY' }) }],
+  ] as const)
+    expect(await user.call(method, request)).toMatchObject({
+      outcome: '400 INVALID_FIELD',
+      json: { message: expect.stringMatching(/variables\[0\]\.value: .* KEY.*keepValue/) },
+    });
+  for (const update of [
+    { name: 'KEY', keepValue: true },
+    { name: 'KEY', keep_value: true },
+    { name: 'PLAIN' },
+    { name: 'NEW', secret: true },
+  ])
+    expect((await user.call('Environments/Write', write('set', update))).outcome).toBe('200');
+  expect(await value()).toBe('real');
+  await user.call('Environments/Write', write('set', { name: 'KEY', value: '' }));
+  expect(await value()).toBe('');
+});
+
 test('brackets, commas and quotes in a value count toward no limit, and the value returns unchanged', async () => {
   const value = `\ufeff \r\n😀${'",[{'.repeat(60_000)}\\`;
   await user.call('Environments/Write', writeOf('create', 'odd', { A: value }));
@@ -174,32 +202,4 @@ test('a stop ends streams and waits, and lets an open request finish', async () 
   socket.write('"web"}');
   expect(String((await once(socket, 'data'))[0])).toContain('200 OK');
   await closed;
-});
-
-test('a write in JSON without a value does not empty a secret, and its refusal names keepValue', async () => {
-  const environment = 'absent';
-  const write = (action: string, ...variables: object[]) => ({ operations: [{ environment, [action]: { variables } }] });
-  const value = async () => (await user.send('/v1/environments/absent?variable=KEY', { headers: { 'x-env-cli': 'true' } })).text;
-  const variables = [{ name: 'KEY', value: 'real', secret: true }, { name: 'PLAIN' }];
-  await user.call('Environments/Write', { operations: [{ environment, set: { variables, createIfAbsent: true } }] });
-  for (const [method, request] of [
-    ['Environments/Write', write('set', { name: 'KEY', comment: 'of the bank' })],
-    ['Environments/Write', write('replace', { name: 'KEY', value: null, secret: true })],
-    ['Environments/Preview', { write: write('set', { name: 'KEY', keepValue: false }) }],
-    ['ChangeRequests/Submit', { write: write('set', { name: 'KEY' }) }],
-  ] as const)
-    expect(await user.call(method, request)).toMatchObject({
-      outcome: '400 INVALID_FIELD',
-      json: { message: expect.stringMatching(/variables\[0\]\.value: .* KEY.*keepValue/) },
-    });
-  for (const update of [
-    { name: 'KEY', keepValue: true },
-    { name: 'KEY', keep_value: true },
-    { name: 'PLAIN' },
-    { name: 'NEW', secret: true },
-  ])
-    expect((await user.call('Environments/Write', write('set', update))).outcome).toBe('200');
-  expect(await value()).toBe('real');
-  await user.call('Environments/Write', write('set', { name: 'KEY', value: '' }));
-  expect(await value()).toBe('');
 });

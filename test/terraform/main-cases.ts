@@ -5,6 +5,8 @@ import { examples } from './machine.ts';
 import { cli, environment, key, machine, resource, valuesOf, variables } from './provider-suite.ts';
 import { hasSecret, secret } from './workspace.ts';
 
+const withPool = (pool: number, ...lines: string[]): string => variables('warned/a', `values = { POOL = "${pool}" }`, ...lines);
+
 /** The last test stops a member. */
 export function mainCases(): void {
   test('the examples of the manual work', async () => {
@@ -81,16 +83,17 @@ export function mainCases(): void {
 
   test('a plan shows the warnings of the member, and a declared temporary value becomes permanent', async () => {
     const workspace = await machine.workspace('warned', 'editor');
-    const declared = (pool: number, ...lines: string[]) => environment('warned/a', `values = { POOL = "${pool}" }`, ...lines);
-    expect(await workspace.apply(declared(10, key(1)))).not.toContain('Warning');
+    await cli('create warned/a');
+    expect(await workspace.apply(withPool(10, key(1)))).not.toContain('Warning');
     await cli('set warned/a POOL=50 --for 1h');
-    workspace.write(declared(10, key(1), 'lifecycle { ignore_changes = [values] }'));
+    workspace.write(withPool(10, key(1), 'lifecycle { ignore_changes = [values] }'));
     await workspace.run('tofu plan -detailed-exitcode');
     expect(await workspace.run('tofu plan -destroy')).toContain('Warning: RETURN_CANCELLED in warned/a');
-    expect(await workspace.apply(declared(50, key(1)))).toContain('"50 (temporary)" -> "50"');
+    expect(await workspace.apply(withPool(50, key(1)))).toContain('"50 (temporary)" -> "50"');
     expect((await machine.admin.requests.temporaryValues({ scope: 'warned/a' }).pages().next()).value!.items).toEqual([]);
 
-    workspace.write(declared(50, key(2)));
+    workspace.write(withPool(50, key(2)) + environment('warned/b', 'values = { DB_PASSWORD = "x8Kq2mVz" }'));
+    expect(await workspace.run('tofu plan')).toContain('Warning: LOOKS_LIKE_SECRET in warned/b');
     // The apply plans again, so it also warns of a value that the first plan did not have.
     for (const command of ["TF_VAR_secret='[SENSITIVE]' tofu plan", "tofu plan -out plan; TF_VAR_secret='\n' tofu apply plan"])
       expect(await workspace.run(command)).toContain('Warning: PLACEHOLDER_REPLACES_SECRET in warned/a');

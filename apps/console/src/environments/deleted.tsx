@@ -158,7 +158,10 @@ function RestoreDialog({ name }: { readonly name: string }): ReactNode {
     ...listNote('These variables are redacted, and do not return', partial?.omitted ?? []),
     ...listNote(
       'These link grants do not return',
-      deletion.linksBefore?.grants.map(({ scope }) => scope || 'all environments') ?? [],
+      // A preview has its own warning on them.
+      preview.isLoading || preview.result
+        ? []
+        : (deletion.linksBefore?.grants.map(({ scope }) => scope || 'all environments') ?? []),
     ),
     ...expiryNotes(deletion.labelsBefore),
   ];
