@@ -32,6 +32,7 @@ describe('mirror create --file', () => {
     expect(await run('mirror', 'create', 'files', '--file', path)).toMatchObject({ exitCode: 0 });
     expect(fakeMember.calls).toMatchObject([
       { method: 'Mirrors.Forecast' },
+      { method: 'Mirrors.Preview' },
       { request: { mirror: { target: { file: { directory: path } } } } },
     ]);
   });
