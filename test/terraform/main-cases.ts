@@ -81,7 +81,7 @@ export function mainCases(): void {
     ).toContain('ACCESS_DENIED');
   });
 
-  test('a plan shows the warnings of the member, and a declared temporary value becomes permanent', async () => {
+  test('a plan shows the warnings of the member, and the command that keeps a declared temporary value', async () => {
     const workspace = await machine.workspace('warned', 'editor');
     await cli('create warned/a');
     expect(await workspace.apply(withPool(10, key(1)))).not.toContain('Warning');

@@ -160,6 +160,15 @@ func (c *Cluster) Preview(ctx context.Context, key Key, decide Decision) ([]Warn
 	if request == nil {
 		return nil, nil
 	}
+	// A plan often runs as a viewer, and must not fill the audit log with denials.
+	var right struct {
+		Allowed bool
+		Mode    string
+	}
+	question := Object{"verb": "write", "namespace": key.Namespace, "environment": key.Name}
+	if c.read(ctx, "Access/CanI", question, &right) == nil && !right.Allowed && right.Mode == "ACCESS_MODE_ON" {
+		return nil, nil
+	}
 	// Other resources can write to the environment meanwhile.
 	delete(request, "conditions")
 	var response struct {

@@ -21,10 +21,6 @@ const (
 // HiddenText replaces the text of a template that only callers with the right reveal may read.
 const HiddenText = "(hidden)"
 
-// temporaryMark follows the text of a temporary value in the state, so that a configuration with the same text plans a write.
-// A forced update would also make the values in ignore_changes permanent.
-const temporaryMark = " (temporary)"
-
 // Definition is what a configuration says about a variable. It never contains a secret.
 type Definition struct {
 	Kind Kind
@@ -70,9 +66,6 @@ func (v Variable) refreshed(live *api.Variable) Variable {
 		definition = v.Definition
 	default:
 		definition = Definition{Kind: Template, Text: HiddenText}
-	}
-	if live.Temporary && !live.Secret && definition.Kind != Secret {
-		definition.Text += temporaryMark
 	}
 	return Variable{definition, live.Revision}
 }

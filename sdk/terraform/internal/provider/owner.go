@@ -36,7 +36,7 @@ func (o owner) refresh(ctx context.Context, name string, state *content, diags *
 	} else if failed(err, diags) {
 		return live, false
 	}
-	o.cluster.MarkTemporary(ctx, state.key(name), live)
+	o.warnOfReturns(ctx, state.key(name), known, live, diags)
 	state.setVariables(known.Refreshed(live))
 	return live, true
 }
@@ -50,7 +50,6 @@ func (o owner) revealTemplates(ctx context.Context, key api.Key, known owned.Set
 	revealed, err := o.cluster.Get(ctx, key, api.Selection{Variables: names, Reveal: true})
 	for _, name := range names {
 		if variable := revealed.Find(name); variable != nil {
-			variable.Temporary = live.Find(name).Temporary
 			*live.Find(name) = *variable
 		}
 	}

@@ -3,8 +3,10 @@ package provider
 import (
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/hashicorp/terraform-plugin-framework/diag"
 	"github.com/hashicorp/terraform-plugin-framework/resource"
@@ -58,5 +60,23 @@ func (o owner) warn(ctx context.Context, key api.Key, decide api.Decision, diags
 	}
 	for _, code := range slices.Sorted(maps.Keys(details)) {
 		diags.AddWarning(code+" in "+key.Name, details[code])
+	}
+}
+
+// warnOfReturns covers a configuration that declares the temporary value, and so plans no write.
+// A provider cannot tell that from ignore_changes, under which a forced write would make the value permanent by accident.
+func (o owner) warnOfReturns(ctx context.Context, key api.Key, known owned.Set, live api.Environment, diags *diag.Diagnostics) {
+	o.cluster.MarkTemporary(ctx, key, live)
+	var names []string
+	for _, variable := range live.Variables {
+		if _, isOwned := known[variable.Name]; isOwned && variable.Temporary {
+			names = append(names, variable.Name)
+		}
+	}
+	if list := strings.Join(names, " "); list != "" {
+		diags.AddWarning("STILL_TEMPORARY in "+key.Name, fmt.Sprintf(
+			"Unless this plan changes them, these variables return to their earlier definitions: %s. "+
+				"To make the present values permanent, run 'env-cli mark %s %s --expires never --namespace %s'.",
+			list, key.Name, list, key.Namespace))
 	}
 }

@@ -5,7 +5,7 @@ import { oneLine } from '../../output/text.ts';
 import { printWarnings } from '../../output/warnings.ts';
 
 /** A slow preview must not hold up its write for longer. */
-const previewMsMax = 5_000;
+const previewMsMax = 15_000;
 
 const incomplete = 'The check for warnings was incomplete, because the member is earlier than version 0.7.0.';
 
