@@ -77,6 +77,16 @@ export class CertificateFolder {
     return this.#read(this.#ca, 'Restore the file').includes(next.certificate) ? next : this.authority();
   }
 
+  /** If the directory is new, Git ignores its private keys. */
+  createHiddenFromGit(): void {
+    try {
+      if (mkdirSync(this.path, { recursive: true, mode: 0o700 }) !== undefined)
+        writeFileSync(join(this.path, '.gitignore'), '*-key.pem\n');
+    } catch {
+      // The first write reports the problem.
+    }
+  }
+
   async createAuthority(): Promise<Credential> {
     const authority = await createAuthority();
     this.write(this.#ca, authority);

@@ -61,6 +61,7 @@ export async function create({ io }: Invocation, directory: string, flags: Certs
     "To replace the certificates with the same CA, add --renew. To add a member or a user, run 'env-cli certs member' or 'env-cli certs user'. Or choose another directory",
   );
   const plans = members.map((id) => planOf(folder, id, flags.host ?? (folder.has(`member-${id}`) ? undefined : hostsDefault)));
+  folder.createHiddenFromGit();
   const authority = folder.has('ca') ? folder.authority() : await folder.createAuthority();
   await writeMembers(folder, authority, plans, flags.days);
   if (user !== null) folder.write(`user-${user}`, await issue(folder.authorityOfUsers(), { user }, flags.days));

@@ -3,6 +3,7 @@ import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 
 import { exitCodes } from '../../base/options/exit-codes.ts';
 import { ownCommand } from './own-command.ts';
+import { hideFromGit } from './git-ignore.ts';
 import { withFreeHttpPorts } from './http-ports.ts';
 import { memberNode, NoMemberNode } from './member-node.ts';
 import {
@@ -61,6 +62,7 @@ async function planOf(settings: TrialSettings, node: string): Promise<TrialPlan>
   // Its mirrors would deliver to real clouds, with the credentials of the user.
   if (existsSync(cloudsMark(settings.dataDir)))
     throw new NoTrial(`${settings.dataDir} has the data of a trial with --clouds. Choose another directory with --data-dir`);
+  hideFromGit(settings.dataDir);
   if (settings.hasClouds) return (await import('./trial-clouds.ts')).cloudsPlan(settings, node, report);
   if (settings.regions.length > 0) return (await import('./trial-regions.ts')).regionsPlan(settings);
   return {
@@ -186,7 +188,7 @@ ${addressLines(settings, pids)}
 ${consoleLines(settings)}
 Try, in a second terminal:
 ${endpointLine(settings)}  ${ownCommand()} ${first}
-  ${ownCommand()} set payments/prod DB_URL=postgres://db.internal/payments
+  ${ownCommand()} set payments/prod DB_URL=postgres://db-2.internal/payments
   ${ownCommand()} get payments/prod
 
 Ctrl-C stops the cluster and keeps its data.
