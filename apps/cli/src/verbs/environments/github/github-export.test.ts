@@ -106,6 +106,35 @@ test('a short secret is masked with a warning, because the runner logs all varia
   expect(runner.logged).toEqual([expect.stringContaining('3 variables'), expect.stringContaining('below 4 bytes: PIN.')]);
 });
 
+test.each(['\n', '\r\n'])('the lines of a secret that have only brackets get no mask and no warning (%j)', async (lineEnd) => {
+  const json = JSON.stringify({ keys: [{ client_secret: 'otter-7731-river' }], id: 'shop' }, null, 2);
+  variables = [secret('ACCOUNT', json.replaceAll('\n', lineEnd)), secret('BRACKETS', '(][)')];
+  const runner = await runnerAfter();
+  expect(runner.masked('{"os":[1],"a":2} otter-7731-river "id": "shop" (][)')).toBe('{"os":[1],"a":2} *** *** ***');
+  expect(runner.logged).toHaveLength(1);
+});
+
+test('export for GitHub Actions masks plain values that look like secrets, and no ordinary ones', async () => {
+  const ordinary = { NODE_ENV: 'production', WORKERS: '2', SIGNUP: 'true', IMAGE_TAG: '3f9a1c7e' };
+  const values = { ...ordinary, PAYMENT_SECRET_KEY: 'otter-7731', DATABASE_URL: 'postgres://shop:otter-5512@db/shop' };
+  variables = Object.entries(values).map(([name, value]) => ({ name, value }));
+  const runner = await runnerAfter();
+  expect(runner.masked(`${Object.values(values).join(' ')} otter-5512`)).toBe('production 2 true 3f9a1c7e *** *** ***');
+  expect(runner.logged[1]).toContain('look like secrets: PAYMENT_SECRET_KEY, DATABASE_URL.');
+});
+
+test.each(['NODE_OPTIONS', 'github_path', 'RUNNER_TEMP', 'ACTIONS_ALLOW_UNSECURE_COMMANDS'])(
+  'export for GitHub Actions leaves out the reserved name %s, even if it is allowed, and says so',
+  async (name) => {
+    variables = [...variables, secret(name, 'lion-mane')];
+    for (const flags of [[], ['--allow-code-variables', name]]) {
+      const { masks, logged } = await runnerAfter(...flags);
+      expect([...masks, logged[1]]).toEqual(['tiger-stripes', expect.stringContaining(`reserves these names: ${name}.`)]);
+    }
+    expect(new Set(variablesOfEnvFile(written()).map(([each]) => each))).toEqual(new Set(['LEVEL', 'KEY']));
+  },
+);
+
 test('a runner on Windows gets a CR at the end of a value, and a warning about names that differ in case', async () => {
   variables = [
     { name: 'A', value: 'a\r' },
@@ -116,10 +145,6 @@ test('a runner on Windows gets a CR at the end of a value, and a warning about n
 });
 
 test.each([
-  ['NODE_OPTIONS', 'x', 'reserves these names: NODE_OPTIONS'],
-  ['github_path', 'x', 'reserves these names: github_path'],
-  ['RUNNER_TEMP', 'x', 'reserves these names: RUNNER_TEMP'],
-  ['ACTIONS_ALLOW_UNSECURE_COMMANDS', 'true', 'reserves these names: ACTIONS_'],
   ['ZERO', 'a\0ADDED=1', 'zero byte: ZERO'],
   ['LARGE', 'x'.repeat(128 * 1024 - 6), '128 KiB or more: LARGE'],
 ])('export for GitHub Actions refuses %s even if it is allowed, and --only leaves it out', async (name, value, problem) => {

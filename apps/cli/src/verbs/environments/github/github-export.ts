@@ -1,6 +1,7 @@
 import { closeSync, constants, ftruncateSync, openSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 
 import type { Variable } from '@env-cli/client';
+import { looksLikeSecret } from '@env-cli/editing';
 import { caseWarnings, detectUtf16, type RevealedVariable } from '@env-cli/formats';
 import { shellWord } from '@env-cli/support';
 
@@ -46,19 +47,27 @@ export async function exportToSteps(
   { environment, all, selected }: ExportedVariables,
   flags: CodeVariableFlags,
 ): Promise<void> {
-  const variables = requireRevealed(environment, selected);
+  const reserved = selected.map(({ name }) => name).filter(isReservedName);
+  const variables = requireRevealed(
+    environment,
+    selected.filter(({ name }) => !isReservedName(name)),
+  );
   assertPassable(environment, variables);
   // The variables reach all later steps, with all their credentials.
   checkCodeVariables(environment, variables, { ...flags, refuseCodeVariables: true });
 
   const secretNames = new Set(selected.filter(({ secret }) => secret).map(({ name }) => name));
   const secrets = variables.filter(({ name }) => secretNames.has(name));
+  // `proposesSecret` would also take image tags and ids, and the runner drops a job output that contains a mask.
+  const unmarked = variables.filter(
+    ({ name, value }) => !secretNames.has(name) && Buffer.byteLength(value) >= maskedBytesMin && looksLikeSecret(name, value),
+  );
   // A template can contain a secret that --only leaves out. The runner gets no other secret.
   const isPassed = ({ secret, value }: Variable): boolean => secret && secrets.some((each) => each.value.includes(value ?? ''));
   const related = secretsOf(all.map((variable) => ({ ...variable, secret: isPassed(variable) })));
   const masks = formatMaskCommands(
     secrets.map(({ value }) => value),
-    [...related, io.env['ENV_CLI_TOKEN'] ?? ''],
+    [...related, ...unmarked.map(({ value }) => value), io.env['ENV_CLI_TOKEN'] ?? ''],
     { isAct: io.env['ACT'] === 'true' },
   );
   const isWindows = io.env['RUNNER_OS'] === 'Windows';
@@ -67,6 +76,10 @@ export async function exportToSteps(
   const short = secrets.filter(({ value }) => hasShortMask(value)).map(({ name }) => name);
   const messages = [
     `The later steps get ${formatCount(variables.length, 'variable')} of ${environment}, with ${formatCount(secrets.length, 'masked secret')}.`,
+    ...(reserved.length === 0 ? [] : [`Left out, because GitHub Actions reserves these names: ${reserved.join(', ')}.`]),
+    ...(unmarked.length === 0
+      ? []
+      : [`Also masked, because they look like secrets: ${unmarked.map(({ name }) => name).join(', ')}.`]),
     ...(short.length === 0 ? [] : [shortMaskWarning(short)]),
     ...(isWindows ? caseWarnings(variables) : []),
   ];
@@ -77,13 +90,12 @@ export async function exportToSteps(
 function shortMaskWarning(names: readonly string[]): string {
   return (
     `These secrets have a value or a line below ${maskedBytesMin} bytes: ${names.join(', ')}. The runner masks such text everywhere, ` +
-    'which can reveal it, and drops job outputs that contain it. Use longer values, and store JSON on one line.'
+    "which can reveal it, and drops job outputs that contain it. If a value is no secret, remove its mark with 'env-cli mark'."
   );
 }
 
 function assertPassable(environment: string, variables: readonly RevealedVariable[]): void {
   const rules: readonly (readonly [string, (variable: RevealedVariable) => boolean])[] = [
-    ['GitHub Actions reserves these names', ({ name }) => isReservedName(name)],
     ['a step cannot get a value with a zero byte', ({ value }) => value.includes('\0')],
     [
       'a step cannot get a variable of 128 KiB or more',

@@ -23,11 +23,13 @@ fuzz('the runner reads exactly the exported variables from $GITHUB_ENV', fc.tupl
   expect(variablesOfEnvFile(text, { isWindows })).toEqual(variables.map(({ name, value }) => [name, value]));
 });
 
-fuzz('the runner logs no mask, executes no other command, and hides each line of each secret', values, (secrets) => {
+fuzz('the runner logs no mask, executes no other command, and hides each line with content', values, (secrets) => {
   const runner = new FakeRunner();
   runner.readOutput(`no line break${formatMaskCommands(secrets, [])}`);
   expect(runner.logged).toEqual(['no line break']);
   expect([...runner.commands].filter((command) => command !== 'add-mask')).toEqual([]);
-  for (const line of secrets.flatMap((secret) => secret.split(/[\r\n]/)))
+  for (const line of secrets
+    .flatMap((secret) => secret.split(/[\r\n]/))
+    .filter((each) => /[^[\]{}(),;\p{White_Space}-]/u.test(each)))
     expect(runner.masked(line)).toMatch(/^\p{White_Space}*(\*\*\*)?\p{White_Space}*$/u);
 });

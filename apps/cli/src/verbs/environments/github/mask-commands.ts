@@ -18,10 +18,7 @@ const combiningStart = /^[\p{M}\p{Cc}\p{Cf}\p{Grapheme_Extend}\p{Emoji_Modifier}
  */
 export function formatMaskCommands(secrets: readonly string[], related: readonly string[], { isAct = false } = {}): string {
   const parts = [...new Set([...secrets, ...related])].flatMap((text) => [text, ...shortestPartsOf(text)]);
-  const masks = new Set([
-    ...secrets.filter((secret) => linesOf(secret).length > 0).flatMap((secret) => [secret, ...linesOf(secret)]),
-    ...parts.flatMap(linesOf).filter((line) => !isShort(line)),
-  ]);
+  const masks = new Set([...secrets.flatMap(masksOf), ...parts.flatMap(contentLinesOf).filter((line) => !isShort(line))]);
   const commands = (isAct ? masksForAct([...masks]) : [...masks]).map(commandFor);
   // A command counts only at the start of a line, and earlier output of the step can lack its line break.
   return commands.length === 0 ? '' : `\n${commands.join('')}`;
@@ -29,7 +26,20 @@ export function formatMaskCommands(secrets: readonly string[], related: readonly
 
 /** Whether a mask of this secret also hides ordinary text. */
 export function hasShortMask(secret: string): boolean {
-  return linesOf(secret).some(isShort);
+  return contentLinesOf(secret).some(isShort);
+}
+
+/** The runner also masks each line of a mask, so it gets the whole secret only if all lines need one. */
+function masksOf(secret: string): string[] {
+  const lines = contentLinesOf(secret);
+  return lines.length > 0 && lines.length === linesOf(secret).length ? [secret, ...lines] : lines;
+}
+
+/** Omits the lines that only structure JSON or YAML. With a mask for `{`, the runner would drop each job output that is JSON. */
+function contentLinesOf(text: string): string[] {
+  const lines = linesOf(text);
+  const content = lines.filter((line) => !/^(?:[[\]{}(),; ]+|-|---)$/.test(line));
+  return content.length === 0 ? lines : content;
 }
 
 const isShort = (text: string): boolean => Buffer.byteLength(text) < maskedBytesMin;
