@@ -7,7 +7,7 @@ import { afterAll, expect, jest, test } from '@jest/globals';
 import { misreadersOf, type DotenvReader } from '../../libs/formats/src/dotenv-export.ts';
 import { formatExport, type ExportFormat } from '../../libs/formats/src/export-format.ts';
 import { describeWhere } from '../support/capability.ts';
-import { javaProperties, node, npmDotenv, pythonDotenv, sh, systemd, type Reader } from './export-readers.ts';
+import { javaProperties, nextJs, node, npmDotenv, pythonDotenv, sh, systemd, vite, type Reader } from './export-readers.ts';
 
 jest.setTimeout(180_000);
 const folder = mkdtempSync(join(tmpdir(), 'env-cli-readers-'));
@@ -30,6 +30,9 @@ const values: readonly string[] = [
   '\\\\files\\shop',
   'C:\\Program Files\\',
   '${HOME}',
+  'otter$river9',
+  'otter\\$lake4',
+  '$2b$10$7abc',
   'a ${B:-c}',
   '=a',
   ':a',
@@ -60,6 +63,8 @@ async function misreadBy(reader: Reader, format: ExportFormat, name = 'A', given
 }
 
 const readers: readonly (readonly [DotenvReader, Reader])[] = [
+  ['Next.js', nextJs],
+  ['Vite', vite],
   ['Node.js', node],
   ['dotenv of npm', npmDotenv],
   ['python-dotenv', pythonDotenv],

@@ -39,6 +39,28 @@ export const npmDotenv: Reader = {
   },
 };
 
+/** A framework reads the file `.env` of a folder, and changes the variables of its process. `load` is an expression. */
+function framework(requirement: string, load: string): Reader {
+  const script = `
+const installed = require('node:module').createRequire(process.argv[1]);
+const results = process.argv.slice(2).map((file) => {
+  const folder = fs.mkdtempSync(file);
+  fs.copyFileSync(file, folder + '/.env');
+  return { ...${load} };
+});
+console.log(JSON.stringify(results));`;
+  return {
+    missing: missingProgram('npm'),
+    read: (paths) => JSON.parse(run(process.execPath, ['-e', script, npmPackage(requirement), ...paths])) as Variables[],
+  };
+}
+
+export const nextJs = framework(
+  '@next/env@16.0.0',
+  "installed('@next/env').loadEnvConfig(folder, false, console, true).parsedEnv",
+);
+export const vite = framework('vite@6.3.5', "installed('vite').loadEnv('production', folder, ['A', 'Y', 'Z'])");
+
 export const pythonDotenv: Reader = {
   missing: missingProgram('python3'),
   read: (paths) => {

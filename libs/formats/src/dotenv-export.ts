@@ -6,7 +6,7 @@ import { isShellName } from './shell-assignment.ts';
 import { hasNoncharacter } from './systemd-export.ts';
 
 /** The readers for which {@link misreadersOf} knows the result. test/agent/export-readers.test.ts compares it with the real programs. */
-export const dotenvReaders = ['Node.js', 'dotenv of npm', 'python-dotenv', 'sh', 'systemd'] as const;
+export const dotenvReaders = ['Node.js', 'dotenv of npm', 'Next.js', 'Vite', 'python-dotenv', 'sh', 'systemd'] as const;
 export type DotenvReader = (typeof dotenvReaders)[number];
 
 /** A character that needs a backslash in double quotes. A `$` before a space or one of these marks starts no reference. */
@@ -50,7 +50,12 @@ export function misreadersOf(name: string, value: string): readonly DotenvReader
   const hasEscape = (characters: string): boolean => characters.split('').some((character) => escaped.has(character));
   const staysOpen = isSingleQuoted && hasOpenQuote(value);
   const isUnfitForShell = !isShellName(name) || hasEscape('nr');
+  // These readers replace references in all quotes, and then `\$` by `$`.
+  const expands = (reference: RegExp): boolean =>
+    hasEscape('\\"`') || staysOpen || value.includes('\\$') || (isSingleQuoted && reference.test(value));
   const misreads: Record<DotenvReader, boolean> = {
+    'Next.js': expands(/\$\{?\w/),
+    Vite: expands(/\$(?:[A-Za-z_]|\{[^{}]+\})/),
     'Node.js': hasEscape('\\"$`r'),
     'dotenv of npm': hasEscape('\\"$`') || staysOpen,
     // It replaces ${NAME} in all quotes.

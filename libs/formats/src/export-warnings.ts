@@ -14,7 +14,8 @@ export function exportWarnings(variables: readonly RevealedVariable[], format: E
   for (const reader of dotenvReaders) {
     const names = variables.filter((_variable, index) => misreaders[index]!.includes(reader)).map(({ name }) => name);
     if (names.length === 0) continue;
-    const text = `would misread ${listOf(names)} in the format dotenv. Use the format ${formatFor(reader, variables)} there.`;
+    const advice = reader === 'Next.js' || reader === 'Vite' ? "'env-cli run'" : `the format ${formatFor(reader, variables)}`;
+    const text = `would misread ${listOf(names)} in the format dotenv. Use ${advice} there.`;
     readersByText.set(text, [...(readersByText.get(text) ?? []), reader]);
   }
   const warnings = [...readersByText].map(([text, readers]) => `${listOf(readers)} ${text}`);
