@@ -41,6 +41,13 @@ test('env-cli run and env-cli-run have the same list of variables that load code
   ).toEqual(names);
 });
 
+test('env-cli run and env-cli-run take the same values for harmless', () => {
+  const [, pattern] = /harmlessPattern =\s+\/(.*)\/;/.exec(
+    readFileSync('apps/cli/src/verbs/run/code-variable-names.ts', 'utf8'),
+  )!;
+  expect(readFileSync(join(folder, 'code_variables.go'), 'utf8')).toContain(`MustCompile(\`${pattern}\`)`);
+});
+
 describeWhere('programs that start a command with variables', linuxMissing ?? goMissing, () => {
   let cluster: SecuredCluster;
   let program: string;

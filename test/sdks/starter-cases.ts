@@ -136,7 +136,7 @@ const cases: Readonly<Record<string, Case>> = {
   'variables that load code cause a warning': {
     line: 'app/code',
     variables: { PERL5OPT: '-w' },
-    message: /app\/code sets PERL5OPT, npm_config_x, which/,
+    message: /app\/code sets PERL5OPT, npm_config_x, which [^.]*\.\n$/,
   },
   'variables that load code can be refused': {
     line: 'app/code --refuse-code-variables --allow-code-variables PERL5OPT',

@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// A test compares this list with that of `env-cli run`, which explains it.
+// A test compares this list and the pattern with those of `env-cli run`, which explains them.
 var codeNames = strings.Fields(`
 PATH HOME XDG_CONFIG_HOME XDG_CONFIG_DIRS XDG_DATA_HOME XDG_DATA_DIRS SHELL EDITOR VISUAL PAGER MANPAGER BROWSER LESSOPEN LESSCLOSE
 SSH_ASKPASS SUDO_ASKPASS LD_PRELOAD* LD_AUDIT* LD_LIBRARY_PATH* LD_ORIGIN_PATH GCONV_PATH GLIBC_TUNABLES DYLD_* LIBPATH LDR_PRELOAD* COMSPEC
@@ -27,12 +27,11 @@ RUSTC_*WRAPPER RUSTFLAGS CARGO_TARGET_*_RUNNER GIT_SSH GIT_SSH_COMMAND GIT_ASKPA
 GIT_PROXY_COMMAND GIT_TEMPLATE_DIR GIT_CONFIG* OPENSSL_CONF OPENSSL_CONF_INCLUDE OPENSSL_ENGINES OPENSSL_MODULES KRB5_CONFIG SASL_PATH
 QT_PLUGIN_PATH GTK_MODULES AWS_CONFIG_FILE KUBECONFIG _HANDLER LAMBDA_TASK_ROOT LAMBDA_RUNTIME_DIR AWS_LAMBDA_EXEC_WRAPPER ENV_CLI_PAGER`)
 
-var wordPattern = regexp.MustCompile(`^[\w-]*$`)
+var harmlessPattern = regexp.MustCompile(`^(?:ENV=[\w-]*|BROWSER=none|NODE_OPTIONS=(?: *--max[-_](?:old|semi)[-_]space[-_]size=\d+)* *|\w*(?:JAVA|JVM|MAVEN|GRADLE)\w*_OPT(?:ION)?S=(?: *-X(?:mx|ms|ss)\d+[kmgKMG]?)* *)$`)
 
 func loadsCode(name, value string) bool {
 	name = strings.ToUpper(name)
-	// For sh, ENV is the path of a script. Many applications use it for a word such as `production`.
-	if name == "ENV" && wordPattern.MatchString(value) {
+	if harmlessPattern.MatchString(name + "=" + value) {
 		return false
 	}
 	return slices.ContainsFunc(codeNames, func(pattern string) bool {
@@ -46,10 +45,10 @@ func loadsCode(name, value string) bool {
 
 // reportCodeVariables warns or refuses. It lists all names, so that an expected name cannot hide another one.
 func reportCodeVariables(environment string, names []string, o options) {
-	finding := environment + " sets " + strings.Join(names, ", ") + ", which can make a program load code. " +
-		"If you expect this, use --allow-code-variables " + shellWord(strings.Join(slices.Concat(o.allowedCode, names), ","))
+	finding := environment + " sets " + strings.Join(names, ", ") + ", which can make a program load code"
+	allow := "use --allow-code-variables " + shellWord(strings.Join(slices.Concat(o.allowedCode, names), ","))
 	if o.refusesCode {
-		fail(exitRefused, "refused: %s. Otherwise check 'env-cli history %s'.", finding, shellWord(environment))
+		fail(exitRefused, "refused: %s. If you expect this, %s. Otherwise check 'env-cli history %s'.", finding, allow, shellWord(environment))
 	}
-	log.Printf("%s. To refuse such variables, add --refuse-code-variables.", finding)
+	log.Printf("%s (if expected, %s).", finding, allow)
 }

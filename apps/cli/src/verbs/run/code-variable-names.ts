@@ -44,8 +44,10 @@ const namesByReader: Readonly<Record<string, string>> = {
 /** Ignores case, as Windows, npm and .NET do. zsh also ties `path` to `PATH`. */
 const namePattern = new RegExp(`^(${Object.values(namesByReader).join('|').replaceAll(' ', '|').replaceAll('*', '.*')})$`, 'i');
 
+/** Usual values that select no code: memory limits, and a word such as `production` in ENV, which for sh is the path of a script. */
+const harmlessPattern =
+  /^(?:ENV=[\w-]*|BROWSER=none|NODE_OPTIONS=(?: *--max[-_](?:old|semi)[-_]space[-_]size=\d+)* *|\w*(?:JAVA|JVM|MAVEN|GRADLE)\w*_OPT(?:ION)?S=(?: *-X(?:mx|ms|ss)\d+[kmgKMG]?)* *)$/;
+
 export function loadsCode(name: string, value: string): boolean {
-  // For sh, ENV is the path of a script. Many applications use it for a word such as `production`.
-  if (name.toUpperCase() === 'ENV' && /^[\w-]*$/.test(value)) return false;
-  return namePattern.test(name);
+  return namePattern.test(name) && !harmlessPattern.test(`${name.toUpperCase()}=${value}`);
 }

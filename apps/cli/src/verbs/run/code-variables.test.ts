@@ -26,6 +26,15 @@ test('ENV causes no warning if it is a plain word', () => {
   expect([check('ENV', 'production'), check('ENV', '$(id)')]).toEqual([null, expect.any(String)]);
 });
 
+test.each([
+  ['BROWSER', 'none', './none'],
+  ['NODE_OPTIONS', '--max-old-space-size=4096', '--max-old-space-size=4096 -r ./a.js'],
+  ['NODE_OPTIONS', '--max_old_space_size=512 --max-semi-space-size=64', '--max-old-space-size=1\n--inspect'],
+  ['JAVA_TOOL_OPTIONS', '-Xms256m -Xmx2G', '-Xmx2g -javaagent:a.jar'],
+])('%s=%s causes no warning, and %j causes one sentence', (name, harmless, other) => {
+  expect([check(name, harmless), check(name, other)]).toEqual([null, expect.stringMatching(/^[^.]+\.$/)]);
+});
+
 test('a refusal names the variables that are not allowed, and proposes an option that keeps the allowed ones', () => {
   const variables = ['LD_PRELOAD', 'NODE_OPTIONS'].map((name) => ({ name, value: 'x' }));
   const checkWith = (...allowCodeVariables: string[]): string | null =>

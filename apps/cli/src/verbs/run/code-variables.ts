@@ -29,14 +29,16 @@ export function checkCodeVariables(
   );
   if (names.length === 0) return null;
   const list = shellWord([...allowed, ...names].join(','));
-  const [allow, refuse] = {
-    flags: [`use --allow-code-variables ${list}`, 'add --refuse-code-variables'],
-    export: [`use 'env-cli export' with --allow-code-variables ${list}`, "use 'env-cli export' with --refuse-code-variables"],
-    variables: [`set ENV_CLI_ALLOW_CODE_VARIABLES=${list}`, 'set ENV_CLI_REFUSE_CODE_VARIABLES=true'],
+  const allow = {
+    flags: `use --allow-code-variables ${list}`,
+    export: `use 'env-cli export' with --allow-code-variables ${list}`,
+    variables: `set ENV_CLI_ALLOW_CODE_VARIABLES=${list}`,
   }[setBy];
-  const finding = `${environment} sets ${names.join(', ')}, which can make a program load code. If you expect this, ${allow}.`;
-  if (refuseCodeVariables) throw refusedError(`refused: ${finding} Otherwise check 'env-cli history ${shellWord(environment)}'.`);
-  return `${finding} To refuse such variables, ${refuse}.`;
+  const finding = `${environment} sets ${names.join(', ')}, which can make a program load code`;
+  if (!refuseCodeVariables) return `${finding} (if expected, ${allow}).`;
+  throw refusedError(
+    `refused: ${finding}. If you expect this, ${allow}. Otherwise check 'env-cli history ${shellWord(environment)}'.`,
+  );
 }
 
 /** The warning or the refusal of {@link checkCodeVariables}, for a log. */
@@ -53,9 +55,12 @@ export function codeVariableNotice(
   }
 }
 
-/** A reader that misses a closing quote of a dotenv file reads the lines of later values as variables. */
+/** A reader that misses a closing quote of a dotenv file reads the lines of later values as variables. Next.js and Vite find quotes as dotenv does. */
 function namesWithHiddenCode(variables: readonly RevealedVariable[]): readonly string[] {
-  const first = variables.findIndex(({ name, value }) => /[\\"]/.test(value) && misreadersOf(name, value).length > 0);
+  const first = variables.findIndex(
+    ({ name, value }) =>
+      /[\\"]/.test(value) && misreadersOf(name, value).some((reader) => reader !== 'Next.js' && reader !== 'Vite'),
+  );
   if (first === -1) return [];
   return variables
     .slice(first)
