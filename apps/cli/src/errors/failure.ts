@@ -5,6 +5,7 @@ import { formatAge, oneLine } from '../output/text.ts';
 import { smallestRoles } from '../verbs/access/roles.ts';
 import { CliError, exitCodes, ProtectedError } from './cli-error.ts';
 import { linkAdvice } from './link-advice.ts';
+import { nameAdvice } from './name-advice.ts';
 
 const exitCodeByStatus: Partial<Record<StatusName, number>> = {
   NOT_FOUND: exitCodes.notFound,
@@ -151,7 +152,9 @@ function fieldMessage(error: EnvCliError, attempt: Attempt): string {
   const [violation] = error.details.violations;
   if (violation === undefined) return isFromMember(error) ? sentences(error.message) : sentences(error.message, error.next);
   const { field, description } = violation;
-  return sentences(`${fieldInCommandLine(field, attempt)}: ${description}`);
+  const argument = fieldInCommandLine(field, attempt);
+  const { environment = '' } = attempt;
+  return sentences(`${argument}: ${description}`, ...(argument === `'${environment}'` ? nameAdvice(environment) : []));
 }
 
 /** Maximum number of variable names that replace the name of one field. */

@@ -48,7 +48,7 @@ export function Usage({ name, seen }: { readonly name: string; readonly seen: Sh
           )
         }
       >
-        <Command>{`${commandOf('export', name, '--reveal')} > .env`}</Command>
+        <Command>{commandOf('agent', name, '--once', '--file', '.env')}</Command>
       </Section>
       <Section title="Follow changes in TypeScript">
         <Command>{program.join('\n')}</Command>

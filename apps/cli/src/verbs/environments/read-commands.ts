@@ -3,6 +3,7 @@ import { type Command, Option } from 'commander';
 import { filledNamesArgument, positiveArgument, revisionArgument } from '../../arguments/argument-parsers.ts';
 import { addExamples, addOutputOption, addReadOptions, addRevealOption } from '../../arguments/command-options.ts';
 import { usageError } from '../../errors/cli-error.ts';
+import { dotAdvice } from '../../errors/name-advice.ts';
 import { setAction, type ProgramState } from '../../verb-action.ts';
 import type { ManifestFlags } from '../manifests/apply.ts';
 import { fileOption } from '../manifests/manifest-commands.ts';
@@ -101,7 +102,7 @@ export function addDiffVerb(program: Command, state: ProgramState): void {
         return (await import('../manifests/apply.ts')).diffManifests(invocation, { ...flags, file });
       }
       if (flags.set !== undefined || flags.prune === true) throw usageError('--set and --prune need -f');
-      if (environment === undefined) throw usageError("missing required argument 'environment'");
+      if (environment === undefined) throw usageError(`missing required argument 'environment'. ${dotAdvice}.`);
       return (await import('./diff.ts')).diff(invocation, environment, many(1));
     },
     { paged: true },
@@ -156,9 +157,9 @@ export function addExportVerb(program: Command, state: ProgramState): void {
   addExamples(
     exportVerb,
     [
-      'env-cli export payments/dev > .env',
+      'env-cli agent payments/dev --once --file .env         # a private file, which a failure leaves unchanged',
       'env-cli export payments/dev --reveal -o json',
-      'env-cli export payments/dev -o env-file > dev.env && docker run --env-file dev.env shop',
+      'docker run --env-file <(env-cli export payments/dev --reveal -o env-file) shop',
       'eval "$(env-cli export payments/dev --reveal -o shell)"',
       'env-cli export payments/dev --reveal -o powershell | Invoke-Expression',
       'env-cli export payments/prod -o github-actions        # in a step of a workflow',
@@ -170,6 +171,7 @@ systemd is for EnvironmentFile=, and properties for Java. A warning names each v
 
 github-actions masks the secrets in the log of a job, and appends the variables to $GITHUB_ENV for its later steps. It needs no
 --reveal, and always refuses variables that load code, except those of --allow-code-variables. Do not redirect its output.
+It leaves out the names that GitHub reserves, such as NODE_OPTIONS.
 
 The output contains names and resolved values, but no links, secret marks, types, comments or labels. To copy an environment with
 all of them, use 'env-cli copy'.`,

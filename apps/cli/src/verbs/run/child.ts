@@ -136,7 +136,8 @@ function reasonOf({ code, errno }: StartFailure, file: string, env: ProcessEnv):
   if (code !== 'ENOENT') return getSystemErrorMap().get(errno ?? 0)?.[1] ?? 'the system reported no reason';
   // The system reports a missing interpreter with the same error code.
   const isThere = file.includes('/') && existsSync(file);
-  return isThere ? 'the interpreter in its first line does not exist' : 'the command does not exist';
+  if (isThere) return 'the interpreter in its first line does not exist';
+  return `the command does not exist${file.includes(' ') ? ". Write 'sh -c' before a line for a shell" : ''}`;
 }
 
 function tooLargeReason(env: ProcessEnv): string {

@@ -38,6 +38,7 @@ export function addRunVerb(program: Command, state: ProgramState): void {
     [
       'env-cli run payments/dev -- node server.js',
       'env-cli run -- npm start                          # after env-cli setup',
+      "env-cli run payments/dev -- sh -c 'npm run build && npm start'",
       'env-cli run shop/base,shop/dev -- npm start       # a later environment wins',
       'env-cli run shop/dev --only DB_URL --secret-file TLS_KEY -- ./server',
       'env-cli run payments/prod --revision 12 -- ./migrate --dry-run',
