@@ -52,6 +52,13 @@ const mistakes: readonly (readonly [string, string, Env, RegExp])[] = [
   ['a token with two lines', 'https://HOST', { ENV_CLI_TOKEN: 'planted\nplanted' }, /^TOKEN_UNAVAILABLE.*one line/],
   ['a token in place of its file', 'https://HOST', { ENV_CLI_TOKEN_FILE: 'planted' }, /^TOKEN_UNAVAILABLE.*path/],
   ['a CA that is not PEM', 'https://HOST', { ENV_CLI_CA: 'package.json' }, /^INVALID_FIELD.*ENV_CLI_CA/],
+  ['a secret in place of the CA', 'https://HOST', { ENV_CLI_CA: 'planted' }, /^INVALID_FIELD.*ENV_CLI_CA/],
+  [
+    'a secret in place of the certificate',
+    'https://HOST',
+    { ENV_CLI_CERT: 'planted', ENV_CLI_KEY: 'planted' },
+    /^INVALID_FIELD.*ENV_CLI_CERT/,
+  ],
   ['a key without a certificate', 'https://HOST', { ENV_CLI_KEY: 'planted' }, /^INVALID_FIELD.*ENV_CLI_CERT/],
 ];
 

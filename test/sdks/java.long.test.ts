@@ -191,8 +191,8 @@ describeWhere('the Java example with faults', javaMissing, () => {
 
   test.each([
     ['ENV_CLI_ENDPOINT', 'https://127.0.0.1:1', 2, 'set ENV_CLI_ENDPOINT to'],
-    ['ENV_CLI_CA', 'missing.pem', 2, 'cannot load missing.pem'],
-    ['ENV_CLI_CA', 'shop.token', 2, 'cannot load shop.token'],
+    ['ENV_CLI_CA', 'missing.pem', 2, 'cannot load the CA'],
+    ['ENV_CLI_CA', 'shop.token', 2, 'cannot load the CA'],
     ['ENV_CLI_TOKEN_FILE', '', 2, 'set ENV_CLI_TOKEN_FILE to'],
     ['ENV_CLI_TOKEN_FILE', 'planted', 1, 'ENV_CLI_TOKEN_FILE cannot be read (NoSuchFileException)'],
     ['ENV_CLI_TOKEN_FILE', 'ca.pem', 1, 'must contain one token'],

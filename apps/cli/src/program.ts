@@ -8,6 +8,7 @@ import { completeRunArguments } from './verbs/run/run-arguments.ts';
 import { styleFor } from './output/style.ts';
 import { overviewOf } from './help/overview.ts';
 import { addGlobalOptions } from './arguments/command-options.ts';
+import { parserMessage } from './arguments/parser-message.ts';
 import { handleRepeatedOptions } from './arguments/repeated-options.ts';
 import type { ProgramState } from './verb-action.ts';
 
@@ -69,7 +70,7 @@ function withEnvironmentVerbs(state: ProgramState): Command {
     .configureOutput({
       writeOut: (text) => void io.stdout.write(text, ignoreResult),
       writeErr: (text) => void io.stderr.write(text, ignoreResult),
-      outputError: (text, write) => write(text.replace(/^error: /, 'env-cli: ')),
+      outputError: (text, write) => write(parserMessage(text, state.words ?? [])),
       getOutHelpWidth: () => helpColumns(io.stdout),
       getErrHelpWidth: () => helpColumns(io.stderr),
     })

@@ -1,5 +1,6 @@
 import type { Command } from 'commander';
 
+import { refuseContentAsPath } from './arguments/path-arguments.ts';
 import { givenTimeOptions } from './arguments/time-option.ts';
 import { protectedEnvironmentOf } from './errors/failure.ts';
 import type { Invocation } from './invocation.ts';
@@ -48,6 +49,7 @@ export function setAction<F extends object>(
 ): void {
   command.action(async (...actionArguments: unknown[]) => {
     state.verb = pathOf(command);
+    refuseContentAsPath(command);
     const verb = state.verb.replace(/^\S+ /, '');
     const { times = {}, meanings = [] } =
       givenTimeOptions(command).length === 0

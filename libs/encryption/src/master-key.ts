@@ -1,9 +1,9 @@
 import { spawn } from 'node:child_process';
 import { createSecretKey, type KeyObject } from 'node:crypto';
-import { closeSync, fstatSync, openSync, readFileSync } from 'node:fs';
+import { closeSync, existsSync, fstatSync, openSync, readFileSync } from 'node:fs';
 
 import { masterKeyNameBytes, wrappedKeyBytesMax } from '@env-cli/environments';
-import { shellWord } from '@env-cli/support';
+import { shellWord, shownPath } from '@env-cli/support';
 import { isKeyFilePrivate, randomFileCommand } from '@env-cli/system';
 
 import { checkOf, keyBytes, unwrapKey, wrapKey } from './sealing.ts';
@@ -40,7 +40,7 @@ export const noLocalMasterKeys: MasterKeySource = { where: 'security.master_key_
 
 /** Reads a recovery key from a private file: the line that `env-cli cluster keys add` printed. */
 export function readRecoveryKey(path: string): Uint8Array {
-  const where = `the recovery key file ${path}`;
+  const where = `the recovery key file ${nameOf(path)}`;
   const [key] = keysOf(readKeyFile(path, where, "Specify the file with the line that 'env-cli cluster keys add' printed"), where);
   return key!;
 }
@@ -53,13 +53,15 @@ export type MasterKeyUse = 'member' | 'backup';
  * file is read again for each use.
  */
 export function masterKeyFile(path: string, use: MasterKeyUse = 'member'): MasterKeySource {
-  const where = `the master key file ${path}`;
+  const where = `the master key file ${nameOf(path)}`;
   const ifMissing =
     use === 'backup'
       ? 'Specify the file that the cluster had at the time of the backup. A new key cannot open its secrets'
-      : `Copy it from another member. For a new cluster, create it: ${randomFileCommand(path, keyBytes)}`;
+      : `Copy it from another member. For a new cluster, create it: ${randomFileCommand(nameOf(path) === path ? path : 'FILE', keyBytes)}`;
   return { where, keys: () => keysOf(readKeyFile(path, where, ifMissing), where).map(masterKeyOf) };
 }
+
+const nameOf = (path: string): string => (existsSync(path) ? path : shownPath(path));
 
 function readKeyFile(path: string, where: string, ifMissing: string): Buffer {
   let file: number;

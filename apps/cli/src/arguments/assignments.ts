@@ -64,12 +64,13 @@ async function readValue(name: string, text: string, io: Io, literal: boolean): 
   const path = text.slice(1);
   if (path.startsWith('@')) return path;
   if (path === '') throw usageError(`${name}=@ does not name a file. For the value @, write ${name}=@@`);
-  return await readValueFrom(io, path === '-' ? './-' : path);
+  const advice = `${name}=@ must be followed by the path of a file. For a value that starts with @, write ${name}=@@ and the rest`;
+  return await readValueFrom(io, path === '-' ? './-' : path, advice);
 }
 
 /** Reads one value from a file, or from standard input for `-`. It is UTF-8, or UTF-16 with a byte order mark, which `>` writes in Windows PowerShell 5. */
-export async function readValueFrom(io: Io, file: string): Promise<string> {
-  const bytes = await readInput(io, file, inputLimits.value);
+export async function readValueFrom(io: Io, file: string, advice?: string): Promise<string> {
+  const bytes = await readInput(io, file, inputLimits.value, advice);
   try {
     return withoutFinalLineBreak(new TextDecoder(encodingOf(bytes), { fatal: true }).decode(bytes));
   } catch {

@@ -1,5 +1,7 @@
 import { closeSync, createReadStream, openSync, readSync } from 'node:fs';
 
+import { shownPath } from '@env-cli/support';
+
 import { CliError, refusedError } from '../errors/cli-error.ts';
 import type { Io } from '../output/io.ts';
 import { formatSize, oneLine } from '../output/text.ts';
@@ -45,8 +47,11 @@ export function inputName(file: string): string {
   return file === '-' ? 'standard input' : oneLine(file);
 }
 
-/** Reads a file, or standard input for `-`. Stops at the limit, also for a pipe or a device. All errors are refusals. */
-export async function readInput(io: Pick<Io, 'stdin'>, file: string, limit: InputLimit): Promise<Buffer> {
+/**
+ * Reads a file, or standard input for `-`. Stops at the limit, also for a pipe or a device. All errors are refusals.
+ * Pass `secretAdvice` if `file` can be the secret itself by mistake. It follows the error, and names the setting.
+ */
+export async function readInput(io: Pick<Io, 'stdin'>, file: string, limit: InputLimit, secretAdvice?: string): Promise<Buffer> {
   const parts: Uint8Array[] = [];
   let bytes = 0;
   try {
@@ -59,6 +64,8 @@ export async function readInput(io: Pick<Io, 'stdin'>, file: string, limit: Inpu
     }
   } catch (error) {
     if (error instanceof CliError) throw error;
+    if (secretAdvice !== undefined && file !== '-')
+      throw refusedError(`cannot read ${shownPath(file)}: ${(error as NodeJS.ErrnoException).code}. ${secretAdvice}`);
     throw refusedError(`cannot read ${inputName(file)}: ${oneLine((error as Error).message)}`);
   }
   return Buffer.concat(parts);

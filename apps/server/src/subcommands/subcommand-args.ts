@@ -1,12 +1,15 @@
 import { isCertificateName } from '@env-cli/access';
 
 import { StartRefused } from '../base/options/exit-codes.ts';
+import { refuseContentAsPath } from '../base/options/read.ts';
 import type { RestoredAccess } from './restore/restore-member.ts';
 
 export const restoreCommand = 'restore';
 export const recoverCommand = 'recover';
 export const repairCommand = 'repair';
 export const accessCommand = 'access';
+
+export const pathFlags: readonly string[] = ['--from', '--from-data-dir', '--to'];
 
 /** Separates the backup file from the flags of the member. Throws {@link StartRefused}. */
 export function readRestoreArgs(args: readonly string[]): {
@@ -94,6 +97,7 @@ function takeFlags<Flag extends string>(
     }
     const value = arg === flag ? (args[++at] ?? '') : arg.slice(flag.length + 1);
     if (value === '') throw new StartRefused('options', `flag ${flag} needs a value: ${known[flag]}`);
+    if (pathFlags.includes(flag)) refuseContentAsPath(`flag ${flag}`, value);
     values[flag] = value;
   }
   return { values, rest };

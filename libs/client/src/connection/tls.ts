@@ -1,7 +1,7 @@
 import { closeSync, openSync, readSync, statSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { checkServerIdentity, type PeerCertificate } from 'node:tls';
-import { shellWord } from '@env-cli/support';
+import { shellWord, shownPath } from '@env-cli/support';
 import { credentials, type ChannelCredentials, type ChannelOptions } from '@grpc/grpc-js';
 import { privateCommand } from '@env-cli/system';
 
@@ -39,7 +39,7 @@ export function securityOf(tls: TlsOptions | null, address: string): Security {
       'Set both `certFile` and `keyFile`, or neither.',
     );
   }
-  const [ca, cert, key] = [caFile, certFile, keyFile].map((path) => (path === undefined ? null : read(path)));
+  const [ca, cert, key] = [read(caFile, 'ca'), read(certFile, 'cert'), read(keyFile, 'key')];
   const host = address.slice(0, address.lastIndexOf(':')).replace(/^\[|\]$/g, '');
   const isIpAddress = isIP(host) !== 0;
   try {
@@ -114,15 +114,16 @@ export function isLoopback(address: string): boolean {
 /** Maximum size of a PEM file. Bundles of public CAs have about 200 KiB. */
 const fileBytesMax = 4 * 1024 * 1024;
 
-function read(path: string): Buffer {
-  const bytes = readStart(path);
+function read(path: string | undefined, part: 'ca' | 'cert' | 'key'): Buffer | null {
+  if (path === undefined) return null;
+  const bytes = readStart(path, `${part}File (--${part}, ENV_CLI_${part.toUpperCase()})`);
   if (bytes.length > fileBytesMax)
     throw refusal(`${path} is larger than 4 MiB, the limit for a key or a certificate`, 'Check that this is the right file.');
   return bytes;
 }
 
 /** Stops after the limit, because a device or a pipe can be endless. */
-function readStart(path: string): Buffer {
+function readStart(path: string, setting: string): Buffer {
   const parts: Buffer[] = [];
   let file: number | null = null;
   try {
@@ -137,8 +138,8 @@ function readStart(path: string): Buffer {
     return Buffer.concat(parts);
   } catch (error) {
     throw refusal(
-      `${path} cannot be read: ${(error as NodeJS.ErrnoException).code}`,
-      'Check the path and the permissions of the file.',
+      `${shownPath(path)} cannot be read: ${(error as NodeJS.ErrnoException).code}`,
+      `The setting ${setting} must be the path of a file that you can read.`,
     );
   } finally {
     if (file !== null) closeSync(file);

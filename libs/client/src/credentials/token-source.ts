@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import { createReadStream } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
 import type { HttpClient } from '@env-cli/http';
-import { unreachable } from '@env-cli/support';
+import { shownPath, unreachable } from '@env-cli/support';
 
 import type { TlsOptions } from '../connection/tls.ts';
 import type { Credentials, TokenFunction, TokenSource } from './credentials.ts';
@@ -60,7 +60,11 @@ async function tokenOf(source: TokenSource, environment: NodeJS.ProcessEnv, sign
 
 async function readToken(path: string): Promise<string> {
   // `end` is the position of the last byte, so this reads one byte more than the limit.
-  const bytes = await buffer(createReadStream(path, { end: tokenFileBytesMax }));
+  const bytes = await buffer(createReadStream(path, { end: tokenFileBytesMax })).catch((error: unknown) => {
+    // The error contains the path, so it is not passed on as a cause.
+    const { code } = error as NodeJS.ErrnoException;
+    throw new Error(`the token file ${shownPath(path)} cannot be read (${code}). Its setting must be the path of a file`);
+  });
   if (bytes.length > tokenFileBytesMax) throw new Error(`${path} has more than ${tokenFileBytesMax} bytes, so it is no token`);
   return bytes.toString().trim();
 }

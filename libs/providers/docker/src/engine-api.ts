@@ -98,7 +98,7 @@ function certificateIn(folder: string, name: string): string {
   try {
     return readFileSync(join(folder, name), 'utf8');
   } catch {
-    throw new TargetError('unavailable', `the file ${join(folder, name)} for the connection to Docker cannot be read`);
+    throw new TargetError('unavailable', `the file ${name} for the connection to Docker cannot be read: check DOCKER_CERT_PATH`);
   }
 }
 

@@ -1,5 +1,6 @@
 import { HttpClient, HttpError } from '@env-cli/http';
 import { TargetError } from '@env-cli/outbox';
+import { shownPath } from '@env-cli/support';
 
 import type { GoogleSettings } from './google-settings.ts';
 
@@ -26,7 +27,7 @@ export function credentialsError(error: unknown, { credentialsFile, env }: Googl
   const problem =
     credentialsFile === ''
       ? `there are no Application Default Credentials: ${documentation}`
-      : `the credentials file ${credentialsFile} cannot be used${/^E[A-Z]+$/.test(String(code)) ? ` (${String(code)})` : ''}`;
+      : `the credentials file ${shownPath(credentialsFile)} cannot be used${/^E[A-Z]+$/.test(String(code)) ? ` (${String(code)})` : ''}`;
   return new TargetError('unavailable', `reading the credentials: ${problem}`);
 }
 

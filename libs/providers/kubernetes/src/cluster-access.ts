@@ -1,6 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 
 import { TargetError } from '@env-cli/outbox';
+import { shownPath } from '@env-cli/support';
 
 import type { MemberEnvironment } from './member-environment.ts';
 
@@ -54,6 +55,6 @@ export function fileText(path: string): string {
   try {
     return readFileSync(path, 'utf8');
   } catch {
-    throw new TargetError('unavailable', `the file ${path} with credentials for Kubernetes cannot be read`);
+    throw new TargetError('unavailable', `the file ${shownPath(path)} with credentials for Kubernetes cannot be read`);
   }
 }

@@ -3,6 +3,7 @@ import { homedir } from 'node:os';
 import { delimiter, dirname, join, resolve } from 'node:path';
 
 import { TargetError } from '@env-cli/outbox';
+import { shownPath } from '@env-cli/support';
 import { parse } from 'yaml';
 
 import { type ClusterAccess, type ClusterIdentity, fileText } from './cluster-access.ts';
@@ -29,10 +30,9 @@ export function kubeconfigAccess(context: string, env: MemberEnvironment): Clust
     .filter((path) => existsSync(path))
     .map((path) => ({ fields: documentOf(path), folder: dirname(resolve(path)) }));
   if (files.length === 0) {
-    throw new TargetError(
-      'unavailable',
-      `the kubeconfig file ${paths.join(', ')} of the member cannot be read: check KUBECONFIG`,
-    );
+    // The variable can contain the file itself, whose colons have divided it.
+    const shown = paths.every((path) => shownPath(path) === path) ? paths.join(', ') : '***';
+    throw new TargetError('unavailable', `the kubeconfig file ${shown} of the member cannot be read: check KUBECONFIG`);
   }
   const find = (list: string, name: unknown, part: string): Entry => {
     for (const { fields, folder } of files) {

@@ -1,6 +1,7 @@
 import { resolve } from 'node:path';
 
 import type { LiveCacheOptions } from '@env-cli/client';
+import { shownPath } from '@env-cli/support';
 import { randomFileCommand } from '@env-cli/system';
 
 import { CliError, refusedError, usageError } from '../../errors/cli-error.ts';
@@ -109,7 +110,9 @@ export function readPassword(path: string): string {
     password = readFileWithin(path, inputLimits.credential).toString().trim();
   } catch (error) {
     if (error instanceof CliError) throw error;
-    throw refusedError(`--password-file: cannot read ${path} (${(error as NodeJS.ErrnoException).code})`);
+    throw refusedError(
+      `--password-file: cannot read ${shownPath(path)} (${(error as NodeJS.ErrnoException).code}). It must be the path of a file`,
+    );
   }
   const { min, max } = passwordLength;
   if (/^[!-~]+$/.test(password) && password.length >= min && password.length <= max) return password;

@@ -1,5 +1,7 @@
 import { createSecureContext } from 'node:tls';
 
+import { shownPath } from '@env-cli/support';
+
 import { CliError, refusedError } from '../../errors/cli-error.ts';
 import { inputLimits, readFileWithin } from '../../formats/bounded-input.ts';
 
@@ -22,7 +24,7 @@ export function readCertificate({ certFile, keyFile }: CertificateFiles): SiteCe
   } catch (error) {
     if (error instanceof CliError) throw error;
     throw refusedError(
-      `cannot use --listen-cert ${certFile} with --listen-key ${keyFile} (${(error as NodeJS.ErrnoException).code}). Name a certificate and its unencrypted key, both as PEM`,
+      `cannot use --listen-cert ${shownPath(certFile)} with --listen-key ${shownPath(keyFile)} (${(error as NodeJS.ErrnoException).code}). Name a certificate and its unencrypted key, both as PEM`,
     );
   }
 }

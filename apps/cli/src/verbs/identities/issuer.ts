@@ -1,5 +1,6 @@
 import type { Client, IssuerDefinition, RequiredClaim, TokenTest } from '@env-cli/client';
 import { groupsProblem, type IssuerPresetName, issuerPresets, namingRulesOf, signingAlgorithms } from '@env-cli/identity';
+import { shownPath } from '@env-cli/support';
 
 import { CliError, exitCodes, refusedError, usageError } from '../../errors/cli-error.ts';
 import { inputLimits, readFileWithin, readInput } from '../../formats/bounded-input.ts';
@@ -125,7 +126,9 @@ function textOf(path: string): string {
     if (text.trim() === '') throw refusedError(`${path} is empty. Check the command that has written it, or omit the option`);
     return text;
   } catch (error) {
-    throw error instanceof CliError ? error : refusedError(`cannot read ${path}: ${(error as NodeJS.ErrnoException).code}`);
+    throw error instanceof CliError
+      ? error
+      : refusedError(`cannot read ${shownPath(path)}: ${(error as NodeJS.ErrnoException).code}`);
   }
 }
 

@@ -58,6 +58,7 @@ export async function sealValue(invocation: Invocation, operands: readonly strin
 }
 
 async function valueOf(io: Io, variable: string, file = '-'): Promise<string> {
-  if (file !== '-' || !(io.stdin instanceof ReadStream)) return await readValueFrom(io, file);
+  if (file !== '-' || !(io.stdin instanceof ReadStream))
+    return await readValueFrom(io, file, '--from-file must be the path of a file');
   return await promptHidden(io.stdin, io.stderr, `Value of ${variable} (not shown): `);
 }

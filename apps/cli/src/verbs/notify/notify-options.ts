@@ -55,8 +55,10 @@ function httpUrlOf(text: string): URL | null {
 }
 
 async function readSecret(io: Io, option: string, file: string): Promise<string> {
-  // The error for a missing file would print the secret.
   if (/^\s*(https?:\/\/|whsec_)/i.test(file))
     throw usageError(`${option} needs the name of a file, because other users can see the arguments of a process`);
-  return decodeText(inputName(file), await readInput(io, file, inputLimits.credential)).trim();
+  return decodeText(
+    inputName(file),
+    await readInput(io, file, inputLimits.credential, `${option} must be the path of a file`),
+  ).trim();
 }

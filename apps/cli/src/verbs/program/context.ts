@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { shellWord } from '@env-cli/support';
+import { shellWord, shownPath } from '@env-cli/support';
 
 import { usageError } from '../../errors/cli-error.ts';
 import { findContext, contextsPath, contextNameProblem, readContexts, writeContexts } from '../../settings/contexts.ts';
@@ -82,7 +82,7 @@ export async function set(invocation: Invocation, name: string, flags: Flags): P
   for (const option of fileOptionNames) {
     const path = given[option];
     if (path !== undefined && !existsSync(path))
-      await printMessage(invocation.io, `The file of ${longFlagOf(option)} does not exist: ${path}`);
+      await printMessage(invocation.io, `The file of ${longFlagOf(option)} does not exist: ${shownPath(String(flags[option]))}`);
   }
 }
 
@@ -105,7 +105,12 @@ export async function use(invocation: Invocation, name: string): Promise<void> {
 
 /** `env-cli context show`. */
 export async function show(invocation: Invocation): Promise<void> {
-  const { origins, context } = invocation.settings;
+  const { context } = invocation.settings;
+  const origins = { ...invocation.settings.origins };
+  for (const option of fileOptionNames) {
+    const { value, from } = origins[option];
+    if (from !== 'default' && !existsSync(value)) origins[option] = { value: shownPath(value), from };
+  }
   const file = contextsPath(invocation.io.env);
   if (await printAsData(invocation, { context, file, options: origins })) return;
   const rows = optionNames.map((option) => [option, cell(origins[option].value), cell(origins[option].from)]);

@@ -1,4 +1,5 @@
 import { createHash, createHmac, pbkdf2Sync, randomBytes } from 'node:crypto';
+import { existsSync } from 'node:fs';
 
 import { CliError } from '../../errors/cli-error.ts';
 import { inputLimits } from '../../formats/bounded-input.ts';
@@ -21,6 +22,9 @@ export function scramVerifier(password: string): string {
 
 /** Returns the text without its last line break. */
 export async function readNamedFile(io: Io, { path, source }: NamedFile): Promise<string> {
+  // The line can contain the password itself, so the message does not repeat it.
+  if (path !== '-' && !existsSync(path))
+    throw refusedAt(source, 'cannot read the file. This line must have the path of a file that you can read');
   const text = await readText(io, path, inputLimits.credential).catch((error: unknown) => {
     throw error instanceof CliError ? refusedAt(source, error.message.replace(/\.$/, '')) : error;
   });

@@ -1,3 +1,5 @@
+import { fileContentProblem, isFileContent } from '@env-cli/support';
+
 import { StartRefused } from './exit-codes.ts';
 import { nearest } from './nearest.ts';
 import { electionTicksMin, optionKeys, type OptionKey, optionOf, optionTable, type OptionValues, variableOf } from './table.ts';
@@ -28,6 +30,7 @@ export function readOptions(sources: OptionSources): Options {
   const values = Object.fromEntries(optionKeys.map((key) => [key, optionOf(key).default])) as Record<OptionKey, unknown>;
   const origins = Object.fromEntries(optionKeys.map((key) => [key, 'default'])) as Record<OptionKey, string>;
   const set = (key: OptionKey, written: unknown, origin: string): void => {
+    if (isPathOption(key)) refuseContentAsPath(`${origin}: ${key}`, String(written));
     const parsed = optionOf(key).kind.schema.safeParse(written);
     if (!parsed.success)
       throw new StartRefused('options', `${origin}: ${key} must be ${optionOf(key).kind.allowed}${quoteShort(written)}`);
@@ -45,6 +48,15 @@ export function readOptions(sources: OptionSources): Options {
   refuseIncompletePairs(values as OptionValues);
   refuseIgnoredEncryption(values as OptionValues);
   return { action: flags.action, values: values as OptionValues, origins };
+}
+
+export function isPathOption(key: OptionKey): boolean {
+  return optionOf(key).kind.allowed.startsWith('a path');
+}
+
+/** Refuses a secret in the place of a path, before a message or the log can contain it. */
+export function refuseContentAsPath(setting: string, value: string): void {
+  if (isFileContent(value)) throw new StartRefused('options', fileContentProblem(setting));
 }
 
 /** The origin of a number of election ticks that is lower than its default. */
@@ -89,6 +101,7 @@ function quoteShort(written: unknown): string {
 }
 
 function openFile(path: string, sources: OptionSources): TomlFile {
+  refuseContentAsPath('--config or ENV_CLI_CONFIG', path);
   let text: string;
   try {
     text = sources.readFile(path);

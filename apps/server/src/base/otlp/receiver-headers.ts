@@ -1,7 +1,7 @@
 import { closeSync, fstatSync, openSync, readFileSync } from 'node:fs';
 import { validateHeaderName, validateHeaderValue } from 'node:http';
 
-import { shellWord } from '@env-cli/support';
+import { shellWord, shownPath } from '@env-cli/support';
 import { isKeyFilePrivate } from '@env-cli/system';
 
 const fileBytesMax = 64 * 1024;
@@ -50,7 +50,10 @@ function readPrivate(path: string): string {
     file = openSync(path, 'r');
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
-    throw problemOf(path, `it cannot be read (${code}). Check the path, and allow the user of this member to read the file`);
+    throw problemOf(
+      shownPath(path),
+      `it cannot be read (${code}). Check the path, and allow the user of this member to read the file`,
+    );
   }
   try {
     const stat = fstatSync(file);

@@ -1,6 +1,8 @@
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 
+import { shownPath } from '@env-cli/support';
+
 import { StartRefused } from '../options/exit-codes.ts';
 import type { OptionValues } from '../options/table.ts';
 import type { ReceiverOptions } from './otlp-receiver.ts';
@@ -27,7 +29,7 @@ export function receiverOptionsOf(options: OptionValues, signal: Signal): Receiv
 
 function checkCertificates(path: string, { caKey }: Signal): void {
   const refused = (problem: string) =>
-    new StartRefused('options', `${caKey} ${path}: ${problem}. Name a file with the certificates of the CAs`);
+    new StartRefused('options', `${caKey} ${shownPath(path)}: ${problem}. Name a file with the certificates of the CAs`);
   let pem: Buffer;
   try {
     pem = readFileSync(path);

@@ -2,7 +2,7 @@ import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
 import { createSecureContext } from 'node:tls';
 
-import { shellWord } from '@env-cli/support';
+import { shellWord, shownPath } from '@env-cli/support';
 import { isKeyFilePrivate, privateCommand } from '@env-cli/system';
 
 import { memberOf, memberUriOf } from './certificate-names.ts';
@@ -113,8 +113,8 @@ export function readPemFile(path: string, what: string, hint = 'env-cli certs cr
     const { code } = error as NodeJS.ErrnoException;
     throw new TlsProblem(
       code === 'ENOENT'
-        ? `the file ${what}, ${path}, does not exist. Check the path; ${hint}`
-        : `the file ${what}, ${path}, cannot be read (${code}). Give the user of this member permission to read it`,
+        ? `the file ${what}, ${shownPath(path)}, does not exist. Check the path; ${hint}`
+        : `the file ${what}, ${shownPath(path)}, cannot be read (${code}). Give the user of this member permission to read it`,
     );
   }
 }

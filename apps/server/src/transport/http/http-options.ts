@@ -1,6 +1,6 @@
 import { readFileSync, statSync } from 'node:fs';
 
-import { shellWord } from '@env-cli/support';
+import { shellWord, shownPath } from '@env-cli/support';
 import { isKeyFilePrivate } from '@env-cli/system';
 
 import { StartRefused } from '../../base/options/exit-codes.ts';
@@ -57,7 +57,10 @@ function textOf(path: string): string {
     return readFileSync(path, 'utf8');
   } catch (error) {
     if (error instanceof StartRefused) throw error;
-    throw refused(path, `cannot be read (${(error as NodeJS.ErrnoException).code}). Check the path and its permissions`);
+    throw refused(
+      shownPath(path),
+      `cannot be read (${(error as NodeJS.ErrnoException).code}). Check the path and its permissions`,
+    );
   }
 }
 

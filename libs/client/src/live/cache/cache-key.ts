@@ -1,5 +1,5 @@
 import { open } from 'node:fs/promises';
-import { shellWord } from '@env-cli/support';
+import { shellWord, shownPath } from '@env-cli/support';
 import { isKeyFilePrivate, randomFileCommand } from '@env-cli/system';
 
 import { EnvCliError } from '../../errors/error.ts';
@@ -48,7 +48,7 @@ async function contentOf(path: string): Promise<Buffer> {
     if (error instanceof EnvCliError) throw error;
     problem = `cannot be read (${(error as NodeJS.ErrnoException).code})`;
   }
-  throw refusal(`cache.key: ${path} ${problem}`);
+  throw refusal(`cache.key: ${shownPath(path)} ${problem}`);
 }
 
 function decoded(content: Buffer): Uint8Array | null {

@@ -40,7 +40,8 @@ record Settings(List<String> addresses, ChannelCredentials credentials, String n
       CertificateFactory.getInstance("X.509").generateCertificate(new ByteArrayInputStream(pem));
       return TlsChannelCredentials.newBuilder().trustManager(new ByteArrayInputStream(pem)).build();
     } catch (IOException | CertificateException error) {
-      throw new IllegalArgumentException("cannot load " + caFile + ": set ENV_CLI_CA to the PEM file of the CA", error);
+      // The error has the path, which can be a key that was put into the wrong variable.
+      throw new IllegalArgumentException("cannot load the CA: set ENV_CLI_CA to the path of its PEM file");
     }
   }
 }

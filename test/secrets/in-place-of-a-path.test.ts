@@ -1,0 +1,190 @@
+/** env-cli-run and the Terraform provider read their files with the SDK for Go. test/sdks/bad-input.test.ts covers it, and Python. */
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { inspect } from 'node:util';
+
+import { connect } from '@env-cli/client';
+import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+
+import { wordsOf } from '../../apps/cli/src/help/verb-groups.ts';
+import { fileOptionNames, globalOptions } from '../../apps/cli/src/settings/global-options.ts';
+import { commandsOf } from '../../apps/cli/src/testing/command-tree.ts';
+import { run } from '../../apps/cli/src/testing/run-program.ts';
+import { isPathOption, readOptions } from '../../apps/server/src/base/options/read.ts';
+import { optionKeys, optionOf, variableOf } from '../../apps/server/src/base/options/table.ts';
+import { checkOptions } from '../../apps/server/src/lifecycle/check-options.ts';
+import { pathFlags, readRecoverArgs, readRestoreArgs } from '../../apps/server/src/subcommands/subcommand-args.ts';
+import { kubeconfigAccess } from '../../libs/providers/kubernetes/src/kubeconfig.ts';
+import { GuardedCluster } from '../agent/guarded-cluster.ts';
+
+const mark = 'otter';
+const password = `${mark}-7731-river`;
+const key = `-----BEGIN PRIVATE KEY-----\n${mark}/${mark}\n-----END PRIVATE KEY-----`;
+/** Unlike a password, these differ from each name of a file. */
+const contents = [
+  key,
+  `envcli_${mark.repeat(12)}`,
+  `eyJhbGci.eyJzdWIi.${mark}`,
+  `/${mark.repeat(8)}AA=`,
+  `{"private_key":"${mark}"}`,
+  `users:\n- token: ${mark}\n`,
+];
+
+const world = new GuardedCluster();
+const repository = process.cwd();
+const folder = mkdtempSync(join(tmpdir(), 'env-cli-paths-'));
+const pem = (name: string): string => join(world.folder, `${name}.pem`);
+
+/** `SECRET` in the line stands for the secret. */
+async function outputOf(line: string, secret: string, variables: Record<string, string> = {}): Promise<string> {
+  const usesToken = line.includes('--token-file') || 'ENV_CLI_TOKEN_FILE' in variables;
+  const identity = usesToken ? {} : { ENV_CLI_CERT: pem('user-admin'), ENV_CLI_KEY: pem('user-admin-key') };
+  const env = { HOME: folder, ENV_CLI_ENDPOINT: world.cluster.addresses, ENV_CLI_CA: pem('ca'), ...identity, ...variables };
+  const { exitCode, stdout, stderr } = await run(
+    line.split(' ').map((word) => word.replace('SECRET', secret)),
+    { env },
+  );
+  return `${exitCode} ${stdout}${stderr}`;
+}
+
+/** With its causes and properties, as an application would log it. */
+const errorOf = (work: () => unknown): Promise<string> =>
+  Promise.resolve()
+    .then(work)
+    .then(
+      () => '',
+      (error: unknown) => inspect(error, { depth: null }),
+    );
+
+beforeAll(async () => {
+  await world.start();
+  process.chdir(folder);
+  writeFileSync('url.txt', 'https://receiver.invalid/');
+  writeFileSync('password.txt', 'a-password-of-the-agent', { mode: 0o600 });
+  for (const line of ['set shop --create --secret A=1', 'backup shop.backup']) expect(await outputOf(line, '')).toMatch(/^0/);
+}, 120_000);
+afterAll(async () => {
+  process.chdir(repository);
+  await world.close();
+  rmSync(folder, { recursive: true });
+});
+
+describe('env-cli', () => {
+  const pathWord = /file|folder|dir(?:ectory)?\b|path/;
+  const lines = commandsOf().flatMap((command) => {
+    const required = command.options
+      .filter(({ mandatory }) => mandatory)
+      .map((each) => `${each.long}=${each.argChoices?.[0] ?? 'a'}`);
+    const start = [command.parent === null ? 'list' : wordsOf(command), ...required];
+    const operands = command.registeredArguments.map((each) => each.argChoices?.[0] ?? '1');
+    const options = command.options.filter(
+      ({ flags }) => pathWord.test(flags.split('<')[1] ?? '') || flags === '--from <source>',
+    );
+    return [
+      ...options.map(({ long }) => [...start, `${long}=SECRET`, ...operands]),
+      ...command.registeredArguments.flatMap((each, at) =>
+        pathWord.test(each.name()) ? [[...start, ...operands.with(at, 'SECRET')]] : [],
+      ),
+    ].map((words) => words.join(' '));
+  });
+
+  test.each([...lines, 'set shop A=@SECRET'])('%s refuses a key or a token, and does not print it', async (line) => {
+    for (const secret of contents) {
+      const output = await outputOf(line, secret);
+      expect(output).not.toContain(mark);
+      expect(output).toMatch(/^1 .*must be .*path|^2 .*unknown option '\*\*\*'/s);
+    }
+    expect(readdirSync(folder).join()).not.toContain(mark);
+  });
+
+  const agent = 'agent shop --listen=127.0.0.1:0';
+  const withPassword = [
+    'get shop --key=SECRET',
+    'get shop --token-file=SECRET',
+    'set shop --secret A=@SECRET',
+    'create other A=@SECRET',
+    'seal shop A --from-file=SECRET',
+    'run shop --cache-dir=cache --cache-key-file=SECRET -- true',
+    `${agent} --password-file=SECRET`,
+    `${agent} --password-file=password.txt --listen-cert=url.txt --listen-key=SECRET`,
+    'notify --format=slack --test --url-file=SECRET',
+    'notify --format=webhook --test --url-file=url.txt --secret-file=SECRET',
+    'backup verify shop.backup --master-key-file=SECRET',
+  ];
+
+  test.each(withPassword)('%s does not print a password', async (line) => {
+    const output = await outputOf(line, password);
+    expect(output).not.toContain(mark);
+    expect(output).toMatch(/^1 .*\*\*\*/s);
+  });
+
+  test.each(fileOptionNames.map((name) => globalOptions[name].variable))(
+    'neither an error nor context show prints a secret in %s',
+    async (name) => {
+      for (const secret of [key, password]) {
+        const output = await outputOf('get shop', '', { [name]: secret });
+        expect(output).toMatch(new RegExp(`^1 (?=.*${name}).*path of a file`));
+        expect(output + (await outputOf('context show -o json', '', { [name]: secret }))).not.toContain(mark);
+      }
+    },
+    60_000,
+  );
+});
+
+describe('env-cli-server', () => {
+  const refusalOf = (args: readonly string[], env = {}): Promise<string> =>
+    errorOf(() => checkOptions(readOptions({ args, env, readFile: (path) => readFileSync(path, 'utf8') }).values));
+  const keys = optionKeys.filter((each) => isPathOption(each) || /_file$|dir(?:ectory)?$/.test(each));
+
+  test.each([...keys.map((each) => [optionOf(each).flag, variableOf(each)] as const), ['config', 'ENV_CLI_CONFIG'] as const])(
+    'a member refuses a key or a token in --%s and %s, and does not print it',
+    async (flag, variable) => {
+      for (const secret of contents)
+        for (const output of [await refusalOf([`--${flag}`, secret]), await refusalOf([], { [variable]: secret })])
+          expect([output, output]).toEqual([expect.stringContaining('must be a path'), expect.not.stringContaining(mark)]);
+    },
+  );
+
+  test.each(keys.filter((each) => each.endsWith('_file')))('a member does not print a password in %s', async (option) => {
+    const tls = (prefix: string): string[] => [
+      `--${prefix}-ca=${pem('ca')}`,
+      `--${prefix}-cert=${pem('member-1')}`,
+      `--${prefix}-key=${pem('member-1-key')}`,
+    ];
+    const env = {
+      [variableOf('http.listen')]: '127.0.0.1:7391',
+      [variableOf('http.public_url')]: 'https://localhost',
+      [variableOf('audit.otlp_endpoint')]: 'https://receiver.invalid',
+      [variableOf('observability.tracing_endpoint')]: 'https://receiver.invalid',
+    };
+    const region = option.includes('region') ? ['--region=eu', ...tls('region')] : [];
+    const output = await refusalOf([...tls('tls'), ...region, `--${optionOf(option).flag}=${password}`], env);
+    expect(output).not.toContain(mark);
+    // A mirror reads the credentials of a cloud at its first use.
+    expect(output).toMatch(option.startsWith('cloud.') ? /^$/ : /\*\*\*/);
+  });
+
+  test.each(pathFlags)('a subcommand refuses a key in %s', (flag) => {
+    expect(() => [readRestoreArgs([flag, key]), readRecoverArgs([flag, key])]).toThrow(`flag ${flag} must be a path`);
+  });
+});
+
+test('neither the operator nor a mirror prints a secret in KUBECONFIG', async () => {
+  for (const secret of [...contents, password])
+    expect(await errorOf(() => kubeconfigAccess('a', { KUBECONFIG: secret }))).toContain('file *** of the member');
+});
+
+test('no error of the SDK, which the Lambda layer uses too, contains a secret that was given as a path', async () => {
+  for (const options of [
+    { tls: { caFile: key } },
+    { tls: { certFile: pem('user-admin'), keyFile: key } },
+    { tls: { caFile: pem('ca') }, credentials: { kind: 'file', path: password } as const },
+  ]) {
+    const output = await errorOf(async () => {
+      const client = await connect(world.cluster.addresses, options);
+      await client.environments.get('shop').finally(() => client.close());
+    });
+    expect([output, output]).toEqual([expect.stringContaining('***'), expect.not.stringContaining(mark)]);
+  }
+});
