@@ -89,7 +89,7 @@ export function mainCases(): void {
     workspace.write(withPool(10, key(1), 'lifecycle { ignore_changes = [values] }'));
     await workspace.run('tofu plan -detailed-exitcode');
     expect(await workspace.run('tofu plan -destroy')).toContain('Warning: RETURN_CANCELLED in warned/a');
-    expect(await workspace.apply(withPool(50, key(1)))).toContain('"50 (temporary)" -> "50"');
+    await cli(/'env-cli ([^']+)'/.exec((await workspace.apply(withPool(50, key(1)))).replaceAll(/\s+/g, ' '))![1]!);
     expect((await machine.admin.requests.temporaryValues({ scope: 'warned/a' }).pages().next()).value!.items).toEqual([]);
 
     workspace.write(withPool(50, key(2)) + environment('warned/b', 'values = { DB_PASSWORD = "x8Kq2mVz" }'));
