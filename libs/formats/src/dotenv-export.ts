@@ -52,7 +52,9 @@ export function misreadersOf(name: string, value: string): readonly DotenvReader
   const isUnfitForShell = !isShellName(name) || hasEscape('nr');
   // These readers replace references in all quotes, and then `\$` by `$`.
   const expands = (reference: RegExp): boolean =>
-    hasEscape('\\"`') || staysOpen || value.includes('\\$') || (isSingleQuoted && reference.test(value));
+    written.startsWith('"')
+      ? (written.match(/\\\\\$|\\./g) ?? []).some((escape) => /["\\`]$/.test(escape))
+      : staysOpen || value.includes('\\$') || reference.test(value);
   const misreads: Record<DotenvReader, boolean> = {
     'Next.js': expands(/\$\{?\w/),
     Vite: expands(/\$(?:[A-Za-z_]|\{[^{}]+\})/),
