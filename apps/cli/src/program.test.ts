@@ -947,7 +947,7 @@ describe('output for programs', () => {
       exitCode: 0,
       stdout: "V0=C:\\data\\\n#;V0='C:\\data\\' # for sh\nV1='C:\\Program Files\\'\n",
       stderr: expect.stringMatching(
-        /python-dotenv would misread V1 .*\nsystemd would misread V0 .*\ngodotenv .* V1\. Use the format env-file there\.\n$/,
+        /python-dotenv would misread V1 .*\nNext\.js and Vite would misread V1 .*\nsystemd would misread V0 .*\ngodotenv .* V1\. Use the format env-file there\.\n$/,
       ),
     });
     expect(await run(['export', 'e', '-o', 'env-file'])).toEqual({
