@@ -111,3 +111,20 @@ test('set warns of a name that differs from another one only in case', async () 
     /^payments\/chamber already has db_password, which keeps/,
   );
 });
+
+test('the import of a large folder keeps a rotated secret', async () => {
+  mkdirSync(join(folder, 'many'));
+  for (let at = 0; at < 21; at++) file(`many/e${at}.env`, 'KEY=old\n');
+  await cli("create payments/many/e0 KEY=rotated --secret --reason 'rotation 1: idle'");
+  expect(await cli(`import ${join(folder, 'many')} payments/many/ --create`)).toContain('--include-rotated');
+  expect(await valueOf('payments/many/e0', 'KEY')).toBe('rotated');
+});
+
+test('the end of the input cancels an import that asks about secrets', async () => {
+  await expect(cli(`import ${file('.env', application)} payments/ended --create`, answering(''))).rejects.toThrow('cancelled');
+});
+
+test('import does not print a line of a dotenv file that stands in the place of its path', async () => {
+  const { exitCode, stderr } = await attempt('lea', `import API_KEY=${secret} payments/line`);
+  expect([exitCode, stderr.includes(secret)]).toEqual([1, false]);
+});

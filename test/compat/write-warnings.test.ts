@@ -24,6 +24,13 @@ test('at a member of 0.6.0, the command line writes, keeps its refusals, and pri
   expect(await messages('mark app A --secret')).toMatch(/^These variables of app become secrets: A\./);
 });
 
+test('at a member of 0.6.0, a copy keeps a rotated secret', async () => {
+  await run(['create', 'db', 'KEY=rotated', '--secret', '--reason', 'rotation 1: idle'], { env: member.env });
+  await member.present('create stale KEY=old');
+  expect(await messages('copy stale db --replace')).toContain('--include-rotated');
+  expect(await member.present('get db KEY --reveal')).toBe('rotated\n');
+});
+
 test('the command line of 0.6.0 writes at a present member, and gets its warnings as notes', async () => {
   await member.restart('present');
   const { revision } = JSON.parse(await member.released('create old A=1 -o json')) as { revision: number };

@@ -80,7 +80,6 @@ export {
   type PastChange,
   planRotatedValues,
   rotatedAfter,
-  rotatedIn,
   rotatedNotice,
   rotatedProblem,
   type RotatedVariable,

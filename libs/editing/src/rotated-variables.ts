@@ -32,7 +32,10 @@ export interface RotatedVariable {
 }
 
 /** The own variables that a rotator has written after `revision`, sorted by name. `history` begins with the newest change. */
-export async function rotatedAfter(history: AsyncIterable<PastChange>, revision: number): Promise<RotatedVariable[]> {
+export async function rotatedAfter(
+  history: AsyncIterable<PastChange> | Iterable<PastChange>,
+  revision: number,
+): Promise<RotatedVariable[]> {
   const lastChanges = new Map<string, { readonly at: number; readonly after: Side }>();
   const pastOrigins = new Map<string, string | undefined>();
   const written = new Map<string, number>();
@@ -69,7 +72,7 @@ export async function rotatedAfter(history: AsyncIterable<PastChange>, revision:
 }
 
 /** The variables that a rotator has changed itself. The change of a dependent has the reason of its source. */
-export function rotatedIn({ reason, variables }: PastChange): string[] {
+function rotatedIn({ reason, variables }: PastChange): string[] {
   if (!parseReason(reason).isRotation) return [];
   return variables.flatMap(({ name, before, after }) => {
     const { origin, template } = (after ?? before)!;

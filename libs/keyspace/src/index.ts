@@ -79,3 +79,4 @@ export {
 } from './variable.ts';
 export type { VariableChange } from './merged-variables.ts';
 export { mapParts, partsOf, readReferences, resolvedBytesMax, shownBytesMax, writeReferences } from './template.ts';
+export { hasOtherValue } from './other-value.ts';

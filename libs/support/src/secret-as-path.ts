@@ -3,7 +3,8 @@
 const contentForms = [
   // PEM, also as base64.
   /-----BEGIN |^LS0tLS1CRUdJTi/,
-  // Several lines, and a JSON object.
+  // A line of a dotenv file, several lines, and a JSON object.
+  /^[A-Z_][A-Z\d_]*=./,
   /^[^./].*[\r\n]+./,
   /^\s*\{\s*"/,
   // A service token, a JSON Web Token, and 32 bytes as base64.

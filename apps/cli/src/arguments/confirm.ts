@@ -57,6 +57,7 @@ export async function agrees(io: Io, question: string): Promise<boolean> {
   const reply = Buffer.from((await nextLine(io)) ?? '').toString();
   // Ctrl-D does not end the line of the question.
   if (!reply.endsWith('\n')) await writeTo(io.stderr, '\n');
+  if (reply === '') throw refusedError('cancelled. Nothing was changed.');
   return /^y(es)?$/i.test(reply.trim());
 }
 

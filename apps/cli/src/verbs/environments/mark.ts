@@ -43,7 +43,10 @@ export async function mark(
         names.length === 1 ? names[0]! : 'NAME',
         '--copies',
       );
-      await printMessage(io, `${earlierReaders} Copies get no mark: to find them, run ${command}.`);
+      await printMessage(
+        io,
+        `${earlierReaders} Copies get no mark. To find them, a user with the right reveal can run ${command}.`,
+      );
     }
   }
   await endWrite(invocation, response, flags);

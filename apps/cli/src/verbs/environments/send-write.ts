@@ -1,4 +1,5 @@
 import type { Client, Condition, EnvCliError, Environment, Operation, Warning, WriteAnswer, WriteOptions } from '@env-cli/client';
+import { rotatedAfter } from '@env-cli/editing';
 
 import { confirmChange, confirmDeletion, type ConfirmFlags } from '../../arguments/confirm.ts';
 import type { Invocation } from '../../invocation.ts';
@@ -43,7 +44,10 @@ export async function sendWrite(
   const { preview, failure }: Awaited<ReturnType<typeof previewWarnings>> =
     tried ?? (await previewWarnings(invocation, write, send));
 
-  const rotated = preview?.warnings?.flatMap(({ code, variables }) => (code === 'ROTATED_VARIABLE' ? variables : [])) ?? [];
+  const isUnchecked = preview !== undefined || failure?.code === 'DEADLINE_EXCEEDED' || failure?.code === 'RESOURCE_EXHAUSTED';
+  const rotated =
+    preview?.warnings?.flatMap(({ code, variables }) => (code === 'ROTATED_VARIABLE' ? variables : [])) ??
+    (write.keepsRotated && isUnchecked ? await rotatedByHistory(client, operations).catch(() => []) : []);
   if (write.keepsRotated && rotated.length > 0) {
     const kept = `Not changed in ${operations[0]!.environment}, because a rotation writes them: ${listNames(rotated)}.`;
     await printMessage(invocation.io, `${kept} To change them too, add --include-rotated.`);
@@ -66,6 +70,20 @@ export async function sendWrite(
   if (failure) await printWarnings(invocation.io, notesOfFailedCheck('what else this write causes', failure));
   if (warnings !== null) omitWarnedReturns(response.returns, warnings);
   return { response, warnings, rotated: [] };
+}
+
+/** For a member that is earlier or busy: the variables of the write that a rotator has written in the newest page of the history. */
+async function rotatedByHistory({ environments }: Client, operations: readonly Operation[]): Promise<string[]> {
+  const page = await environments.history(operations[0]!.environment).pages().next();
+  const isWritten = (name: string): boolean =>
+    operations.some(
+      (each) =>
+        each.kind === 'replace' ||
+        (each.kind === 'set' && name in each.variables) ||
+        (each.kind === 'unset' && each.names.includes(name)),
+    );
+  const rotated = await rotatedAfter(page.value?.items ?? [], 0);
+  return rotated.flatMap(({ name, presentRevision }) => (presentRevision > 0 && isWritten(name) ? name : []));
 }
 
 /** The operation without its changes of these variables. */

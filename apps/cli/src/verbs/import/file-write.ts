@@ -81,8 +81,15 @@ async function readAndWrite(
     const atRevision: Condition[] = revision === undefined ? [] : [{ kind: 'at-revision', environment, revision }];
     const write = { operations, conditions: [...atRevision, ...kept.conditions] };
     const placed = { ...options, ...(ifRevision === undefined && home !== undefined && { home }) };
-    if (flags.isBulk) return { response: await client.environments.write(write, placed), warnings: null, rotated: [] };
-    return await sendWrite(invocation, client, { ...write, options: placed, keepsRotated: !flags.includeRotated }, flags);
+    // Only an environment with a secret can have a rotation.
+    if (flags.isBulk && !before.some(({ secret }) => secret))
+      return { response: await client.environments.write(write, placed), warnings: null, rotated: [] };
+    return await sendWrite(
+      invocation,
+      client,
+      { ...write, options: placed, keepsRotated: !flags.includeRotated },
+      flags.isBulk ? { ...flags, yes: true } : flags,
+    );
   };
   if (masked === null || !(masked.links?.parents.length || masked.variables.some(isDerived))) {
     const variables = withoutKept(given, kept, replace ? masked : null);

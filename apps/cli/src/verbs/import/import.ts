@@ -78,7 +78,10 @@ export async function importFile(
 
 function required(environment: string | undefined, file: string): string {
   if (environment !== undefined) return environment;
-  const lines = file === '-' ? '. For one environment per line, add --format jsonl' : '';
+  const lines =
+    file === '-'
+      ? '. For one environment per line, add --format jsonl'
+      : '. Write a dot for the environment of the present folder';
   throw usageError(
     `name the environment, or a prefix for the files of a folder: 'env-cli import ${shellWord(file)} ENVIRONMENT'${lines}`,
   );

@@ -1,16 +1,9 @@
 import { parseReason } from '@env-cli/editing';
 import { followsGap, refusalOfHome, restoreRevisionStep, revertReason } from '@env-cli/environments';
-import {
-  readChange,
-  readClusterIdentity,
-  readProgress,
-  type ReadTables,
-  toRevision,
-  type VariableCursor,
-} from '@env-cli/keyspace';
+import { hasOtherValue, readChange, readClusterIdentity, readProgress, type ReadTables, toRevision } from '@env-cli/keyspace';
 import { followedHome, type MirrorRow, readDelivery, type RestoreFacts } from '@env-cli/mirroring';
 import type { Federation } from '@env-cli/regions';
-import { decodeUtf8, equalBytes } from '@env-cli/support';
+import { decodeUtf8 } from '@env-cli/support';
 
 import { rowOf } from './removals.ts';
 
@@ -67,10 +60,4 @@ function replacedAfter(tables: ReadTables, mirror: MirrorRow, name: string, revi
         replaced.set(variable, Math.max(upTo, replaced.get(variable) ?? 0));
   }
   return replaced;
-}
-
-/** False in doubt, because a new mark or comment must not discard a lost value. */
-function hasOtherValue(before: VariableCursor | null, after: VariableCursor | null): boolean {
-  if (before === null || after === null) return true;
-  return before.secret === after.secret && !equalBytes(before.hash ?? before.valueBytes, after.hash ?? after.valueBytes);
 }

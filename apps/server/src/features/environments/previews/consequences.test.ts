@@ -1,5 +1,5 @@
 import { encodeState, stateLabel, stateVariable } from '@env-cli/editing';
-import { Environments } from '@env-cli/wire';
+import { Environments, Redactions } from '@env-cli/wire';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
 
 import { internalProposal } from '../../../calls/requests/internal-proposal.ts';
@@ -84,6 +84,19 @@ const family = [grant(prod), child(kid, prod)];
 const cases: readonly (readonly [title: string, prepare: () => Write | Promise<Write>, expected: string[], caller?: string])[] = [
   ['ordinary values', () => [set(prod, { KEY: 'zebra-2', POOL: '11', http_proxy: 'a', HTTP_PROXY: 'a', EMPTY: '' })], []],
   ['a rollback of a mark', () => rollbackOf([mark]), [`SECRET_BECOMES_PLAIN ${prod} POOL ?`]],
+  [
+    'a rollback of the mark of a template',
+    () =>
+      app
+        .write([set(prod, { T: { template: 'zebra@${POOL}' } })])
+        .then(() => rollbackOf([set(prod, { T: { keepValue: true, secret: true } })])),
+    [`SECRET_BECOMES_PLAIN ${prod} T ?`],
+  ],
+  [
+    'a new value after a rotation and a comment',
+    () => rotate().then(() => after([set(prod, { KEY: { keepValue: true, comment: 'x' } })], set(prod, { KEY: 'zebra' }))),
+    [`ROTATED_VARIABLE ${prod} KEY ?`],
+  ],
   ['a rollback by an editor', () => rollbackOf([set(prod, { KEY: 'zebra-2' })]), [], 'eve'],
   ['a line break for a secret', () => [set(prod, { KEY: '\n' })], [`PLACEHOLDER_REPLACES_SECRET ${prod} KEY`], 'eve'],
   [
@@ -195,4 +208,19 @@ test('a reviewer without the right reveal does not learn that a new secret is a 
   const number = await app.submit('max', [set(prod, { KEY: '[REDACTED]' })]);
   const shown = await Promise.all(['lea', 'vic'].map((caller) => app.show(caller, number)));
   expect(shown.map(({ preview }) => preview!.consequences!.warnings.length)).toEqual([1, 0]);
+});
+
+test('the warnings of a rollback do not tell whether a guess is a redacted secret of a source', async () => {
+  await app.write(family);
+  const rollback = await rollbackOf([set(prod, { KEY: 'newer' })], kid);
+  await app.api.calls.call(Redactions.method.redact, { name: prod, variable: 'KEY' }, 'root');
+  for (const KEY of ['zebra', 'wrong'])
+    expect(await summaryOf([...rollback, set(prod, { KEY })])).toEqual([`SOURCES_CHANGED ${kid} KEY`]);
+});
+
+test('the check of very many granted templates ends at its limit', async () => {
+  const names = Array.from({ length: 200 }, (_, at) => `T${at}`);
+  await app.write([set(prod, Object.fromEntries(names.map((name) => [name, { template: '${POOL}' }])))]);
+  const grants = names.slice(0, 16).map((_, at) => grant(prod, `team-${at}/`, 'POOL', ...names));
+  expect(await summaryOf(grants)).toEqual([`INCOMPLETE ${prod}`]);
 });

@@ -22,8 +22,8 @@ const warningsMax = 200;
 const charactersMax = 100_000;
 /** Environments whose returns are tried. */
 const forecastsMax = 4;
-/** Dependents that are searched for values that a new secret mark misses. */
-const dependentsMax = 1_000;
+/** Enough for 1,000 dependents with 200 variables each. A preview blocks the API thread. */
+const stepsMax = 250_000;
 
 /**
  * What a write causes besides its changes. Its author and its approvers get it from here, each by the own rights.
@@ -38,9 +38,10 @@ export function consequencesOf(
 ): Consequences {
   const { namespace } = write;
   const canRead = (name: string): boolean => snapshot.rights.allows('read', { namespace, name });
+  const budget = { steps: stepsMax };
   const named = [...new Set(write.body.operations.map(({ environment }) => environment))]
     .filter(canRead)
-    .map((name) => new WrittenEnvironment(snapshot, write, name, sight));
+    .map((name) => new WrittenEnvironment(snapshot, write, name, sight, budget));
   const users = new NameUsers(snapshot, namespace, surroundings);
   const moves = movesIn(write.changes.filter((change) => named.some((each) => each.change === change)));
   const temporary = named.filter(mayHaveTemporaryValues);
@@ -51,7 +52,6 @@ export function consequencesOf(
     sight === null &&
     write.changes.some(({ name }) => !canRead(name)) &&
     readMirrors(snapshot.tables, namespace).some(({ definition }) => definition.variables !== undefined);
-  const budget = { dependents: dependentsMax };
   const warnings = limited([
     // A moved environment has the same variables as before.
     ...named
@@ -59,7 +59,7 @@ export function consequencesOf(
       .flatMap((each) => [
         ...warningsOfValues(each, surroundings.request !== undefined),
         ...warningsOfRotations(each, users),
-        ...warningsOfLinks(each, budget),
+        ...warningsOfLinks(each),
       ]),
     ...temporary.flatMap((each, at) => warningsOfReturns(each, at < forecastsMax)),
     ...warningsOfNames(snapshot, users, write, moves),

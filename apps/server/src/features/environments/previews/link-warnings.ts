@@ -8,25 +8,32 @@ import {
   partsWithOrigins,
   readLinkList,
 } from '@env-cli/environments';
-import type { EnvironmentReader, VariableCursor } from '@env-cli/keyspace';
+import { type EnvironmentReader, type VariableCursor, VariableFinder } from '@env-cli/keyspace';
 
 import { aboutVariables, commandOf, listed, type Warning, warningsOf } from './warning.ts';
-import type { WrittenEnvironment } from './written-environment.ts';
+import { BudgetSpent, type WrittenEnvironment } from './written-environment.ts';
 
-/** About the parents, dependents and link grants of an environment. `budget`: the dependents that the preview may still read. */
-export function warningsOfLinks(written: WrittenEnvironment, budget: { dependents: number }): Warning[] {
-  const grants = written.operations.filter((each) => each.kind === 'link-grants');
-  return [
-    ...ofMissedDependents(written, budget),
-    ...(written.operations.some(({ kind }) => kind === 'set-parents') ? ofLostOverrides(written) : []),
-    ...grants.flatMap(({ give }) => give).flatMap((grant) => ofUngrantedParts(written, grant)),
-    ...(grants.length > 0 ? ofRevocations(written) : []),
-    ...ofRestore(written),
-  ];
+/** Dependents of one source that are searched for values that a new secret mark misses. */
+const dependentsMax = 1_000;
+
+/** About the parents, dependents and link grants of an environment. */
+export function warningsOfLinks(written: WrittenEnvironment): Warning[] {
+  const { name, operations } = written;
+  const grants = operations.filter((each) => each.kind === 'link-grants');
+  const warnings = [...(grants.length > 0 ? ofRevocations(written) : []), ...ofRestore(written)];
+  try {
+    warnings.push(...ofMissedDependents(written));
+    if (operations.some(({ kind }) => kind === 'set-parents')) warnings.push(...ofLostOverrides(written));
+    for (const grant of grants.flatMap(({ give }) => give)) warnings.push(...ofUngrantedParts(written, grant));
+    return warnings;
+  } catch (error) {
+    if (!(error instanceof BudgetSpent)) throw error;
+    return [...warnings, ...warningsOf('INCOMPLETE', name, [`The links of ${name} are too large for a complete check.`])];
+  }
 }
 
 /** A mark reaches neither a frozen dependent nor an override. */
-function ofMissedDependents(written: WrittenEnvironment, budget: { dependents: number }): Warning[] {
+function ofMissedDependents(written: WrittenEnvironment): Warning[] {
   const { namespace, name: source, write, inputs } = written;
   // A repeated mark changes nothing, and shows what is still readable.
   const repeated = [...inputs.values()].filter(({ secret, value, facts }) => secret && (value === null || facts?.isKept));
@@ -34,12 +41,10 @@ function ofMissedDependents(written: WrittenEnvironment, budget: { dependents: n
     ...written.changed(({ before, after }) => after?.secret === true && !before?.secret),
     ...repeated.map(({ name }) => name),
   ]);
-  const all =
-    marked.size === 0 ? [] : readLinkList(write.tables, linkLists.dependents(namespace, source), '', budget.dependents + 1);
-  const names = all.slice(0, budget.dependents);
-  budget.dependents -= names.length;
+  const all = marked.size === 0 ? [] : readLinkList(write.tables, linkLists.dependents(namespace, source), '', dependentsMax + 1);
+  const names = all.slice(0, dependentsMax);
   const warnings = names.flatMap((environment): Warning[] => {
-    const dependent = environment === source ? null : written.after(environment);
+    const dependent = environment === source ? null : written.linked(environment);
     if (dependent === null) return [];
     const overrides = namesIn(
       dependent,
@@ -83,13 +88,13 @@ function ofLostOverrides(written: WrittenEnvironment): Warning[] {
   const ancestorsOf = (start: string): string[] => {
     const names = new Set([start]);
     for (const name of names)
-      for (const parent of parentsOf(written.after(name)!.properties)) if (written.after(parent)) names.add(parent);
+      for (const parent of parentsOf(written.linked(name)!.properties)) if (written.linked(parent)) names.add(parent);
     return [...names].slice(1);
   };
   return ancestorsOf(environment).flatMap((loser) => {
-    const overrides = new Set(namesIn(written.after(loser), ({ origin }) => (origin || loser) === loser));
+    const overrides = new Set(namesIn(written.linked(loser), ({ origin }) => (origin || loser) === loser));
     return ancestorsOf(loser).flatMap((base) => {
-      const variables = namesIn(present, ({ origin, name }) => origin === base && overrides.has(name));
+      const variables = namesIn(written.linked(environment), ({ origin, name }) => origin === base && overrides.has(name));
       const message =
         `${environment} gets ${listed(variables)} from ${base}, and not the overrides of ${loser}. ` +
         `A later parent also wins with the values that it inherits. Let only the first parent bring in ${base}, or set own values.`;
@@ -102,19 +107,20 @@ function ofLostOverrides(written: WrittenEnvironment): Warning[] {
 function ofUngrantedParts(written: WrittenEnvironment, { scope, variables: granted }: LinkGrant): Warning[] {
   const [{ namespace, name: environment }, source] = [written, written.after()];
   return granted.flatMap((name): Warning[] => {
-    const cursor = written.sight?.hidingsOf(environment)?.has(name) ? null : source?.cursorAt(name);
+    const cursor = written.sight?.hidingsOf(environment)?.has(name) ? null : written.linked(environment)?.cursorAt(name);
     if (!cursor || cursor.origin === '') return [];
     const lacking = new Map<string, Set<string>>();
     for (const [origin, { name: part }] of partsWithOrigins(cursor.variable(), environment))
       for (const owner of source!.cursorAt(part)?.origin === origin ? [environment, origin] : [origin]) {
         const isKnown = written.allows('read', owner) || (owner === cursor.origin && part === name);
-        const isGranted = grantsOf(written.after(owner)).some((each) => isInScope(each.scope, scope) && covers(each, part));
+        const isGranted = grantsOf(written.linked(owner)).some((each) => isInScope(each.scope, scope) && covers(each, part));
         if (owner !== scope && isKnown && !isGranted) lacking.set(owner, (lacking.get(owner) ?? new Set<string>()).add(part));
       }
     const commands = [...lacking].map(([owner, names]) => grantCommand(namespace, owner, { scope, variables: [...names] }));
     if (commands.length === 0) return [];
     const needs = cursor.isTemplate ? 'is a template, and each of its parts needs' : 'is inherited, and its origin needs';
-    const message = `${name} ${needs} a link grant too. Run '${commands.join("' and '")}'.`;
+    const doubt = [...lacking.keys()].every((owner) => written.allows('read', owner)) ? '' : ' You cannot see whether it exists.';
+    const message = `${name} ${needs} a link grant too. Run '${commands.join("' and '")}'.${doubt}`;
     return [{ code: 'PART_NOT_GRANTED', environment, variables: [name], message, command: commands.join(' && ') }];
   });
 }
@@ -126,13 +132,14 @@ function ofRevocations(written: WrittenEnvironment): Warning[] {
   return grantsOf(source).flatMap((revoked) => {
     const { scope } = revoked;
     if (kept.some((each) => each.scope === scope)) return [];
-    const granted = namesIn(source, ({ name }) => covers(revoked, name));
+    const granted = new Set(namesIn(source, ({ name }) => covers(revoked, name)));
     const secrets = namesIn(source, ({ name, secret }) => secret && covers(revoked, name));
     const command = commandOf(namespace, ['link', 'show', environment]);
     const others = kept
       .filter(
         (other) =>
-          (isInScope(other.scope, scope) || isInScope(scope, other.scope)) && granted.some((name) => covers(other, name)),
+          (isInScope(other.scope, scope) || isInScope(scope, other.scope)) &&
+          (other.variables.length === 0 ? granted.size > 0 : other.variables.some((name) => granted.has(name))),
       )
       .map((other): Warning => {
         const grant = `${other.scope || '/'} (${listed(other.variables) || 'all variables'})`;
@@ -153,15 +160,21 @@ function ofRestore(written: WrittenEnvironment): Warning[] {
     const kept = grantsOf(present).find((each) => each.scope === scope);
     return !kept || (variables.length === 0 ? kept.variables.length > 0 : !variables.every((name) => covers(kept, name)));
   });
-  const isDerived = ({ name, origin }: VariableCursor): boolean =>
-    origin !== '' && !written.sight?.hidingsOf(environment)?.has(name);
-  const variables = [...new Set([...namesIn(past, isDerived), ...namesIn(present, isDerived)])].toSorted().filter((name) => {
-    const [one, other] = [past.cursorAt(name), present.cursorAt(name)];
+  const hasSource = (cursor: VariableCursor): boolean =>
+    cursor.origin !== '' &&
+    !written.sight?.hidingsOf(environment)?.has(cursor.name) &&
+    partsWithOrigins(cursor.variable(), environment).some(([origin]) => origin !== environment);
+  const [isLaterSecret, redactionOf] = [
+    written.snapshot.laterSecretsOf(written, revision!),
+    written.snapshot.redactionsOf(written, revision!),
+  ];
+  const finders = [past, present, written.before()].map((each) => each && new VariableFinder(each));
+  const variables = [...new Set([...namesIn(past, hasSource), ...namesIn(present, hasSource)])].toSorted().filter((name) => {
+    const [one, other, before] = finders.map((finder) => finder?.find(name));
     if (!one || !other) return true;
-    // Only the right `reveal` shows whether two secrets are equal.
-    if ((one.secret || other.secret) && !written.allows('reveal'))
-      return written.before()?.cursorAt(name)?.changedRevision !== one.changedRevision;
-    return !one.hasSameContent(other);
+    // The write can give a source a guess. For a value that the caller cannot read, only the revisions may decide.
+    const isHidden = redactionOf?.(one) || ((one.secret || other.secret || isLaterSecret(one)) && !written.allows('reveal'));
+    return isHidden ? before?.changedRevision !== one.changedRevision : !one.hasSameContent(other);
   });
   return [
     ...lost.map((grant): Warning => {

@@ -1,5 +1,13 @@
-import { rotatedIn } from '@env-cli/editing';
-import { environmentKeyBytes, EnvironmentRow, readChange, readProgress, type VariableChange } from '@env-cli/keyspace';
+import { parseReason } from '@env-cli/editing';
+import {
+  type ChangeReader,
+  environmentKeyBytes,
+  EnvironmentRow,
+  hasOtherValue,
+  readChange,
+  readProgress,
+  type VariableChange,
+} from '@env-cli/keyspace';
 import { decodeUtf8, equalBytes } from '@env-cli/support';
 
 import { plaintextOf } from '../../../calls/secrets/secrets.ts';
@@ -35,29 +43,28 @@ function replacesValue(written: WrittenEnvironment, { name, before, after }: Var
   return !equalBytes(plaintextOf(written.snapshot.secrets, place, before!), plaintextOf(written.snapshot.secrets, place, after));
 }
 
-/** The variables whose last change was by a rotator. */
+/** The variables whose present values a rotator has written. */
 function rotatedByHistory({ snapshot: { tables }, namespace, name }: WrittenEnvironment): {
   readonly rotated: Set<string>;
   readonly isCertain: boolean;
 } {
-  const [seen, rotated] = [new Set<string>(), new Set<string>()];
+  const changes: ChangeReader[] = [];
   const { floor } = readProgress(tables);
   let position = new EnvironmentRow(namespace, name, tables.get('environments', environmentKeyBytes(namespace, name))!)
     .newestChange;
-  let hasRotation = false;
-  for (let count = 0; position.revision > floor && count < changesMax; count++) {
+  while (position.revision > floor && changes.length < changesMax) {
     const change = readChange(tables, position);
     if (change === null) break;
-    const variables = [...change.variableChanges()]
-      .filter(({ after }) => after?.origin === '')
-      .map((each) => ({ name: each.name, after: {} }));
-    for (const variable of rotatedIn({ revision: change.revision, reason: decodeUtf8(change.reason), variables })) {
-      hasRotation = true;
-      if (!seen.has(variable)) rotated.add(variable);
-    }
-    if (change.kind === 'created') return { rotated, isCertain: !hasRotation && change.previous.revision === 0 };
-    for (const variable of variables) seen.add(variable.name);
+    changes.unshift(change);
     position = change.previous;
   }
-  return { rotated, isCertain: false };
+  const reasons = changes.map(({ reason }) => parseReason(decodeUtf8(reason)));
+  const first = reasons.findIndex(({ isRotation }) => isRotation);
+  const rotated = new Set<string>();
+  for (let at = first; at >= 0 && at < changes.length; at++)
+    for (const { name: variable, before, after } of changes[at]!.variableChanges()) {
+      if (reasons[at]!.isRotation && after?.origin === '') rotated.add(variable);
+      else if (hasOtherValue(before, after)) rotated.delete(variable);
+    }
+  return { rotated, isCertain: first < 0 && position.revision === 0 && reasons[0]?.movedFrom === undefined };
 }

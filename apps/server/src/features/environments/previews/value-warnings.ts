@@ -18,7 +18,10 @@ function ofLostMarks(written: WrittenEnvironment): Warning[] {
   const isLaterSecret = restoredRevision === undefined ? null : snapshot.laterSecretsOf(written, restoredRevision);
   // An inherited value that takes the place of a secret was plain all along.
   const variables = written.changed(
-    ({ before, after }) => after?.secret === false && after.origin === '' && (before?.secret ?? isLaterSecret?.(after) ?? false),
+    ({ before, after }) =>
+      after?.secret === false &&
+      (after.origin || environment) === environment &&
+      (before?.secret ?? isLaterSecret?.(after) ?? false),
   );
   if (variables.length === 0) return [];
   const [loses, it] = variables.length === 1 ? ['loses', 'it'] : ['lose', 'them'];

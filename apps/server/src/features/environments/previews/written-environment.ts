@@ -5,6 +5,15 @@ import type { Snapshot } from '../../../calls/reads/snapshot.ts';
 import type { PreviewSight, TriedWrite } from './preview-sight.ts';
 import { commandOf } from './warning.ts';
 
+/** The work that the rules about links may still do in one preview. A step is about the read of one variable. */
+export interface Budget {
+  steps: number;
+}
+
+export class BudgetSpent extends Error {}
+
+const stepsPerRead = 20;
+
 /** An environment that a tried write names, and that the caller can read. Valid during one read. */
 export class WrittenEnvironment {
   readonly snapshot: Snapshot;
@@ -20,8 +29,10 @@ export class WrittenEnvironment {
   readonly inputs: ReadonlyMap<string, VariableInput>;
   readonly restoredRevision: Revision | undefined;
   readonly sight: PreviewSight | null;
+  readonly #budget: Budget;
 
-  constructor(snapshot: Snapshot, write: TriedWrite, name: string, sight: PreviewSight | null) {
+  constructor(snapshot: Snapshot, write: TriedWrite, name: string, sight: PreviewSight | null, budget: Budget) {
+    this.#budget = budget;
     this.snapshot = snapshot;
     this.write = write;
     this.namespace = write.namespace;
@@ -51,9 +62,16 @@ export class WrittenEnvironment {
     return this.#read(this.snapshot.tables, this.name, revision);
   }
 
-  /** This or another environment after the write. Null if it is absent, or the caller cannot read it. */
-  after(name = this.name): EnvironmentReader | null {
-    return this.#read(this.write.tables, name, null);
+  after(): EnvironmentReader | null {
+    return this.#read(this.write.tables, this.name, null);
+  }
+
+  /** Any environment after the write. Null if it is absent, or the caller cannot read it. Throws {@link BudgetSpent}. */
+  linked(name: string): EnvironmentReader | null {
+    if (this.#budget.steps <= 0) throw new BudgetSpent();
+    const found = this.#read(this.write.tables, name, null);
+    this.#budget.steps -= stepsPerRead + (found?.variableCount ?? 0) + (found?.properties.get('linkGrants')?.length ?? 0) / 4;
+    return found;
   }
 
   /** A proposed write of variables. Under a protection, it submits a request. */
