@@ -1,4 +1,5 @@
 /** env-cli-run and the Terraform provider read their files with the SDK for Go. test/sdks/bad-input.test.ts covers it, and Python. */
+import assert from 'node:assert/strict';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -57,13 +58,22 @@ const errorOf = (work: () => unknown): Promise<string> =>
       (error: unknown) => inspect(error, { depth: null }),
     );
 
+const refusalOf = (args: readonly string[], env = {}): Promise<string> =>
+  errorOf(() => checkOptions(readOptions({ args, env, readFile: (path) => readFileSync(path, 'utf8') }).values));
+
+const tls = (prefix: string): string[] => [
+  `--${prefix}-ca=${pem('ca')}`,
+  `--${prefix}-cert=${pem('member-1')}`,
+  `--${prefix}-key=${pem('member-1-key')}`,
+];
+
 beforeAll(async () => {
   await world.start();
   process.chdir(folder);
   writeFileSync('url.txt', 'https://receiver.invalid/');
   writeFileSync('password.txt', 'a-password-of-the-agent', { mode: 0o600 });
-  for (const line of ['set shop --create --secret A=1', 'backup shop.backup']) expect(await outputOf(line, '')).toMatch(/^0/);
-}, 120_000);
+  for (const line of ['set shop --create --secret A=1', 'backup shop.backup']) assert.match(await outputOf(line, ''), /^0/);
+});
 afterAll(async () => {
   process.chdir(repository);
   await world.close();
@@ -128,13 +138,10 @@ describe('env-cli', () => {
         expect(output + (await outputOf('context show -o json', '', { [name]: secret }))).not.toContain(mark);
       }
     },
-    60_000,
   );
 });
 
 describe('env-cli-server', () => {
-  const refusalOf = (args: readonly string[], env = {}): Promise<string> =>
-    errorOf(() => checkOptions(readOptions({ args, env, readFile: (path) => readFileSync(path, 'utf8') }).values));
   const keys = optionKeys.filter((each) => isPathOption(each) || /_file$|dir(?:ectory)?$/.test(each));
 
   test.each([...keys.map((each) => [optionOf(each).flag, variableOf(each)] as const), ['config', 'ENV_CLI_CONFIG'] as const])(
@@ -147,11 +154,6 @@ describe('env-cli-server', () => {
   );
 
   test.each(keys.filter((each) => each.endsWith('_file')))('a member does not print a password in %s', async (option) => {
-    const tls = (prefix: string): string[] => [
-      `--${prefix}-ca=${pem('ca')}`,
-      `--${prefix}-cert=${pem('member-1')}`,
-      `--${prefix}-key=${pem('member-1-key')}`,
-    ];
     const env = {
       [variableOf('http.listen')]: '127.0.0.1:7391',
       [variableOf('http.public_url')]: 'https://localhost',
