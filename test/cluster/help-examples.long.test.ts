@@ -9,7 +9,7 @@ import { commandsOf } from '../../apps/cli/src/testing/command-tree.ts';
 import { run, type RunResult } from '../../apps/cli/src/testing/run-program.ts';
 import { freePorts } from '../../apps/server/src/testing/free-ports.ts';
 import { Program } from '../../apps/server/src/testing/program.ts';
-import { beyondTrial, endless, exampleFiles, exitCodes, preparations, commonLines } from './help-scenes.ts';
+import { asking, beyondTrial, endless, exampleFiles, exitCodes, preparations, commonLines } from './help-scenes.ts';
 
 jest.setTimeout(120_000);
 const repository = process.cwd();
@@ -115,8 +115,8 @@ test.each(examples)('the example env-cli %s works on a trial', async (example) =
   const line = example
     .replaceAll(/(?<=[ @])(?:9|12|14|1000)(?= |$)/g, /revision (\d+)/.exec(output)?.[1] ?? revision)
     .replace(/(?<= )17\b/, /request (\d+)/i.exec(output)?.[1] ?? '');
-  const { exitCode, stderr } = await call(line);
-  expect(`${exitCode} ${stderr}`).toMatch(new RegExp(`^${exitCodes[example] ?? 0} `));
+  const { exitCode, stdout, stderr } = await call(asking.test(line) ? `${line} --yes` : line);
+  expect(`${exitCode} ${stderr || stdout}`).toMatch(new RegExp(`^${exitCodes[example] ?? 0} `));
   // The number of mirrors is limited.
   if (example.startsWith('mirror ')) await call('mirror delete files --abandon');
 });

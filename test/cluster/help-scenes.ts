@@ -17,8 +17,16 @@ export const beyondTrial: Readonly<Record<string, RegExp>> = {
 
 export const endless = /^watch|^agent (?!.*--once)/;
 
-/** A difference is no fault of the example. */
-export const exitCodes: Readonly<Record<string, number>> = { 'compare payments/staging payments/prod --check': 1 };
+/** These ask a question, which the test answers with `--yes`. */
+export const asking = /^(?:redact|request approve) /;
+
+/** A difference, the answer no, or a warning that a trial has no TLS is no fault of the example. */
+export const exitCodes: Readonly<Record<string, number>> = {
+  'compare payments/staging payments/prod --check': 1,
+  'can-i reveal payments/prod': 1,
+  'can-i backup': 1,
+  doctor: 1,
+};
 
 const program = '#!/bin/sh\n';
 export const exampleFiles: Readonly<Record<string, string>> = {
