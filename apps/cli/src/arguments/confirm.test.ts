@@ -134,7 +134,7 @@ test('a question leaves the terminal open for the next one', async () => {
   const answers = [];
   for (const type of [() => stdin.write('n\n'), () => stdin.write('y\n'), () => stdin.end(), () => {}]) {
     type();
-    answers.push(await agrees(io, 'Continue?'));
+    answers.push(await agrees(io, 'Continue?').catch(() => 'cancelled'));
   }
-  expect(answers).toEqual([false, true, false, false]);
+  expect(answers).toEqual([false, true, 'cancelled', 'cancelled']);
 });
