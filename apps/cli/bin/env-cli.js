@@ -7,9 +7,12 @@ const paths = require('node:path');
 
 /** Programs wait for these verbs. tools/build/bundle-start.mjs bundles them separately. */
 const startVerbs = ['get', 'export', 'run'];
+/** The options of src/settings/global-options.ts that have a value. The group matches a value in the same word. */
+const optionWithValue =
+  /^(?:-[en]|--(?:endpoint|ca|cert|key|token-file|region-contexts|namespace|timeout|color|context)(?==|$))(.)?/s;
 
 const [major] = process.versions.node.split('.').map(Number);
-const [verb] = process.argv.slice(2);
+const verb = verbIn(process.argv.slice(2));
 const startBundle = paths.join(__dirname, '../../../dist/lib/env-cli-start.js');
 
 if (major < 20) {
@@ -19,6 +22,15 @@ if (major < 20) {
   require('./cached-script.js').runCached(startBundle, { directory: cacheDirectory(), name: verb });
 } else {
   runComplete();
+}
+
+/** The first word after the global options, as in src/arguments/verb-word.ts. */
+function verbIn(words) {
+  for (let at = 0; ; at++) {
+    const option = optionWithValue.exec(words[at] ?? '');
+    if (option === null && words[at] !== '--no-pager') return words[at];
+    if (option !== null && option[1] === undefined) at++;
+  }
 }
 
 function runComplete() {

@@ -17,6 +17,7 @@ import { promisify } from 'node:util';
 
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 
+import { globalOptions } from './settings/global-options.ts';
 import { softwareVersion } from './version.ts';
 import { FakeMember } from './testing/fake-member.ts';
 
@@ -73,6 +74,7 @@ const printA = [process.execPath, '--print', 'process.env.A'];
 test.each([
   [['get', 'e', 'A'], 'ü\n'],
   [['export', 'e', '-o', 'yaml'], 'A: ü\n'],
+  [['-ndefault', '--timeout=1m', '--no-pager', '--color', 'never', 'run', 'e', '--', ...printA], 'ü\n'],
   [['run', 'e', '--', ...printA], 'ü\n'],
   [['run', 'e', '--mask', '--', ...printA], 'ü\n'],
 ])('%j saves its byte code once, without values, and gives the same result with it', async (args, output) => {
@@ -84,6 +86,17 @@ test.each([
   expect(await run(args, secretEnv)).toBe(output);
   expect([others, statSync(file!).ino]).toEqual([[], ino]);
   for (const value of ['pl4nted-value', fakeMember.address]) expect(readFileSync(file!).includes(value)).toBe(false);
+});
+
+test('each global option can come before a verb of the start bundle, and its value is not taken for the verb', async () => {
+  const preload = join(folder, 'bundle-name.cjs');
+  writeFileSync(preload, "process.on('exit', () => console.log(Object.keys(require.cache).join()));");
+  const env = { NODE_OPTIONS: `--require ${JSON.stringify(preload)}` };
+  const options = Object.values(globalOptions).flatMap(({ flags }) =>
+    flags.match(/-[\w-]+/g)!.flatMap((flag) => (flags.includes('<') ? [flag, 'run'] : [flag])),
+  );
+  expect(await run([...options, 'get', '--help'], env)).toMatch(/^Usage: env-cli get .*cached-script/s);
+  expect(await run(['-n', 'get', 'version'], {})).toBe(`env-cli ${softwareVersion()}\n`);
 });
 
 test('help, a failed run and a disabled cache save no byte code', async () => {

@@ -10,6 +10,7 @@ import { overviewOf } from './help/overview.ts';
 import { addGlobalOptions } from './arguments/command-options.ts';
 import { parserMessage } from './arguments/parser-message.ts';
 import { handleRepeatedOptions } from './arguments/repeated-options.ts';
+import { verbIn } from './arguments/verb-word.ts';
 import type { ProgramState } from './verb-action.ts';
 
 const optionsHint = "\nFor the connection, the namespace and more, see 'env-cli help options'.";
@@ -20,7 +21,7 @@ export async function runProgram(args: readonly string[], io: Io): Promise<numbe
   let hint: string | null = null;
   try {
     const [first, ...others] = args;
-    const program = await programFor(first, state);
+    const program = await programFor(args, state);
     // Most programs have this option. It does the same as the verb.
     const words = first === '--version' ? ['version', ...others] : [...args];
     const completed = completeRunArguments(program, words, io.env);
@@ -67,8 +68,9 @@ export async function loadProgram(): Promise<(state: ProgramState) => Command> {
 }
 
 /** Programs wait for verbs such as `run` and `export`, so these start without the modules of all others. */
-async function programFor(verb: string | undefined, state: ProgramState): Promise<Command> {
+async function programFor(args: readonly string[], state: ProgramState): Promise<Command> {
   const program = withEnvironmentVerbs(state);
+  const verb = verbIn(program, args);
   if (!program.commands.some((each) => each.name() === verb)) (await import('./other-verbs.ts')).addOtherVerbs(program, state);
   return finished(program, state);
 }
