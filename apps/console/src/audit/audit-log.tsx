@@ -38,7 +38,11 @@ interface Found extends SearchEnd {
 }
 
 /** The stream starts with the oldest record, and only its end stays in memory. */
-async function search({ hours, until, ...filters }: Filters, signal: AbortSignal): Promise<Found> {
+async function search(
+  { hours, until, ...filters }: Filters,
+  signal: AbortSignal,
+  onProgress: (progress: string) => void,
+): Promise<Found> {
   const end = until === '' ? undefined : new Date(until);
   const start = new Date((end?.getTime() ?? Date.now()) - Number(hours) * hourMs);
   const request = {
@@ -48,9 +52,12 @@ async function search({ hours, until, ...filters }: Filters, signal: AbortSignal
     until: end && timestampFromDate(end),
   };
   let [newest, totalCount]: [readonly AuditRecord[], number] = [[], 0];
+  onProgress('');
   const found = await searchAudit(request, signal, (records) => {
     newest = [...records.toReversed(), ...newest].slice(0, recordsMax);
     totalCount += records.length;
+    if (totalCount > recordsMax)
+      onProgress(`${counted(totalCount, 'record')} up to ${times.format(timestampDate(newest[0]!.time!))}`);
   });
   return { ...found, records: newest, totalCount, range: `${formatTime(start)} to ${end ? formatTime(end) : 'now'}` };
 }
@@ -65,9 +72,10 @@ export function AuditLog({ scope = '' }: { readonly scope?: string }): ReactNode
     run: 0,
   });
   const [chosen, setChosen] = useState(scope);
+  const [progress, setProgress] = useState('');
   const query = useQuery({
     queryKey: ['audit', filters, run],
-    queryFn: ({ signal }) => search(filters, signal),
+    queryFn: ({ signal }) => search(filters, signal, setProgress),
     enabled: missing === null,
     staleTime: Infinity,
     retry: false,
@@ -101,6 +109,11 @@ export function AuditLog({ scope = '' }: { readonly scope?: string }): ReactNode
           Search
         </Button>
       </form>
+      {query.isFetching && progress !== '' && (
+        <div className="section">
+          <small>Searching… {progress}. A search for one environment or a shorter range is faster.</small>
+        </div>
+      )}
       <Loaded query={query}>
         {({ records, totalCount, notes, earlierNames, range }) => (
           <>

@@ -3,8 +3,6 @@ import type { AccessAuditRequestSchema, AuditEarlierName, AuditRecord } from '@e
 
 import { api } from '../api/clients.ts';
 
-const searchTimeoutMs = 120_000;
-
 export const hourMs = 3_600_000;
 /** The choices of a time range, in hours. */
 export const ranges = [
@@ -20,14 +18,14 @@ export interface SearchEnd {
   readonly earlierNames: AuditEarlierName[];
 }
 
-/** Passes on the records, oldest first. */
+/** Passes on the records, oldest first. A search has no time limit, because its duration grows with the log. */
 export async function searchAudit(
   request: MessageInitShape<typeof AccessAuditRequestSchema>,
   signal: AbortSignal,
   take: (records: readonly AuditRecord[]) => void,
 ): Promise<SearchEnd> {
   const end: SearchEnd = { notes: [], earlierNames: [] };
-  for await (const message of api.access.audit(request, { signal, timeoutMs: searchTimeoutMs })) {
+  for await (const message of api.access.audit(request, { signal, timeoutMs: 0 })) {
     const missing = message.missingMemberIds.join(', ');
     take(message.records);
     if (missing) end.notes.push(`The records of these members are missing, because they did not respond: ${missing}.`);

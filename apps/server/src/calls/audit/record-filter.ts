@@ -9,19 +9,23 @@ export class RecordFilter {
   /** Milliseconds since 1970. */
   readonly sinceMs: number;
   readonly untilMs: number;
+  /** An empty part selects all. */
+  readonly scope: { readonly namespace: string; readonly environment: string };
   readonly #request: AccessAuditRequest;
   /** Each line of a matching record contains these parts. They are cheaper to find than to parse. */
   readonly #parts: readonly string[];
 
   constructor(request: AccessAuditRequest) {
-    const { since, until, principal, verb, namespace } = request;
+    const { since, until, principal, verb, namespace, environment } = request;
+    this.scope = { namespace, environment };
     this.#request = request;
     this.sinceMs = since === undefined ? 0 : timestampMs(since);
     this.untilMs = until === undefined ? Infinity : timestampMs(until);
     this.#parts = Object.entries({ principal, verb, namespace })
       .filter(([, value]) => value !== '')
       // Without the last quote, because `alice` also selects `alice via us`.
-      .map(([name, value]) => `"${name}":${JSON.stringify(value).slice(0, -1)}`);
+      .map(([name, value]) => `"${name}":${JSON.stringify(value).slice(0, -1)}`)
+      .concat(environment === '' ? [] : JSON.stringify(environment).slice(0, -1));
   }
 
   /** False if the line of an audit file cannot contain a matching record. */

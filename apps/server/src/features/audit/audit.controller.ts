@@ -31,11 +31,10 @@ import { isFolder, nearMisses } from './near-misses.ts';
 import { readHistory, readState } from './read-history.ts';
 import { readsAmong } from './readers.ts';
 import { messageOfRecord, recordOfMessage } from './record-message.ts';
+import { hasKeys } from './scope-names.ts';
 import { futureGaps, historyGaps, historyVerbs, logGaps, otherLogs } from './search-gaps.ts';
 
 const memberIdMax = 0xffff_ffff;
-/** A search accepts any string, but only a name or a prefix can be part of a key. */
-const isKeyPart = (...parts: readonly string[]): boolean => parts.every((part) => /^[\w./-]{1,256}$/.test(part));
 
 interface Missing {
   readonly missingMemberIds: bigint[];
@@ -113,19 +112,24 @@ export class AuditController {
     const namespace = request.namespace || defaultNamespace;
     const wider = { ...request, principal: '', namespace: '', environment: '' };
     return await nearMisses(request, {
-      records: () => this.#records(wider, context, { missingMemberIds: [...missingMemberIds], gaps: [] }),
+      records: (changesMax) => this.#records(wider, context, { missingMemberIds: [...missingMemberIds], gaps: [] }, changesMax),
       isFolder: () =>
-        readState(this.member, (tables) => isKeyPart(namespace, environment) && isFolder(tables, namespace, environment)),
+        readState(this.member, (tables) => hasKeys({ namespace, environment }) && isFolder(tables, namespace, environment)),
     });
   }
 
   /** Does not wait again for the members that are already in `missing`. */
-  #records(request: AccessAuditRequest, context: CallContext, missing: Missing): AsyncIterable<readonly AuditRecord[]> {
+  #records(
+    request: AccessAuditRequest,
+    context: CallContext,
+    missing: Missing,
+    changesMax?: number,
+  ): AsyncIterable<readonly AuditRecord[]> {
     const { member, auditLog: audit } = this;
     const filter = new RecordFilter(request.readers ? { ...request, namespace: namespaceOf(request), verb: 'reveal' } : request);
     const sources: AsyncIterable<readonly AuditRecord[]>[] = [audit.records(filter)];
     if (!request.onlyMember) {
-      if (!request.readers && historyVerbs.includes(request.verb)) sources.push(readHistory(member, filter));
+      if (!request.readers && historyVerbs.includes(request.verb)) sources.push(readHistory(member, filter, changesMax));
       const { members, memberId } = member.view();
       for (const other of members) {
         if (other.memberId === memberId || missing.missingMemberIds.includes(BigInt(other.memberId))) continue;
@@ -148,7 +152,7 @@ export class AuditController {
         ...(await readState(member, (tables) => [...historyGaps(tables, verb, sinceMs), ...futureGaps(tables, verb, untilMs)])),
       );
     const namespace = request.namespace || defaultNamespace;
-    if (!isKeyPart(namespace, environment)) return;
+    if (!hasKeys({ namespace, environment })) return;
     const mayRead = (name: string): boolean =>
       !readers || rights.allows('read', { namespace, name }) || rights.allows('audit', { namespace, name });
     const { names, isComplete } = await earlierNamesOf(member, { namespace, environment, sinceMs, mayRead });

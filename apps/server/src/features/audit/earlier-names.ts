@@ -1,11 +1,8 @@
 import { parseReason } from '@env-cli/editing';
 import {
-  afterPrefix,
   changeAt,
   environmentKeyBytes,
   EnvironmentRow,
-  keyAfter,
-  nameOfKey,
   readProgress,
   type ReadTables,
   type Revision,
@@ -15,6 +12,7 @@ import { decodeUtf8 } from '@env-cli/support';
 
 import type { Member } from '../../member/member.ts';
 import { readState } from './read-history.ts';
+import { ScopeNames, type SearchScope } from './scope-names.ts';
 
 export interface EarlierName {
   readonly environment: string;
@@ -28,33 +26,26 @@ export interface EarlierNames {
   isComplete: boolean;
 }
 
-interface Scope {
-  readonly namespace: string;
-  /** A name, or a prefix that ends in `/`. */
-  readonly environment: string;
+interface Scope extends SearchScope {
   readonly sinceMs: number;
   /** Whether the caller can see the history of a name. */
   readonly mayRead: (name: string) => boolean;
 }
 
-/** Limits one read, so that other calls do not wait long. */
-const rowsMax = 200;
+/** The environments of a folder that are checked, which takes about two seconds. */
+const environmentsMax = 100_000;
 const namesMax = 20;
 /** The creations of one environment, under all its names. */
 const creationsMax = 16;
 
 /** The names outside of a scope that its environments have had since a time. Only the reason of a write shows a move. */
 export async function earlierNamesOf(member: Member, scope: Scope): Promise<EarlierNames> {
-  const { namespace, environment } = scope;
   const found: EarlierNames = { names: [], isComplete: true };
-  let from: Uint8Array | null = environmentKeyBytes(namespace, environment);
-  const to = environment.endsWith('/') ? afterPrefix(namespace, environment) : keyAfter(from);
-  while (from !== null) {
-    const range = { from, to, limit: rowsMax, keysOnly: true };
-    from = await readState(member, (tables): Uint8Array | null => {
-      const rows = tables.range('environments', range);
-      for (const { key } of rows) addEarlierNames(tables, scope, nameOfKey(key), found);
-      return rows.length < rowsMax ? null : keyAfter(rows.at(-1)!.key);
+  const names = new ScopeNames(scope);
+  while (!names.isComplete) {
+    if (names.count >= environmentsMax) return { ...found, isComplete: false };
+    await readState(member, (tables) => {
+      for (const name of names.next(tables)) addEarlierNames(tables, scope, name, found);
     });
   }
   return found;

@@ -18,8 +18,8 @@ const proposalsMax = 3;
 const nameLengthMax = 512;
 
 interface Sources {
-  /** The records with the time and the verb of the search. */
-  readonly records: () => AsyncIterable<readonly AuditRecord[]>;
+  /** The records with the time and the verb of the search. Only the first `changesMax` changes of that time are read. */
+  readonly records: (changesMax: number) => AsyncIterable<readonly AuditRecord[]>;
   /** Whether the searched name is also a folder. */
   readonly isFolder: () => Promise<boolean>;
 }
@@ -42,7 +42,7 @@ export async function nearMisses(request: AccessAuditRequest, sources: Sources):
   const ofPrincipal = new RecordFilter({ ...request, environment: '', namespace: '' });
   const [principals, places] = [new Set<string>(), new Set<string>()];
   let [count, isPrincipalKnown, isPlaceKnown] = [0, false, false];
-  for await (const batch of sources.records()) {
+  for await (const batch of sources.records(recordsMax)) {
     for (const record of batch) {
       if (ofPlace.matches(record)) {
         isPlaceKnown = true;

@@ -4,6 +4,8 @@ import { type ChangeReader, readProgress, type Revision, revisionAtTime, toRevis
 
 import type { RecordFilter } from '../../calls/audit/record-filter.ts';
 import type { Member } from '../../member/member.ts';
+import { ScopeChanges } from './scope-changes.ts';
+import { hasKeys } from './scope-names.ts';
 
 /** Limits for one read of the change log, so that other calls do not wait long. */
 const readLimit = { rowsMax: 200, bytesMax: 256 * 1024 } as const;
@@ -11,14 +13,41 @@ const readTimeoutMs = 5_000;
 /** Keeps the messages of a search small. */
 const objectLengthMax = 512;
 
-/** Reads the matching writes of the history, oldest first, in groups that can be empty. The history has no addresses and no methods. */
-export async function* readHistory(member: Member, filter: RecordFilter): AsyncGenerator<readonly AuditRecord[]> {
-  let after = await readState(member, (tables) => revisionAtTime(tables, readProgress(tables), filter.sinceMs - 1));
-  for (;;) {
+/**
+ * Reads the matching writes of the history, oldest first, in groups that can be empty. The history has no addresses and no methods.
+ * It ends early after `changesMax` changes, whether they match or not.
+ */
+export async function* readHistory(
+  member: Member,
+  filter: RecordFilter,
+  changesMax: number = Infinity,
+): AsyncGenerator<readonly AuditRecord[]> {
+  let count = 0;
+  for await (const changes of candidatesOf(member, filter)) {
+    yield changes.flatMap(recordsOfChange).filter((record) => filter.matches(record));
+    if ((count += changes.length) >= changesMax) return;
+  }
+}
+
+/** The changes that can match, with one group for each read. */
+async function* candidatesOf(member: Member, { scope, sinceMs, untilMs }: RecordFilter): AsyncGenerator<readonly ChangeReader[]> {
+  const range = await readState(member, (tables) => {
+    const progress = readProgress(tables);
+    return { after: revisionAtTime(tables, progress, sinceMs - 1), upTo: revisionAtTime(tables, progress, untilMs) };
+  });
+  if (hasKeys(scope)) {
+    const own = new ScopeChanges(scope, range);
+    while (own.state === 'collecting') {
+      await readState(member, (tables) => own.collect(tables, readLimit));
+      yield [];
+    }
+    while (!own.isEmpty) yield await readState(member, (tables) => own.take(tables, readLimit));
+    if (own.state === 'ready') return;
+  }
+  for (let { after } = range; after < range.upTo;) {
     const { changes, upTo, more } = await changesOf(member, after, readLimit);
-    const records = changes.flatMap(recordsOfChange);
-    yield records.filter((record) => filter.matches(record));
-    if (!more || records.some(({ timeMs }) => timeMs >= filter.untilMs)) return;
+    yield changes;
+    if (!more) return;
     after = upTo;
   }
 }
