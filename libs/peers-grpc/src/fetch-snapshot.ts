@@ -37,8 +37,8 @@ export class FetchFailed extends Error {
 
 const silenceMsMaxDefault = 60_000;
 
-/** Milliseconds within which the other member must copy its state. Ten million environments take minutes. */
-const copyMsMax = 10 * 60 * 1000;
+/** Milliseconds within which the other member must copy its state. On a slow machine, the largest quota takes a quarter of an hour. */
+const copyMsMax = 60 * 60 * 1000;
 
 /**
  * Number of consecutive attempts without progress. A broken stream continues at the end of the received data. If nothing was ever

@@ -14,7 +14,7 @@ export {
 } from './data-directory-refused.ts';
 export { forgetRepaired, readRepaired, writeRepaired } from './repaired-file.ts';
 export { readSeenDisks, writeSeenDisks } from './seen-disks-file.ts';
-export { newSpoolPath, spool, SpoolReader, SpoolReceiver } from './spool.ts';
+export { newSpoolPath, removeSpool, spool, SpoolReader, SpoolReceiver } from './spool.ts';
 export { restoreDirectory, type RestoreOptions } from './restore-directory.ts';
 export { seal, unseal } from './sealed-bytes.ts';
 export { checkpointedPosition, openState } from './state-directory.ts';

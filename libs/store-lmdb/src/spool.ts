@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto';
+import { close, openSync, rmSync } from 'node:fs';
 import { type FileHandle, open, statfs } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { crc32 } from 'node:zlib';
@@ -22,6 +23,24 @@ export const spoolPrefix = 'spool-';
 /** Returns an unused spool name in a data directory. */
 export function newSpoolPath(dataDirectory: string): string {
   return join(dataDirectory, `${spoolPrefix}${randomBytes(6).toString('hex')}`);
+}
+
+/**
+ * Deletes a spool if it exists. Its name is gone at once. The system needs seconds to free gigabytes, which would cost a leader its
+ * leadership. It does that when the last descriptor is closed, so the thread pool closes one after the deletion.
+ */
+export function removeSpool(path: string, closeLater: (descriptor: number, done: () => void) => void = close): void {
+  let descriptor: number | undefined;
+  try {
+    descriptor = openSync(path, 'r');
+  } catch {
+    // The file is missing, or the process has no free descriptor.
+  }
+  try {
+    rmSync(path, { force: true });
+  } finally {
+    if (descriptor !== undefined) closeLater(descriptor, () => undefined);
+  }
 }
 
 /** Free disk space is checked each time this number of bytes was written. */

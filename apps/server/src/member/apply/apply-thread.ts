@@ -1,5 +1,3 @@
-import { rmSync } from 'node:fs';
-
 import { positionOf, StateMachine, writeBufferLevel } from '@env-cli/environments';
 import { readClusterIdentity, readMembership, readRoster, type ReadTables, type Tables } from '@env-cli/keyspace';
 import { type AppliedBatch, ApplyLoop, type MachineTransaction } from '@env-cli/replica';
@@ -8,6 +6,7 @@ import {
   installSnapshot,
   newSpoolPath,
   openState,
+  removeSpool,
   spool,
   type Store,
   type StoreOptions,
@@ -318,7 +317,7 @@ export class ApplyThread implements ThreadService<StateReport> {
       this.#toConsensus({ kind: 'spooled', path, index: position.appliedIndex, term: position.appliedTerm });
     } catch (error) {
       // A disk without space for a second copy of the state is no reason to stop. The other member retries.
-      rmSync(path, { force: true });
+      removeSpool(path);
       this.#toConsensus({ kind: 'spool-failed', problem: (error as Error).message });
     } finally {
       pin.release();

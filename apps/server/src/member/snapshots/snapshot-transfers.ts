@@ -1,9 +1,7 @@
-import { rmSync } from 'node:fs';
-
 import type { GrpcPeers, SnapshotLease, SnapshotOffer, SnapshotSink, SnapshotFileSource } from '@env-cli/peers-grpc';
 import type { Configuration, Index, MemberId, Term } from '@env-cli/raft';
 import type { Replica, Snapshots } from '@env-cli/replica';
-import { newSpoolPath, type SpoolReader, SpoolReceiver } from '@env-cli/store-lmdb';
+import { newSpoolPath, type removeSpool, SpoolReader, SpoolReceiver } from '@env-cli/store-lmdb';
 import { equalBytes } from '@env-cli/support';
 
 import type { ApplyToConsensus, SnapshotRequest, StateReport } from '../threads/thread-messages.ts';
@@ -315,7 +313,7 @@ export class SnapshotTransfers implements Snapshots {
 
   #removeIncoming(incoming: Incoming, problem: string | null): void {
     clearTimeout(incoming.silenceTimer);
-    rmSync(incoming.file.path, { force: true });
+    removeSpool(incoming.file.path);
     incoming.settle?.(problem);
   }
 }

@@ -1,8 +1,7 @@
 import { randomBytes } from 'node:crypto';
-import { rmSync } from 'node:fs';
 
 import type { MemberId } from '@env-cli/raft';
-import { SpoolReader } from '@env-cli/store-lmdb';
+import { removeSpool, SpoolReader } from '@env-cli/store-lmdb';
 import { assert } from '@env-cli/support';
 
 import type { ApplyToConsensus, SnapshotRequest } from '../threads/thread-messages.ts';
@@ -101,7 +100,7 @@ export class SpoolCache {
     try {
       file = await SpoolReader.open(path);
     } catch (error) {
-      rmSync(path, { force: true });
+      removeSpool(path);
       return this.#rejectWaiting(error as Error);
     }
     const cached: CachedSpool = { id: new Uint8Array(randomBytes(16)), file, index, term, path, readers: 0, parts: new Map() };
@@ -170,6 +169,6 @@ export class SpoolCache {
     for (const timer of cached.parts.values()) clearTimeout(timer);
     this.#cached.delete(cached);
     void cached.file.close();
-    rmSync(cached.path, { force: true });
+    removeSpool(cached.path);
   }
 }

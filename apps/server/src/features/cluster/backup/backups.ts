@@ -1,7 +1,6 @@
 import { createHash } from 'node:crypto';
-import { rmSync } from 'node:fs';
 
-import { newSpoolPath, SpoolReader } from '@env-cli/store-lmdb';
+import { newSpoolPath, removeSpool, SpoolReader } from '@env-cli/store-lmdb';
 import { hexOf } from '@env-cli/support';
 import { type ClusterBackupRequest, ClusterBackupResponseSchema } from '@env-cli/wire';
 
@@ -166,7 +165,7 @@ class SpooledBackup {
   async #release(): Promise<void> {
     if (this.#timer !== null) clearTimeout(this.#timer);
     await this.#file?.close();
-    rmSync(this.path, { force: true });
+    removeSpool(this.path);
     this.#onReleased();
   }
 }
