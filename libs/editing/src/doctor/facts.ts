@@ -7,6 +7,8 @@ export interface Gap {
   /** The reason of the SDK, or empty. */
   readonly reason: string;
   readonly message: string;
+  /** Replaces the usual command for this cause. */
+  readonly next?: string;
 }
 
 export type Seen<T> = { readonly value: T; readonly gap?: undefined } | { readonly value?: undefined; readonly gap: Gap };

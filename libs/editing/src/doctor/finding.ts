@@ -46,9 +46,9 @@ const gapSteps = {
   refused: ['call-refused', 'env-cli cluster status'],
 } as const;
 
-export function unseen({ cause, message }: Gap): Finding {
-  const [id, next] = gapSteps[cause];
-  return notChecked(id, message, next);
+export function unseen({ cause, message, next }: Gap): Finding {
+  const [id, usual] = gapSteps[cause];
+  return notChecked(id, message, next ?? usual);
 }
 
 /** The end of a command for an object in `namespace`. */

@@ -6,6 +6,7 @@ import { exitCodes } from '../../errors/cli-error.ts';
 import { failureOf } from '../../errors/failure.ts';
 import { inputLimits, readFileWithin } from '../../formats/bounded-input.ts';
 import { type Invocation, lazyClient } from '../../invocation.ts';
+import { RateProgress } from '../../output/progress.ts';
 import { connectionFlagsOf } from '../../settings/connection-flags.ts';
 import { noteIgnoredToken, readyCredentialsOf } from '../../settings/credentials.ts';
 import { requireContextFiles, type Settings } from '../../settings/settings.ts';
@@ -14,6 +15,8 @@ import type { ClusterFacts, Facts } from './facts.ts';
 
 /** The time for all calls without `--timeout`. It covers an election, and the wait of a member for a silent one. */
 const callsMsDefault = 5_000;
+/** After an incomplete scan, the proposed time is this many times longer. */
+const timeoutGrowth = 10;
 const scanItemsMax = 10_000;
 
 const unasked = { items: [], gap: { cause: 'unasked', reason: '', message: 'There is no connection.' } } as const;
@@ -112,8 +115,11 @@ async function askCluster(client: Client, { io, settings }: Invocation, hasToken
     }
     // The cluster has responded, so it has more data than the time allows.
     const isCut = listed.gap === undefined && gap?.reason === 'DEADLINE_EXCEEDED';
-    return { items, gap: isCut ? { cause: 'limit', reason: '', message: 'The time was too short to see all.' } : gap };
+    const next = `env-cli doctor --timeout ${Math.max(2, Math.ceil((timeoutMs * timeoutGrowth) / 60_000))}m`;
+    return { items, gap: isCut ? { cause: 'limit', reason: '', message: 'The time was too short to see all.', next } : gap };
   };
+  const progress = new RateProgress(io, 'environment', null);
+  let checkedCount = 0;
   const pending = [
     see(() => client.access.whoAmI(call)),
     see(async () => {
@@ -138,7 +144,11 @@ async function askCluster(client: Client, { io, settings }: Invocation, hasToken
         };
     }),
     inNamespaces(async function* findingsOf(namespace) {
-      for await (const finding of client.schemas.check({ ...call, namespace })) yield { ...finding, namespace };
+      for await (const { items, checked, nextPageToken } of client.schemas.check({ ...call, namespace }).pages()) {
+        checkedCount += checked;
+        if (nextPageToken !== '') progress.reached(checkedCount, 0);
+        for (const finding of items) yield { ...finding, namespace };
+      }
     }),
     inNamespaces(async function* rotationsOf(namespace) {
       const options = { ...call, namespace, consistency: 'eventual', home: false } as const;
@@ -158,7 +168,7 @@ async function askCluster(client: Client, { io, settings }: Invocation, hasToken
     ),
   ] as const;
   const [identity, readsAll, members, callers, keys, tokens, mirrors, environments, rotations, federation, protections] =
-    await Promise.all(pending);
+    await Promise.all(pending).finally(() => progress.end());
   return { identity, readsAll, members, callers, keys, tokens, mirrors, environments, rotations, federation, protections };
 }
 
