@@ -119,7 +119,7 @@ export async function importLines(invocation: Invocation, file: string, prefix: 
     await writer.end();
     progress.end();
     if (noteCount > notesMax)
-      notes.push(`${formatCount(noteCount - notesMax, 'more warning')} about empty values and placeholders.`);
+      notes.push(`${formatCount(noteCount - notesMax, 'more warning')} about empty values, placeholders and rotated variables.`);
     for (const sentence of notes) await printMessage(io, sentence);
     if (!isInterrupted && !isDry && writer.written > 0) await printWarnings(io, hints.lines);
     return writer;
