@@ -16,6 +16,9 @@ export interface Header {
   readonly home?: string;
 }
 
+/** The headers of reads that have exactly the revision of their result. Reads whose results share a message get the header of the newest one. */
+export const exactHeaders: WeakSet<Header> = new WeakSet();
+
 export function headerOf(header: ResponseHeader | undefined, home?: string): Header {
   if (home !== undefined) return { ...headerOf(header), home };
   if (header === undefined) return { revision: 0, token: '', memberId: 0, leaderAddress: '' };

@@ -59,7 +59,8 @@ export function decodeBatchGet(bytes: Buffer): BatchGetResult {
   });
 }
 
-function decode<T>(bytes: Buffer, read: (reader: ResponseReader) => T): T {
+/** Throws MALFORMED_ANSWER. */
+export function decode<T>(bytes: Buffer, read: (reader: ResponseReader) => T): T {
   try {
     return read(new ResponseReader(bytes));
   } catch (cause) {
@@ -98,7 +99,7 @@ function readEnvironment(reader: ResponseReader): Environment {
   return environmentWith(environment, variables);
 }
 
-function readLabel(reader: ResponseReader, labels: Record<string, string>): void {
+export function readLabel(reader: ResponseReader, labels: Record<string, string>): void {
   const end = reader.end();
   let key = '';
   let value = '';
@@ -114,7 +115,7 @@ function readLabel(reader: ResponseReader, labels: Record<string, string>): void
 }
 
 /** Returns the result of {@link variableOf}, with the same order of properties, but creates only one object. */
-function readVariable(reader: ResponseReader): Variable {
+export function readVariable(reader: ResponseReader): Variable {
   const end = reader.end();
   const start = reader.pos;
   const variable: { -readonly [Key in keyof Variable]: Variable[Key] } = {

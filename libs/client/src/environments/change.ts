@@ -66,13 +66,18 @@ export function variableChangeOf({ name, before, after }: WireVariableChange): V
 }
 
 export function changeOf(change: WireChange): Change {
+  return changeWith(change, change.variables.map(variableChangeOf));
+}
+
+/** Ignores the variables of `change`. */
+export function changeWith(change: WireChange, variables: readonly VariableChange[]): Change {
   const { origin, linksBefore, linksAfter, causes } = change;
   return {
     revision: numberOf(change.revision),
     namespace: change.namespace,
     environment: change.environment,
     kind: kindNames[change.kind] ?? 'updated',
-    variables: change.variables.map(variableChangeOf),
+    variables,
     labelsBefore: { ...change.labelsBefore },
     labelsAfter: { ...change.labelsAfter },
     description: change.description ?? null,

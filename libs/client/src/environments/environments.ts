@@ -13,7 +13,7 @@ import {
 } from '@env-cli/wire';
 
 import { wireReadOptions, type Calls } from '../calls/calls.ts';
-import { headerOf, type Header } from '../calls/header.ts';
+import { exactHeaders, headerOf, type Header } from '../calls/header.ts';
 import { Listing } from '../calls/listing.ts';
 import { wireViews, type CallOptions, type ReadOptions, type WriteOptions } from '../calls/options.ts';
 import { numberOf, wireNumber } from '../encoding/numbers.ts';
@@ -75,10 +75,11 @@ export class Environments {
     return await this.#calls.read(options, async (read) => {
       const namespace = this.#calls.namespace(options);
       const request = encodeGet(namespace, name, read.options, variables);
-      const { header, response } = await this.#calls.pipelined('get', request, bounds, read.began);
+      const { header, isAlone, response } = await this.#calls.pipelined('get', request, bounds, read.began);
       const { home } = read.options;
       const { environment, lag } = decodeGet(response);
       const answer = { header: headerOf(header, home), environment: home === undefined ? environment : { ...environment, home } };
+      if (isAlone) exactHeaders.add(answer.header);
       return lag === undefined ? answer : { ...answer, lag };
     });
   }

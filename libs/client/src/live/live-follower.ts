@@ -1,3 +1,4 @@
+import { exactHeaders } from '../calls/header.ts';
 import type { Consistency, ReadOptions, View } from '../calls/options.ts';
 import { backoffMs, type BackoffOptions } from '../connection/backoff.ts';
 import type { Members } from '../connection/members.ts';
@@ -66,7 +67,7 @@ function mustReadAgain({ reason }: EnvCliError): boolean {
 
 /**
  * Follows one environment, and starts again whenever a watch ends. A round starts a watch and reads the environment in the
- * meantime. When the cluster reports the start revision of the watch, the follower reads the state right before it.
+ * meantime. If the watch starts after the revision of that read, the follower also reads the state right before the start.
  *
  * No change between the read and the watch is lost, at any consistency level and with any members. The watch does not have to
  * read the log from the last change of the environment, which can be old. A reported state is never older than the previous one,
@@ -212,14 +213,15 @@ export class LiveFollower {
   }
 
   async #followLocally(watch: Watch): Promise<void> {
-    await this.#readNewest().catch(async (error: unknown) => {
+    const readRevision = await this.#readNewest().catch(async (error: unknown) => {
       if (asError(error).reason === 'ENVIRONMENT_NOT_FOUND' && this.#guard.history !== null) await this.#started(watch);
       throw error;
     });
     const upTo = (await this.#started(watch)) - 1;
     if (watch.spansRegions) return;
     const { lag } = watch;
-    await this.#catchUp(upTo, lag);
+    // The watch can have shown another history than the read, which is then forgotten.
+    if (readRevision < upTo || this.#newest === null) await this.#catchUp(upTo, lag);
     this.#onConfirmed(lag);
     // Leaving a `for await` loop would end the watch.
     for (let next = await watch.next(); next.done !== true && !watch.spansRegions; next = await watch.next()) {
@@ -228,13 +230,16 @@ export class LiveFollower {
     }
   }
 
-  async #readNewest(): Promise<void> {
+  /** Returns the revision up to which the reported state has all changes, or 0. */
+  async #readNewest(): Promise<number> {
     let { consistency } = this.#target;
     let found = await this.#read(0, consistency);
     // Only the leader knows whether this member is behind, or the state in use is gone.
     if (consistency !== 'strong' && found !== 'skipped' && (found?.environment.modifyRevision ?? 0) < this.#floorRevision)
       found = await this.#read(0, (consistency = 'strong'));
-    if (found !== null && found !== 'skipped') this.#publishIfNewer(found.environment, found.lag, consistency === 'strong');
+    if (found === null || found === 'skipped') return 0;
+    this.#publishIfNewer(found.environment, found.lag, consistency === 'strong');
+    return exactHeaders.has(found.header) ? found.header.revision : 0;
   }
 
   /** The revisions of several regions have no order, so each change leads to a strong read. */

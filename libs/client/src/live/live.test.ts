@@ -120,6 +120,22 @@ describe('a live environment has the current values', () => {
     expect(live.get('B')).toBe('3');
   });
 
+  test.each([
+    ['once if the watch starts at the revision of the read', 1, 1],
+    ['again if its header can belong to a newer read', 2, 4],
+  ])('an environment that is older than the cluster is read %s', async (_rule, count, reads) => {
+    const fake = await memberOf({ A: '1' });
+    fake.revision += 5;
+    const client = await clientOf(fake.member.address);
+    const all = Array.from({ length: count }, () => client.live('shop/prod'));
+    await Promise.all(all.map((live) => live.ready));
+    await seen(() => fake.watchedFrom.length === count);
+    const deletions = all.map((live) => next(live, 'deleted'));
+    fake.delete();
+    await Promise.all(deletions);
+    expect(fake.reads).toBe(reads);
+  });
+
   test('a change between the read and the start of the watch is not missed', async () => {
     const fake = await memberOf({ A: '1' });
     // The client reads before the change, and its watch starts after it.

@@ -15,6 +15,8 @@ export interface ResponseByKind {
 /** A response with the header of the message that contained it. */
 export interface ResponseWithHeader<T> {
   readonly header: ResponseHeader | undefined;
+  /** Whether the message had no other result. Otherwise the header can be newer than the state of this response. */
+  readonly isAlone: boolean;
   readonly response: T;
 }
 

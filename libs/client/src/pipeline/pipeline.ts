@@ -246,7 +246,7 @@ export class Pipeline {
       const call = stream.inFlight.take(Number(result.id));
       if (call === undefined || call.state === 'settled') continue;
       if (result.result.case !== 'error' && began !== null) began = call.began === null ? null : Math.min(began, call.began);
-      if (!this.#onResult(stream, call, result, response.header)) retries.push(call);
+      if (!this.#onResult(stream, call, result, response)) retries.push(call);
     }
     if (response.header !== undefined) this.#options.onHeader(response.header, began === Infinity ? -1 : began);
     if (retries.length > 0) this.#retryLater(retries);
@@ -254,10 +254,15 @@ export class Pipeline {
   }
 
   /** Handles one result. Returns false if the call must be sent again. */
-  #onResult(stream: PipelineStream, call: PendingCall, { result }: PipelineResult, header: ResponseHeader | undefined): boolean {
+  #onResult(
+    stream: PipelineStream,
+    call: PendingCall,
+    { result }: PipelineResult,
+    { header, results }: PipelineResponse,
+  ): boolean {
     if (result.case === call.kind) {
       this.#settle(call);
-      call.resolve({ header, response: result.value as never });
+      call.resolve({ header, isAlone: results.length === 1, response: result.value as never });
       return true;
     }
     if (result.case !== 'error') {

@@ -79,7 +79,11 @@ export class FakeEnvironmentMember {
     };
     const state = new FakeClusterState();
     const header = state.header();
-    state.header = () => ({ ...header, token: new FakeHistory({ clusterId: this.clusterId, epoch: this.epoch }).token(0) });
+    state.header = () => ({
+      ...header,
+      revision: BigInt(this.revision),
+      token: new FakeHistory({ clusterId: this.clusterId, epoch: this.epoch }).token(0),
+    });
     this.member = await FakeMember.start(state, script, address);
   }
 

@@ -5,37 +5,12 @@ import * as fc from 'fast-check';
 import { decodeBatchGet, decodeGet } from '../encoding/read-results.ts';
 import { environmentOf } from '../environments/environment.ts';
 import { decodePipelineResponse } from '../pipeline/pipeline-response.ts';
+import { few, flag, natural, some, string, variable, variant } from './arbitrary-fields.ts';
 
-const some = <T>(fields: { [Key in keyof T]: fc.Arbitrary<T[Key]> }) => fc.record(fields, { requiredKeys: [] });
-const few = <T>(item: fc.Arbitrary<T>) => fc.array(item, { maxLength: 3 });
-const variant = <const Case, T>(name: Case, value: fc.Arbitrary<T>) => fc.record({ case: fc.constant(name), value });
-
-const flag = fc.boolean();
-const natural = fc.integer({ min: 0, max: 53 }).chain((bits) => fc.bigInt(0n, 2n ** BigInt(bits) - 1n));
-const string = fc.oneof(
-  fc.string({ maxLength: 40, size: 'max' }),
-  fc.string({ unit: 'binary' }),
-  fc.constantFrom('__proto__', 'constructor', '\ufffd', '\ufeffa', 'é', '\0', 'long'.repeat(40)),
-);
-const frequentFields = {
-  name: string,
-  value: string,
-  secret: flag,
-  valueBytes: natural,
-  valueHash: string,
-  type: fc.integer({ min: -1, max: 9 }),
-  comment: string,
-  modifyRevision: natural,
-  origin: string,
-};
-const rareFields = {
-  template: some({ text: string, secret: flag, sources: few(string) }),
-  expireTime: some({ seconds: fc.bigInt(0n, 2n ** 32n) }),
-};
 const environment = some({
   namespace: string,
   name: string,
-  variables: few(fc.oneof(some(frequentFields), some({ ...frequentFields, ...rareFields }))),
+  variables: few(variable),
   labels: fc.dictionary(string, string, { maxKeys: 3 }),
   description: string,
   createRevision: natural,

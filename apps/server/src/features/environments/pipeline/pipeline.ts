@@ -39,6 +39,7 @@ import type { OutboxView } from '../../mirrors/outbox-view.ts';
 import { selectionOfBatch, selectionOfOne } from '../read-selections.ts';
 import { responseBytesMax } from '../response-parts.ts';
 import { respondToBatchGet, respondToGet } from '../responses.ts';
+import { abortListenersOf } from '../shared-signal.ts';
 import { resultOfWrite, resultOfFailure, bytesOf, type CallResult, pipelineResponse } from './call-result.ts';
 import { type CallObserver, PendingCalls } from './pending-calls.ts';
 
@@ -138,7 +139,7 @@ export class Pipeline {
       this.#scheduleWake();
     };
     const { draining } = this.#services;
-    draining.addEventListener('abort', stop);
+    abortListenersOf(draining).add(stop);
     if (draining.aborted) stop();
     try {
       while (!this.#readerDone) {
@@ -156,7 +157,7 @@ export class Pipeline {
     } catch (error) {
       this.#failure = error;
     } finally {
-      draining.removeEventListener('abort', stop);
+      abortListenersOf(draining).delete(stop);
       this.#readerDone = true;
       this.#scheduleWake();
     }

@@ -1,5 +1,12 @@
 import { fromBinary } from '@bufbuild/protobuf';
-import { bundlesKey, Environments, furtherStartsMax, type WatchResponse, WatchResponseSchema } from '@env-cli/wire';
+import {
+  bundlesKey,
+  Environments,
+  furtherStartsMax,
+  sharedMessagesKey,
+  type WatchResponse,
+  WatchResponseSchema,
+} from '@env-cli/wire';
 import { afterEach, expect, test } from '@jest/globals';
 
 import { FakeMember } from '../../../testing/fake-member.ts';
@@ -69,6 +76,25 @@ test('the progress of all idle watches of a stream needs one message', async () 
   const message = await stream.find((each) => progressIn(each).length === ids.length);
   stream.cancel();
   expect(progressIn(message).map(({ watchId }) => watchId)).toEqual(ids);
+});
+
+test('idle watches of different environments share their progress if the client accepts shared messages', async () => {
+  const stream = await startWatches({ [sharedMessagesKey]: 'yes' }, 20);
+  const { watchId, otherWatchIds, event } = await stream.find((each) => each.otherWatchIds.length === ids.length - 1);
+  stream.cancel();
+  expect([event.case, watchId, ...otherWatchIds]).toEqual(['progress', ...ids]);
+});
+
+test('the starts of one request share their reads of the state', async () => {
+  const member = FakeMember.alone();
+  server = await TestServer.of(member);
+  client = new TestClient(server.address);
+  const [stream, before] = [client.stream(Environments, 'watch'), member.readCount];
+  const [first, ...furtherStarts] = ids.map((id) => ({ scope: { case: 'name', value: `e/${id}` } }) as const);
+  stream.send({ watchId: 1n, action: { case: 'start', value: first! }, furtherStarts });
+  await stream.find(({ watchId }) => watchId === ids.at(-1));
+  stream.cancel();
+  expect(member.readCount - before).toBeLessThan(ids.length);
 });
 
 test.each([

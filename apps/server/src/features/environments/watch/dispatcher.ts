@@ -5,6 +5,7 @@ import type { Federation } from '@env-cli/regions';
 import { Refused } from '../../../calls/errors/refusal.ts';
 import type { KnownFederation } from '../../../calls/reads/known-federation.ts';
 import type { AccessControl } from '../../../calls/rights/access-control.ts';
+import type { CallerRights } from '../../../calls/rights/caller-rights.ts';
 import type { Secrets } from '../../../calls/secrets/secrets.ts';
 import { type Member, MemberUnavailable, type ReadTurns } from '../../../member/member.ts';
 import { ScopeIndex } from './scope-index.ts';
@@ -164,10 +165,12 @@ export class Dispatcher implements Feed {
   #checkRights(): void {
     // Other calls wait meanwhile, so the proof of a stream is checked only once.
     const refusals = new Map<Watch['refusalOfProof'], Refused | null>();
+    let rights: CallerRights | undefined;
     for (const watch of this.#watches.keys()) {
-      const { refusalOfProof } = watch;
+      const { refusalOfProof, identity } = watch;
+      if (rights?.identity !== identity) rights = this.#access.rightsOf(identity);
       if (!refusals.has(refusalOfProof)) refusals.set(refusalOfProof, refusalOfProof());
-      const sameRights = watch.seesSameWith(this.#access.rightsOf(watch.identity));
+      const sameRights = watch.seesSameWith(rights);
       const refused = refusals.get(refusalOfProof) ?? (sameRights ? null : new Refused({ code: 'rights-changed' }));
       if (refused !== null) this.#endOne(watch, refused);
     }

@@ -24,7 +24,7 @@ test('a watch that falls behind within a split revision sends each part once', (
     refusalOfProof: () => null,
     rights: rights as CallerRights,
     after: 0,
-    reveals: { add: () => undefined, addOrigin: () => undefined },
+    newReveals: () => ({ add: () => undefined, addOrigin: () => undefined }),
     backlog: new Backlog(),
     onReady: () => undefined,
   });

@@ -1,45 +1,59 @@
-import { ProtoWriter } from '@env-cli/wire';
+import type { ProtoWriter } from '@env-cli/wire';
 
 import type { Encoded } from '../../../calls/requests/service-definition.ts';
 
 /** Field numbers of `envcli.v1.WatchResponse`. */
 const field = { watchId: 1, otherWatchIds: 8 } as const;
-const writer = new ProtoWriter(1_024, 64 * 1_024);
 
 /** The ids that a client has chosen for one or more watches that receive the same messages. */
 export class WatchIds implements Iterable<bigint> {
-  readonly #ids: Set<bigint>;
+  /** Most watches have one id, and a set would need more memory than the rest of the watch. */
+  #ids: bigint | Set<bigint>;
+  /** Kept, because thousands of ids take longer to encode than a change. */
   #encoded: Encoded | null = null;
 
   constructor(id: bigint) {
-    this.#ids = new Set([id]);
+    this.#ids = id;
+  }
+
+  /** The ids of one or more groups together. */
+  static of([first, ...others]: readonly WatchIds[]): WatchIds {
+    if (others.length === 0) return first!;
+    const all = new WatchIds(0n);
+    all.#ids = new Set(first);
+    for (const ids of others) all.addAll(ids);
+    return all;
   }
 
   get size(): number {
-    return this.#ids.size;
+    return typeof this.#ids === 'bigint' ? 1 : this.#ids.size;
   }
 
-  /** The ids as fields of a message. Kept, because thousands of ids take longer to encode than a change. */
-  get encoded(): Encoded {
-    if (this.#encoded !== null) return this.#encoded;
+  /** Writes the ids as the first fields of a message. */
+  writeTo(writer: ProtoWriter): void {
+    if (typeof this.#ids === 'bigint') return writer.int64(field.watchId, this.#ids);
+    if (this.#encoded !== null) return writer.raw(this.#encoded);
     const [first, ...others] = this.#ids;
-    writer.truncate(0);
     writer.int64(field.watchId, first!);
     writer.packedInt64(field.otherWatchIds, others);
-    return (this.#encoded = writer.take());
+    this.#encoded = writer.copyFrom(0);
   }
 
   [Symbol.iterator](): IterableIterator<bigint> {
-    return this.#ids.values();
+    return (typeof this.#ids === 'bigint' ? [this.#ids] : this.#ids).values();
   }
 
   addAll(others: WatchIds): void {
-    for (const id of others) this.#ids.add(id);
-    this.#encoded = null;
+    const ids = this.#toChange();
+    for (const id of others) ids.add(id);
   }
 
   delete(id: bigint): void {
-    this.#ids.delete(id);
+    this.#toChange().delete(id);
+  }
+
+  #toChange(): Set<bigint> {
     this.#encoded = null;
+    return typeof this.#ids === 'bigint' ? (this.#ids = new Set([this.#ids])) : this.#ids;
   }
 }

@@ -7,8 +7,6 @@ import type { WatchScope } from './scope.ts';
 
 /** The part of a watched scope that the caller can see, by one version of the access rules. */
 export class WatchRights {
-  /** Equal if and only if the caller sees the same changes in the same view. */
-  readonly key: string;
   readonly #shown: readonly NameRange[];
   readonly #revealed: readonly NameRange[];
   readonly #view: ValueView;
@@ -18,7 +16,11 @@ export class WatchRights {
     this.#view = view;
     this.#revealed = rights.rangesOf('reveal', place);
     this.#shown = view === 'full' ? this.#revealed : rights.rangesOf('read', place);
-    this.key = JSON.stringify([this.#shown, this.#revealed]);
+  }
+
+  /** Equal if and only if the caller sees the same changes in the same view. Regions exchange its hash. */
+  get key(): string {
+    return JSON.stringify([this.#shown, this.#revealed]);
   }
 
   /** The view of a change, or null if the caller cannot see it. */

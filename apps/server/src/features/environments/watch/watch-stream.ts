@@ -2,6 +2,7 @@ import type { Federation } from '@env-cli/regions';
 import { furtherStartsMax, type Status, type WatchRequest, WatchRequestSchema, type WatchStart } from '@env-cli/wire';
 
 import type { CallContext } from '../../../calls/admission/call-context.ts';
+import type { Reveals } from '../../../calls/audit/reveals.ts';
 import { decodeResumeToken } from '../../../calls/cursors/resume-token.ts';
 import { invalid, Refused, refuseUnknownFields } from '../../../calls/errors/refusal.ts';
 import { callerOf } from '../../../calls/reads/read-memory.ts';
@@ -13,13 +14,13 @@ import { viewOf } from '../../../calls/responses/environment-writer.ts';
 import type { AccessControl } from '../../../calls/rights/access-control.ts';
 import type { Inbox } from '../../../calls/transport-calls.ts';
 import { type Member, stalledError } from '../../../member/member.ts';
+import { abortListenersOf } from '../shared-signal.ts';
 import { Backlog } from './backlog.ts';
 import type { Dispatcher } from './dispatcher.ts';
 import { scopeOf } from './scope.ts';
-import { abortListenersOf } from './shared-signal.ts';
 import type { SlotLogs } from './spanning/slot-logs.ts';
 import { SpanningWatches } from './spanning/spanning-watches.ts';
-import { revisionBefore } from './start-revision.ts';
+import { StartRevisions } from './start-revision.ts';
 import { subscriptionOf } from './subscriber.ts';
 import { WatchIds } from './watch-ids.ts';
 import { WatchLags } from './watch-lags.ts';
@@ -77,8 +78,6 @@ export class WatchStream {
   #replies: Encoded[] = [];
   /** Watches that may have changes to send, in their order. */
   readonly #ready = new Set<Watch>();
-  /** Watches that have sent nothing since the last interval. */
-  readonly #idle = new Set<Watch>();
   readonly #progressDue = new Set<Watch>();
   readonly #backlog = new Backlog();
   /** The context of an earlier request. The watches share it, so that they do not keep one each. */
@@ -184,9 +183,20 @@ export class WatchStream {
     const [watch] = this.#ready;
     if (watch !== undefined) return this.#nextOf(watch);
     const [idle] = this.#progressDue;
-    if (idle === undefined) return null;
-    this.#progressDue.delete(idle);
-    return this.#writer.progress(idle.ids, idle.sent, this.#lags.report(idle, idle.sent));
+    return idle === undefined ? null : this.#progressFrom(idle);
+  }
+
+  /** The following watches share the message if it would be equal for them. */
+  #progressFrom(first: Watch): Encoded {
+    const { sent } = first;
+    const [ids, lag] = [[first.ids], this.#lags.report(first, sent)];
+    this.#progressDue.delete(first);
+    for (const other of this.#services.sharesMessages && lag === null ? this.#progressDue : []) {
+      if (other.sent !== sent || this.#lags.report(other, sent) !== null) break;
+      this.#progressDue.delete(other);
+      ids.push(other.ids);
+    }
+    return this.#writer.progress(WatchIds.of(ids), sent, lag);
   }
 
   async #nextOf(watch: Watch): Promise<Encoded | null> {
@@ -205,7 +215,7 @@ export class WatchStream {
     const batch = watch.take();
     if (watch.hasPending || watch.state === 'late') this.#ready.add(watch);
     if (batch !== null) {
-      this.#idle.delete(watch);
+      watch.isIdle = false;
       this.#progressDue.delete(watch);
     } else if (watch.state === 'live' && this.#lags.hasNews(watch, watch.sent)) {
       // The lag at its start was that of an earlier revision.
@@ -240,8 +250,8 @@ export class WatchStream {
   #tick(): void {
     this.#spanning?.tick();
     for (const watch of this.#watches) {
-      if (this.#idle.has(watch)) this.#progressDue.add(watch);
-      else this.#idle.add(watch);
+      if (watch.isIdle) this.#progressDue.add(watch);
+      watch.isIdle = true;
     }
     this.#wakeWriter?.();
   }
@@ -261,7 +271,8 @@ export class WatchStream {
         }
         const request = await this.#inbox.next();
         if (request === null) break;
-        for (const single of singleRequestsOf(request)) await this.#take(single);
+        const starts = new StartRevisions(this.#services.reads);
+        for (const single of singleRequestsOf(request)) await this.#take(single, starts);
         this.#wakeWriter?.();
       }
     } catch (error) {
@@ -272,7 +283,7 @@ export class WatchStream {
     }
   }
 
-  async #take(request: WatchRequest): Promise<void> {
+  async #take(request: WatchRequest, starts: StartRevisions): Promise<void> {
     const { watchId, action } = request;
     if (watchId <= 0n) throw invalid('watch_id', 'must be greater than 0, and new for each watch of the stream');
     const running = this.#byId.get(watchId);
@@ -292,13 +303,13 @@ export class WatchStream {
       context.turns.usage.calls++;
       // The wait for the turn must not count towards the deadline.
       const waits = context.turns.mustWait('call');
-      await context.turns.run('call', () => this.#start(waits ? this.#services.admit() : context, watchId, action.value));
+      await context.turns.run('call', () => this.#start(waits ? this.#services.admit() : context, watchId, action.value, starts));
     } catch (error) {
       this.#refuse(watchId, error);
     }
   }
 
-  async #start(context: CallContext, watchId: bigint, start: WatchStart): Promise<void> {
+  async #start(context: CallContext, watchId: bigint, start: WatchStart, starts: StartRevisions): Promise<void> {
     const scope = scopeOf(start);
     const view = viewOf(start.view, 'start.view');
     await this.#services.access.require(context.identity, () => [demandOfWatch(scope, view)]);
@@ -310,7 +321,7 @@ export class WatchStream {
     } = this.#services;
     const resumed =
       start.resumeToken === '' ? null : decodeResumeToken(issuerOf(member), start.resumeToken, 'start.resume_token');
-    const after = resumed?.revision ?? (await revisionBefore(this.#services.reads, context, start));
+    const after = resumed?.revision ?? (await starts.before(context, start));
     if (this.#closed) return;
     const subscription = subscriptionOf(callerOf(context), scope, view, resumed !== null || start.startRevision > 0n);
     if (start.spanRegions === true) {
@@ -340,7 +351,7 @@ export class WatchStream {
       rights: this.#services.access.rightsOf(context.identity),
       after,
       subscription,
-      reveals: this.#services.reads.revealsOf(this.#caller),
+      newReveals: this.#newReveals,
       copies: regions && new WatchedCopies(regions.known, scope, { reach: 'local', slotsIn }),
       backlog: this.#backlog,
       onReady: this.#onReady,
@@ -354,6 +365,8 @@ export class WatchStream {
   }
 
   readonly #refusalOfProof = (): Refused | null => this.#caller!.refusalOfProof();
+
+  readonly #newReveals = (): Reveals => this.#services.reads.revealsOf(this.#caller!);
 
   readonly #onReady = (watch: Watch): void => {
     this.#ready.add(watch);
@@ -389,7 +402,6 @@ export class WatchStream {
     if (this.#merged.get(watch.key) === watch) this.#merged.delete(watch.key);
     this.#watches.delete(watch);
     this.#ready.delete(watch);
-    this.#idle.delete(watch);
     this.#progressDue.delete(watch);
     this.#services.dispatcher.remove(watch);
   }

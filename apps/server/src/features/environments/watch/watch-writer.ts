@@ -76,7 +76,7 @@ export class WatchWriter {
 
   #message(ids: WatchIds, revision: Position | null, lag: Lag | null, writeEvent: () => void): Encoded {
     writer.truncate(0);
-    writer.raw(ids.encoded);
+    ids.writeTo(writer);
     writeEvent();
     writeLag(writer, field.lag, lag);
     if (typeof revision === 'number') {

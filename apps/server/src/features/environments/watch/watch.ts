@@ -1,3 +1,5 @@
+import { isDeepStrictEqual } from 'node:util';
+
 import type { Identity } from '@env-cli/access';
 
 import type { Reveals } from '../../../calls/audit/reveals.ts';
@@ -52,13 +54,15 @@ export class Watch implements Subscriber {
   readonly identity: Identity;
   /** Why the identity of the caller is no longer accepted. Null if it still is. The watches of a stream share this function. */
   readonly refusalOfProof: () => Refused | null;
-  /** Equal for watches that show the same changes, in the same way and to the same caller. */
+  /** Equal for watches that show the same changes in the same way. */
   readonly key: string;
+  /** Whether the watch has sent no change since the last interval of its stream began. */
+  isIdle = false;
   readonly subscription: Subscriber['subscription'];
   readonly #after: number;
   /** What the caller can see. */
   readonly #rights: WatchRights;
-  readonly #reveals: Reveals;
+  readonly #newReveals: () => Reveals;
   readonly copies: WatchedCopies | null;
   /** Called when the watch has changes to send. */
   readonly #onReady: (watch: Watch) => void;
@@ -84,20 +88,16 @@ export class Watch implements Subscriber {
     readonly rights: CallerRights;
     readonly after: number;
     readonly subscription?: Subscriber['subscription'];
-    readonly reveals: Reveals;
+    readonly newReveals: () => Reveals;
     /** Only in a region. */
     readonly copies?: WatchedCopies | null;
     readonly backlog: Backlog;
     readonly onReady: (watch: Watch) => void;
   }) {
     this.ids = new WatchIds(options.id);
-    this.key = JSON.stringify([
-      options.identity,
-      options.scope,
-      options.view,
-      options.copies?.canSpan,
-      options.subscription?.kind,
-    ]);
+    const { namespace, name, prefix, selector, namesOnly } = options.scope;
+    const traits = [options.view, namesOnly, options.copies?.canSpan, options.subscription?.kind, JSON.stringify(selector)];
+    this.key = [namespace, name, prefix, ...traits].join(' ');
     this.subscription = options.subscription ?? null;
     this.#after = options.after;
     this.scope = options.scope;
@@ -107,7 +107,7 @@ export class Watch implements Subscriber {
     this.#rights = new WatchRights(options.rights, options.scope, options.view);
     this.#sent = options.after;
     this.#seen = options.after;
-    this.#reveals = options.reveals;
+    this.#newReveals = options.newReveals;
     this.copies = options.copies ?? null;
     this.#backlog = options.backlog;
     this.#onReady = options.onReady;
@@ -143,7 +143,7 @@ export class Watch implements Subscriber {
   /** Takes over the ids of a watch with the same key. Returns false if the two watches will not send the same changes. */
   merge(other: Watch): boolean {
     const isEven = !this.hasPending && !other.hasPending && this.sent === other.sent;
-    const isPossible = isEven && this.#rights.key === other.#rights.key;
+    const isPossible = isEven && isDeepStrictEqual(this.identity, other.identity) && this.#rights.key === other.#rights.key;
     if (isPossible) this.ids.addAll(other.ids);
     return isPossible;
   }
@@ -174,8 +174,11 @@ export class Watch implements Subscriber {
     // All earlier changes were read by the client or do not match.
     if (this.#pending.length === 0) this.#sent = revision - 1;
     const encoded = change.encoded(view, relation === 'left', this.scope.namesOnly);
-    if (encoded.isRevealing) this.#reveals.add(namespace, name, revision);
-    for (const origin of encoded.origins) this.#reveals.addOrigin(origin);
+    if (encoded.isRevealing) {
+      const reveals = this.#newReveals();
+      reveals.add(namespace, name, revision);
+      for (const origin of encoded.origins) reveals.addOrigin(origin);
+    }
     this.#pending.push(encoded);
     this.#countPending(encoded.bytes.length);
   }
