@@ -1,10 +1,12 @@
 // Many clients of the SDK with default options, which all start in the same turn. Each follows one environment.
 
-import { connect, type Live } from '@env-cli/client';
+import type { Live } from '@env-cli/client';
 
+import { sdkOf } from './build.ts';
 import { changedName, type FleetCommand, type FleetEvent, type FleetStart, secretsOf } from './fleet-messages.ts';
 
-const { addresses, caFile } = JSON.parse(process.argv[2] ?? '') as FleetStart;
+const { addresses, caFile, build } = JSON.parse(process.argv[2] ?? '') as FleetStart;
+const { connect } = await sdkOf(build);
 const notify = (event: FleetEvent): void => void process.send?.(event);
 
 const followed: Live<Readonly<Record<string, string | undefined>>>[] = [];

@@ -1,7 +1,10 @@
+import type { Build } from './build.ts';
+
 /** The start options of a process with a part of the fleet, as JSON in its only argument. */
 export interface FleetStart {
   readonly addresses: string;
   readonly caFile: string;
+  readonly build: Build;
 }
 
 /** `start` starts a client for each program. `receive` waits until each client has this value of {@link changedName}. */

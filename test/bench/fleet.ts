@@ -6,7 +6,7 @@ import { changedName, type FleetCommand, type FleetEvent, type FleetStart, secre
 import type { BenchOptions } from './options.ts';
 import { quantile } from './quantile.ts';
 import { figure, textTable } from './text-table.ts';
-import { leaderTerm, replyMsMax, type WatchedCluster, withWatchedCluster } from './watchers.ts';
+import { leaderTerm, measureWatched, replyMsMax, type WatchedCluster } from './watchers.ts';
 
 /** With more processes, the members would get less of the processors. */
 const processesCount = 2;
@@ -14,9 +14,9 @@ const environments = Array.from({ length: 100 }, (_, n) => `watched/${n}`);
 const columns = ['', 'clients', 'failed', 'p50 s', 'last s', 'elections', 'CPU s: members', 'clients'];
 
 /** Line C3: clients with default options start together, and later lose their member together. Returns the report. */
-export function measureFleet(directory: string, { fleet, heapMib }: Pick<BenchOptions, 'fleet' | 'heapMib'>): Promise<string> {
-  return withWatchedCluster(directory, { services: fleet!, heapMib }, async (watched) => {
-    const start = { addresses: watched.cluster.addresses, caFile: watched.caFile } satisfies FleetStart;
+export function measureFleet(directory: string, options: Pick<BenchOptions, 'fleet' | 'heapMib' | 'against'>): Promise<string> {
+  return measureWatched(directory, { ...options, services: options.fleet! }, async (watched) => {
+    const start = { addresses: watched.cluster.addresses, caFile: watched.caFile, build: watched.build } satisfies FleetStart;
     const children = Array.from({ length: processesCount }, () => startClient('./fleet-child.ts', start));
     try {
       await Promise.all(children.map((child) => nextEvent(child, 'ready', replyMsMax)));

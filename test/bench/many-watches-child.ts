@@ -2,8 +2,9 @@
 
 import { setTimeout as pause } from 'node:timers/promises';
 
-import { connect, type Watch } from '@env-cli/client';
+import type { Watch } from '@env-cli/client';
 
+import { sdkOf } from './build.ts';
 import { LatencyHistogram } from './latency-histogram.ts';
 import {
   groupedEnvironmentName,
@@ -20,7 +21,8 @@ const startingMax = 16;
 const pollMs = 20;
 const lateMs = 1000;
 
-const { addresses, caFile } = JSON.parse(process.argv[2] ?? '') as ManyWatchesStart;
+const { addresses, caFile, build } = JSON.parse(process.argv[2] ?? '') as ManyWatchesStart;
+const { connect } = await sdkOf(build);
 const notify = (event: ManyWatchesEvent): void => void process.send?.(event);
 
 let histogram = new LatencyHistogram();

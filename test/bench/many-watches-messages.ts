@@ -1,3 +1,5 @@
+import type { Build } from './build.ts';
+
 /** Each connection watches the environments of one group, so that no two of its watches are equal. */
 export const groupsCount = 10;
 export const watchesPerConnection = 100;
@@ -11,6 +13,7 @@ export interface ManyWatchesStart {
   /** The clients connect to the first one. */
   readonly addresses: readonly string[];
   readonly caFile: string;
+  readonly build: Build;
 }
 
 /** `watch` starts a client for each token. `collect` waits for this number of events since the last such command. */

@@ -20,7 +20,7 @@ import { MembersWatch } from './members-watch.ts';
 import type { BenchOptions } from './options.ts';
 import { anonymousBytes } from './scale-result.ts';
 import { figure, textTable } from './text-table.ts';
-import { leaderTerm, replyMsMax, type WatchedCluster, withWatchedCluster } from './watchers.ts';
+import { leaderTerm, measureWatched, replyMsMax, type WatchedCluster } from './watchers.ts';
 
 const connections = 1000;
 const watchesPerChange = connections / groupsCount;
@@ -49,12 +49,16 @@ interface ManyWatches {
  * Changes secrets of random environments at a fixed rate, while many connections watch them, in the production configuration. Returns the
  * report. Rejects if an event is missing.
  */
-export function measureManyWatches(directory: string, options: Load & Pick<BenchOptions, 'heapMib'>): Promise<string> {
-  const size = { services: connections, heapMib: options.heapMib };
-  return withWatchedCluster(directory, size, async (watched) => format(await measure(watched, options)));
+export function measureManyWatches(
+  directory: string,
+  options: Load & Pick<BenchOptions, 'heapMib' | 'against'>,
+): Promise<string> {
+  return measureWatched(directory, { ...options, services: connections }, async (watched) =>
+    format(await measure(watched, options)),
+  );
 }
 
-async function measure({ cluster, admin, caFile, tokens }: WatchedCluster, times: Load): Promise<ManyWatches> {
+async function measure({ build, cluster, admin, caFile, tokens }: WatchedCluster, times: Load): Promise<ManyWatches> {
   await Promise.all(Array.from({ length: environmentsCount }, (_, n) => write(admin, n, 0)));
   // All connections go to the leader, which is the worst case.
   const { leaderId } = await admin.cluster.status();
@@ -66,7 +70,7 @@ async function measure({ cluster, admin, caFile, tokens }: WatchedCluster, times
   await consensus.sample();
 
   const addresses = members.map(({ apiAddress }) => apiAddress);
-  const child = startClient('./many-watches-child.ts', { addresses, caFile } satisfies ManyWatchesStart);
+  const child = startClient('./many-watches-child.ts', { addresses, caFile, build } satisfies ManyWatchesStart);
   try {
     await nextEvent(child, 'ready', replyMsMax);
     const beganMs = performance.now();

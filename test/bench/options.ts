@@ -94,18 +94,19 @@ Saves bench.txt, bench.json and headline.svg in .results after each line. Needs 
   --instances    measure the cost of remembered reads, and a list of 20,000 instances instead (one minute)
   --deliveries   measure M2 instead: the processor time of a delivery, and 10,000 deliveries to a slow target (two minutes)
   --watches      measure C2 instead: 100,000 watches on 1,000 connections in the production configuration, and the loss of their member
-                 (three minutes; --seconds applies)
+                 (three minutes; --seconds and --against apply)
   --changes 100  with --watches: writes per second, each of which causes 100 events
-  --fleet 5000   measure C3 instead: this number of SDK clients start together, and lose their member together (three minutes)
+  --fleet 5000   measure C3 instead: this number of SDK clients start together, and lose their member together
+                 (three minutes; --against applies)
   --heap 512     with --watches or --fleet: limit the heaps of the members to this number of MiB
   --console      measure the first screen, typing and live updates of the console instead (two minutes); needs Chromium
   --counters     count the instructions and allocations of the state machine for a write instead; needs Valgrind
-  --scale 100000 measure import, calls, memory, disk, restart, backup and compaction with this number of environments instead
+  --scale 100000 measure import, calls, memory, disk, restart, backup, restore and compaction with this number of encrypted environments instead
   --pause 0      with --scale: seconds without load after each tenth of the import, for machines that others use
   --no-etcd      with --scale: measure only env-cli
   --recovery 700000  measure a backup and the replacement of a member with this number of environments instead (--against and --rounds apply)
   --encrypted    with --recovery: do not declare the values as not secret
-  --regions      measure a federation instead: ${regionLineNames.join(', ')} (--only and --seconds apply)
+  --regions      measure a federation instead: ${regionLineNames.join(', ')} (--only, --seconds and --against apply)
   --members 1    with --regions: members of each region
   --no-loss      with --regions: no chunk is late
   --moves 10     with --regions: number of planned moves

@@ -5,6 +5,7 @@ import type { LocalFederation } from '../regions/federation.ts';
 import { RegionLoad } from '../regions/region-load.ts';
 import { read, write } from '../regions/values.ts';
 import { LatencyHistogram } from './latency-histogram.ts';
+import { withEcho } from './regions-echo.ts';
 import { offer, type Offered, place, type RegionRow, type RegionSizes } from './regions-line.ts';
 import { secondsOf } from './scale-steps.ts';
 import { figure } from './text-table.ts';
@@ -56,14 +57,18 @@ export async function measureConvergence(federation: LocalFederation, { duration
   ];
 }
 
-/** Writes and strong reads at a copy, at the same time, so that reads also wait for changes. */
+/** Writes and strong reads at a copy, at the same time, so that reads also wait for changes. The echo has the rate of both together. */
 export async function measureCalls(federation: LocalFederation, { durationMs }: RegionSizes): Promise<RegionRow[]> {
   await place(federation, 'calls/', 'eu');
   await write(federation.client('eu'), 'calls/0', 'first');
-  const measure = async (what: string, call: (index: number) => Promise<unknown>): Promise<RegionRow[]> => {
+  const measure = async (
+    what: string,
+    call: (index: number) => Promise<unknown>,
+    perSecond = callsPerSecond,
+  ): Promise<RegionRow[]> => {
     const firstMs = 1000 * (await secondsOf(() => call(0)));
     const latencies = new LatencyHistogram();
-    const counts = await offer(callsPerSecond, AbortSignal.timeout(durationMs ?? 60_000), async (index) =>
+    const counts = await offer(perSecond, AbortSignal.timeout(durationMs ?? 60_000), async (index) =>
       latencies.note(1000 * (await secondsOf(() => call(index + 1)))),
     );
     return [
@@ -76,6 +81,7 @@ export async function measureCalls(federation: LocalFederation, { durationMs }: 
   const rows = await Promise.all([
     measure('write at a copy', (index) => write(writer, `calls/${index % environmentsCount}`, String(index))),
     measure('strong read at a copy', () => read(reader, 'calls/0')),
+    withEcho(federation, (echo) => measure('bare echo', echo, 2 * callsPerSecond)),
   ]);
   return rows.flat();
 }

@@ -73,7 +73,7 @@ export async function measureBacklog(federation: LocalFederation, { durationMs, 
 export async function measureFill(federation: LocalFederation, count: number): Promise<RegionRow[]> {
   const file = join(federation.directory, 'environments.jsonl');
   writeEnvironments(file, 0, count);
-  await importFile(federation.cluster('eu'), file);
+  await importFile(federation.cluster('eu'), file, '--no-secret');
   const line = `fill of ${count.toLocaleString('en')}`;
   let seconds = 0;
   const memory = await memoryDuring(federation, line, async () => {

@@ -1,6 +1,7 @@
 import { writeFileSync } from 'node:fs';
 
 import { type FederationOptions, LocalFederation } from '../regions/federation.ts';
+import { type Build, ownBuild } from './build.ts';
 import { machine } from './machine.ts';
 import type { BenchOptions } from './options.ts';
 import { measureCapacity } from './regions-capacity.ts';
@@ -19,25 +20,25 @@ function delayMs(hasLoss: boolean): number {
 type Measure = (federation: LocalFederation, sizes: RegionSizes) => Promise<RegionRow[]>;
 
 /** Measures each line on a new federation. Prints its rows at once, and writes all rows so far to `resultsFile`. */
-export async function measureRegions(data: string, { only, regions }: BenchOptions, resultsFile: string): Promise<void> {
+export async function measureRegions(data: string, { only, regions, against }: BenchOptions, resultsFile: string): Promise<void> {
   const sizes = regions!;
   const all: RegionRow[] = [];
-  const run = async (
-    line: RegionLineName,
+  const runWith = async (
+    build: Build,
     names: readonly string[],
     measure: Measure,
     cluster?: FederationOptions['cluster'],
   ): Promise<void> => {
-    if (!only.has(line)) return;
     const federation = await LocalFederation.start({
       regions: names,
       memberCount: sizes.memberCount,
       delayMs: () => delayMs(sizes.hasLoss),
       parent: data,
-      cluster: (name) => ({ flags: [], ...cluster?.(name) }),
+      cluster: (name) => ({ flags: [], node: build.node, program: () => build.member, ...cluster?.(name) }),
     });
     try {
-      const rows = await measure(federation, sizes);
+      const suffix = build === ownBuild ? '' : ' (other build)';
+      const rows = (await measure(federation, sizes)).map(([what, ...cells]): RegionRow => [what + suffix, ...cells]);
       all.push(...rows);
       process.stdout.write(`${textTable(['figure', 'measured', 'goal'], rows)}\n\n`);
       writeFileSync(resultsFile, `${JSON.stringify({ machine: machine(), sizes, rows: all }, null, 2)}\n`);
@@ -45,6 +46,15 @@ export async function measureRegions(data: string, { only, regions }: BenchOptio
       for (const fault of federation.faults()) process.stderr.write(`bench: a member logged ${fault}\n`);
       await federation.close();
     }
+  };
+  const run = async (
+    line: RegionLineName,
+    names: readonly string[],
+    measure: Measure,
+    cluster?: FederationOptions['cluster'],
+  ): Promise<void> => {
+    if (!only.has(line)) return;
+    for (const build of against === null ? [ownBuild] : [ownBuild, against]) await runWith(build, names, measure, cluster);
   };
   await run('convergence', ['eu', 'us', 'ap'], measureConvergence);
   await run('calls', ['eu', 'us', 'ap'], measureCalls);

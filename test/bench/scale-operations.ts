@@ -7,6 +7,7 @@ import { type Client, connect, type EnvCliError } from '@env-cli/client';
 import { until } from '@env-cli/support/testing';
 
 import { LocalCluster } from '../support/cluster.ts';
+import { restoreInto } from '../support/restore.ts';
 import type { Build } from './build.ts';
 import { secondsOf } from './scale-steps.ts';
 
@@ -24,16 +25,18 @@ const logCharactersMax = 1000;
 
 export async function withCluster<T>(directory: string, build: Build, use: (started: ScaleCluster) => Promise<T>): Promise<T> {
   const cluster = await LocalCluster.start({ node: build.node, program: () => build.member, directory });
+  return await withClient(cluster, (client) => use({ build, cluster, client }));
+}
+
+/** Stops and deletes the cluster afterwards. */
+async function withClient<T>(cluster: LocalCluster, use: (client: Client) => Promise<T>): Promise<T> {
+  const client = await connect(cluster.addresses, { timeoutMs: 60_000, lazy: true });
   try {
-    const client = await connect(cluster.addresses, { timeoutMs: 60_000 });
-    try {
-      return await use({ build, cluster, client });
-    } finally {
-      await client.close();
-    }
+    return await use(client);
   } finally {
+    await client.close();
     await cluster.close();
-    rmSync(directory, { recursive: true, force: true });
+    rmSync(cluster.directory, { recursive: true, force: true });
   }
 }
 
@@ -63,12 +66,29 @@ export async function envCli(build: Build, cluster: LocalCluster, args: readonly
 export async function timeBackup({
   build,
   cluster,
-}: ScaleCluster): Promise<{ readonly seconds: number; readonly bytes: number }> {
+}: ScaleCluster): Promise<{ readonly file: string; readonly seconds: number; readonly bytes: number }> {
   const file = join(cluster.directory, 'backup');
   const seconds = await secondsOf(() => envCli(build, cluster, ['backup', file]));
-  const bytes = statSync(file).size;
-  rmSync(file);
-  return { seconds, bytes };
+  return { file, seconds, bytes: statSync(file).size };
+}
+
+/** Restores a backup as a cluster of one member, and deletes the file. `use` also gets the time until that member has served. */
+export async function withRestored(
+  { build, cluster: original }: ScaleCluster,
+  file: string,
+  use: (restored: ScaleCluster, seconds: number) => Promise<void>,
+): Promise<void> {
+  const directory = join(original.directory, 'restored');
+  const masterKeyFlags = (): string[] => [`--master-key-file=${original.masterKeyFile}`];
+  const cluster = await LocalCluster.create({ memberCount: 1, directory, masterKeyFlags });
+  await withClient(cluster, async (client) => {
+    const seconds = await secondsOf(async () => {
+      await restoreInto(cluster, file).finally(() => rmSync(file));
+      cluster.startMember(1);
+      await cluster.ready(readyMsMax);
+    });
+    await use({ build, cluster, client }, seconds);
+  });
 }
 
 export interface Replacement {

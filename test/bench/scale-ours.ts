@@ -6,7 +6,8 @@ import type { LocalCluster } from '../support/cluster.ts';
 import { ownBuild } from './build.ts';
 import { CostWatch } from './cost-watch.ts';
 import { processTicks, statOf, ticksPerSecond } from './cpu-watch.ts';
-import { writeEnvironments } from './scale-environments.ts';
+import { measureDailyWork } from './scale-daily-work.ts';
+import { environmentName, variablesOf, writeEnvironments } from './scale-environments.ts';
 import { measureFolders } from './scale-folders.ts';
 import {
   envCli,
@@ -18,6 +19,7 @@ import {
   timeBackup,
   timeReplacement,
   withCluster,
+  withRestored,
 } from './scale-operations.ts';
 import { anonymousBytes, diskBytes, gib } from './scale-result.ts';
 import { measureQuota } from './scale-quota.ts';
@@ -66,7 +68,8 @@ async function measure(run: Run): Promise<void> {
   await measureFolders(client, steps);
   for (const signal of ['SIGTERM', 'SIGKILL'] as const)
     await steps.run(`start of a member until it serves, after ${signal}`, () => restart(run, signal));
-  await steps.run('backup', () => backup(run));
+  await measureDailyWork(run, steps);
+  await steps.run('backup and restore', () => backUpAndRestore(run));
   await steps.run('empty member until it has replaced another one', () => replace(run));
   await measureQuota(client, steps);
 }
@@ -98,8 +101,8 @@ function writtenFile(data: string, from: number, to: number): string {
   return file;
 }
 
-export async function importFile(cluster: LocalCluster, file: string): Promise<void> {
-  await envCli(ownBuild, cluster, ['import', file, '--create', '--no-secret']);
+export async function importFile(cluster: LocalCluster, file: string, ...flags: readonly string[]): Promise<void> {
+  await envCli(ownBuild, cluster, ['import', file, '--create', ...flags]);
   rmSync(file);
 }
 
@@ -121,9 +124,17 @@ function memoryOf(cluster: LocalCluster): string {
     .join(', ');
 }
 
-async function backup(run: Run): Promise<string> {
-  const { seconds, bytes } = await timeBackup(run);
-  return `${figure(seconds)} s, ${gib(bytes)}`;
+async function backUpAndRestore(run: Run): Promise<void> {
+  const { sizes, steps } = run;
+  const { file, seconds, bytes } = await timeBackup(run);
+  steps.row('backup', `${figure(seconds)} s, ${gib(bytes)}`);
+  await withRestored(run, file, async ({ client }, restoreSeconds) => {
+    const last = sizes.environments - 1;
+    const { environment } = await client.environments.get(environmentName(last));
+    if (environment.variables[0]?.value !== variablesOf(last)['DATABASE_URL'])
+      throw new Error('the restored member has a wrong value');
+    steps.row('restore of one member until it serves', `${figure(restoreSeconds)} s`);
+  });
 }
 
 async function replace(run: Run): Promise<string> {

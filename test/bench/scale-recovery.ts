@@ -85,6 +85,7 @@ async function mediansOf(clusters: readonly ScaleCluster[], rounds: number, stat
 async function sampleOf(run: ScaleCluster, state: keyof Result): Promise<Sample> {
   const { stateBytes, term } = await run.client.cluster.status();
   const backup = await timeBackup(run);
+  rmSync(backup.file);
   const { startSeconds, seconds, usedSnapshot } = await timeReplacement(run);
   if (state === 'full' && !usedSnapshot) throw new Error('--recovery: the new member needed no snapshot. Use more environments');
   if ((await run.client.cluster.status()).term !== term)

@@ -38,7 +38,7 @@ export async function compareSpeeds(few: LoadedCluster, many: LoadedCluster, ste
   const call = ({ client, environments }: LoadedCluster, kind: Kind): Promise<unknown> => {
     const name = environmentName(Math.floor(Math.random() * environments));
     if (kind === 'reads') return client.environments.get(name);
-    return client.environments.set(name, { LOG_LEVEL: { value: `info-${written++}`, secret: false } });
+    return client.environments.set(name, { LOG_LEVEL: `info-${written++}` });
   };
   const medianRound = async (kind: Kind): Promise<readonly [Speed, Speed]> => {
     const rounds: (readonly [Speed, Speed])[] = [];

@@ -1,9 +1,12 @@
+import { join } from 'node:path';
+
 import { type Client, connect } from '@env-cli/client';
 
 import type { LocalCluster } from '../support/cluster.ts';
 import { tlsOf } from './access-cost.ts';
 import { adminName } from './access-rules.ts';
-import { ownBuild } from './build.ts';
+import { type Build, ownBuild } from './build.ts';
+import type { BenchOptions } from './options.ts';
 import { startWithTls } from './production-ours.ts';
 import { createCertificates } from './production.ts';
 
@@ -12,6 +15,8 @@ const tokensAtOnce = 50;
 
 /** A cluster in the production configuration, and services that can read the folder `watched/`. */
 export interface WatchedCluster {
+  /** Of the members, and of the SDK of the services. */
+  readonly build: Build;
   readonly cluster: LocalCluster;
   readonly admin: Client;
   readonly caFile: string;
@@ -19,19 +24,30 @@ export interface WatchedCluster {
   readonly tokens: readonly string[];
 }
 
-export async function withWatchedCluster<Result>(
-  directory: string,
-  { services, heapMib }: { readonly services: number; readonly heapMib: number | null },
-  work: (watched: WatchedCluster) => Promise<Result>,
-): Promise<Result> {
+type Size = Pick<BenchOptions, 'heapMib'> & { readonly services: number };
+type Measure = (watched: WatchedCluster) => Promise<string>;
+
+/** Measures this build, and then the other one, each on a new cluster. Returns their reports. */
+export async function measureWatched(
+  data: string,
+  options: Size & Pick<BenchOptions, 'against'>,
+  work: Measure,
+): Promise<string> {
+  const { against } = options;
+  const own = await withWatchedCluster(join(data, 'ours'), ownBuild, options, work);
+  if (against === null) return own;
+  return `${own}\n\nThe build in ${against.directory}:\n${await withWatchedCluster(join(data, 'other'), against, options, work)}`;
+}
+
+async function withWatchedCluster(directory: string, build: Build, { services, heapMib }: Size, work: Measure): Promise<string> {
   const { certs } = await createCertificates(directory);
   const tls = tlsOf(certs, adminName);
   const nodeFlags = heapMib === null ? [] : [`--max-old-space-size=${heapMib}`];
-  const cluster = await startWithTls(ownBuild, { directory, certs }, () => nodeFlags);
+  const cluster = await startWithTls(build, { directory, certs }, () => nodeFlags);
   try {
     const admin = await connect(cluster.addresses, { tls, timeoutMs: replyMsMax, connectTimeoutMs: replyMsMax });
     try {
-      return await work({ cluster, admin, caFile: tls.caFile!, tokens: await createServices(admin, services) });
+      return await work({ build, cluster, admin, caFile: tls.caFile!, tokens: await createServices(admin, services) });
     } finally {
       await admin.close();
     }

@@ -151,6 +151,11 @@ export class LocalFederation {
     await eventually(`all regions match the placement ${prefix}`, look, waitMsMax, statusPauseMs);
   }
 
+  /** The address of a new relay to any port, with the delays of those between the regions. */
+  relayTo(port: number): Promise<string> {
+    return this.#links.open({ from: '', to: '', port });
+  }
+
   /** Separates a region from all others. Its clients still reach it. */
   cut(name: string): void {
     this.#links.cut(name);
