@@ -29,6 +29,11 @@ export class EvictingMap<Key, Value> {
     return this.#oldest;
   }
 
+  /** Whether a further entry with this value would evict another one. */
+  isFullFor(value: Value): boolean {
+    return this.#size + this.#sizeOf(value) > this.#sizeMax;
+  }
+
   /** Does not change the age of the entry. */
   get(key: Key): Value | undefined {
     return this.#entries.get(key)?.value;

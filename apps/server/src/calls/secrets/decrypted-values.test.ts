@@ -29,3 +29,12 @@ test('a variable that changes often keeps only its newest values, and displaces 
   expect([92, 93, 100].map((number) => values.find(nonce(number), place) !== null)).toEqual([false, true, true]);
   expect(values.find(nonce(0), other)).toBe(text);
 });
+
+test('values that are read once displace few entries of a full cache, and a value that is read often still gets in', () => {
+  const values = new DecryptedValueCache(12_500);
+  const places = Array.from({ length: 100 }, (_, number) => ({ ...place, variable: `V${number}` }));
+  for (const [number, each] of places.entries()) values.add(nonce(number), each, text);
+  expect(places.slice(0, 10).filter((each, number) => values.find(nonce(number), each) !== null)).toHaveLength(7);
+  for (let reads = 0; reads < 40; reads++) values.add(nonce(200), place, text);
+  expect(values.find(nonce(200), place)).toBe(text);
+});

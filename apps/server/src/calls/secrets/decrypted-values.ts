@@ -9,6 +9,11 @@ const entryBytes = 250;
 const trackedVariablesMax = 4096;
 /** Watches need the values before and after a change, and some of them are a few changes behind. */
 const valuesPerVariableMax = 8;
+/**
+ * A full cache takes only one of this many values. If reads are spread over more values than fit, an entry costs several times its
+ * decryption, and is evicted before its next use. A value that is read often still gets in.
+ */
+const offersPerEntry = 31;
 
 interface DecryptedValue {
   readonly place: SecretPlace;
@@ -24,6 +29,7 @@ export class DecryptedValueCache {
   readonly #values: EvictingMap<string, DecryptedValue>;
   /** The keys in `#values` for each variable, oldest first. */
   readonly #keys = new EvictingMap<string, string[]>(trackedVariablesMax);
+  #offers = 0;
 
   constructor(bytesMax: number = cachedBytesMax) {
     this.#values = new EvictingMap(bytesMax, ({ text }) => text.length + entryBytes);
@@ -40,13 +46,15 @@ export class DecryptedValueCache {
   }
 
   add(nonce: Uint8Array, place: SecretPlace, text: Uint8Array): void {
+    const value = { place, text };
+    if (this.#values.isFullFor(value) && this.#offers++ % offersPerEntry !== 0) return;
     const key = keyOf(nonce);
     if (this.#values.get(key) !== undefined) return;
     const name = `${place.namespace} ${place.environment} ${place.variable}`;
     const keys = this.#keys.get(name) ?? [];
     if (keys.push(key) > valuesPerVariableMax) this.#values.delete(keys.shift()!);
     this.#keys.set(name, keys);
-    this.#values.set(key, { place, text });
+    this.#values.set(key, value);
   }
 }
 
