@@ -34,7 +34,7 @@ docs/simulator.md describes the checks, the trace and the page.
 
 const folder = '.data/simulation';
 /** The number of seeds that CI runs. A test asserts that they cover everything. */
-const standardRuns = 250;
+const standardRuns = 280;
 /** The simulator finds every planted bug within this number of seeds. */
 const mutantSeedsMax = 500;
 const saveEveryRuns = 20;

@@ -62,7 +62,7 @@ function isListed({ file, text }: Missed): boolean {
   return [...unreachable, ...seldom].some(([one, begins]) => one === file && text.startsWith(begins));
 }
 
-describe(`the 250 standard seeds, from seed ${firstSeed}`, () => {
+describe(`the 280 standard seeds, from seed ${firstSeed}`, () => {
   let run: Standard;
   beforeAll(async () => {
     const flags = ['--conditions=@env-cli/source', '--disable-warning=ExperimentalWarning'];
