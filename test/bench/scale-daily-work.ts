@@ -11,7 +11,7 @@ const commands = [
   ['history', name],
   ['audit', 'search', '--environment', name],
   ['audit', 'search', '--environment', name, '--verb', 'delete'],
-  ['doctor'],
+  ['doctor', '--ignore=tls-off,backups-off,access-off'],
 ];
 
 /** The times include the start of the command line. */
