@@ -42,7 +42,7 @@ function readChange(reader: ResponseReader): Change {
     else if (field === 1) change.revision = reader.int64() as bigint;
     else if (field === 2) change.namespace = reader.string();
     else if (field === 3) change.environment = reader.string();
-    else if (field === 4) change.kind = reader.int32();
+    else if (field === 4) change.kind = reader.int32() as WireChange['kind'];
     else if (field === 6) readLabel(reader, change.labelsBefore);
     else if (field === 7) readLabel(reader, change.labelsAfter);
     else if (field === 9) change.version = reader.int64() as bigint;

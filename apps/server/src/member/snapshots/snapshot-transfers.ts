@@ -1,7 +1,7 @@
 import type { GrpcPeers, SnapshotLease, SnapshotOffer, SnapshotSink, SnapshotFileSource } from '@env-cli/peers-grpc';
 import type { Configuration, Index, MemberId, Term } from '@env-cli/raft';
 import type { Replica, Snapshots } from '@env-cli/replica';
-import { newSpoolPath, type removeSpool, SpoolReader, SpoolReceiver } from '@env-cli/store-lmdb';
+import { newSpoolPath, removeSpool, type SpoolReader, SpoolReceiver } from '@env-cli/store-lmdb';
 import { equalBytes } from '@env-cli/support';
 
 import type { ApplyToConsensus, SnapshotRequest, StateReport } from '../threads/thread-messages.ts';
