@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 
-export const some = <T>(fields: { [Key in keyof T]: fc.Arbitrary<T[Key]> }): fc.Arbitrary<Partial<T>> =>
+export const some = <T>(fields: { [Key in keyof T]: fc.Arbitrary<T[Key]> }): fc.Arbitrary<unknown> =>
   fc.record(fields, { requiredKeys: [] });
 export const few = <T>(item: fc.Arbitrary<T>): fc.Arbitrary<T[]> => fc.array(item, { maxLength: 3 });
 export const variant = <const Case, T>(name: Case, value: fc.Arbitrary<T>): fc.Arbitrary<unknown> =>
