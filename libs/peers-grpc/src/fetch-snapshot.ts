@@ -37,7 +37,7 @@ export class FetchFailed extends Error {
 
 const silenceMsMaxDefault = 60_000;
 
-/** Milliseconds within which the other member must copy its state. On a slow machine, the largest quota takes a quarter of an hour. */
+/** Milliseconds within which the other member must copy its state. A slow machine needs over three minutes for 7 GiB, and a state can have 32 GiB. */
 const copyMsMax = 60 * 60 * 1000;
 
 /**

@@ -10,7 +10,7 @@ import {
 
 import { ScopeNames, type SearchScope } from './scope-names.ts';
 
-/** Names and changes of one search, whose positions need about 5 MB. A larger scope reads the change log. */
+/** Limits the names and changes that one search collects. A larger scope reads the change log. */
 const rowsMax = 100_000;
 
 /** Finds the changes of a scope without reading those of other environments. Their chains lead backwards, so it first collects all positions. */

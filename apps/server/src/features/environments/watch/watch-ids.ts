@@ -7,7 +7,7 @@ const field = { watchId: 1, otherWatchIds: 8 } as const;
 
 /** The ids that a client has chosen for one or more watches that receive the same messages. */
 export class WatchIds implements Iterable<bigint> {
-  /** Most watches have one id, and a set would need more memory than the rest of the watch. */
+  /** Most watches have one id, which needs less memory without a set. */
   #ids: bigint | Set<bigint>;
   /** Kept, because thousands of ids take longer to encode than a change. */
   #encoded: Encoded | null = null;
