@@ -44,7 +44,7 @@ const faults = {
 // Node.js runs this file without a build, so it cannot use the modules of Nest.
 const access = new AccessControl(member);
 const proofs = new ForwardProofs(member);
-const tokens = { known: () => null, prove: () => Promise.reject(new Error('no tokens')) };
+const tokens = { generation: 0, known: () => null, prove: () => Promise.reject(new Error('no tokens')) };
 const gate = new Gate({ defaultDeadlineMs: 10_000, proofs, access, tokens, callers: new Callers() });
 const reads = new Reads({
   member,

@@ -35,7 +35,7 @@ export interface GateOptions {
   readonly proofs: ForwardProofs;
   readonly access: AccessControl;
   readonly callers: Callers;
-  readonly tokens: Pick<TokenProofs, 'known' | 'prove'>;
+  readonly tokens: Pick<TokenProofs, 'known' | 'prove' | 'generation'>;
   /** By region: the principals and groups that it can forward. Defaults to none. */
   readonly regionPrincipals?: ReadonlyMap<string, readonly string[]>;
 }
@@ -57,9 +57,20 @@ const anonymous: Caller = {
   identityEndMs: null,
 };
 
+/** The caller of a stream with a service token. */
+interface ProvenService {
+  readonly caller: Caller;
+  readonly generation: number;
+  readonly untilMs: number;
+}
+
+/** After this time in milliseconds, the token of a stream is looked up again, which records its use. */
+const provenMsMax = 600_000;
+
 /** Admits calls. Every request passes it before a handler runs, and only it creates a {@link CallContext}. */
 export class Gate {
   readonly #options: GateOptions;
+  readonly #services = new WeakMap<IncomingCall, ProvenService>();
 
   constructor(options: GateOptions) {
     this.#options = options;
@@ -113,7 +124,7 @@ export class Gate {
   /** Why the certificate or the access token of a running call no longer proves an identity. Null if it still does. */
   refusalOfProof(call: IncomingCall): Refused | null {
     try {
-      this.callerOf(call);
+      this.#callerOfStream(call);
       return null;
     } catch (error) {
       if (error instanceof Refused) return error;
@@ -124,8 +135,18 @@ export class Gate {
   /** Admits a message of a stream. Its parts are checked one by one. */
   admitMessage(call: IncomingCall): CallContext {
     requireRule(call);
+    return this.#contextOf(call, this.#callerOfStream(call), null, 0);
+  }
+
+  /** A stream is checked every second and for each message. A service token can only expire, or end with a change of the rules. */
+  #callerOfStream(call: IncomingCall): Caller {
+    const { generation } = this.#options.tokens;
+    const known = this.#services.get(call);
+    if (known?.generation === generation && Date.now() < known.untilMs) return known.caller;
     const caller = this.callerOf(call);
-    return this.#contextOf(call, caller, null, 0);
+    if (caller.identityEndMs !== null && isServiceToken(tokenOf(call) ?? ''))
+      this.#services.set(call, { caller, generation, untilMs: Math.min(caller.identityEndMs, Date.now() + provenMsMax) });
+    return caller;
   }
 
   /** The turns of a call that is not admitted yet. Until its proof is accepted, it counts for its address. */

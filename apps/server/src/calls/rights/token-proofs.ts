@@ -35,8 +35,6 @@ interface KnownToken extends TokenProof {
 }
 
 const tooBusy = { code: 'too-busy', problem: 'too many access tokens are being verified' } as const;
-/** Service tokens that a member remembers. The others are read from the state. */
-const knownMax = 10_000;
 /** Time limit for reading a token from the state in milliseconds. */
 const readTimeoutMs = 2_000;
 
@@ -53,10 +51,11 @@ export class TokenProofs {
   readonly #member: Member;
   readonly #access: AccessControl;
   readonly #verifier: TokenVerifier;
-  /** By {@link digestOf}. */
+  /** By {@link digestOf}. Only stored tokens are kept, so `tokensMax` limits their number. Forgetting one would end its streams. */
   readonly #services = new Map<string, KnownToken>();
   readonly #failures = new FailureLimit(failuresPerSecondMax);
   readonly #unsubscribe: () => void;
+  #generation = 0;
 
   constructor(member: Member, access: AccessControl, { dataDir, log }: TokenProofsOptions) {
     this.uses = new TokenUses(member);
@@ -64,6 +63,11 @@ export class TokenProofs {
     this.#access = access;
     this.#verifier = new TokenVerifier({ folder: join(dataDir, 'issuer-keys'), log });
     this.#unsubscribe = access.onChanged((tables) => this.#follow(tables));
+  }
+
+  /** Changes with the access rules, which can end the proof of a service token. */
+  get generation(): number {
+    return this.#generation;
   }
 
   get issuers(): Pick<TokenVerifier, 'issuerStates' | 'checkIssuers'> {
@@ -145,13 +149,13 @@ export class TokenProofs {
     const { id, service, madeAtMs, untilMs } = stored;
     const identity = { principal: `service:${service}`, groups: [] };
     const known = { id: `token ${id}`, tokenId: id, identity, issuedAtMs: madeAtMs, endMs: untilMs };
-    if (this.#services.size >= knownMax) this.#services.clear();
     this.#services.set(digestOf(token), known);
     return known;
   }
 
   /** Uses the issuers of newer rules, and forgets deleted tokens. */
   #follow(tables: ReadTables): void {
+    this.#generation++;
     for (const [digest, { tokenId }] of this.#services) if (readToken(tables, tokenId) === null) this.#services.delete(digest);
     void this.#verifier.configure(this.#access.rules.issuers.map(settingsOf));
   }

@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
 
+import { createServiceToken, secretHashOf } from '@env-cli/identity';
 import { readProgress } from '@env-cli/keyspace';
 import { Access } from '@env-cli/wire';
 import { timestampMs } from '@bufbuild/protobuf/wkt';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
 
-import { switchAccessOn } from '../../testing/access-rules.ts';
+import { changeAccess, switchAccessOn } from '../../testing/access-rules.ts';
 import { FakeMember } from '../../testing/fake-member.ts';
 import { InProcessApi } from '../../testing/in-process-calls.ts';
 import { TokenProofs } from './token-proofs.ts';
@@ -73,4 +74,19 @@ test('a member stores the uses later if the cluster is not available', async () 
   await uses.write();
   expect(await usedDays()).not.toEqual([null]);
   uses.stop();
+});
+
+test('the tokens of a large fleet do not displace each other, which would end their streams', async () => {
+  const proofs = api.modules.get(TokenProofs);
+  const tokens = Array.from({ length: 10_100 }, () => createServiceToken());
+  const untilMs = Date.now() + dayMs;
+  for (let from = 0; from < tokens.length; from += 100) {
+    const edits = tokens.slice(from, from + 100).map((created) => ({
+      kind: 'create-token' as const,
+      token: { id: created.id, service: `default/${created.id.toLowerCase()}`, secretHash: secretHashOf(created), untilMs },
+    }));
+    await changeAccess(member, edits);
+  }
+  for (const { text } of tokens) await proofs.prove(text, 'test');
+  expect(tokens.filter(({ text }) => proofs.known(text) === null).length).toBe(0);
 });

@@ -3,6 +3,8 @@ import { Access, Environments, WatchRequestSchema } from '@env-cli/wire';
 import { expect, test } from '@jest/globals';
 
 import { AccessControl } from '../../../calls/rights/access-control.ts';
+import { TokenProofs } from '../../../calls/rights/token-proofs.ts';
+import { grantOf, switchAccessOn } from '../../../testing/access-rules.ts';
 import { FakeMember } from '../../../testing/fake-member.ts';
 import { InProcessApi } from '../../../testing/in-process-calls.ts';
 import { Dispatcher } from './dispatcher.ts';
@@ -37,6 +39,32 @@ test('new access rules check the proof of a stream once, and end only the watche
     expect({ checks, watches: dispatcher.count }).toEqual({ checks: 1, watches: watchCount });
   } finally {
     for (const stream of streams) await stream.return(undefined);
+    await api.close();
+  }
+});
+
+test('a stream looks up its service token once for all its watches, which end when the token is deleted', async () => {
+  const member = FakeMember.alone();
+  const api = await InProcessApi.of(member, { deadlineMs: 2_000, faults, hasTls: true });
+  await switchAccessOn(member, [grantOf('service:default/web', 'viewer')]);
+  const { id, token } = await api.call(Access.method.createToken, { service: 'web' }, 'root');
+  const call = api.start(Environments.method.watch, token);
+  const stream = api.responses(call)[Symbol.asyncIterator]();
+  const dispatcher = api.modules.get(Dispatcher);
+  let lookups = 0;
+  try {
+    for (let n = 1; n <= watchCount; n++) {
+      const value = { scope: { case: 'name', value: `e/${n}` } } as const;
+      call.send(create(WatchRequestSchema, { watchId: BigInt(n), action: { case: 'start', value } }));
+      await stream.next();
+      if (n === 2) api.modules.get(TokenProofs).uses.add = () => void lookups++;
+    }
+    expect({ lookups, watches: dispatcher.count }).toEqual({ lookups: 0, watches: watchCount });
+    await api.call(Access.method.deleteToken, { id }, 'root');
+    await api.modules.get(AccessControl).refresh('strong');
+    expect(dispatcher.count).toBe(0);
+  } finally {
+    await stream.return(undefined);
     await api.close();
   }
 });
