@@ -33,6 +33,8 @@ export interface Dial {
 export class RegionConnection {
   readonly peer: RegionIdentity;
   readonly closed: Promise<unknown>;
+  /** False while the connection is too new for `onSilent`. */
+  readonly reportsSilence: () => boolean;
   readonly #socket: TLSSocket;
   readonly #session: ClientHttp2Session;
   readonly #shown: string;
@@ -75,7 +77,7 @@ export class RegionConnection {
     });
     const isUsed = (): boolean => this.#callCount > 0 || (!this.#isRetired && performance.now() - this.#usedMs < idleMsMax);
     superviseSession(this.#session, socket, checkMs, () => peer.isCurrent() && isUsed());
-    reportSilence(this.#session, socket, checkMs, () => {
+    this.reportsSilence = reportSilence(this.#session, socket, checkMs, () => {
       onSilent(this);
       for (const call of this.#repeatableCalls) call.abort();
     });

@@ -19,15 +19,24 @@ export interface DialerParts extends Pick<Dial, 'tls' | 'checkMs'> {
   readonly addresses: ReadonlyMap<string, readonly string[]>;
 }
 
+interface Dialed {
+  readonly opening: Promise<RegionConnection>;
+  opened?: RegionConnection;
+}
+
 interface Route {
   readonly connection: RegionConnection;
+  readonly address: string;
   readonly turn: number;
 }
+
+/** A member has one connection for each purpose to another region. */
+type Purpose = 'calls' | 'feeds' | 'confirmations';
 
 /** Chooses an address and a connection for each call. It never sends a request twice. */
 export class RegionDialer implements RegionNetwork {
   readonly #parts: DialerParts;
-  readonly #connections = new Map<string, { readonly opening: Promise<RegionConnection>; opened?: RegionConnection }>();
+  readonly #connections = new Map<string, Dialed>();
   /** For each region, a counter that selects the preferred address. */
   readonly #turns = new Map<string, number>();
   readonly #closed = new AbortController();
@@ -40,7 +49,9 @@ export class RegionDialer implements RegionNetwork {
   async *call(to: Destination, method: string, request: unknown, signal: AbortSignal): AsyncGenerator<Received> {
     const frame = frameOf(request);
     // Feeds have their own connection, so that no other call waits behind their backlog.
-    const { connection, turn } = await unlessAborted(this.#connect(to, method === 'feed' || method === 'shared'), to, signal);
+    const purpose = method === 'feed' || method === 'shared' ? 'feeds' : 'calls';
+    const { connection: common, address, turn } = await unlessAborted(this.#connect(to, purpose), to, signal);
+    const connection = (method === 'confirm' ? this.#forConfirmations(to, address) : null) ?? common;
     let hasFailed = false;
     try {
       yield* connection.call(method, frame, signal, to.isRepeatable ?? false);
@@ -52,6 +63,7 @@ export class RegionDialer implements RegionNetwork {
         this.#failed(to, turn);
         // Behind a load balancer, only a new connection can reach another member.
         connection.retire();
+        common.retire();
       }
     }
   }
@@ -64,9 +76,9 @@ export class RegionDialer implements RegionNetwork {
    * Tries each address once, and takes the first connection. A silent address delays the next one by half a check. It continues after
    * the caller has given up, so that the next call finds a connection.
    */
-  async #connect(to: Destination, isFeed: boolean): Promise<Route> {
+  async #connect(to: Destination, purpose: Purpose): Promise<Route> {
     const { name } = to;
-    const addresses = this.#parts.addresses.get(name) ?? to.addresses;
+    const addresses = this.#addressesOf(to);
     const first = this.#turns.get(name) ?? 0;
     const found = Promise.withResolvers<Route>();
     const attempts: Promise<void>[] = [];
@@ -77,7 +89,7 @@ export class RegionDialer implements RegionNetwork {
       else if (failure.code !== 'certificate') failure = error;
     };
     for (let turn = first; route === undefined && turn < first + addresses.length; turn++) {
-      const attempt = this.#routeAt({ ...to, addresses }, turn, isFeed).then(found.resolve, onFailure);
+      const attempt = this.#routeAt({ ...to, addresses }, turn, purpose).then(found.resolve, onFailure);
       attempts.push(attempt);
       route = await waitAtMost(Promise.race([found.promise, attempt]), this.#parts.checkMs / 2);
     }
@@ -87,34 +99,48 @@ export class RegionDialer implements RegionNetwork {
     return route;
   }
 
-  async #routeAt(to: Destination, turn: number, isFeed: boolean): Promise<Route> {
-    const connection = await this.#connectionTo(to, to.addresses[turn % to.addresses.length]!, isFeed);
-    if (isInside(to, connection.peer)) return { connection, turn };
+  async #routeAt(to: Destination, turn: number, purpose: Purpose): Promise<Route> {
+    const address = to.addresses[turn % to.addresses.length]!;
+    const connection = await this.#connectionTo(to, address, purpose).opening;
+    if (isInside(to, connection.peer)) return { connection, address, turn };
     throw new RegionError(
       'certificate',
       `the certificate of the region ${to.name} does not have the jurisdiction ${to.stay.join(' or ')}`,
     );
   }
 
-  #connectionTo(to: Destination, address: string, isFeed: boolean): Promise<RegionConnection> {
+  /**
+   * A lost packet delays all calls of its connection, so strong reads and writes use different ones. Returns null until the connection
+   * would report a silent member. No read waits for its handshake.
+   */
+  #forConfirmations(to: Destination, address: string): RegionConnection | null {
+    const { opened } = this.#connectionTo({ ...to, addresses: this.#addressesOf(to) }, address, 'confirmations');
+    return opened?.reportsSilence() === true && isInside(to, opened.peer) ? opened : null;
+  }
+
+  #addressesOf({ name, addresses }: Destination): readonly string[] {
+    return this.#parts.addresses.get(name) ?? addresses;
+  }
+
+  #connectionTo(to: Destination, address: string, purpose: Purpose): Dialed {
     const { name, addresses } = to;
-    const key = `${name} ${address} ${isFeed}`;
+    const key = `${name} ${address} ${purpose}`;
     const known = this.#connections.get(key);
-    if (known !== undefined && known.opened?.takesCalls !== false) return known.opening;
+    if (known !== undefined && known.opened?.takesCalls !== false) return known;
     const onSilent = (connection: RegionConnection): void => {
       const turn = this.#turns.get(name) ?? 0;
       if (addresses[turn % addresses.length] === address) this.#failed(to, turn);
       // A feed continues at any member. Other running calls can be writes, whose outcome would become unknown.
-      if (isFeed) connection.destroy();
+      if (purpose === 'feeds') connection.destroy();
       else connection.retire();
     };
-    const entry: NonNullable<typeof known> = {
+    const entry: Dialed = {
       opening: RegionConnection.open({ ...this.#parts, name, address, signal: this.#closed.signal, onSilent }),
     };
     const forget = (): boolean => this.#connections.get(key) === entry && this.#connections.delete(key);
     this.#connections.set(key, entry);
     entry.opening.then((connection) => (entry.opened = connection).closed).then(forget, forget);
-    return entry.opening;
+    return entry;
   }
 
   /** Calls that fail together advance the counter once. */

@@ -254,6 +254,24 @@ test.each([
   expect([quarters, String(failures[0]), second.served]).toEqual([quarterCount, expect.stringContaining('was lost'), [method]]);
 });
 
+test('confirmations of strong reads move to their own connection, where a delayed call does not hold them up', async () => {
+  jest.useFakeTimers({
+    doNotFake: ['setTimeout', 'clearTimeout', 'setImmediate', 'clearImmediate', 'nextTick', 'queueMicrotask', 'Date'],
+  });
+  cleanups.push(() => jest.useRealTimers());
+  const quarterMs = 10_000;
+  const [eu, us] = [await start('eu', { checkMs: 4 * quarterMs }), await start('us', { checkMs: 1_000 * quarterMs })];
+  const proxy = await proxyTo(us.port);
+  const to = { ...us, addresses: [proxy.address] };
+  for (let quarters = 0; quarters < 32; quarters++) {
+    for (const method of ['confirm', 'echo', 'echo']) await eu.ask(to, method);
+    jest.advanceTimersByTime(quarterMs);
+  }
+  expect(proxy.sockets).toHaveLength(4);
+  proxy.sockets[0]!.unpipe();
+  expect((await eu.ask(to, 'confirm'))?.peer.name).toBe('us');
+});
+
 test('a call tries the next address while a silent one is still connecting, and later calls stay there', async () => {
   const [eu, us] = [await start('eu', { checkMs: 400 }), await start('us')];
   const sockets: Socket[] = [];

@@ -44,19 +44,22 @@ export function superviseSession(session: Http2Session, socket: Socket, checkMs:
 
 /**
  * Calls `onSilent` while the other side has left a ping unanswered for `checkMs`, and has sent nothing else. A new session is exempt,
- * so that a slow member or network still makes progress.
+ * so that a slow member or network still makes progress. The returned function is true after that time.
  */
-export function reportSilence(session: Http2Session, socket: Socket, checkMs: number, onSilent: () => void): void {
+export function reportSilence(session: Http2Session, socket: Socket, checkMs: number, onSilent: () => void): () => boolean {
   let lastBytesRead = 0;
   let probes = 0;
   let silentProbes = 0;
+  const isSettled = (): boolean => probes > silentChecksMax * probesPerCheck;
   const stop = every(checkMs / probesPerCheck, () => {
     if (session.closed || session.destroyed) return;
     const { bytesRead } = socket;
     silentProbes = bytesRead === lastBytesRead ? silentProbes + 1 : 0;
     lastBytesRead = bytesRead;
     if (silentProbes === 0) session.ping(() => undefined);
-    if (++probes > silentChecksMax * probesPerCheck && silentProbes >= probesPerCheck) onSilent();
+    probes++;
+    if (isSettled() && silentProbes >= probesPerCheck) onSilent();
   });
   socket.once('close', stop);
+  return isSettled;
 }
