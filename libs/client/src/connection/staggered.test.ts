@@ -16,10 +16,13 @@ function attemptsOf(count: number) {
   return { all, begun, attempts };
 }
 
+const idle = (): boolean => false;
+const busy = (): boolean => true;
+
 describe('staggered attempts', () => {
   test('the next attempt starts after the stagger delay', async () => {
     const { all, begun, attempts } = attemptsOf(3);
-    const first = staggered(attempts, 100);
+    const first = staggered(attempts, 100, () => idle);
     expect(begun).toEqual([0]);
     await jest.advanceTimersByTimeAsync(99);
     expect(begun).toEqual([0]);
@@ -31,9 +34,18 @@ describe('staggered attempts', () => {
     expect(begun).toEqual([0, 1]);
   });
 
+  test('a busy thread starts the next attempt after four times the delay', async () => {
+    const { begun, attempts } = attemptsOf(2);
+    void staggered(attempts, 100, () => busy);
+    await jest.advanceTimersByTimeAsync(399);
+    expect(begun).toEqual([0]);
+    await jest.advanceTimersByTimeAsync(1);
+    expect(begun).toEqual([0, 1]);
+  });
+
   test('the next attempt starts at once if the previous one returns null', async () => {
     const { all, begun, attempts } = attemptsOf(3);
-    const first = staggered(attempts, 100);
+    const first = staggered(attempts, 100, () => idle);
     all[0]!.resolve(null);
     await jest.advanceTimersByTimeAsync(0);
     expect(begun).toEqual([0, 1]);
@@ -44,7 +56,7 @@ describe('staggered attempts', () => {
 
   test('if all attempts return null, the result is null after the last one', async () => {
     const { all, begun, attempts } = attemptsOf(2);
-    const first = staggered(attempts, 100);
+    const first = staggered(attempts, 100, () => idle);
     await jest.advanceTimersByTimeAsync(100);
     all[1]!.resolve(null);
     await jest.advanceTimersByTimeAsync(1000);
@@ -55,7 +67,7 @@ describe('staggered attempts', () => {
 
   test('an error of one attempt ends all attempts', async () => {
     const { all, begun, attempts } = attemptsOf(2);
-    const first = staggered(attempts, 100);
+    const first = staggered(attempts, 100, () => idle);
     all[0]!.reject(new Error('broken'));
     await expect(first).rejects.toThrow('broken');
     await jest.advanceTimersByTimeAsync(1000);
