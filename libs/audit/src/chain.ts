@@ -49,8 +49,8 @@ export function hashOfBatch(hash: TextHash, previous: string, lines: Uint8Array)
 export interface AuditBatch {
   readonly after: ChainPosition;
   readonly end: ChainPosition;
-  /** The lines of the batch. The last one contains its hash. */
-  readonly bytes: Uint8Array;
+  /** The lines of the batch. The last one contains its hash. No other data shares their buffer. */
+  readonly bytes: Uint8Array<ArrayBuffer>;
 }
 
 /** Initial size of the buffer for a batch in bytes. */

@@ -85,9 +85,9 @@ test('the counts of the records are the number of events, even above the limit o
     }),
     { numRuns: 50 },
   );
-  const distinct = Array.from({ length: 50_000 }, (_, at) => reveal({ environments: [`e${at % 25_000}`] }));
-  expect(recordsOf(distinct).reduce((sum, { count }) => sum + count, 0)).toBe(50_000);
-  const ofMany = distinct.map((event, at) => ({ ...event, principal: `p${at % 25_000}` }));
+  const distinct = Array.from({ length: 150_000 }, (_, at) => reveal({ environments: [`e${at < 20_000 ? at % 10_000 : at}`] }));
+  expect(recordsOf(distinct).reduce((sum, { count }) => sum + count, 0)).toBe(150_000);
+  const ofMany = Array.from({ length: 50_000 }, (_, at) => reveal({ principal: `p${at % 25_000}` }));
   expect(recordsOf(ofMany).reduce((sum, { count }) => sum + count, 0)).toBe(50_000);
 });
 
@@ -103,5 +103,18 @@ test('a record of more than 100 variables names none, so that it does not look c
   expect(records.map(({ count, variables }) => [count, variables])).toEqual([
     [1, ['A', 'V0']],
     [100, undefined],
+  ]);
+});
+
+test('the repetition of a watch waits for the end of its minute while 100,000 other watches get events', () => {
+  const records: CountedEvent[] = [];
+  const merged = new MergedEvents((event) => event.principal === 'p0' && event.environments[0] === 'e1' && records.push(event));
+  for (let at = 0; at < 100_000; at++)
+    merged.add(reveal({ principal: `p${at % 1_000}`, environments: [`e${Math.floor(at / 1_000)}`] }));
+  for (const revision of [6, 7]) merged.add(reveal({ principal: 'p0', environments: ['e1'], revision }));
+  merged.end();
+  expect(records.map(({ count, revision }) => [count, revision])).toEqual([
+    [1, 5],
+    [2, 7],
   ]);
 });

@@ -3,26 +3,30 @@ import { auditedVariablesMax, type AuditEvent, type CountedEvent } from './event
 /** Equal events share one record for this time in milliseconds. */
 export const mergeMs = 60_000;
 
-/** Number of different events to compare with. Above it, the records of the oldest ones are written early. */
-const recentMax = 20_000;
+/**
+ * Number of different events to compare with, which is enough for 100,000 watches. Above it, the records of the oldest ones are written
+ * early. An event that collects names needs more memory, and counts several times.
+ */
+const weightMax = 120_000;
+const collectingWeight = 6;
+/** Ends many at once, because a map searches for its first entry among all deleted ones. */
+const endedWeight = 10_000;
+const sourcesMax = 20_000;
 
 /** Number of names in the record of several refusals. */
 const refusedNamesMax = 100;
 
-/** An event that was recorded within the last minute. */
+/** An event that was recorded within the last minute, and its repetitions. The other fields of the first event are those of `like`. */
 interface Recorded {
-  readonly event: AuditEvent;
-  /** Null until the event is repeated. */
-  repetitions: Repetitions | null;
-}
-
-interface Repetitions {
-  readonly sinceMs: number;
-  /** The names in the refused requests. Null for other events, because equal ones name the same environment. */
-  readonly refusedNames: Set<string> | null;
-  /** Null if the events name no variables. */
-  readonly variables: Set<string> | null;
+  readonly like: AuditEvent;
+  readonly environment: string;
+  readonly timeMs: number;
+  /** The names in repeated refusals. Null for other events, because equal ones name the same environment. */
+  refusedNames: Set<string> | null;
+  /** Null if no repetition names variables. */
+  variables: Set<string> | null;
   count: number;
+  sinceMs: number;
   untilMs: number;
   firstRevision: number;
   revision: number;
@@ -41,10 +45,11 @@ export class MergedEvents {
   readonly #record: (event: CountedEvent) => void;
   /** By their key, in the order of their time. */
   readonly #recent = new Map<string, Recorded>();
-  /** The numbers of sources, by their keys. */
-  readonly #sourceNumbers = new Map<string, number>();
+  #weight = 0;
+  /** The last source of each principal. Comparing its fields takes less time than joining them for each event. */
+  readonly #byPrincipal = new Map<string, Source>();
+  readonly #sources = new Map<string, Source>();
   #sourcesCount = 0;
-  #lastSource: Source | null = null;
 
   /** `record` receives the events to write. */
   constructor(record: (event: CountedEvent) => void) {
@@ -52,24 +57,14 @@ export class MergedEvents {
   }
 
   add(event: AuditEvent): void {
-    const key = this.#keyOf(event);
-    if (key !== null) {
-      const recent = this.#recent.get(key);
-      if (recent !== undefined && event.timeMs < recent.event.timeMs + mergeMs) {
-        repeat(recent, event);
-        return;
-      }
-      if (recent !== undefined) this.#end(key, recent);
-      if (this.#recent.size >= recentMax) this.#endOlderHalf();
-      this.#recent.set(key, { event, repetitions: null });
-    }
+    if (this.#merge(event)) return;
     this.#record({ ...event, count: 1, untilMs: event.timeMs, firstRevision: event.revision });
   }
 
   /** Records all repetitions whose minute has ended. */
   advanceTo(nowMs: number): void {
     for (const [key, recent] of this.#recent) {
-      const ageMs = nowMs - recent.event.timeMs;
+      const ageMs = nowMs - recent.timeMs;
       // The age is negative after the clock was set back. Repetitions must not stay in memory then.
       if (ageMs >= 0 && ageMs < mergeMs) return;
       this.#end(key, recent);
@@ -81,52 +76,79 @@ export class MergedEvents {
     for (const [key, recent] of this.#recent) this.#end(key, recent);
   }
 
-  /** Equal events have the same key. Null: the event has its own record. */
-  #keyOf(event: AuditEvent): string | null {
-    if (event.outcome !== 'allowed') return keyOfRefusal(event);
-    const { environments, variables } = event;
-    if (environments.length !== 1) return null;
-    // A client reads many environments in a row. Comparing the other fields takes less time than joining them for each one.
-    if (this.#lastSource === null || !isFrom(this.#lastSource, event)) this.#lastSource = this.#sourceOf(event);
-    // A key for each combination of variables would let one client fill the files.
-    const selection = variables === undefined ? '' : `\n${variables.length === 1 ? variables[0] : ''}`;
-    return `${this.#lastSource.number}\n${environments[0]}${selection}`;
+  /** Returns whether the event repeats a recent one. */
+  #merge(event: AuditEvent): boolean {
+    const { timeMs, environments, outcome } = event;
+    if (outcome === 'allowed' && environments.length !== 1) return false;
+    const source = outcome === 'allowed' ? this.#sourceOf(event) : null;
+    const key = source === null ? keyOfRefusal(event) : keyIn(source, event);
+    const recent = this.#recent.get(key);
+    if (recent !== undefined && timeMs < recent.timeMs + mergeMs) {
+      repeat(recent, event);
+      return true;
+    }
+    if (recent !== undefined) this.#end(key, recent);
+    if (this.#weight >= weightMax) this.#endOldest();
+    const like = source === null || event.variables !== undefined ? event : source.event;
+    this.#weight += weightOf(like);
+    this.#recent.set(key, {
+      like,
+      environment: environments[0] ?? '',
+      timeMs,
+      refusedNames: null,
+      variables: null,
+      count: 0,
+      sinceMs: 0,
+      untilMs: 0,
+      firstRevision: 0,
+      revision: 0,
+    });
+    return false;
   }
 
   #sourceOf(event: AuditEvent): Source {
-    const { verb, principal, proof, address, method, object, namespace } = event;
-    const key = [verb, principal, proof, address, method, object, namespace].join('\n');
-    let number = this.#sourceNumbers.get(key);
-    if (number === undefined) {
+    const last = this.#byPrincipal.get(event.principal);
+    if (last !== undefined && isFrom(last, event)) return last;
+    const { verb, principal, proof, address, method, object, namespace, grant } = event;
+    const key = [verb, principal, proof, address, method, object, namespace, grant].join('\n');
+    let source = this.#sources.get(key);
+    if (source === undefined) {
       // A forgotten source gets a new number, so that its next events have records of their own.
-      if (this.#sourceNumbers.size >= recentMax) this.#sourceNumbers.clear();
-      number = ++this.#sourcesCount;
-      this.#sourceNumbers.set(key, number);
+      if (this.#sources.size >= sourcesMax) for (const sources of [this.#sources, this.#byPrincipal]) sources.clear();
+      source = { event: { ...event, variables: undefined }, number: ++this.#sourcesCount };
+      this.#sources.set(key, source);
     }
-    return { event, number };
+    this.#byPrincipal.set(principal, source);
+    return source;
   }
 
-  /** Ends many at once, because a map searches for its first entry among all deleted ones. */
-  #endOlderHalf(): void {
+  #endOldest(): void {
     for (const [key, recent] of this.#recent) {
       this.#end(key, recent);
-      if (this.#recent.size <= recentMax / 2) return;
+      if (this.#weight <= weightMax - endedWeight) return;
     }
   }
 
-  #end(key: string, { event, repetitions }: Recorded): void {
+  #end(key: string, recent: Recorded): void {
+    const { like, environment, refusedNames, variables, count, firstRevision, revision } = recent;
     this.#recent.delete(key);
-    if (repetitions === null) return;
-    const { sinceMs, refusedNames, variables, ...counted } = repetitions;
-    const environments = refusedNames === null ? event.environments : [...refusedNames];
+    this.#weight -= weightOf(like);
+    if (count === 0) return;
     this.#record({
-      ...event,
-      ...counted,
-      timeMs: sinceMs,
-      environments,
+      ...like,
+      count,
+      timeMs: recent.sinceMs,
+      untilMs: recent.untilMs,
+      firstRevision,
+      revision,
+      environments: refusedNames === null ? [environment] : [...refusedNames],
       ...(variables && { variables: variables.size > auditedVariablesMax ? undefined : [...variables] }),
     });
   }
+}
+
+function weightOf({ outcome, variables }: AuditEvent): number {
+  return outcome === 'allowed' && variables === undefined ? 1 : collectingWeight;
 }
 
 /** The fields that equal reveals and deliveries have in common, besides the environment. */
@@ -143,8 +165,15 @@ function isFrom({ event: first }: Source, event: AuditEvent): boolean {
     event.address === first.address &&
     event.method === first.method &&
     event.object === first.object &&
-    event.namespace === first.namespace
+    event.namespace === first.namespace &&
+    event.grant === first.grant
   );
+}
+
+function keyIn({ number }: Source, { environments, variables }: AuditEvent): string {
+  // A key for each combination of variables would let one client fill the files.
+  const selection = variables === undefined ? '' : `\n${variables.length === 1 ? variables[0] : ''}`;
+  return `${number}\n${environments[0]}${selection}`;
 }
 
 function keyOfRefusal({ principal, proof, address, method, verb, namespace, object, reason }: AuditEvent): string {
@@ -152,22 +181,18 @@ function keyOfRefusal({ principal, proof, address, method, verb, namespace, obje
 }
 
 function repeat(recent: Recorded, { timeMs, revision, environments, variables, outcome }: AuditEvent): void {
-  const repetitions = (recent.repetitions ??= {
-    sinceMs: timeMs,
-    refusedNames: outcome === 'allowed' ? null : new Set(),
-    variables: variables === undefined ? null : new Set(),
-    count: 0,
-    untilMs: timeMs,
-    firstRevision: revision,
-    revision,
-  });
-  repetitions.count++;
-  if (repetitions.variables !== null && repetitions.variables.size <= auditedVariablesMax)
-    for (const name of variables ?? []) repetitions.variables.add(name);
-  repetitions.untilMs = timeMs;
-  repetitions.revision = Math.max(repetitions.revision, revision);
-  repetitions.firstRevision = Math.min(repetitions.firstRevision, revision);
-  const { refusedNames } = repetitions;
+  recent.untilMs = timeMs;
+  if (recent.count++ === 0) {
+    recent.sinceMs = recent.untilMs;
+    recent.firstRevision = revision;
+    if (outcome !== 'allowed') recent.refusedNames = new Set();
+    if (variables !== undefined) recent.variables = new Set();
+  }
+  if (recent.variables !== null && recent.variables.size <= auditedVariablesMax)
+    for (const name of variables ?? []) recent.variables.add(name);
+  recent.revision = Math.max(recent.revision, revision);
+  recent.firstRevision = Math.min(recent.firstRevision, revision);
+  const { refusedNames } = recent;
   if (refusedNames === null) return;
   for (const name of environments) if (refusedNames.size < refusedNamesMax) refusedNames.add(name);
 }

@@ -66,6 +66,12 @@ export class ClientReveals implements Reveals {
     this.#origins = null;
   }
 
+  /** Starts the next response of a stream, which has its own records. */
+  restart(): this {
+    this.#environment = '';
+    return this;
+  }
+
   addOrigin(origin: string): void {
     if (origin === this.#environment || this.#origins?.includes(origin)) return;
     (this.#origins ??= []).push(origin);

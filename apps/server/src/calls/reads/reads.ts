@@ -5,7 +5,7 @@ import { type Member, MemberUnavailable, type ReadNeed, stalledError } from '../
 import { type CallContext, requireProof } from '../admission/call-context.ts';
 import { missedTurn } from '../admission/first-turn.ts';
 import type { Audit } from '../audit/audit.ts';
-import { ClientReveals, type Reveals } from '../audit/reveals.ts';
+import { ClientReveals } from '../audit/reveals.ts';
 import { Refused } from '../errors/refusal.ts';
 import type { ForwardedCall, LeaderCalls } from '../leader-calls.ts';
 import { homeWithoutPlacement } from '../requests/selection.ts';
@@ -79,7 +79,7 @@ export class Reads {
   }
 
   /** Records the secrets that the caller receives. */
-  revealsOf(context: CallContext): Reveals {
+  revealsOf(context: CallContext): ClientReveals {
     return new ClientReveals(this.#audit, context, this.#revocationLag);
   }
 

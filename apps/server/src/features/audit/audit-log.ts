@@ -167,7 +167,8 @@ export class AuditLog implements Audit {
       while (this.#appendedCount < this.#batches.length) await this.#files.append(this.#batches[this.#appendedCount++]!);
       if (goal === 'appended') return;
       await this.#files.sync();
-      this.#batches.length = 0;
+      // After a second, the buffers are in the old generation. They would keep their memory until the next full collection.
+      for (const { bytes } of this.#batches.splice(0)) bytes.buffer.transfer(0);
       this.#batchBytes = 0;
       this.#appendedCount = 0;
       if (this.#problem !== null) this.#options.log.info('the audit log is written again');

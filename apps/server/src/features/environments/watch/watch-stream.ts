@@ -2,7 +2,7 @@ import type { Federation } from '@env-cli/regions';
 import { furtherStartsMax, type Status, type WatchRequest, WatchRequestSchema, type WatchStart } from '@env-cli/wire';
 
 import type { CallContext } from '../../../calls/admission/call-context.ts';
-import type { Reveals } from '../../../calls/audit/reveals.ts';
+import type { ClientReveals, Reveals } from '../../../calls/audit/reveals.ts';
 import { decodeResumeToken } from '../../../calls/cursors/resume-token.ts';
 import { invalid, Refused, refuseUnknownFields } from '../../../calls/errors/refusal.ts';
 import { callerOf } from '../../../calls/reads/read-memory.ts';
@@ -82,6 +82,7 @@ export class WatchStream {
   readonly #backlog = new Backlog();
   /** The context of an earlier request. The watches share it, so that they do not keep one each. */
   #caller: CallContext | undefined;
+  #reveals: ClientReveals | undefined;
   #inboxEnded = false;
   #closed = false;
   #failure: unknown;
@@ -340,7 +341,7 @@ export class WatchStream {
       offersSpan && start.spanRegions === undefined
         ? (federation: Federation) => spannedSlots(federation, scope, view, access.rightsOf(context.identity))
         : null;
-    if (this.#caller?.principal !== context.principal) this.#caller = context;
+    if (this.#caller?.principal !== context.principal) [this.#caller, this.#reveals] = [context, undefined];
     const watch = new Watch({
       id: watchId,
       scope,
@@ -366,7 +367,7 @@ export class WatchStream {
 
   readonly #refusalOfProof = (): Refused | null => this.#caller!.refusalOfProof();
 
-  readonly #newReveals = (): Reveals => this.#services.reads.revealsOf(this.#caller!);
+  readonly #newReveals = (): Reveals => (this.#reveals ??= this.#services.reads.revealsOf(this.#caller!)).restart();
 
   readonly #onReady = (watch: Watch): void => {
     this.#ready.add(watch);
