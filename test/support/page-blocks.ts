@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 
 /** A code block of the manual. In a block of the type `console`, commands follow `$ `, and all other lines are output. */
 export interface PageBlock {
+  readonly language: string;
   /** The commands, or the content of a file. */
   readonly input: string;
   /** Empty if the block shows none. */
@@ -10,11 +11,24 @@ export interface PageBlock {
 
 const commandPattern = /^\$ ((?:.*\\\n)*.*\n)/gm;
 
-export function blocksOf(path: string): PageBlock[] {
-  return [...readFileSync(path, 'utf8').matchAll(/^```(\w+)\n(.*?)^```/gms)].map(([, language, lines = '']) => {
-    if (language !== 'console') return { input: lines, output: '' };
+/** The lines below a heading, with its subsections. Throws if the page lacks the heading. */
+export function sectionOf(path: string, heading: string): string {
+  const page = readFileSync(path, 'utf8');
+  // A comment in a code block looks like a heading.
+  const headings = [...page.matchAll(/^```[^]*?^```|^(#+) (.+)\n/gm)].filter(([, marks]) => marks !== undefined);
+  const start = headings.find((each) => each[2] === heading);
+  if (start === undefined) throw new Error(`${path} has no heading "${heading}"`);
+  const end = headings.find((each) => each.index > start.index && each[1]!.length <= start[1]!.length);
+  return page.slice(start.index + start[0].length, end?.index);
+}
+
+/** The code blocks of a page, or of one of its sections. */
+export function blocksOf(path: string, heading?: string): PageBlock[] {
+  const text = heading === undefined ? readFileSync(path, 'utf8') : sectionOf(path, heading);
+  return [...text.matchAll(/^```(\w+)\n(.*?)^```/gms)].map(([, language = '', lines = '']) => {
+    if (language !== 'console') return { language, input: lines, output: '' };
     const commands = [...lines.matchAll(commandPattern)].map(([, command]) => command);
-    return { input: commands.join(''), output: lines.replaceAll(commandPattern, '') };
+    return { language, input: commands.join(''), output: lines.replaceAll(commandPattern, '') };
   });
 }
 
