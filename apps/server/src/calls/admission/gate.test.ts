@@ -32,7 +32,7 @@ function callBy(name: Partial<CertificateIdentity>, path = '/envcli.v1.Environme
   });
 }
 
-const tokens = { known: () => null, prove: () => Promise.reject(new Error('no tokens')) };
+const tokens = { generation: 0, known: () => null, prove: () => Promise.reject(new Error('no tokens')) };
 const gateOf = (access: AccessControl): Gate =>
   new Gate({
     defaultDeadlineMs: 1_000,
@@ -56,7 +56,7 @@ test('a member without TLS refuses access tokens, even if it knows them', async 
     proofs,
     callers: new Callers(),
     access: new AccessControl(FakeMember.alone()),
-    tokens: { known: () => proof, prove: () => Promise.resolve(proof) },
+    tokens: { generation: 0, known: () => proof, prove: () => Promise.resolve(proof) },
   });
   const call = callBy({ principal: 'alice' });
   call.certificate = () => null;
