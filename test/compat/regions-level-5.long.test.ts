@@ -5,7 +5,8 @@ import { regionsUpgradeTests } from './regions-upgrade.ts';
 describe('an upgrade of two regions under load from 0.5.0', () => {
   regionsUpgradeTests({
     build: 'level-5-5b21c1f',
-    newerProtection: { selfApproval: true, emergency: ['oncall'] },
+    protection: { selfApproval: true, emergency: ['oncall'] },
+    protectionLevel: 6,
     refusesDrills: false,
   });
 });

@@ -25,14 +25,15 @@ type Region = (typeof regions)[number];
 
 export interface RegionsUpgrade {
   readonly build: string;
-  /** A protection with these settings needs a higher feature level than the build has. */
-  readonly newerProtection: { readonly selfApproval: true; readonly emergency?: readonly string[] };
+  readonly protection: { readonly selfApproval: true; readonly emergency?: readonly string[] };
+  /** The feature level that both regions need for a protection with these settings. */
+  readonly protectionLevel: number;
   /** Whether the build is older than restore drills, and so must refuse to start with the data of one. */
   readonly refusesDrills: boolean;
 }
 
 /** Upgrades two regions of three members each from a released build. The tests continue with the state of the previous ones. */
-export function regionsUpgradeTests({ build, newerProtection, refusesDrills }: RegionsUpgrade): void {
+export function regionsUpgradeTests({ build, protection, protectionLevel, refusesDrills }: RegionsUpgrade): void {
   const counts = { acknowledgedWrites: 0, unacknowledgedWrites: 0, strongReads: 0 };
   const upgraded = new Set<string>();
   let ledgers: Record<Region, Ledger>;
@@ -187,9 +188,9 @@ export function regionsUpgradeTests({ build, newerProtection, refusesDrills }: R
         await underLoad(() => move(home));
         await refill(home, copy, `${title}: ${home}`);
       }
-      const protecting = client('eu').protections.put([{ scope: 'fill/guarded', ...newerProtection }]);
+      const protecting = client('eu').protections.put([{ scope: 'fill/guarded', ...protection }]);
       const outcome = await protecting.then(({ regionsBehind }) => `behind: ${regionsBehind.length}`, String);
-      expect(outcome).toMatch(levels[1] === featureLevelMax ? /^behind: 0$/ : /feature level/);
+      expect(outcome).toMatch(levels[1] >= protectionLevel ? /^behind: 0$/ : /feature level/);
       expect(await dataOfBoth()).toEqual(before);
       expect(federation.faults()).toEqual([]);
     },
