@@ -77,7 +77,7 @@ export const ciphersLevel = 4;
 /** From this level on, snapshots and backups can be compressed. */
 export const compressedCopyLevel = 4;
 
-/** From this level on, commands have the corrected results of version 0.5.0, which docs/upgrading.md lists. */
+/** From this level on, commands have the corrected results of version 0.5.0, which CHANGELOG.md lists. */
 export const correctionsLevel = 5;
 
 /** From this level on, a cluster can have protections, change requests and temporary values. */
