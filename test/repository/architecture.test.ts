@@ -5,7 +5,7 @@ import { expect, test } from '@jest/globals';
 const pages = [
   'README.md',
   'CONTRIBUTING.md',
-  ...globSync('docs/{ARCHITECTURE,raft,simulator}.md'),
+  ...globSync('docs/{ARCHITECTURE,invariants,raft,simulator}.md'),
   ...globSync('docs/decisions/*.md'),
 ];
 
