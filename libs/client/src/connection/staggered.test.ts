@@ -73,4 +73,12 @@ describe('staggered attempts', () => {
     await jest.advanceTimersByTimeAsync(1000);
     expect(begun).toEqual([0]);
   });
+
+  test('attempts start in a program whose tests have replaced the global performance', async () => {
+    const { all, attempts } = attemptsOf(2);
+    const first = staggered(attempts, 100);
+    all[1]!.resolve('second');
+    await jest.advanceTimersByTimeAsync(400);
+    expect(await first).toBe('second');
+  });
 });
