@@ -68,3 +68,34 @@ test('a stream looks up its service token once for all its watches, which end wh
     await api.close();
   }
 });
+
+test('a watch does not start if its token is deleted while it waits for the newest rules', async () => {
+  const member = FakeMember.alone();
+  const api = await InProcessApi.of(member, { deadlineMs: 2_000, faults, hasTls: true });
+  await switchAccessOn(member, [grantOf('service:default/web', 'viewer')]);
+  const { id, token } = await api.call(Access.method.createToken, { service: 'web' }, 'root');
+  const access = api.modules.get(AccessControl);
+  const requireRights = access.require.bind(access);
+  let starts = 0;
+  access.require = async (identity, demands) => {
+    if (identity.principal !== 'root' && ++starts === 2) {
+      await api.call(Access.method.deleteToken, { id }, 'root');
+      await access.refresh('strong');
+    }
+    return await requireRights(identity, demands);
+  };
+  const call = api.start(Environments.method.watch, token);
+  const stream = api.responses(call)[Symbol.asyncIterator]();
+  try {
+    // The first start reads the state for both. It is refused, because a running watch would end the stream.
+    const start = { scope: { case: 'name', value: 'e' } } as const;
+    const action = { case: 'start', value: { ...start, startRevision: 1_000n } } as const;
+    call.send(create(WatchRequestSchema, { watchId: 1n, action, furtherStarts: [start] }));
+    await stream.next();
+    await stream.next();
+    expect({ starts, watches: api.modules.get(Dispatcher).count }).toEqual({ starts: 2, watches: 0 });
+  } finally {
+    await stream.return(undefined);
+    await api.close();
+  }
+});

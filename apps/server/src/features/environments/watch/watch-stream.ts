@@ -1,7 +1,7 @@
 import type { Federation } from '@env-cli/regions';
 import { furtherStartsMax, type Status, type WatchRequest, WatchRequestSchema, type WatchStart } from '@env-cli/wire';
 
-import type { CallContext } from '../../../calls/admission/call-context.ts';
+import { type CallContext, requireProof } from '../../../calls/admission/call-context.ts';
 import type { ClientReveals, Reveals } from '../../../calls/audit/reveals.ts';
 import { decodeResumeToken } from '../../../calls/cursors/resume-token.ts';
 import { invalid, Refused, refuseUnknownFields } from '../../../calls/errors/refusal.ts';
@@ -324,6 +324,7 @@ export class WatchStream {
       start.resumeToken === '' ? null : decodeResumeToken(issuerOf(member), start.resumeToken, 'start.resume_token');
     const after = resumed?.revision ?? (await starts.before(context, start));
     if (this.#closed) return;
+    requireProof(context, access.rules.version);
     const subscription = subscriptionOf(callerOf(context), scope, view, resumed !== null || start.startRevision > 0n);
     if (start.spanRegions === true) {
       if (regions === null) throw invalid('start.span_regions', 'needs a region of a federation');
