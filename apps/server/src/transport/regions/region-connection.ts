@@ -87,6 +87,11 @@ export class RegionConnection {
     return !this.#isRetired && !this.#session.closed && !this.#session.destroyed;
   }
 
+  /** Keeps the connection open for as long as a call would. */
+  markUsed(): void {
+    this.#usedMs = performance.now();
+  }
+
   /** Ends the connection after its running calls. A new or full one stays, so that failures cannot multiply connections. */
   retire(): void {
     if (performance.now() >= this.#keptUntilMs && this.#callCount < callsMax) this.#isRetired = true;
@@ -128,7 +133,7 @@ export class RegionConnection {
     } finally {
       this.#callCount--;
       this.#repeatableCalls.delete(ended);
-      this.#usedMs = performance.now();
+      this.markUsed();
       signal.removeEventListener('abort', end);
       end();
     }

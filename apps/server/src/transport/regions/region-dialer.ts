@@ -52,6 +52,8 @@ export class RegionDialer implements RegionNetwork {
     const purpose = method === 'feed' || method === 'shared' ? 'feeds' : 'calls';
     const { connection: common, address, turn } = await unlessAborted(this.#connect(to, purpose), to, signal);
     const connection = (method === 'confirm' ? this.#forConfirmations(to, address) : null) ?? common;
+    // The next confirmation needs this connection to find its address.
+    common.markUsed();
     let hasFailed = false;
     try {
       yield* connection.call(method, frame, signal, to.isRepeatable ?? false);

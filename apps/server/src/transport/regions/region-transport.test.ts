@@ -267,6 +267,11 @@ test('confirmations of strong reads move to their own connection, where a delaye
     for (const method of ['confirm', 'echo', 'echo']) await eu.ask(to, method);
     jest.advanceTimersByTime(quarterMs);
   }
+  // An unused connection ends after an hour. No confirmation may have to wait for a new one.
+  for (let quarters = 0; quarters < 380; quarters++) {
+    for (const method of ['confirm', 'confirm']) await eu.ask(to, method);
+    jest.advanceTimersByTime(quarterMs);
+  }
   expect(proxy.sockets).toHaveLength(4);
   proxy.sockets[0]!.unpipe();
   expect((await eu.ask(to, 'confirm'))?.peer.name).toBe('us');
