@@ -6,6 +6,7 @@ import type { AccessAuditRequest } from '@env-cli/wire';
 import { nearest } from '../../base/options/nearest.ts';
 import { splitVia } from '../../calls/admission/via-region.ts';
 import { RecordFilter } from '../../calls/audit/record-filter.ts';
+import { defaultNamespace } from '../../calls/requests/requested-names.ts';
 
 const recordedVerbs: readonly string[] = [...verbs, 'authenticate', 'deliver', 'drift', 'feed', 'fill', 'repair', 'request'];
 /** Allowed calls with these rights leave no record. */
@@ -62,7 +63,7 @@ export async function nearMisses(request: AccessAuditRequest, sources: Sources):
   ];
   hints.push(...similar.slice(0, proposalsMax).map((what) => `There are records of ${what}.`));
   // The records of the folder can come after those that were examined.
-  if (count >= recordsMax && !places.has(`${namespace} ${environment}/`) && (await sources.isFolder()))
+  if (!places.has(`${namespace || defaultNamespace} ${environment}/`) && (await sources.isFolder()))
     hints.push(`To search the folder ${environment}/, add the slash.`);
   return hints;
 }
