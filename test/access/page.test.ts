@@ -8,13 +8,16 @@ import { type Client, connect } from '@env-cli/client';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 
 import { LocalCluster } from '../support/cluster.ts';
+import { blocksOf, sectionOf } from '../support/page-blocks.ts';
 
 const run = promisify(execFile);
 const program = resolve('dist/lib/env-cli.js');
 const folder = mkdtempSync(join(tmpdir(), 'env-cli-access-page-'));
 const certs = join(folder, 'certs');
-/** The commands of the page, in their order. */
-const commands = [...readFileSync('docs/access.md', 'utf8').matchAll(/^ *```sh\n([\s\S]*?)^ *```/gm)].flatMap(([, block]) =>
+const switchOn = sectionOf('docs/access.md', 'Switch it on');
+const page = switchOn + readFileSync('docs/access.md', 'utf8').replace(switchOn, '');
+/** The commands that switch access control on, and then the others in their order. */
+const commands = [...page.matchAll(/^ *```sh\n([\s\S]*?)^ *```/gm)].flatMap(([, block]) =>
   block!
     .trim()
     .split('\n')
@@ -76,6 +79,28 @@ test('all commands of docs/access.md work in their order', () => {
     return status === 0 ? [] : [`${command}: ${stderr}`];
   });
   expect(failed).toEqual([]);
+}, 300_000);
+
+test('the commands of docs/first-cluster.md copy secrets and links from a trial to a cluster with TLS', async () => {
+  const trial = await LocalCluster.start({ memberCount: 1 });
+  try {
+    const { input } = blocksOf('docs/first-cluster.md', 'Copy the environments of the trial')[0]!;
+    const script = `set -e
+      unset ENV_CLI_ENDPOINT ENV_CLI_CA ENV_CLI_CERT ENV_CLI_KEY
+      export XDG_CONFIG_HOME="$PWD/contexts"
+      at='--endpoint ${trial.addresses}'
+      env-cli set shop/base --create --secret KEY=from-trial $at
+      env-cli link grant shop/base shop/ $at
+      env-cli create shop/dev --parents shop/base $at
+      env-cli context set prod --endpoint ${cluster.addresses} --ca certs/ca.pem --cert certs/user-alice.pem --key certs/user-alice-key.pem
+      ${input.replaceAll('npx ', '').replace('127.0.0.1:7371', trial.addresses)}`;
+    output(script);
+    expect(readFileSync(join(folder, 'shop.yaml'), 'utf8')).not.toContain('from-trial');
+    expect(output('env-cli get shop/dev')).toMatch(/KEY +\(secret.*shop\/base/);
+    expect(output('env-cli export shop/dev --reveal')).toBe('KEY=from-trial');
+  } finally {
+    await trial.close();
+  }
 }, 300_000);
 
 test('a rollback names the secrets that it makes readable', () => {

@@ -1,4 +1,4 @@
-import { readFileSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { type Client, connect } from '@env-cli/client';
@@ -13,16 +13,19 @@ import { denial, type Statement } from '../../libs/providers/aws/src/testing/pol
 import { emulator, RunningEmulator } from '../support/aws-emulators.ts';
 import { describeWhere } from '../support/capability.ts';
 import { LocalCluster } from '../support/cluster.ts';
+import { blocksOf, sectionOf } from '../support/page-blocks.ts';
 import { S3PolicyProxy } from './s3-policy-proxy.ts';
 
 const waitMs = 90_000;
 jest.setTimeout(3 * waitMs);
 
-const page = readFileSync('docs/backup.md', 'utf8');
-const [policy, lifecycle] = [...page.matchAll(/^```json\n(.*?)^```/gms)].map(([, block]) => JSON.parse(block!));
+const page = 'docs/object-stores.md';
+const [policy, lifecycle] = ['Permissions', 'Versioning and Object Lock'].map((heading) =>
+  JSON.parse(blocksOf(page, heading)[0]!.input),
+);
 const statements: Statement[] = policy.Statement;
 const without = (sid: string): Statement[] => statements.filter(({ Sid }) => Sid !== sid);
-const kmsKey = /^s3_kms_key = "(.+)"/m.exec(page)![1]!;
+const kmsKey = /^s3_kms_key = "(.+)"/m.exec(sectionOf(page, 'Server-side encryption'))![1]!;
 const { signal } = new AbortController();
 /** The proxy allows nothing to the key of the mirrors. */
 const envOf = (user: string) => ({

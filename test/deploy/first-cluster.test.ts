@@ -13,14 +13,25 @@ import { userEnv } from '../readme/installation.ts';
 import { describeWhere } from '../support/capability.ts';
 import { Seaweed } from '../support/object-stores.ts';
 import { OidcIssuer } from '../support/oidc-issuer.ts';
+import { blocksOf } from '../support/page-blocks.ts';
 import { Lab, labMissing } from './machines/lab.ts';
-import { commandsIn, withOwnPackage } from './manual-commands.ts';
+import { withOwnPackage } from './manual-commands.ts';
 
 jest.setTimeout(600_000);
 
-/** Without the blocks that show output. */
-const page = readFileSync('docs/first-cluster.md', 'utf8').replaceAll(/```text\n.*?```/gs, '');
-const [steps = [], [joinCommand = '', ...ciCommands] = []] = page.split('## Use the cluster').map(commandsIn);
+const pagePath = 'docs/first-cluster.md';
+const page = readFileSync(pagePath, 'utf8');
+const commandsOf = (heading: string): string[] =>
+  blocksOf(pagePath, heading)
+    .filter(({ language }) => language === 'sh')
+    .flatMap(({ input }) =>
+      input
+        .replaceAll('\\\n', '')
+        .trim()
+        .split(/\n|&&|;/),
+    );
+const steps = page.match(/(?<=^## )\d\. .+/gm)!.flatMap(commandsOf);
+const [joinCommand = '', ...ciCommands] = commandsOf('Use the cluster');
 const secret = 'sk_planted_4711';
 
 const stops: (() => unknown)[] = [];
@@ -86,8 +97,9 @@ describeWhere('the cluster of docs/first-cluster.md', labMissing() ?? Seaweed.mi
     for (const method of ['info', 'warn'] as const) jest.spyOn(console, method).mockReturnValue();
     issuer = await OidcIssuer.start(issuerFiles, undefined, lab.ownHost);
     stops.push(() => issuer.close());
+    issuer.groups = ['shop'];
     mkdirSync(path('safe'));
-    writeFileSync(path('.env'), `STRIPE_KEY=${secret}\n`);
+    writeFileSync(path('.env.production'), `STRIPE_KEY=${secret}\n`);
     writeFileSync(path('deploy.sh'), '#!/bin/sh\necho "$STRIPE_KEY"\n', { mode: 0o700 });
     const credentials = Object.entries(store.env).map(
       ([name, value]) => `${name.includes('_KEY') ? 'ENV_CLI_BUCKET_' : ''}${name}=${value}\n`,
@@ -119,7 +131,7 @@ describeWhere('the cluster of docs/first-cluster.md', labMissing() ?? Seaweed.mi
     await expect(as('bob', line, '')).rejects.toThrow('cancelled');
     expect(existsSync(path('bob'))).toBe(false);
     expect(await as('bob', line)).toContain('You are logged in as corp:bob@example.com');
-    expect((await run(['export', 'payments/prod', '--reveal'], { env: homeOf('bob') })).stdout).toContain(secret);
+    expect((await run(['export', 'shop/prod', '--reveal'], { env: homeOf('bob') })).stdout).toContain(secret);
   });
 
   test('a join uses no credential of the default context, which stays the default', async () => {
@@ -133,7 +145,7 @@ describeWhere('the cluster of docs/first-cluster.md', labMissing() ?? Seaweed.mi
   test('a person can join with the line of a connection', async () => {
     await as('alice', 'npx env-cli invite --context prod -o connection >line');
     await as('dana', `${trustIssuer} npx env-cli join prod line --yes`);
-    expect((await run(['export', 'payments/prod', '--reveal'], { env: homeOf('dana') })).stdout).toContain(secret);
+    expect((await run(['export', 'shop/prod', '--reveal'], { env: homeOf('dana') })).stdout).toContain(secret);
   });
 
   test('a join stores nothing if the cluster has another issuer than the invitation', async () => {
@@ -145,7 +157,7 @@ describeWhere('the cluster of docs/first-cluster.md', labMissing() ?? Seaweed.mi
   test('CI reads only its environment, and a client without a token reads nothing', async () => {
     for (const line of ciCommands) expect(await as('ci', line)).toContain(secret);
     const curl = ciCommands[1]!;
-    await expect(as('ci', curl.replace('payments/prod', 'payments/dev'))).rejects.toThrow('error: 403');
+    await expect(as('ci', curl.replace('shop/prod', 'shop/dev'))).rejects.toThrow('error: 403');
     await expect(as('nobody', curl.replace(/".*"/, 'X-Env-Cli: true'))).rejects.toThrow('error: 401');
   });
 
