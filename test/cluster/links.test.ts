@@ -73,7 +73,7 @@ async function createFamily(folder: string): Promise<number> {
 }
 
 // GOLDEN=write updates the pages.
-test.each(['docs/inheritance.md', 'docs/schemas.md'])('%s shows the real output of its commands', async (page) => {
+test.each(['docs/link-rules.md', 'docs/schemas.md'])('%s shows the real output of its commands', async (page) => {
   const parts = readFileSync(page, 'utf8').split(/(?<=```console\n)(.*?)(?=```)/s);
   for (let at = 1; at < parts.length; at += 2) {
     let real = '';

@@ -19,12 +19,12 @@ import { condaPrograms } from '../support/conda-programs.ts';
 import { buildEnvCliRun } from '../support/env-cli-run.ts';
 import { replaced } from '../support/examples.ts';
 import { packedFile } from '../support/packed.ts';
+import { blocksOf } from '../support/page-blocks.ts';
 
 jest.setTimeout(600_000);
 
-function blocksOf(page: string, language: string): string[] {
-  const section = /^## GitHub Actions\n(.*?)^## /ms.exec(readFileSync(`docs/${page}`, 'utf8'))![1]!;
-  return [...section.matchAll(new RegExp(`^\`\`\`${language}\n(.*?)^\`\`\``, 'gms'))].map(([, block]) => block!);
+function examplesOf(page: string, language: string): string[] {
+  return blocksOf(`docs/${page}`, 'GitHub Actions').flatMap((block) => (block.language === language ? block.input : []));
 }
 
 function programOf(requirement: string): string {
@@ -33,7 +33,7 @@ function programOf(requirement: string): string {
   return join(found.bin, requirement.split('=')[0]!);
 }
 
-const [exportWorkflow, runSteps] = blocksOf('containers.md', 'yaml') as [string, string];
+const [exportWorkflow, runSteps] = examplesOf('container-recipes.md', 'yaml') as [string, string];
 const frame = parse(exportWorkflow);
 const runWorkflow = stringify({ ...frame, jobs: { deploy: { ...frame.jobs.deploy, ...parse(runSteps) } } }, { lineWidth: 0 });
 
@@ -150,7 +150,7 @@ describeWhere('the workflows of the manual in act', linuxMissing ?? missingOf('m
     await administer(['create', 'payments/prod', ...assignments(plain)]);
     await administer(['set', 'payments/prod', '--secret', ...assignments(secrets)]);
     // With its own keys, the member does not call GitHub.
-    const trust = replaced(blocksOf('identities.md', 'sh')[0]!, {
+    const trust = replaced(examplesOf('identities.md', 'sh')[0]!, {
       '--preset github': `--preset github --keys ${folder}/keys.json`,
     });
     for (const line of [...trust.trim().split('\n'), 'env-cli access grant root admin', 'env-cli access on --force'])

@@ -8,7 +8,7 @@ const files = [
   'docs/kubernetes-store.md',
   'docs/kubernetes-environments.md',
   'docs/agent.md',
-  'docs/containers.md',
+  'docs/container-recipes.md',
   'deploy/sidecar/deployment.yaml',
   'deploy/chart/templates/NOTES.txt',
 ];

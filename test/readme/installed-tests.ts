@@ -10,21 +10,21 @@ import { describeWhere } from '../support/capability.ts';
 import { billedForNpm, componentsOf, installedBelow } from './bill-of-materials.ts';
 import { installMsMax, sh, StartedCluster, userEnv } from './installation.ts';
 import { allocatedBytes, excessBytes, fileBytes, packageBytesMax } from './package-size.ts';
-import { commandsOf, sessionOf } from './page-session.ts';
+import { commandsOf, sessionOf, writeShopFiles } from './page-session.ts';
 
-const tour = commandsOf(sessionOf('docs/first-steps.md'));
+const tour = commandsOf(sessionOf('docs/first-steps.md') + sessionOf('docs/installation.md'));
 
 /** For some commands, a pattern that the output must match and one that it must not match. */
 const shows: readonly (readonly [start: string, shown: RegExp, hidden: RegExp])[] = [
-  ['env-cli get ', /DB_URL[\s\S]*postgres:\/\/db\.internal\/shop/, /sk_demo_1234/],
-  ['env-cli run ', /^postgres:\/\/db\.internal\/shop\n$/, /sk_demo_1234/],
+  ['env-cli get ', /DB_URL[\s\S]*postgres:\/\/localhost\/shop/, /sk_demo_1234/],
+  ['env-cli run ', /^postgres:\/\/localhost\/shop\n$/, /sk_demo_1234/],
   ['env-cli history ', /LOG_LEVEL/, /sk_demo_1234/],
   ['env-cli export ', /STRIPE_KEY=.?sk_demo_1234/, /<masked>/],
   ['env-cli mirror list', /file/, /sk_demo_1234/],
   ['env-cli cluster status', /leader/, /sk_demo_1234/],
 ];
 
-/** docs/first-steps.md states 28 MB for the data of a new cluster. */
+/** docs/installation.md states 28 MB for the data of a new cluster. */
 const dataBytesMax = 32e6;
 
 /** Tests the package that npm has installed into the directory `installed` of a user with the Node.js `node`. */
@@ -37,7 +37,9 @@ export function describeInstalledPackage(source: string, node: string, installed
     beforeAll(async () => {
       user = installed();
       cluster = await StartedCluster.start(user, userEnv(node));
-      env = cluster.clientEnv;
+      // `setup` must not write to the settings of the person who runs the tests.
+      env = { ...cluster.clientEnv, XDG_CONFIG_HOME: join(user, '.config') };
+      writeShopFiles(user);
       await cluster.ready();
     }, installMsMax);
     afterAll(() => cluster?.stop());

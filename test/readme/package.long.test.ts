@@ -71,7 +71,7 @@ describe('the slim package with a cluster', () => {
     ['env-cli help manual', `full package ${fullFile}`],
     ['env-cli certs create certs && cat certs/ca.pem', 'BEGIN CERTIFICATE'],
     ['env-cli backup copy >&2 && env-cli backup verify copy -o json', '"revision"'],
-    ['env-cli export payments/prod -o yaml --reveal', 'LOG_LEVEL'],
+    ['env-cli export shop/dev -o yaml --reveal', 'LOG_LEVEL'],
     ['env-cli cloud cost -o json', '"mirrors"'],
     ['env-cli mirror delete files --dry-run --yes -o json', '"deletesData": true'],
     ['env-cli mirror delete files --dry-run --abandon 2>&1', 'and leave its data'],

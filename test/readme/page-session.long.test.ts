@@ -5,27 +5,39 @@ import { join, resolve } from 'node:path';
 import { expect, jest, test } from '@jest/globals';
 
 import { sh, StartedCluster, userEnv } from './installation.ts';
-import { commandsOf, sessionOf } from './page-session.ts';
+import { commandsOf, sessionOf, writeShopFiles } from './page-session.ts';
 
 jest.setTimeout(180_000);
 
-/** Their output has times, ports or paths, or depends on timing: a slow count of objects is cut short, and a scan can repair drift first. */
-const varyingOutput = /^(\$ env-cli (?:history|cluster status|mirror list|mirror create|cloud sync push).*\n)(?:(?!\$ ).*\n)*/gm;
+/** Their output has ports or paths, or depends on timing: a slow count of objects is cut short, and a scan can repair drift first. */
+const varyingOutput = /^(\$ env-cli (?:setup|cluster status|mirror list|mirror create|cloud sync push).*\n)(?:(?!\$ ).*\n)*/gm;
 
-test.each(['first-steps', 'consuming', 'mirrors'])('docs/%s.md shows the real output of a new trial cluster', async (page) => {
+const stable = (session: string): string => session.replaceAll(varyingOutput, '$1').replaceAll(/[\d-]{10} [\d:]{8}Z/g, 'TIME');
+
+/** The pages of one session continue each other. */
+const sessions = [
+  { pages: ['first-steps', 'installation', 'import', 'consuming', 'inheritance', 'run'] },
+  { pages: ['mirrors'] },
+];
+
+test.each(sessions)('the manual shows the real output of a new trial cluster: $pages', async ({ pages }) => {
   const user = realpathSync(mkdtempSync(join(tmpdir(), 'env-cli-page-')));
   mkdirSync(join(user, 'bin'));
   symlinkSync(resolve('apps/cli/bin/env-cli.js'), join(user, 'bin', 'env-cli'));
   const base = userEnv(process.execPath);
   const env = { ...base, PATH: `${join(user, 'bin')}:${base['PATH']}`, XDG_CONFIG_HOME: user };
-  const shown = sessionOf(`docs/${page}.md`).replaceAll('/tmp/', `${user}/`);
+  writeShopFiles(user);
+  const shown = pages
+    .map((page) => sessionOf(`docs/${page}.md`))
+    .join('')
+    .replaceAll('/tmp/', `${user}/`);
   const cluster = await StartedCluster.start(user, env, ['env-cli']);
   try {
     await cluster.ready();
     // Some examples show a refusal.
     const real = commandsOf(shown).map((line) => `$ ${line}\n${sh(`exec 2>&1; ${line} || true`, user, cluster.clientEnv)}`);
     expect(real.length).toBeGreaterThan(8);
-    expect(real.join('').replaceAll(varyingOutput, '$1')).toBe(shown.replaceAll(varyingOutput, '$1'));
+    expect(stable(real.join(''))).toBe(stable(shown));
   } finally {
     await cluster.stop();
     rmSync(user, { recursive: true, force: true });

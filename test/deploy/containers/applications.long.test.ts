@@ -26,7 +26,7 @@ const connect = commandOf('export ENV_CLI_CONNECTION=');
 const [secret, server] = ['sk_planted_4711', 'gunicorn==23.0.0'];
 const files = {
   'node/Dockerfile': node,
-  'node/.env': `STRIPE_KEY=${secret}\n`,
+  'node/.env': `DB_URL=postgres://localhost/shop\nSTRIPE_KEY=${secret}\n`,
   'node/package.json': JSON.stringify({ scripts: { start: 'printenv STRIPE_KEY' } }),
   'node/package-lock.json': JSON.stringify({ lockfileVersion: 3, packages: {} }),
   'node/src/server.js': `require('http').createServer((_, response) => response.end(process.env.KEY)).listen(8080);`,
@@ -97,7 +97,10 @@ describeWhere('applications in Node.js and Python, by docs/containers.md', shopM
   });
 
   test('an application goes from its .env file through the trial to a container', async () => {
-    const steps = blocksOf('docs/first-steps.md').find(({ input }) => input.startsWith('env-cli import .env'))!.input;
+    const steps = ['Import your .env file', 'Run your application']
+      .flatMap((heading) => blocksOf('docs/first-steps.md', heading))
+      .flatMap(({ language, input }) => (language === 'ini' ? [] : input))
+      .join('');
     const endpoint = 'export ENV_CLI_ENDPOINT=127.0.0.1:7471';
     const trial = 'env-cli start --api-port 7471 --peer-port 7481 --http-port 7491 --metrics-port 9190 >trial.log 2>&1 &';
     expect(await inTrial(`${trial}\n${endpoint}; cd node\n${steps}`)).toContain(`\n${secret}\n`);

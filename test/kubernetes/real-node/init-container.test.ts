@@ -27,7 +27,7 @@ const shown = (text: string, look: () => Promise<string>): Promise<boolean> =>
 const logs = (): Promise<string> => eventually('the logs', () => node.run('kubectl logs -n shop -l app=web -c web'));
 
 // The tests continue with the state of the previous ones.
-describeWhere('docs/containers.md on a real kubelet', isolationMissing() ?? goMissing, () => {
+describeWhere('docs/container-recipes.md on a real kubelet', isolationMissing() ?? goMissing, () => {
   beforeAll(async () => {
     node = await RealNode.start();
     await node.addVolumes('disk', 2, '20Gi');
