@@ -35,20 +35,24 @@ test('every link between the pages of the repository leads to an existing page a
   expect(broken).toEqual([]);
 });
 
-test('every page and heading of docs that a comment names exists', () => {
+test('every page and heading of docs that a comment or a message names exists', () => {
   const sources = globSync(['{libs,apps,test,tools}/**/*.{ts,mjs,c}', 'proto/envcli/**/*.proto'], { exclude });
   const references = sources.flatMap((source) => {
     // A reference can continue in the next line of its comment.
     const text = readFileSync(source, 'utf8').replace(/\n\s*(?:\*|\/\/) /g, ' ');
-    return [...text.matchAll(/\b(docs\/(?!PAGE)[\w/.-]+\.md)(?:, "([^"]+)")?/g)].map((match) => ({
+    return [...text.matchAll(/\b(docs\/(?!PAGE)[\w/.-]+\.md)(?:, "([^"]+)"|#([\w-]+))?/g)].map((match) => ({
       source,
       page: match[1]!,
       heading: match[2] ?? null,
+      anchor: match[3] ?? null,
     }));
   });
   expect(references.length).toBeGreaterThan(0);
   const broken = references.filter(
-    ({ page, heading }) => !existsSync(page) || (heading !== null && !headingsOf(page).includes(heading)),
+    ({ page, heading, anchor }) =>
+      !existsSync(page) ||
+      (anchor !== null && !anchorsOf(page).includes(anchor)) ||
+      (heading !== null && !headingsOf(page).includes(heading)),
   );
   expect(broken).toEqual([]);
 });

@@ -90,10 +90,10 @@ describeWhere('the site of the manual', chromiumMissing, () => {
     expect(dead).toEqual([]);
   });
 
-  test('the home page is the README, and the navigation has the groups and pages of the index', async () => {
+  test('the home page is the README, and the navigation has the parts, groups and pages of the index', async () => {
     const page = await open('');
-    const listed = readFileSync('docs/README.md', 'utf8').match(/(?<=^## ).+|(?<=^\| \[)[^\]]+/gm);
-    expect(await page.locator('.VPSidebarItem:not(.level-2) > .item .text').allTextContents()).toEqual(listed);
+    const listed = readFileSync('docs/README.md', 'utf8').match(/(?<=^###? ).+|(?<=^\| \[)[^\]]+/gm);
+    expect(await page.locator('.VPSidebarItem > .item:not(:has([href$=".proto.html"])) .text').allTextContents()).toEqual(listed);
     expect(await page.locator('main').innerText()).toContain('npm start');
   });
 

@@ -11,7 +11,7 @@ const stopWords = new Set(
 
 /** Design notes and generated references repeat the words of the guides, but seldom answer a first question. */
 const background =
-  /\/(decisions|proto|test|libs|tools)\/|\/(CHANGELOG|CONTRIBUTING|ARCHITECTURE|cli|configuration|errors|metrics|conformance|access-matrix)\.html/;
+  /\/(decisions|proto|test|libs|tools)\/|\/(CHANGELOG|CONTRIBUTING|ARCHITECTURE|invariants|cli|configuration|errors|metrics|conformance|access-matrix)\.html/;
 
 /** Verbs of two words whose noun is one word. */
 const compounds = /\b(?:back up|fail over|log in|log out|roll back|roll out|set[ -]up)\b/gi;
