@@ -75,6 +75,12 @@ test('token create changes nothing if the token, a grant or an address is refuse
   expect(await cli('get shop/dev', { ENV_CLI_CONNECTION: stdout })).toMatchObject({ exitCode: 0 });
 });
 
+test('a caller that lacks the CA gets no connection without TLS, also with --program-url', async () => {
+  const words = 'token create shop/x -o connection --program-url http://localhost:1 --timeout 1s';
+  const { exitCode, stdout } = await cli(words, { ENV_CLI_ENDPOINT: cluster.members.addresses });
+  expect([exitCode > 0, stdout]).toEqual([true, '']);
+});
+
 test('--read extends a grant with an end only to the end of the token, and works for a maintainer whose role ends', async () => {
   await cli('access grant service:default/shop/short consumer shop/dev --for 2h');
   const endOf = async (words: string, env?: Env): Promise<number> => {

@@ -35,6 +35,8 @@ export async function createToken(invocation: Invocation, service: string, flags
   });
   const made = await newConnection(invocation, flags);
   if (made?.connection.tls === false) {
+    // Only a response shows that the cluster has no TLS.
+    await withClient(invocation, (client) => client.identities.httpPort());
     await printData(io, `${formatConnection(made.connection)}\n`);
     return await printWarnings(io, [`${withoutTls} None was created, and the connection has every right.`, ...made.notes]);
   }
