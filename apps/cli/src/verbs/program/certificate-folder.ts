@@ -59,7 +59,7 @@ export class CertificateFolder {
   authority(): Credential {
     if (!this.has(this.#ca)) {
       throw refusedError(
-        `${this.path} contains no CA. Name the directory of 'env-cli certs create' with --directory, or run that command first`,
+        `${this.path} contains no CA. Name its directory with --directory, such as FOLDER/certs of 'env-cli cluster init'. For a new CA, run 'env-cli certs create'`,
       );
     }
     const next = 'Restore the file, or choose another directory';
