@@ -13,6 +13,10 @@ const stopWords = new Set(
 const background =
   /\/(decisions|proto|test|libs|tools)\/|\/(CHANGELOG|CONTRIBUTING|ARCHITECTURE|invariants|cli|configuration|errors|metrics|conformance|access-matrix)\.html/;
 
+/** The guide has the common case of each subject, and links to the others. */
+const guide =
+  /\/docs\/(first-steps|import|consuming|containers|inheritance|mirrors|adopt|first-cluster|access|backup|maintenance|upgrading)\.html/;
+
 /** Verbs of two words whose noun is one word. */
 const compounds = /\b(?:back up|fail over|log in|log out|roll back|roll out|set[ -]up)\b/gi;
 
@@ -31,7 +35,7 @@ export const search: { provider: 'local'; options: DefaultTheme.LocalSearchOptio
         fuzzy: (word) => (word.length > 5 ? 0.2 : false),
         boostDocument: (address: string, _word, section) => {
           const isIntroduction = (section as { titles: string[] }).titles.length === 0;
-          return (background.test(address) ? 0.4 : 1) * (isIntroduction ? 1.5 : 1);
+          return (background.test(address) ? 0.4 : guide.test(address) ? 1.6 : 1) * (isIntroduction ? 1.5 : 1);
         },
       },
     },
