@@ -4,7 +4,7 @@ import type { DefaultTheme } from 'vitepress';
 
 const stopWords = new Set(
   `a about am an and any are as at be been but by can could did do does for from had has have how i if in into is it its me my of on or our
-  should so some someone that the their them there these they this to was we were what when where which who why will with would you your`.split(
+  should so some someone that the their them there these they this to was we were what when where which why will with would you your`.split(
     /\s+/,
   ),
 );
