@@ -122,8 +122,12 @@ export function describeInstalledPackage(source: string, node: string, installed
       expect(fileBytes(join(user, 'node_modules/env-cli/dist/console'))).toBeLessThan(packageBytesMax.console);
     });
 
+    // The visit of the console has used the first revisions.
+    let importedRevision: string | undefined;
     test.each(tour)('the command of the first steps works: %s', (line) => {
-      const output = sh(`PATH="$PWD/node_modules/.bin:$PATH"; ${line}`, user, env);
+      const command = line.replace('rollback . 1', `rollback . ${importedRevision}`);
+      const output = sh(`PATH="$PWD/node_modules/.bin:$PATH"; ${command}`, user, env);
+      importedRevision ??= /at revision (\d+)/.exec(output)?.[1];
       const [, shown = /^/, hidden = /sk_demo_1234/] = shows.find(([start]) => line.startsWith(start)) ?? [];
       expect(output).toMatch(shown);
       expect(output).not.toMatch(hidden);
