@@ -127,7 +127,7 @@ export function describeInstalledPackage(source: string, node: string, installed
     test.each(tour)('the command of the first steps works: %s', (line) => {
       const command = line.replace('rollback . 1', `rollback . ${importedRevision}`);
       const output = sh(`PATH="$PWD/node_modules/.bin:$PATH"; ${command}`, user, env);
-      importedRevision ??= /at revision (\d+)/.exec(output)?.[1];
+      importedRevision ??= /^ *(\d+) .* created /m.exec(output)?.[1];
       const [, shown = /^/, hidden = /sk_demo_1234/] = shows.find(([start]) => line.startsWith(start)) ?? [];
       expect(output).toMatch(shown);
       expect(output).not.toMatch(hidden);
