@@ -93,4 +93,23 @@ describeWhere('the search of the console', chromiumMissing, () => {
     await rowsOf(visitor, 'Audit records').filter({ hasText: 'reveal' }).filter({ hasText: 'shop/dev' }).waitFor();
     expect(await visitor.page.getByLabel('Environment or folder').inputValue()).toBe('shop/');
   });
+
+  test('a long search of the audit log shows its progress until it ends', async () => {
+    await Promise.all(Array.from({ length: 1100 }, (_, at) => stage.admin.environments.create(`many/e${at}`)));
+    const visitor = await stage.person('/');
+    // The page gets all records, and the end of their stream only after `endSearch`.
+    await visitor.page.evaluate(`{
+      const [original, ended] = [fetch, new Promise((resolve) => (window.endSearch = resolve))];
+      window.fetch = async (url, init) => {
+        const response = await original(url, init);
+        if (!String(url).endsWith('/Audit')) return response;
+        return new Response(response.body.pipeThrough(new TransformStream({ flush: () => ended })), response);
+      };
+    }`);
+    await visitor.visit('/audit');
+    await visitor.sees(/Searching… 1,\d{3} records up to/);
+    await visitor.page.evaluate('endSearch()');
+    await rowsOf(visitor, 'Audit records').first().waitFor();
+    expect(await visitor.page.getByText('Searching…').count()).toBe(0);
+  });
 });
