@@ -9,6 +9,12 @@ export const chromiumMissing: string | null = existsSync(chromiumPath)
   ? null
   : 'it needs the Debian package chromium, or a path in CHROMIUM';
 
+/**
+ * Time limit of a test in a browser, in milliseconds. Its dozens of steps take seconds each on a busy machine.
+ * A step that hangs fails earlier, with its own message.
+ */
+export const journeyMsMax = 300_000;
+
 /** Starts a browser that resolves only loopback names. Each name that ends in `.test` is another site on this machine. */
 export function launchChromium(args: readonly string[] = []): Promise<Browser> {
   return chromium.launch({

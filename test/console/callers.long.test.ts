@@ -1,14 +1,12 @@
 import { type Client, type ClusterCallers, connect } from '@env-cli/client';
 import { until } from '@env-cli/support/testing';
-import { afterEach, expect, jest, test } from '@jest/globals';
+import { afterEach, expect, test } from '@jest/globals';
 
 import { run } from '../../apps/cli/src/testing/run-program.ts';
 import { examine } from '../cluster/examine.ts';
 import { describeWhere } from '../support/capability.ts';
 import { chromiumMissing } from './browser.ts';
 import { Stage } from './stage.ts';
-
-jest.setTimeout(240_000);
 
 const connectionsMax = 40;
 

@@ -1,12 +1,15 @@
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
 
 import { type LoginCluster, startLoginCluster } from '../http/login-cluster.ts';
 import { describeWhere } from '../support/capability.ts';
+import { journeyMsMax } from './browser.ts';
 import { Firefox, firefoxMissing } from './firefox.ts';
 
 const button = (text: string): string => `(//button[contains(., '${text}')][not(@aria-disabled='true')])[last()]`;
 const cell = (name: string, column: number): string => `//*[@role='row'][contains(., '${name}')]//*[@role='gridcell'][${column}]`;
 const page = (text: string): string => `//body[contains(., '${text}')]`;
+
+jest.setTimeout(journeyMsMax);
 
 describeWhere('the console in Firefox', firefoxMissing, () => {
   let site: LoginCluster;

@@ -1,13 +1,9 @@
-import { jest } from '@jest/globals';
-
 import { describeWhere } from '../support/capability.ts';
 import { chromiumMissing } from './browser.ts';
 import { instanceJourneys } from './instance-journeys.ts';
 import { linkJourneys } from './link-journeys.ts';
 import { promotionJourneys } from './promotion-journeys.ts';
 import { Stage } from './stage.ts';
-
-jest.setTimeout(300_000);
 
 describeWhere('links, schemas and promotions in the console', chromiumMissing, () => {
   const stage = new Stage(1);

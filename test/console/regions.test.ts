@@ -1,13 +1,15 @@
 import { eventually } from '@env-cli/support/testing';
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
 import type { Browser } from 'playwright-core';
 
 import { loadExample } from '../../apps/server/src/subcommands/trial/example.ts';
 import { freePorts } from '../../apps/server/src/testing/free-ports.ts';
 import { LocalFederation } from '../regions/federation.ts';
 import { describeWhere } from '../support/capability.ts';
-import { chromiumMissing, launchChromium } from './browser.ts';
+import { chromiumMissing, journeyMsMax, launchChromium } from './browser.ts';
 import { Visitor } from './visitor.ts';
+
+jest.setTimeout(journeyMsMax);
 
 describeWhere('the console of a federation', chromiumMissing, () => {
   let federation: LocalFederation;

@@ -1,5 +1,3 @@
-import { jest } from '@jest/globals';
-
 import { describeWhere } from '../support/capability.ts';
 import { approvalJourney } from './approval-journey.ts';
 import { chromiumMissing } from './browser.ts';
@@ -7,8 +5,6 @@ import { protectionJourneys } from './protection-journeys.ts';
 import { requestJourneys } from './request-journeys.ts';
 import { reviewJourneys } from './review-journeys.ts';
 import { Stage } from './stage.ts';
-
-jest.setTimeout(300_000);
 
 describeWhere('change requests and temporary values in the console', chromiumMissing, () => {
   const stage = new Stage(1);

@@ -1,12 +1,10 @@
-import { expect, jest, test } from '@jest/globals';
+import { expect, test } from '@jest/globals';
 
 import { describeWhere } from '../support/capability.ts';
 import { chromiumMissing } from './browser.ts';
 import { failureJourneys } from './failure-journeys.ts';
 import { screenJourneys } from './screen-journeys.ts';
 import { Stage } from './stage.ts';
-
-jest.setTimeout(300_000);
 
 // This suite repeats the journeys of console.test.ts, to check their screens in the dark theme and on a phone too.
 describeWhere('the screens of the console', chromiumMissing, () => {

@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 
 import type { Client, Role } from '@env-cli/client';
 import { until } from '@env-cli/support/testing';
-import { afterAll, afterEach, beforeAll } from '@jest/globals';
+import { afterAll, afterEach, beforeAll, jest } from '@jest/globals';
 import type { Browser } from 'playwright-core';
 
 import { type LoginCluster, type MemberSettings, person, startLoginCluster } from '../http/login-cluster.ts';
-import { launchChromium } from './browser.ts';
+import { journeyMsMax, launchChromium } from './browser.ts';
 import { type Appearances, Visitor } from './visitor.ts';
 
 /** One cluster with TLS and access control, and one browser. After each test, no visitor may have met a fault. */
@@ -18,6 +18,7 @@ export class Stage {
 
   constructor(members = 3, appearances: Appearances = 'all', settingsOf?: () => Promise<MemberSettings>) {
     this.#appearances = appearances;
+    jest.setTimeout(journeyMsMax);
     beforeAll(async () => {
       const settings = await settingsOf?.();
       [this.site, this.#browser] = await Promise.all([startLoginCluster(members, settings), launchChromium()]);

@@ -2,15 +2,13 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 
-import { afterAll, expect, jest, test } from '@jest/globals';
+import { afterAll, expect, test } from '@jest/globals';
 
 import { run } from '../../apps/cli/src/testing/run-program.ts';
 import { describeWhere } from '../support/capability.ts';
 import { chromiumMissing } from './browser.ts';
 import { choose } from './jobs/environment-steps.ts';
 import { Stage } from './stage.ts';
-
-jest.setTimeout(120_000);
 
 const unchecked = 'The change was not checked for warnings';
 

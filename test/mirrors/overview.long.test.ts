@@ -3,7 +3,7 @@ import { join } from 'node:path';
 
 import type { CloudOverview } from '@env-cli/client';
 import { until } from '@env-cli/support/testing';
-import { afterAll, beforeAll, describe, expect, jest, test } from '@jest/globals';
+import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 
 import { run } from '../../apps/cli/src/testing/run-program.ts';
 import { chromiumMissing } from '../console/browser.ts';
@@ -14,7 +14,6 @@ import { emulatorOrSkip } from '../support/aws-emulators.ts';
 import { azureError } from '../support/azure/fake-http.ts';
 import { describeWhere } from '../support/capability.ts';
 
-jest.setTimeout(300_000);
 const waitMsMax = 120_000;
 
 const rowOf = (visitor: Visitor, name: string) =>

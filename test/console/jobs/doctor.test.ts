@@ -1,13 +1,11 @@
 import { join } from 'node:path';
 
-import { beforeAll, expect, jest, test } from '@jest/globals';
+import { beforeAll, expect, test } from '@jest/globals';
 
 import { examine } from '../../cluster/examine.ts';
 import { describeWhere } from '../../support/capability.ts';
 import { chromiumMissing } from '../browser.ts';
 import { Stage } from '../stage.ts';
-
-jest.setTimeout(240_000);
 
 describeWhere('the findings of doctor in the console', chromiumMissing, () => {
   const stage = new Stage(1);

@@ -43,5 +43,5 @@ describeWhere('the choices of a mirror in the console', chromiumMissing, () => {
     // The notice of the first change can still be visible.
     await visitor.page.getByRole('dialog').waitFor({ state: 'hidden' });
     expect(await stored()).toEqual([[undefined, undefined]]);
-  }, 240_000);
+  });
 });

@@ -1,15 +1,13 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { beforeAll, expect, jest, test } from '@jest/globals';
+import { beforeAll, expect, test } from '@jest/globals';
 
 import { providerForms } from '../../../libs/providers/registry/src/provider-forms.ts';
 import { describeWhere } from '../../support/capability.ts';
 import { chromiumMissing } from '../browser.ts';
 import { Stage } from '../stage.ts';
 import { field, refusedAt } from './form.ts';
-
-jest.setTimeout(240_000);
 
 describeWhere('mirrors in the console', chromiumMissing, () => {
   const stage = new Stage(1);

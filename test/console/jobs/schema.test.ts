@@ -1,12 +1,10 @@
-import { beforeAll, expect, jest, test } from '@jest/globals';
+import { beforeAll, expect, test } from '@jest/globals';
 
 import { run } from '../../../apps/cli/src/testing/run-program.ts';
 import { describeWhere } from '../../support/capability.ts';
 import { chromiumMissing } from '../browser.ts';
 import { Stage } from '../stage.ts';
 import { field, refusedAt } from './form.ts';
-
-jest.setTimeout(240_000);
 
 describeWhere('schemas in the console', chromiumMissing, () => {
   const stage = new Stage(1);

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { CloudAdoption } from '@env-cli/client';
 import { adoptionNoteOf } from '@env-cli/editing';
 import { until } from '@env-cli/support/testing';
-import { describe, expect, jest, test } from '@jest/globals';
+import { describe, expect, test } from '@jest/globals';
 
 import { chromiumMissing } from '../../console/browser.ts';
 import { field } from '../../console/jobs/form.ts';
@@ -13,7 +13,6 @@ import { emulatorOrSkip } from '../../support/aws-emulators.ts';
 import { describeWhere } from '../../support/capability.ts';
 import { AdoptionStage, rowsOf } from './adoption-stage.ts';
 
-jest.setTimeout(300_000);
 const moto = emulatorOrSkip('moto');
 
 (moto === null ? describe.skip : describe)('with Parameter Store (moto)', () =>

@@ -10,7 +10,6 @@ import { describeWhere } from '../../support/capability.ts';
 import { isFullRun } from '../../support/full-run.ts';
 import { AdoptionStage, everything, rowsOf } from './adoption-stage.ts';
 
-jest.setTimeout(900_000);
 /** The rate limit of the store decides the duration of each pass over its objects. */
 const storeMsMax = 400_000;
 const moto = emulatorOrSkip('moto');
@@ -26,6 +25,8 @@ async function repeat(visitor: Visitor, scope: string): Promise<void> {
   describeWhere('obstacles of an adoption in the console', chromiumMissing, () => {
     const scene = new AdoptionStage(moto!, 1, 'light');
     const { stage } = scene;
+    // This replaces the limit that the stage has set.
+    jest.setTimeout(900_000);
 
     async function planned(...names: readonly string[]): Promise<Visitor> {
       await scene.seed(...names);
