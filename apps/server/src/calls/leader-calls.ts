@@ -3,7 +3,16 @@ import type { Identity } from '@env-cli/access';
 import { receiveWindowBytes } from '@env-cli/peers-grpc';
 import { StatusSchema } from '@env-cli/wire';
 import { targetOf } from '@env-cli/wire/host-lookup';
-import { type ChannelCredentials, Client, credentials, Metadata, type ServiceError, status } from '@grpc/grpc-js';
+import {
+  type ChannelCredentials,
+  type ChannelOptions,
+  Client,
+  connectivityState,
+  credentials,
+  Metadata,
+  type ServiceError,
+  status,
+} from '@grpc/grpc-js';
 
 import type { Member } from '../member/member.ts';
 import {
@@ -60,6 +69,10 @@ export interface Dialer {
 /** Returns the groups of a caller that the leader needs for its decisions. */
 type GroupsOf = (identity: Identity) => readonly string[];
 
+/** Time limit for the handshake of a stream to another member, and for each of its pings, in milliseconds. */
+const silenceMsMax = 10_000;
+const streamKeepalive: ChannelOptions = { 'grpc.keepalive_time_ms': 5_000, 'grpc.keepalive_timeout_ms': silenceMsMax };
+
 const insecureDialer: Dialer = { dialAny: () => credentials.createInsecure(), isCurrent: () => true };
 
 /**
@@ -112,12 +125,12 @@ export class LeaderCalls {
 
   /**
    * Sends one call to any member on a new connection, and returns the encoded messages of its response as fast as the caller
-   * reads them.
+   * reads them. Fails if that member falls silent, also without a deadline.
    */
   async *streamFromMember(address: string, call: ForwardedCall, context: CallContext): AsyncGenerator<Encoded, void, void> {
     const metadata = this.#metadataOf(call, context);
     if (metadata === null) throw new Refused({ code: 'leader-unreached', leader: address });
-    const client = clientTo(address, this.#dialer.dialAny());
+    const client = clientTo(address, this.#dialer.dialAny(), streamKeepalive);
     const options = context.hasDeadline ? { deadline: deadlineOf(context) } : {};
     const stream = client.makeServerStreamRequest<Uint8Array, Encoded>(
       call.path,
@@ -128,9 +141,14 @@ export class LeaderCalls {
       options,
     );
     const stopListening = context.onCancelled(() => stream.cancel());
+    // The kernel of a frozen member still accepts the connection, and pings begin only after the handshake.
+    const handshakeTimer = setTimeout(() => {
+      if (client.getChannel().getConnectivityState(false) === connectivityState.CONNECTING) stream.cancel();
+    }, silenceMsMax);
     try {
       for await (const message of stream) yield message as Encoded;
     } finally {
+      clearTimeout(handshakeTimer);
       stopListening();
       stream.cancel();
       client.close();
@@ -213,8 +231,9 @@ function asIs(bytes: Buffer): Encoded {
 /** Maximum size of a forwarded response in bytes. The SDK has the same limit. */
 const responseBytesMax = 16 * 1024 * 1024;
 
-function clientTo(address: string, security: ChannelCredentials): Client {
+function clientTo(address: string, security: ChannelCredentials, options: ChannelOptions = {}): Client {
   return new Client(targetOf(address), security, {
+    ...options,
     'grpc.use_local_subchannel_pool': 1,
     'grpc.enable_http_proxy': 0,
     'grpc.enable_retries': 0,

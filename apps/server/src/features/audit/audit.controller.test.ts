@@ -1,4 +1,6 @@
+import { once } from 'node:events';
 import { mkdtempSync, rmSync, symlinkSync } from 'node:fs';
+import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
@@ -114,6 +116,29 @@ test('a member that does not respond is named', async () => {
   const { found, missing } = await audited({ verb: 'reveal' });
   expect([found.length, new Set(missing)]).toEqual([4, new Set([3n, 4n])]);
   leader.others = others;
+});
+
+test('members that are frozen before or after their handshake do not hold up a search, and are named', async () => {
+  const { others } = leader;
+  const emptySettingsFrame = Buffer.from([0, 0, 0, 4, 0, 0, 0, 0, 0]);
+  const frozen = [Buffer.alloc(0), emptySettingsFrame].map((lastBytes) =>
+    createServer((socket) =>
+      socket
+        .on('error', () => undefined)
+        .resume()
+        .write(lastBytes),
+    ).listen(0, '127.0.0.1'),
+  );
+  await Promise.all(frozen.map((server) => once(server, 'listening')));
+  const addresses = frozen.map((server) => `127.0.0.1:${(server.address() as AddressInfo).port}`);
+  leader.others = [...others, ...addresses.map((apiAddress, at) => peer(3 + at, { apiAddress }))];
+  try {
+    const { found, missing } = await audited({ verb: 'reveal' });
+    expect([found.length, new Set(missing)]).toEqual([4, new Set([3n, 4n])]);
+  } finally {
+    leader.others = others;
+    for (const server of frozen) server.close();
+  }
 });
 
 test('another member that has deleted records of the searched time, or cannot write its log, is named', async () => {
