@@ -94,15 +94,16 @@ describeWhere('the search of the console', chromiumMissing, () => {
     expect(await visitor.page.getByLabel('Environment or folder').inputValue()).toBe('shop/');
   });
 
-  test('a long search of the audit log shows its progress until it ends', async () => {
+  test('a long search of the audit log shows its progress until it ends, also without a match', async () => {
     await Promise.all(Array.from({ length: 1100 }, (_, at) => stage.admin.environments.create(`many/e${at}`)));
     const visitor = await stage.person('/');
     // The page gets all records, and the end of their stream only after `endSearch`.
     await visitor.page.evaluate(`{
-      const [original, ended] = [fetch, new Promise((resolve) => (window.endSearch = resolve))];
+      const original = fetch;
       window.fetch = async (url, init) => {
         const response = await original(url, init);
         if (!String(url).endsWith('/Audit')) return response;
+        const ended = new Promise((resolve) => (window.endSearch = resolve));
         return new Response(response.body.pipeThrough(new TransformStream({ flush: () => ended })), response);
       };
     }`);
@@ -111,5 +112,8 @@ describeWhere('the search of the console', chromiumMissing, () => {
     await visitor.page.evaluate('endSearch()');
     await rowsOf(visitor, 'Audit records').first().waitFor();
     expect(await visitor.page.getByText('Searching…').count()).toBe(0);
+    await visitor.page.getByLabel('Environment or folder').fill('absent');
+    await visitor.push('Search');
+    await visitor.sees('Searching… A search for one environment or a shorter range is faster.');
   });
 });

@@ -56,8 +56,7 @@ async function search(
   const found = await searchAudit(request, signal, (records) => {
     newest = [...records.toReversed(), ...newest].slice(0, recordsMax);
     totalCount += records.length;
-    if (totalCount > recordsMax)
-      onProgress(`${counted(totalCount, 'record')} up to ${times.format(timestampDate(newest[0]!.time!))}`);
+    if (totalCount > 0) onProgress(`${counted(totalCount, 'record')} up to ${times.format(timestampDate(newest[0]!.time!))}.`);
   });
   return { ...found, records: newest, totalCount, range: `${formatTime(start)} to ${end ? formatTime(end) : 'now'}` };
 }
@@ -109,9 +108,9 @@ export function AuditLog({ scope = '' }: { readonly scope?: string }): ReactNode
           Search
         </Button>
       </form>
-      {query.isFetching && progress !== '' && (
-        <div className="section">
-          <small>Searching… {progress}. A search for one environment or a shorter range is faster.</small>
+      {query.isFetching && (
+        <div className="section delayed">
+          <small>Searching… {progress} A search for one environment or a shorter range is faster.</small>
         </div>
       )}
       <Loaded query={query}>
