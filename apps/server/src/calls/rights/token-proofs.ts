@@ -156,6 +156,7 @@ export class TokenProofs {
   /** Uses the issuers of newer rules, and forgets deleted tokens. */
   #follow(tables: ReadTables): void {
     this.#generation++;
+    // This is not ideal, because each change of the rules reads all remembered tokens on the API thread.
     for (const [digest, { tokenId }] of this.#services) if (readToken(tables, tokenId) === null) this.#services.delete(digest);
     void this.#verifier.configure(this.#access.rules.issuers.map(settingsOf));
   }
