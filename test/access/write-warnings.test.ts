@@ -85,15 +85,19 @@ test.each(['promote payments/from payments/to KEY', 'copy payments/from payments
 );
 
 test.each([
-  ['option', ' --detect-secrets', {}, ['PAYMENT_SECRET_KEY']],
-  ['yes', '', answering('y\n'), ['PAYMENT_SECRET_KEY']],
+  ['option', ' --detect-secrets', {}, ['DATABASE_URL', 'PAYMENT_SECRET_KEY']],
+  ['yes', '', answering('y\n'), ['DATABASE_URL', 'PAYMENT_SECRET_KEY']],
   ['no', '', answering('n\n'), []],
   ['script', '', {}, []],
-])('an import marks only new variables, and only on request: %s', async (name, flags, options, secrets) => {
-  await cli(`create payments/${name} DATABASE_URL=local`);
-  expect(await cli(`import ${file('.env', application)} payments/${name}${flags}`, options)).not.toContain(secret);
-  expect(await secretsOf(`payments/${name}`)).toEqual(secrets);
-});
+])(
+  'on request, an import marks the secrets that are new or replace an ordinary value: %s',
+  async (name, flags, options, secrets) => {
+    await cli(`create payments/${name} DATABASE_URL=local SHARED_PASSWORD=plain-on-purpose REGION=eu`);
+    const changed = `${application}SHARED_PASSWORD=still-plain\nREGION=west, east and others\n`;
+    expect(await cli(`import ${file('.env', changed)} payments/${name}${flags}`, options)).not.toContain(secret);
+    expect(await secretsOf(`payments/${name}`)).toEqual(secrets);
+  },
+);
 
 test('an import says that the file of a mode does not inherit from .env, until the proposed commands link them', async () => {
   mkdirSync(join(folder, 'web'));

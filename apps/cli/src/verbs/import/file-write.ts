@@ -17,7 +17,7 @@ import { detectedSecrets } from './secret-marks.ts';
 import { untilUnchanged } from './value-guard.ts';
 
 export interface FileWrite extends SentWrite {
-  /** The new variables that are secrets because of their names or values. */
+  /** The variables that became secrets because of their names or values. */
   readonly detected: readonly string[];
   /** The inherited variables and templates to which the file gives an own value. */
   readonly overridden: readonly string[];

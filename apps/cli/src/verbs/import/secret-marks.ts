@@ -26,7 +26,7 @@ export function undeclaredNames(variables: Updates, test: (name: string, value: 
   });
 }
 
-/** The new variables that become secrets by `--detect-secrets`, or by the answer of a user on a terminal. */
+/** The variables that become secrets by `--detect-secrets`, or by the answer of a user on a terminal. */
 export async function detectedSecrets(
   { io }: Invocation,
   { environment, variables }: FileContent,
@@ -35,10 +35,15 @@ export async function detectedSecrets(
 ): Promise<readonly string[]> {
   const mayAsk = hasUser(io) && !flags.yes && !flags.dryRun && !flags.isBulk && flags.secretNames === undefined;
   if (!flags.detectSecrets && !mayAsk) return [];
-  const existing = new Set(before.map(({ name }) => name));
-  const names = undeclaredNames(variables, (name, value) => !existing.has(name) && proposesSecret(name, value));
+  const existing = new Map(before.map((variable) => [variable.name, variable]));
+  const names = undeclaredNames(variables, (name, value) => {
+    const present = existing.get(name);
+    if (present === undefined) return proposesSecret(name, value);
+    // A user has chosen to keep a doubtful value plain. An ordinary one, such as a URL without a password, shows no such choice.
+    return !present.secret && !proposesSecret(name, present.value ?? '') && looksLikeSecret(name, value);
+  });
   if (flags.detectSecrets || names.length === 0) return names;
-  await printMessage(io, `These new variables of ${environment} may be secrets: ${listNames(names)}.`);
+  await printMessage(io, `These variables of ${environment} may be secrets: ${listNames(names)}.`);
   return (await agrees(io, 'Mark them as secrets?')) ? names : [];
 }
 
