@@ -99,6 +99,20 @@ test.each([
   },
 );
 
+test('an import detects the secrets that override inherited values or templates, and keeps equal values linked', async () => {
+  await cli('create payments/layers/base DB_PASSWORD=dev SHARED_PASSWORD=plain-on-purpose DB_HOST=localhost');
+  await cli(`set payments/layers/base API_TOKEN=${secret} --secret`);
+  await output('root', 'link grant payments/layers/base payments/layers/');
+  await cli('create payments/layers/prod --parents payments/layers/base');
+  await cli('set payments/layers/prod --template DATABASE_URL=postgres://${DB_HOST}/shop');
+  const own = `DB_PASSWORD=${secret}1\nAPI_TOKEN=${secret}2\nDATABASE_URL=postgres://shop:${secret}3@db.example/shop\n`;
+  const path = file('.env', `${own}SHARED_PASSWORD=plain-on-purpose\nDB_HOST=db.example\n`);
+  expect(await cli(`import ${path} payments/layers/prod --detect-secrets`)).not.toContain(secret);
+  expect(await secretsOf('payments/layers/prod')).toEqual(['API_TOKEN', 'DATABASE_URL', 'DB_PASSWORD']);
+  await cli('set payments/layers/base SHARED_PASSWORD=changed');
+  expect(await valueOf('payments/layers/prod', 'SHARED_PASSWORD')).toBe('changed');
+});
+
 test('an import says that the file of a mode does not inherit from .env, until the proposed commands link them', async () => {
   mkdirSync(join(folder, 'web'));
   file('web/.env', 'SITE_NAME=shop\nPOOL_SIZE=5\n');

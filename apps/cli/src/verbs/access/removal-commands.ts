@@ -20,7 +20,7 @@ export function addBlockVerbs(parent: Command, state: ProgramState, options: Com
       .description(description)
       .option('--reason <text>', 'reason for the audit')
       .addOption(whyAlias());
-    addExamples(addOutputOption(verb), [`env-cli access ${name} corp:carol`]);
+    addExamples(addOutputOption(verb), [`env-cli access ${name} corp:carol@example.com`]);
     setAction<{ reason?: string }>(verb, state, async (invocation, { one }, { reason }) => {
       await (await import('./block.ts')).block(invocation, one(0), name === 'block', reason);
     });
@@ -39,7 +39,7 @@ export function addRemovalVerbs(access: Command, state: ProgramState): void {
     .addOption(whyAlias());
   addExamples(
     addOutputOption(addDryRunOption(remove)),
-    ['env-cli access remove corp:carol --dry-run', 'env-cli access remove corp:carol --yes'],
+    ['env-cli access remove corp:carol@example.com --dry-run', 'env-cli access remove corp:carol@example.com --yes'],
     'The command needs the role admin. It ends with a list of what remains to do.',
   );
   setAction<RemoveFlags>(remove, state, async (invocation, { one }, flags) => {

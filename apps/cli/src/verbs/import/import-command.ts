@@ -36,7 +36,7 @@ export function addImportVerb(program: Command, state: ProgramState): void {
       'declare that variables without another mark are not secrets: removes their marks in the cluster, and stores them without encryption',
     )
     .option('--secret-names <names>', 'mark these variables as secrets: A,B,C', namesArgument)
-    .addOption(new Option('--detect-secrets', 'mark the new variables whose names or values may be secrets').conflicts('secret'));
+    .addOption(new Option('--detect-secrets', 'mark the variables whose names or values may be secrets').conflicts('secret'));
   addReaderOptions(importVerb, 'jsonl')
     .option('--resolve-references', 'in a dotenv file, replace ${NAME} and ${NAME:-default} with the values of earlier lines')
     .addOption(
