@@ -92,7 +92,7 @@ export function refuseHello(own: HelloExpectation, hello: Hello): HelloRefusal |
   const otherCluster = refuseOtherCluster(own, hello);
   if (otherCluster !== null) return otherCluster;
   if (hello.toMemberId !== own.memberId) {
-    const message = `member ${hello.memberId} expects member ${hello.toMemberId} at this address, but this is member ${own.memberId}. Check the peer addresses of both.`;
+    const message = `member ${hello.memberId} expects member ${hello.toMemberId} at this address, but this is member ${own.memberId}. Unless member ${hello.toMemberId} is being replaced, check the peer addresses of both.`;
     return { code: 'not-me', message };
   }
   if (hello.memberId === own.memberId) {
