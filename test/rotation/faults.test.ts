@@ -96,15 +96,31 @@ for (const version of [15, 18] as const)
         reached.resolve(false);
         relay.close();
       });
-      const release = async (signal: NodeJS.Signals): Promise<void> => {
+      const release = async (signal: NodeJS.Signals): Promise<string> => {
         child.kill(signal);
         if (signal === 'SIGKILL') await exited;
         released.resolve();
         await exited;
         expect([generatedPassword.test(messages), /^ +at |has stopped/m.test(messages) && messages]).toEqual([false, false]);
+        return `${child.exitCode} ${messages}`;
       };
       return { isHeld: await reached.promise, child, release };
     }
+
+    test('a rotator whose idle connection was closed names the timeout, and the next run continues', async () => {
+      await client.environments.create('idle');
+      const rotation = new Rotation(cluster.directory, 'idle', { ENV_CLI_ENDPOINT: cluster.addresses });
+      await rotation.usePostgres(server, 'idle');
+      rotation.setPostgres({ tls: false, caFile: undefined, idleTimeout: '1s' });
+      const rotator = await heldRotator(rotation, { text: 'pg_advisory_lock', count: 1, isAfter: true });
+      await until(
+        async () => (await server.sql("SELECT 1 FROM pg_stat_activity WHERE usename = 'idle_rotator'")).length === 0,
+        waitMs,
+      );
+      expect(await rotator.release('SIGCONT')).toMatch(/^5 .*idle-session timeout\. .*raise postgres\.idleTimeout/s);
+      rotation.setPostgres({ idleTimeout: undefined });
+      await rotation.step();
+    });
 
     test(
       'no login of a service fails while rotators and leaders are killed or paused around each step',
@@ -113,8 +129,9 @@ for (const version of [15, 18] as const)
         const rotation = new Rotation(cluster.directory, 'db', { ENV_CLI_ENDPOINT: cluster.addresses });
         await rotation.usePostgres(server, 'shop');
         rotation.set({ every: '1s' });
-        rotation.setPostgres({ tls: false, caFile: undefined, idleTimeout: '2s' });
         await rotation.step();
+        // On a slow machine, any later run can exceed this timeout.
+        rotation.setPostgres({ tls: false, caFile: undefined, idleTimeout: '2s' });
 
         const stopped = new AbortController();
         const logins = { count: 0, failures: [] as string[] };

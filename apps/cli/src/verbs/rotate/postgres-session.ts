@@ -22,6 +22,8 @@ export function placeOf({ host, port }: Address): string {
 export class Session {
   readonly #client: Client;
   #isPinned = false;
+  /** Why the connection ended between two statements. The library's later errors do not contain this cause. */
+  #loss: Error | null = null;
 
   static async open({ host, port, database, tls }: Address, credential: Credential, options: SessionOptions): Promise<Session> {
     const { ca, statementMsMax } = options;
@@ -36,14 +38,15 @@ export class Session {
       connectionTimeoutMillis: responseMsMax,
       query_timeout: statementMsMax,
     });
-    // The next statement reports a lost connection. Without a listener, it would end the process.
-    client.on('error', () => undefined);
+    const session = new Session(client);
     await client.connect();
-    return new Session(client);
+    return session;
   }
 
   private constructor(client: Client) {
     this.#client = client;
+    // The next statement reports a lost connection. Without a listener, it would end the process.
+    client.on('error', (error) => (this.#loss ??= error));
   }
 
   /**
@@ -65,7 +68,7 @@ export class Session {
       return rows;
     } catch (error) {
       if (this.#isPinned && error instanceof DatabaseError) await this.#client.query('ROLLBACK AND CHAIN').catch(() => undefined);
-      throw error;
+      throw error instanceof DatabaseError ? error : (this.#loss ?? error);
     }
   }
 
@@ -95,6 +98,8 @@ export function failureAt(primary: Address, error: unknown, setupAdvice: string)
   const failure = (exitCode: number, advice: string): CliError =>
     new CliError(exitCode, `PostgreSQL at ${placeOf(primary)}: ${problemOf(error)}. ${advice}`);
   if (code === '55P03') return failure(exitCodes.conflict, 'Another rotator holds the lock. Run the command again later.');
+  if (code === '57P05' || code === '25P03')
+    return failure(exitCodes.unavailable, 'The next run continues the rotation. If this repeats, raise postgres.idleTimeout.');
   if (isDenial(error))
     return failure(exitCodes.refused, `Check postgres.user, postgres.passwordFile and pg_hba.conf. ${setupAdvice}.`);
   if (/^(?:3D|42|25)/.test(code))
