@@ -16,6 +16,7 @@ import { buildExample, page } from './build.ts';
 
 export const testMsMax = 300_000;
 const outputMsMax = 150_000;
+const startsMax = 3;
 
 /** A process of the example. */
 export class Run {
@@ -88,16 +89,21 @@ export class Example {
     return run;
   }
 
-  /** Follows the environment at this member first, and waits until the watch has delivered a change: LEVEL is `read`, then `watched`. */
+  /** Follows the environment at this member, and waits until the watch has delivered a change: LEVEL is `read`, then `watched`. */
   async follow(memberId: number, changed: Env = {}): Promise<Run> {
     const addresses = this.cluster.members.addresses.split(',');
-    await this.setLevel('read');
     const ENV_CLI_ENDPOINT = [...addresses.slice(memberId - 1), ...addresses.slice(0, memberId - 1)].join();
-    const run = this.run(page.follow, { ENV_CLI_ENDPOINT, ...changed });
-    await run.prints('LEVEL=read\n');
-    await this.setLevel('watched');
-    await run.prints('LEVEL=watched\n');
-    return run;
+    for (let start = 1; ; start++) {
+      await this.setLevel('read');
+      const run = this.run(page.follow, { ENV_CLI_ENDPOINT, ...changed });
+      await run.prints('LEVEL=read\n');
+      await this.setLevel('watched');
+      await run.prints('LEVEL=watched\n');
+      // On a slow machine, the first call can exceed its deadline. The follower is then at another member.
+      if (!run.log.includes('a failure at')) return run;
+      assert.ok(start < startsMax, `the follower did not stay at member ${memberId}:\n${run.log}`);
+      run.process.kill('SIGKILL');
+    }
   }
 
   /** Also sets the secret KEY. */
