@@ -183,6 +183,13 @@ describe('mirrors in the API', () => {
     expect([failure.code, failure.reason]).toEqual(['FAILED_PRECONDITION', 'MIRROR_TARGET_FIXED']);
   });
 
+  test('a forecast accepts the same durations as an update, also those that JSON cannot express', async () => {
+    await create('files', '/tmp/a');
+    const value = { mirror: { name: 'files', scanInterval: { seconds: 60n, nanos: -1 } } };
+    await client.call(Mirrors, 'update', value);
+    expect((await client.call(Mirrors, 'forecast', { change: { case: 'update', value } })).run).toBeDefined();
+  });
+
   test('a deleted mirror disappears when its target is empty', async () => {
     await create('files', '/tmp/a');
     await client.call(Mirrors, 'delete', { name: 'files' });

@@ -1,4 +1,4 @@
-import { toJsonString } from '@bufbuild/protobuf';
+import { toBinary } from '@bufbuild/protobuf';
 import { isStandby } from '@env-cli/mirroring';
 import { type Forecast, newForecast, type RunProgress } from '@env-cli/outbox';
 import type { ProviderSettings } from '@env-cli/provider-registry';
@@ -32,6 +32,11 @@ import { refusalOf, targetAdapters } from './target-adapters.ts';
 const service = 'envcli.v1.Mirrors';
 const newest = { freshness: { kind: 'strong' }, appliedIndex: 0 } as const;
 
+/** Uses the binary form, because JSON cannot express every request, such as one with a duration of mixed signs. */
+function subjectOf({ principal }: CallContext, request: Uint8Array): string {
+  return `${principal} ${Buffer.from(request).toString('base64')}`;
+}
+
 /** The methods of `Mirrors` that read a whole target. Each call of a run checks the rights again. */
 @Controller()
 export class MirrorRunsController {
@@ -62,7 +67,7 @@ export class MirrorRunsController {
       if (request.change.case === 'delete' && request.change.value.abandon) return;
       await this.mirrorWorker.forecast(mirror, forecast, progress);
     };
-    const subject = `${context.principal} ${toJsonString(MirrorsForecastRequestSchema, { ...request, runId: '' })}`;
+    const subject = subjectOf(context, toBinary(MirrorsForecastRequestSchema, { ...request, runId: '' }));
     try {
       const { run, state } = await this.#forecasts.attend(
         { id: request.runId, subject, state: newForecast(), work },
@@ -94,7 +99,7 @@ export class MirrorRunsController {
       if (!hasWorker) progress.skipped('the mirror is on standby');
       else if (environments?.length !== 0) await this.mirrorWorker.repair(mirror, { environments, overwrite }, progress);
     };
-    const subject = `${context.principal} ${toJsonString(MirrorsRepairRequestSchema, { ...request, runId: '' })}`;
+    const subject = subjectOf(context, toBinary(MirrorsRepairRequestSchema, { ...request, runId: '' }));
     try {
       const { run } = await this.#repairs.attend({ id: request.runId, subject, state: null, work }, context.deadline);
       return responseOf(MirrorsRepairResponseSchema, header, { run });
