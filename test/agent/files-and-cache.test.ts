@@ -124,7 +124,7 @@ test('the agent keeps a template and a variable file, signals a program, and rem
   expect(textOf('key.pem')).toBe(secret);
   await world.admin.environments.set('site-top', { LEVEL: 'next' });
   await world.admin.environments.unset('site', ['KEY']);
-  await world.until(() => textOf('conf') === 'info next;' && textOf('key.pem') === null);
+  await world.until(() => textOf('conf') === 'info next;' && !existsSync(pathOf('key.pem')));
   await world.admin.access.change([{ revoke: consumer.grant }]);
   await printed(agent, 'conf: removed');
   agent.process.kill('SIGTERM');
