@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 
-import { afterAll, expect, test } from '@jest/globals';
+import { afterAll, expect, jest, test } from '@jest/globals';
 import { create, type DescMethod, fromBinary, toBinary } from '@bufbuild/protobuf';
 import { DurationSchema } from '@bufbuild/protobuf/wkt';
 import {
@@ -135,6 +135,7 @@ async function watchOnce(): Promise<number> {
 }
 
 test('100,000 random requests to all methods cause no crash and no INTERNAL status', async () => {
+  const emitWarning = jest.spyOn(process, 'emitWarning');
   let made = 0;
   while (made < requests) {
     const streams = await Promise.all([pipelineOnce(), pipelineOnce(), watchOnce()]);
@@ -142,6 +143,8 @@ test('100,000 random requests to all methods cause no crash and no INTERNAL stat
     made += atOnce + streams.reduce((sum, sent) => sum + sent, 0);
   }
   expect(faults).toEqual([]);
+  // Node.js prints a warning as plain text, between the JSON lines of the log.
+  expect(emitWarning.mock.calls).toEqual([]);
   expect([...codes.keys()]).not.toContain('INTERNAL');
   // The gate did not reject everything.
   expect(codes.get('OK')).toBeGreaterThan(requests / 10);

@@ -96,7 +96,8 @@ export class CostsController {
       costs === null || refusal !== null ? [] : request.refresh ? costs.refresh(row.id) : costs.count(row.id),
     );
     // A slow store must not hide the others.
-    const waitMs = Math.min((context.deadline - performance.now()) / 2, request.refresh ? listWaitMsMax : countWaitMsMax);
+    const leftMs = Math.max(0, context.deadline - performance.now());
+    const waitMs = Math.min(leftMs / 2, request.refresh ? listWaitMsMax : countWaitMsMax);
     const timeout = Promise.withResolvers<void>();
     const timer = setTimeout(timeout.resolve, waitMs);
     await Promise.race([Promise.all(updates), timeout.promise]);

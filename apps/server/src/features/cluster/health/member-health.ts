@@ -87,7 +87,7 @@ export class MemberHealth {
   /** Loads the keys of the issuers, so that the next report is current. Leaves half of the time until `deadline` to the caller. */
   checkIssuers(deadline: number): Promise<void> {
     return new Promise((resolve) => {
-      const timer = setTimeout(resolve, Math.min(issuerWaitMsMax, (deadline - performance.now()) / 2));
+      const timer = setTimeout(resolve, Math.min(issuerWaitMsMax, Math.max(0, deadline - performance.now()) / 2));
       void this.proofs.issuers.checkIssuers().finally(() => {
         clearTimeout(timer);
         resolve();

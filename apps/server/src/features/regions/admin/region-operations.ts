@@ -49,7 +49,7 @@ export class RegionOperations {
     const call = new AbortController();
     const problem = 'the call ended before the operation. Run the command again to complete it';
     const abort = (): void => call.abort(new Refused({ code: 'outcome-unknown', problem }));
-    const timer = setTimeout(abort, Math.min(context.deadline - performance.now(), 2 ** 31 - 1));
+    const timer = setTimeout(abort, Math.min(Math.max(0, context.deadline - performance.now()), 2 ** 31 - 1));
     const stopListening = context.onCancelled(abort);
     const propose: Propose = async (body) => {
       const { appliedIndex } = await this.writes.propose(context, body, frame);
