@@ -34,7 +34,7 @@ export async function measureLostSites(federation: LocalFederation, { durationMs
   await place(federation, 'site/', home);
   await federation.client(copy).regions.setPlacement('site/', { failover: 'automatic' });
   await federation.client(copy).environments.create(name);
-  const ledger = new Ledger();
+  const ledger = new Ledger({ isForwarded: true });
   const samples = new Map<string, string[]>();
   for (const untilMs = performance.now() + (durationMs ?? durationMsDefault); performance.now() < untilMs;) {
     for (const loss of losses) {
@@ -52,11 +52,7 @@ export async function measureLostSites(federation: LocalFederation, { durationMs
       await federation.restart(home);
     }
   }
-  // A write has the revision 0 if it reached the copy too late. It must be in the history all the same.
-  const late = / was acknowledged at 0 but the history contains it /;
-  const violations = [...(await ledger.violations(federation.client(copy))), ...ledger.staleReads].filter(
-    (line) => !late.test(line),
-  );
+  const violations = [...(await ledger.violations(federation.client(copy))), ...ledger.staleReads];
   return [
     ['lost site', 'longest pause (longest call)', ''],
     ...[...samples].map(([line, each]): RegionRow => [line, `${each.join('; ')} ms`, '< 3 s']),

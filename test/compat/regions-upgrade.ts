@@ -34,7 +34,7 @@ export interface RegionsUpgrade {
 
 /** Upgrades two regions of three members each from a released build. The tests continue with the state of the previous ones. */
 export function regionsUpgradeTests({ build, protection, protectionLevel, refusesDrills }: RegionsUpgrade): void {
-  const counts = { acknowledgedWrites: 0, unacknowledgedWrites: 0, strongReads: 0 };
+  const counts = { acknowledgedWrites: 0, unacknowledgedWrites: 0, writesWithoutRevision: 0, strongReads: 0 };
   const upgraded = new Set<string>();
   let ledgers: Record<Region, Ledger>;
   let phase = 0;
@@ -70,7 +70,7 @@ export function regionsUpgradeTests({ build, protection, protectionLevel, refuse
   async function underLoad(work: () => Promise<void>): Promise<void> {
     const stop = new AbortController();
     phase++;
-    ledgers = { eu: new Ledger(), us: new Ledger() };
+    ledgers = { eu: new Ledger({ isForwarded: true }), us: new Ledger({ isForwarded: true }) };
     load = Promise.all(regions.map((name) => writeAndRead(name, stop.signal)));
     try {
       await moreWrites();
@@ -83,6 +83,7 @@ export function regionsUpgradeTests({ build, protection, protectionLevel, refuse
       const { writes, acknowledged, strongReads, failures, staleReads } = ledgers[name];
       counts.acknowledgedWrites += acknowledged.length;
       counts.unacknowledgedWrites += writes.length - acknowledged.length;
+      counts.writesWithoutRevision += acknowledged.filter(({ revision }) => revision === 0).length;
       counts.strongReads += strongReads;
       expect([...(await ledgers[name].violations(client(name))), ...staleReads]).toEqual([]);
       // The SDK cannot repeat a write whose response is lost if its session is older than a move.

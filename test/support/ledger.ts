@@ -18,6 +18,12 @@ export class Ledger {
   strongReads = 0;
   /** The newest acknowledged revision of each environment. */
   readonly #newest = new Map<string, number>();
+  readonly #isForwarded: boolean;
+
+  /** A forwarded write has the revision 0 if it reached the copy too late. It must be in the history all the same. */
+  constructor({ isForwarded = false }: { readonly isForwarded?: boolean } = {}) {
+    this.#isForwarded = isForwarded;
+  }
 
   get acknowledged(): readonly LedgerWrite[] {
     return this.writes.filter((write) => write.revision !== null);
@@ -90,7 +96,7 @@ export class Ledger {
         if (write.environment !== environment || write.revision === null) continue;
         const revision = happened.get(write.value);
         if (revision === undefined) violations.push(`${write.value} was acknowledged at ${write.revision} and is lost`);
-        else if (revision !== write.revision)
+        else if (revision !== write.revision && !(this.#isForwarded && write.revision === 0))
           violations.push(`${write.value} was acknowledged at ${write.revision} but the history contains it at ${revision}`);
       }
     }
