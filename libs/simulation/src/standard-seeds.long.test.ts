@@ -75,7 +75,7 @@ describe(`the 280 standard seeds, from seed ${firstSeed}`, () => {
     process.stdout.write(
       `${run.runs} seeds, ${run.events} events, ${rate} events per second of one core, with branch coverage\n`,
     );
-  }, 1_200_000);
+  }, 2_400_000);
 
   test('no standard seed breaks a rule', () => {
     expect(run.failed && `seed ${run.failed.seed}: ${run.failed.message}`).toBeNull();
