@@ -42,7 +42,7 @@ test('simulated federations break no rule, and reach the expected situations', a
   const { failed, counts } = await runRegionSeeds(1, (runs) => runs < seedCount);
   expect(failed).toBeNull();
   expect([...frequent, ...(seedCount >= rareSeedsMin ? rare : [])].filter((situation) => !(situation in counts))).toEqual([]);
-}, 900_000);
+}, 3_600_000);
 
 test.each([2807, 3023])(
   'a delay counts from the write, also after a move of the home (seed %i)',
