@@ -113,6 +113,17 @@ test('an import detects the secrets that override inherited values or templates,
   expect(await valueOf('payments/layers/prod', 'SHARED_PASSWORD')).toBe('changed');
 });
 
+test('an import that detects secrets keeps the link of an inherited template with the same text', async () => {
+  await cli('create payments/texts/base PORT=80');
+  await cli('set payments/texts/base --template SESSION_SECRET=dev-${PORT}');
+  await output('root', 'link grant payments/texts/base payments/texts/');
+  await cli('create payments/texts/prod --parents payments/texts/base');
+  await cli(`import ${file('.env', 'SESSION_SECRET=dev-${PORT}\n')} payments/texts/prod --templates --detect-secrets`);
+  expect(await secretsOf('payments/texts/prod')).toEqual([]);
+  await cli('set payments/texts/base --template SESSION_SECRET=changed-${PORT}');
+  expect(await valueOf('payments/texts/prod', 'SESSION_SECRET')).toBe('changed-80');
+});
+
 test('an import says that the file of a mode does not inherit from .env, until the proposed commands link them', async () => {
   mkdirSync(join(folder, 'web'));
   file('web/.env', 'SITE_NAME=shop\nPOOL_SIZE=5\n');

@@ -66,6 +66,7 @@ Without a known extension, JSON, manifests and Compose files are recognized, and
 Secrets and ConfigMaps, and JSON of Vault, Doppler, Infisical, Parameter Store, Secrets Manager and Consul need no option,
 and keep their secret marks. Encrypted and compressed files are refused.
 On a terminal, the verb offers the marks of --detect-secrets. An existing variable gets a mark only if a secret replaces an ordinary value.
+A value that overrides an inherited one counts as a new variable.
 Inherited variables and templates keep their links if the file has their present values.
 An empty value or a placeholder, such as [SENSITIVE] or op://…, replaces a secret only with --allow-empty.
 

@@ -40,7 +40,8 @@ export async function detectedSecrets(
     const present = existing.get(name);
     if (present === undefined) return proposesSecret(name, value);
     // Another value creates an own variable. An equal one stays inherited, and an override of a secret needs no mark.
-    if (present.origin !== undefined) return !present.secret && value !== present.value && proposesSecret(name, value);
+    if (present.origin !== undefined)
+      return !present.secret && value !== present.value && value !== present.template?.text && proposesSecret(name, value);
     // A user has chosen to keep a doubtful value plain. An ordinary one, such as a URL without a password, shows no such choice.
     return !present.secret && !proposesSecret(name, present.value ?? '') && looksLikeSecret(name, value);
   });
