@@ -34,7 +34,7 @@ export async function measureLostSites(federation: LocalFederation, { durationMs
   await place(federation, 'site/', home);
   await federation.client(copy).regions.setPlacement('site/', { failover: 'automatic' });
   await federation.client(copy).environments.create(name);
-  const ledger = new Ledger({ isForwarded: true });
+  const ledger = new Ledger({ lateWritesMax: Infinity });
   const samples = new Map<string, string[]>();
   for (const untilMs = performance.now() + (durationMs ?? durationMsDefault); performance.now() < untilMs;) {
     for (const loss of losses) {

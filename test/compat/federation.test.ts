@@ -16,7 +16,7 @@ const build = 'level-3-d3131d3';
 const waitMs = 180_000;
 
 const upgraded = new Set<number>();
-const ledger = new Ledger({ isForwarded: true });
+const ledger = new Ledger();
 const stop = new AbortController();
 let federation: LocalFederation;
 /** Clients of the released SDK. */

@@ -70,7 +70,7 @@ export function regionsUpgradeTests({ build, protection, protectionLevel, refuse
   async function underLoad(work: () => Promise<void>): Promise<void> {
     const stop = new AbortController();
     phase++;
-    ledgers = { eu: new Ledger({ isForwarded: true }), us: new Ledger({ isForwarded: true }) };
+    ledgers = { eu: new Ledger({ lateWritesMax: 1 }), us: new Ledger({ lateWritesMax: 1 }) };
     load = Promise.all(regions.map((name) => writeAndRead(name, stop.signal)));
     try {
       await moreWrites();

@@ -18,11 +18,11 @@ export class Ledger {
   strongReads = 0;
   /** The newest acknowledged revision of each environment. */
   readonly #newest = new Map<string, number>();
-  readonly #isForwarded: boolean;
+  readonly #lateWritesMax: number;
 
   /** A forwarded write has the revision 0 if it reached the copy too late. It must be in the history all the same. */
-  constructor({ isForwarded = false }: { readonly isForwarded?: boolean } = {}) {
-    this.#isForwarded = isForwarded;
+  constructor({ lateWritesMax = 0 }: { readonly lateWritesMax?: number } = {}) {
+    this.#lateWritesMax = lateWritesMax;
   }
 
   get acknowledged(): readonly LedgerWrite[] {
@@ -83,6 +83,7 @@ export class Ledger {
   /** Compares the history of the environments with the acknowledged writes. Returns one line for each violation. */
   async violations(client: Client): Promise<string[]> {
     const violations: string[] = [];
+    let lateWrites = 0;
     for (const environment of new Set(this.writes.map((write) => write.environment))) {
       const happened = new Map<string, number>();
       for await (const change of client.environments.history(environment, { pageSize: 1000 })) {
@@ -96,7 +97,8 @@ export class Ledger {
         if (write.environment !== environment || write.revision === null) continue;
         const revision = happened.get(write.value);
         if (revision === undefined) violations.push(`${write.value} was acknowledged at ${write.revision} and is lost`);
-        else if (revision !== write.revision && !(this.#isForwarded && write.revision === 0))
+        else if (write.revision === 0 && lateWrites < this.#lateWritesMax) lateWrites++;
+        else if (revision !== write.revision)
           violations.push(`${write.value} was acknowledged at ${write.revision} but the history contains it at ${revision}`);
       }
     }

@@ -9,6 +9,7 @@ import { runRegionSeeds } from './seeds.ts';
 /** This many seeds also reach the rare situations. */
 const rareSeedsMin = 300;
 const seedCount = isFullRun ? rareSeedsMin : 6;
+const seedsMsMax = isFullRun ? 1_800_000 : 900_000;
 
 const frequent = [
   'move: done',
@@ -38,11 +39,15 @@ const rare = [
   'take-changes refused: regions-changed',
 ];
 
-test('simulated federations break no rule, and reach the expected situations', async () => {
-  const { failed, counts } = await runRegionSeeds(1, (runs) => runs < seedCount);
-  expect(failed).toBeNull();
-  expect([...frequent, ...(seedCount >= rareSeedsMin ? rare : [])].filter((situation) => !(situation in counts))).toEqual([]);
-}, 3_600_000);
+test(
+  'simulated federations break no rule, and reach the expected situations',
+  async () => {
+    const { failed, counts } = await runRegionSeeds(1, (runs) => runs < seedCount);
+    expect(failed).toBeNull();
+    expect([...frequent, ...(seedCount >= rareSeedsMin ? rare : [])].filter((situation) => !(situation in counts))).toEqual([]);
+  },
+  seedsMsMax,
+);
 
 test.each([2807, 3023])(
   'a delay counts from the write, also after a move of the home (seed %i)',
