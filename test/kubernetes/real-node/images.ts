@@ -4,7 +4,7 @@ import { join } from 'node:path';
 
 export const sandboxImage = 'registry.example.com/sandbox:1';
 /** The tags of docs/kubernetes.md. */
-export const productImages: readonly string[] = ['0.7.0', '0.7.1'].map((tag) => `registry.example.com/env-cli/operator:${tag}`);
+export const productImages: readonly string[] = ['0.8.0', '0.8.1'].map((tag) => `registry.example.com/env-cli/operator:${tag}`);
 
 const defaultPath = 'PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 

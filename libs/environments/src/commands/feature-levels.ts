@@ -32,6 +32,7 @@ const kindsOfLevel = {
   ],
   6: [],
   7: [],
+  8: [],
 } as const satisfies Readonly<Record<number, readonly Kind[]>>;
 
 const levelOfKind: ReadonlyMap<Kind, number> = new Map(
