@@ -21,6 +21,7 @@ import { yieldedKeysOf } from './precedence.ts';
 import { contentHash, type ReadCalls } from './provider.ts';
 import { intrusionOf } from './sole-environment.ts';
 import { inStoredForm, withoutExposure } from './stored-form.ts';
+import { withoutWithheld } from './withheld-keys.ts';
 
 /** A plan, and the facts from which it was made. */
 export interface Comparison {
@@ -58,7 +59,8 @@ async function planRequestOf(context: DeliveryContext, environment: string, job:
   const mayRemove = (job.cause === 'due' || job.failedBefore) && (mirror.definition.layout !== 'blob' || wanted.length === 0);
   const unlisted =
     provider.limits.listsLate || (mayRemove && canLoseStamps(context, job)) ? await recentKeysOf(context, environment) : null;
-  const observed = await provider.read(environment, [...new Set([...wantedNames, ...(unlisted ?? [])])], calls, wanted);
+  const read = await provider.read(environment, [...new Set([...wantedNames, ...(unlisted ?? [])])], calls, wanted);
+  const observed = await withoutWithheld(context, writer, job, read);
   const claim: Claim = {
     writer,
     unstampedKeys: await unstampedKeysOf(context, environment, job, observed.keys),

@@ -6,6 +6,7 @@ import type {
   NameRange,
   ProtectedScope,
   RestoreFacts,
+  Stamp,
   StateWithReason,
   VariableRefusal,
 } from '@env-cli/mirroring';
@@ -34,6 +35,8 @@ export interface OutboxSource {
    * takes long, but at least one.
    */
   snapshots(mirror: number, environments: readonly string[]): Promise<readonly DeliverySnapshot[]>;
+  /** Those of these stamps of the cluster whose objects a mirror must not compare or change, because its owner may not reveal them. */
+  withheld(mirror: number, stamps: readonly Stamp[]): Promise<readonly Stamp[]>;
   /** The selected variables of an environment at an earlier revision. Null: the history does not contain them. */
   earlier(mirror: number, environment: string, revision: number): Promise<readonly PlainVariable[] | null>;
   /**
@@ -111,7 +114,7 @@ export interface DeliverySnapshot {
   readonly held: HeldRow | null;
   /** Set if the mirror has completed a delivery of the environment, and has not withdrawn it since. Never set for a placed one. */
   readonly hasDelivered?: boolean;
-  /** Null: this region must not change the keys of the environment. */
+  /** Null: this region, or the owner of the mirror, must not change the keys of the environment. */
   readonly content: EnvironmentContent | null;
   /** Set if the target can still hold values of an earlier home. They are not drift, even below the stamp of an interrupted write. */
   readonly isInherited?: boolean;

@@ -167,6 +167,19 @@ test('a worker does not serve the outbox rows of a newer definition with its old
 });
 
 describe('forecasts', () => {
+  test("a forecast does not confirm a guess about an object that a former mirror has left for another team's environment", async () => {
+    await deliver();
+    harness.cloud.restamp('a--A', 'mine--KEY', { mirror: 'default/former', environment: 'theirs' }, 'right');
+    harness.cluster.hiddenEnvironments.add('theirs');
+    const results = [];
+    for (const KEY of ['wrong', 'right']) {
+      harness.cluster.define(1, { paused: true });
+      harness.cluster.write('mine', { KEY });
+      results.push(await forecastOf({}, ['mine']));
+    }
+    expect(results).toMatchObject([{ objects: { adopt: 0, block: 1 } }, results[0]!]);
+  });
+
   test('a forecast writes nothing, and counts the steps that the mirror then makes', async () => {
     harness.cloud.changeExternally('b--A', '3');
     await deliver();

@@ -8,6 +8,7 @@ import {
   type ProtectedScope,
   reportedContentOf,
   scopesOver,
+  type Stamp,
   type VariableRefusal,
 } from '@env-cli/mirroring';
 import { decodeUtf8, encodeUtf8 } from '@env-cli/support';
@@ -46,6 +47,8 @@ export class FakeCluster implements OutboxSource, ReportSink, ImportSink {
   readonly unreadable = new Map<string, { readonly problem: string; readonly refusals: readonly VariableRefusal[] }>();
   /** The names of the variables that are not secrets. */
   readonly plainNames = new Set<string>();
+  /** The environments that the owners of the mirrors cannot reveal. */
+  readonly hiddenEnvironments = new Set<string>();
   /** The clock for the times of deliveries. */
   nowMs: () => number = () => 0;
   /** What other mirrors have done with every environment. */
@@ -286,6 +289,11 @@ export class FakeCluster implements OutboxSource, ReportSink, ImportSink {
   async deliveryOf(_mirror: number, otherName: string, _environment: string): Promise<OtherDelivery> {
     await this.#checkReachable();
     return this.deliveries.get(otherName) ?? 'absent';
+  }
+
+  async withheld(_mirror: number, stamps: readonly Stamp[]): Promise<readonly Stamp[]> {
+    await this.#checkReachable();
+    return stamps.filter(({ environment }) => this.hiddenEnvironments.has(environment));
   }
 
   async namesIn(mirror: number, { names, isPrefix }: NameRange): ReturnType<OutboxSource['namesIn']> {

@@ -1,5 +1,5 @@
 import type { Place } from '@env-cli/access';
-import { type MirrorRow, targetsOverlap } from '@env-cli/mirroring';
+import { type MirrorDefinition, type MirrorRow, sharePlace, targetsOverlap } from '@env-cli/mirroring';
 
 /** The keys of labels that a request changes. `any`: they follow from the state. */
 export type ChangedLabels = readonly string[] | 'any';
@@ -28,11 +28,11 @@ export class MirrorSelections {
     return this.#mirrors.find((mirror) => mirror.namespace === namespace && mirror.definition.name === name) ?? null;
   }
 
-  /** Whether the target of a mirror contains a place in a store. */
-  containsTarget(targetKey: string): boolean {
-    return this.#mirrors.some(
-      ({ definition }) => definition.targetKey.length <= targetKey.length && targetsOverlap(definition.targetKey, targetKey),
-    );
+  /** The selections of the mirrors with which a new one would share its place. */
+  sharingPlaceWith(wanted: MirrorDefinition): Place[] {
+    return this.#mirrors
+      .filter(({ definition }) => targetsOverlap(definition.targetKey, wanted.targetKey) && sharePlace(definition, wanted))
+      .map(selectionOf);
   }
 
   /** Whether a change of these labels can decide whether a mirror selects the environment. */

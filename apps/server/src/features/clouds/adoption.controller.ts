@@ -145,7 +145,8 @@ export class AdoptionController {
         adoptsManaged: definition.adoption?.managed ?? false,
       });
       const { adoptable, owned, skipped } = sorted;
-      const reader = { rights: access.rightsOf(context.identity), mirrors: access.mirrors, definition, clusterId };
+      const read = (work: (snapshot: Snapshot) => void): Promise<void> => this.#read(context, work);
+      const reader = { namespace, definition, clusterId, rights: access.rightsOf(context.identity), read };
       await requireOwners(reader, { objects: [...adoptable, ...owned] });
       return await this.#read(context, (snapshot) => ({
         ...planAdoption(snapshot, mirror, request, { ...sorted, provider }),

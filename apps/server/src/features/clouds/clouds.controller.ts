@@ -84,6 +84,7 @@ interface StoredEnvironmentRequest {
 }
 
 interface Place {
+  readonly namespace: string;
   readonly definition: MirrorDefinition;
   /** The id in the stamps that the mirrors of this cluster write there. */
   readonly clusterId: string;
@@ -142,7 +143,7 @@ export class CloudsController {
     const name = storedName(request.name, 'name');
     const { definition, clusterId, snapshot } = await this.#placeOf(context, request);
     return withStore(this.mirrorWorker, context, definition, async (objects, store) => {
-      const content = await this.#contentOf(context, { definition, clusterId }, name, objects);
+      const content = await this.#contentOf(context, { namespace: namespaceOf(request), definition, clusterId }, name, objects);
       const changes = content.objects.flatMap(({ changedMs }) => changedMs ?? []);
       const changedMs = changes.length === 0 ? null : Math.max(...changes);
       const stamps = await content.objects[0]!.stamps();
@@ -180,7 +181,9 @@ export class CloudsController {
         withStore(this.mirrorWorker, context, definition, async (objects, store) => {
           // An environment without a selected variable has no object.
           const mayBeEmpty = definition.variables !== undefined;
-          const all = await this.#contentOf(context, { definition, clusterId }, name, objects, { mayBeEmpty });
+          const all = await this.#contentOf(context, { namespace: namespaceOf(request), definition, clusterId }, name, objects, {
+            mayBeEmpty,
+          });
           const adopted = await this.#adoptedState(context, namespaceOf(request), definition, environment);
           const content = adopted === null ? all : (await adoptedContentOf(all, adopted, 'comparison')).content;
           return comparableContentOf(content, store.context);
@@ -219,7 +222,7 @@ export class CloudsController {
       labels,
       lostRevision,
     } = await withStore(this.mirrorWorker, context, definition, async (objects) => {
-      const read = await this.#contentOf(context, { definition, clusterId }, stored, objects);
+      const read = await this.#contentOf(context, { namespace: namespaceOf(request), definition, clusterId }, stored, objects);
       const own = adopted === null ? { content: read, skipped: [] } : await adoptedContentOf(read, adopted, 'import');
       return { ...own, labels: {}, lostRevision: null, ...(rescue && (await rescuedContentOf(own.content, rescue, clusterId))) };
     });
@@ -358,14 +361,15 @@ export class CloudsController {
   /** Reads an environment of a store with its values, if the caller can see them. */
   async #contentOf(
     context: CallContext,
-    { definition, clusterId }: Place,
+    place: Place,
     name: string,
     objects: ReadObjects,
     options: { readonly mayBeEmpty?: boolean } = {},
   ): Promise<StoredContent> {
     const content = await storedContentOf(name, objects(name, true), options);
-    const { access } = this;
-    await requireOwners({ rights: access.rightsOf(context.identity), mirrors: access.mirrors, definition, clusterId }, content);
+    const read = (work: (snapshot: Snapshot) => void): Promise<void> =>
+      this.reads.readLocal(context, { freshness: { kind: 'any' }, appliedIndex: 0 }, work);
+    await requireOwners({ ...place, rights: this.access.rightsOf(context.identity), read }, content);
     return content;
   }
 
@@ -390,6 +394,7 @@ export class CloudsController {
       const definition = definitionOfPlace(snapshot, request, this.providerSettings);
       const clusterId = federationIdOfPlace(snapshot, definition) ?? hexOf(this.member.identity.clusterId);
       return {
+        namespace: namespaceOf(request),
         definition,
         clusterId,
         mirrors: stampNamesOf(snapshot),

@@ -1,5 +1,6 @@
 import { everyNamespace } from '@env-cli/access';
-import { type MirrorDefinition, readMirrors, sharePlace } from '@env-cli/mirroring';
+import { toRevision } from '@env-cli/keyspace';
+import { type MirrorDefinition, type MirrorRow, readMirrors, sharePlace, type Stamp, targetsOverlap } from '@env-cli/mirroring';
 import { forEachConcurrently, InvalidTarget } from '@env-cli/provider-common';
 import type { ProviderSettings } from '@env-cli/provider-registry';
 import { FederationReader } from '@env-cli/regions';
@@ -10,9 +11,9 @@ import type { Snapshot } from '../../calls/reads/snapshot.ts';
 import { namespaceOf } from '../../calls/requests/requested-names.ts';
 import type { CallerRights } from '../../calls/rights/caller-rights.ts';
 import { forAll, forOne } from '../../calls/rights/demand.ts';
-import type { MirrorSelections } from '../../calls/rights/mirror-selections.ts';
 import { isStoredName, storedNameRule } from '../mirrors/adoption.ts';
 import { requireForPlace, requirePlace } from '../mirrors/mirror-rights.ts';
+import { withheldStampsOf } from '../mirrors/stamp-authority.ts';
 import { mirrorOf } from '../mirrors/status.ts';
 import { targetAdapters } from '../mirrors/target-adapters.ts';
 import type { StoredContent } from './stored-content.ts';
@@ -38,36 +39,54 @@ export function federationIdOfPlace({ tables }: Snapshot, place: MirrorDefinitio
   return mirror?.definition.regions === 'follow-home' ? (new FederationReader().read(tables)?.id ?? null) : null;
 }
 
-/** A caller that reads a place, and the cluster that it uses for this. */
+/** A place that a caller reads, and the cluster that it uses for this. */
 interface PlaceReader {
-  readonly rights: CallerRights;
-  readonly mirrors: MirrorSelections;
+  readonly namespace: string;
   readonly definition: MirrorDefinition;
   readonly clusterId: string;
+  readonly rights: CallerRights;
+  readonly read: (work: (snapshot: Snapshot) => void) => Promise<void>;
 }
 
 /**
  * Throws {@link Refused} if a mirror wrote one of the objects for an environment whose secrets the caller cannot reveal. A mirror that
  * was deleted can leave such objects. Only an administrator can read those of another cluster or of an unknown mirror.
  */
-export async function requireOwners(
-  { rights, mirrors, definition, clusterId }: PlaceReader,
-  { objects }: Pick<StoredContent, 'objects'>,
-): Promise<void> {
+export async function requireOwners(reader: PlaceReader, { objects }: Pick<StoredContent, 'objects'>): Promise<void> {
+  const { namespace, definition, clusterId, rights } = reader;
   if (!rights.isLimited || rights.granted.allowsCluster('administer')) return;
+  const stamps: Stamp[] = [];
+  // A workload has the variables of all its stamps. In a store, earlier stamps describe replaced values.
+  const first = targetAdapters.hasWorkloads(definition) ? 0 : -1;
   await forEachConcurrently(objects, async (object) => {
-    const stamp = (await object.stamps()).at(-1);
-    if (stamp === undefined || !isMirrorStamp(stamp)) return;
-    // Some stores name only a hash of the mirror. {@link definitionOfPlace} has checked the mirror that owns this place.
-    if (stamp.mirror === '' && mirrors.containsTarget(definition.targetKey)) return;
-    const [namespace = ''] = stamp.mirror.split('/');
-    const isKnown = stamp.clusterId === clusterId && namespace !== '';
-    requireForPlace(
-      rights,
-      definition,
-      isKnown ? forOne('reveal', namespace, stamp.environment) : forAll('reveal', everyNamespace, ''),
-    );
+    stamps.push(...(await object.stamps()).slice(first).filter(isMirrorStamp));
   });
+  if (stamps.length === 0) return;
+  await reader.read(({ tables }) => {
+    const mirrors = readMirrors(tables, null).filter((each) => targetsOverlap(each.definition.targetKey, definition.targetKey));
+    const holder = mirrors.find((each) => each.definition.targetKey.length <= definition.targetKey.length);
+    const known: Stamp[] = [];
+    for (const stamp of stamps) {
+      // Some stores name only a hash of the mirror, which is then taken for the one that has this place.
+      const named = stamp.mirror === '' && holder ? { ...stamp, clusterId, mirror: stampNameOf(holder) } : stamp;
+      if (named.clusterId === clusterId && named.mirror !== '') known.push(named);
+      else requireForPlace(rights, definition, forAll('reveal', everyNamespace, ''));
+    }
+    for (const stamp of known)
+      requireForPlace(rights, definition, forOne('reveal', stamp.mirror.split('/')[0]!, stamp.environment));
+    if (!definition.adoption?.omittedPrefix) return;
+    const stored = mirrors.find((each) => stampNameOf(each) === stampNameOf({ namespace, definition }));
+    const mirror = stored ?? { id: 0, namespace, definition, createRevision: toRevision(Number.MAX_SAFE_INTEGER) };
+    // {@link definitionOfPlace} has checked the other mirrors at this place.
+    const others = new Set(mirrors.filter((each) => each !== stored).map(stampNameOf));
+    const doubtful = known.filter((stamp) => !others.has(stamp.mirror));
+    if (withheldStampsOf(tables, { mirror, rights }, doubtful).length > 0)
+      requireForPlace(rights, definition, forAll('reveal', everyNamespace, ''));
+  });
+}
+
+function stampNameOf({ namespace, definition }: Pick<MirrorRow, 'namespace' | 'definition'>): string {
+  return `${namespace}/${definition.name}`;
 }
 
 function requestedDefinition(snapshot: Snapshot, request: PlaceRequest, settings: ProviderSettings): MirrorDefinition {
@@ -99,5 +118,5 @@ export function storedName(name: string, field: string): string {
 
 /** All mirrors of the cluster, as stamps name them. */
 export function stampNamesOf({ tables }: Snapshot): ReadonlySet<string> {
-  return new Set(readMirrors(tables, null).map(({ namespace, definition }) => `${namespace}/${definition.name}`));
+  return new Set(readMirrors(tables, null).map(stampNameOf));
 }

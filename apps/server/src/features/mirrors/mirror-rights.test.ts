@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import type { DescMethod, MessageInitShape } from '@bufbuild/protobuf';
 import type { GrantInput } from '@env-cli/access';
 import type { CommandBody } from '@env-cli/environments';
-import { Access, DriftPolicy, Environments, Mirrors, StuckReason } from '@env-cli/wire';
+import { Access, DriftPolicy, Environments, Mirrors, StuckReason, VariableChoice } from '@env-cli/wire';
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
 
 import type { FaultSink } from '../../calls/errors/faults.ts';
@@ -421,6 +421,54 @@ test.each([
     const foreseen = await refusalOf(as(principal, Mirrors.method.forecast, { change }));
     expect(foreseen).toEqual(await refusalOf(as(principal, Mirrors.method[change.case], change.value)));
   }
+});
+
+describe('the mirror of one team has no effect on that of another', () => {
+  const account = { accountId: '123456789012', region: 'eu-west-1' };
+  const ssm = (value: object) => ({ provider: { case: 'awsSsm', value: { account, prefix: '/acme/', ...value } } }) as const;
+  const tasks = (prefix: string) => {
+    const value = { account, cluster: 'c', workloads: { secretsFrom: 'params' } };
+    return { mirror: { name: 'tasks', prefix, target: { provider: { case: 'awsEcs', value } } } } as const;
+  };
+  const params = { name: 'params', prefix: 'hr/', target: ssm({}) };
+  const plain = { mirror: { ...params, variables: VariableChoice.PLAIN } };
+  const flat = (team: string) => ({
+    mirror: {
+      name: 'flat',
+      prefix: `${team}/prod`,
+      target: ssm({ nameTemplate: '{variable}' }),
+      adoption: { omittedPrefix: `${team}/prod` },
+    },
+  });
+  beforeEach(async () => {
+    const grants = [
+      grantOf('sam', 'maintainer', 'hr/', ['aws-ssm/123456789012/']),
+      grantOf('bea', 'maintainer', 'blog/', ['aws-ecs/123456789012/', 'aws-ssm/123456789012/']),
+    ];
+    await changeAccess(
+      member,
+      grants.map((grant) => ({ kind: 'give', grant })),
+    );
+    await as('sam', Mirrors.method.create, { mirror: params });
+  });
+
+  test('a second mirror at a place needs the right reveal for the environments of the first', async () => {
+    const forecast = as('bea', Mirrors.method.forecast, { change: { case: 'create', value: flat('blog') } });
+    expect(await resultOf(forecast)).toBe('place-mirrored');
+    expect(await resultOf(as('bea', Mirrors.method.create, flat('blog')))).toBe('place-mirrored');
+    expect(await resultOf(as('sam', Mirrors.method.create, flat('hr')))).toBe('ok');
+  });
+
+  test('a preview with secrets_from treats a hidden mirror of plain variables as absent', async () => {
+    await as('sam', Mirrors.method.update, plain);
+    expect(await resultOf(as('bea', Mirrors.method.preview, tasks('blog/')))).toBe('ok');
+    expect(await resultOf(as('root', Mirrors.method.preview, tasks('hr/prod')))).not.toBe('ok');
+  });
+
+  test('the secrets_from of a mirror for other environments does not keep a mirror from becoming plain', async () => {
+    await as('bea', Mirrors.method.create, tasks('blog/'));
+    expect(await resultOf(as('sam', Mirrors.method.update, plain))).toBe('ok');
+  });
 });
 
 test('a repair needs the right mirror, and a grant for the target if it overrides the drift policy', async () => {

@@ -7,7 +7,7 @@ import type { Snapshot } from '../../calls/reads/snapshot.ts';
 import { CallerRights } from '../../calls/rights/caller-rights.ts';
 import { type Demand, forAll, forSome } from '../../calls/rights/demand.ts';
 import { verbsOfMirror } from '../../calls/rights/mirror-demands.ts';
-import { noMirrors, selectionOf } from '../../calls/rights/mirror-selections.ts';
+import { type MirrorSelections, noMirrors, selectionOf } from '../../calls/rights/mirror-selections.ts';
 
 type Defined = Pick<MirrorRow, 'namespace' | 'definition'>;
 
@@ -89,6 +89,12 @@ export function requirePlace(snapshot: Snapshot, ofCaller: string, definition: M
     const { namespace, name } = selectionOf(mirror);
     requireForPlace(snapshot.rights, definition, forAll('reveal', namespace, name));
   }
+}
+
+/** Throws {@link Refused} if a new mirror would share its place with one whose secrets the caller cannot reveal. It would lock out that owner. */
+export function requireSharedPlace(rights: CallerRights, mirrors: MirrorSelections, definition: MirrorDefinition): void {
+  for (const { namespace, name } of mirrors.sharingPlaceWith(definition))
+    requireForPlace(rights, definition, forAll('reveal', namespace, name));
 }
 
 /** The refusal names neither the mirror nor its environments, which can be hidden from the caller. */

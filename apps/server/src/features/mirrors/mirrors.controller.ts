@@ -51,7 +51,7 @@ import { Writes } from '../../calls/writes/writes.ts';
 import { MEMBER, type Member } from '../../member/member.ts';
 import { custodyChangeOf } from './custody-request.ts';
 import { definitionOf, wireMirrorOf } from './definition.ts';
-import { canSee, requireControl, requireDefinition } from './mirror-rights.ts';
+import { canSee, requireControl, requireDefinition, requireSharedPlace } from './mirror-rights.ts';
 import { OUTBOX, type OutboxView } from './outbox-view.ts';
 import { planItemsOf, planRefusal, planScopeOf } from './plan.ts';
 import { respondToPreview } from './preview.ts';
@@ -104,7 +104,11 @@ export class MirrorsController {
     const frame = { namespace: namespaceOf(mirror), session: null, reason: '' };
     const definition = definitionOf(mirror, null, this.providerSettings);
     const { access } = this;
-    const check = await this.#checked(() => requireDefinition(access.rightsOf(context.identity), frame.namespace, definition));
+    const check = await this.#checked(() => {
+      const rights = access.rightsOf(context.identity);
+      requireDefinition(rights, frame.namespace, definition);
+      requireSharedPlace(rights, access.mirrors, definition);
+    });
     await this.#requireFit(context, frame.namespace, definition, null);
     if (!this.member.isDrill)
       await targetAdapters.check(definition, this.providerSettings).catch((error: unknown) => {

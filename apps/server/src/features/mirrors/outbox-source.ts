@@ -33,6 +33,7 @@ import {
   scopesOver,
   selects,
   selectsVariable,
+  type Stamp,
   trackedNames,
 } from '@env-cli/mirroring';
 import type {
@@ -52,11 +53,13 @@ import { secretOriginsIn } from '../../calls/audit/secret-origins.ts';
 import { Refused } from '../../calls/errors/refusal.ts';
 import { type Secrets, plaintextOf } from '../../calls/secrets/secrets.ts';
 import type { Member } from '../../member/member.ts';
+import type { ForecastMirror } from './outbox-view.ts';
 import { OwnerRights } from './owner-rights.ts';
 import { type NamePage, selectedPage } from './plan.ts';
 import { protectedScopesOf } from './protected-mirrors.ts';
 import { isDeletedByClient, recentNamesOf, revisionsBefore, unbrokenSince, wasEverPlaced } from './removals.ts';
 import { restoreFactsOf } from './restores.ts';
+import { type Claimant, reachesEnvironment, withheldStampsOf } from './stamp-authority.ts';
 
 /** Time limit for reads of the outbox worker, in milliseconds. The worker repeats them. */
 const readTimeoutMs = 5_000;
@@ -92,10 +95,10 @@ export class MemberOutboxSource implements OutboxSource {
   readonly #secrets: Secrets;
   readonly #owners = new OwnerRights();
   readonly #federation = new FederationReader();
-  readonly #proposed: MirrorRow | null;
+  readonly #proposed: ForecastMirror | null;
 
   /** With `proposed`, the state looks as if it had this row. The caller has checked the rights for it. */
-  constructor(member: Member, secrets: Secrets, proposed: MirrorRow | null = null) {
+  constructor(member: Member, secrets: Secrets, proposed: ForecastMirror | null = null) {
     this.#proposed = proposed;
     this.#member = member;
     this.#secrets = secrets;
@@ -149,6 +152,7 @@ export class MemberOutboxSource implements OutboxSource {
       const federation = this.#federation.read(tables);
       const homeSinceMs = (row && followedHome(row, federation))?.tenure.start?.timeMs;
       const protections = protectedScopesOf(tables);
+      const claimant = row && this.#claimantOf(tables, row, accessVersion);
       const snapshots: DeliverySnapshot[] = [];
       for (const environment of environments) {
         const due = readOutboxRow(tables, mirror, environment);
@@ -165,7 +169,10 @@ export class MemberOutboxSource implements OutboxSource {
           !custodyOf(row).hasForgotten &&
           canAbandon(row, environment) &&
           !isResponsible(row, federation, environment);
-        const mayChange = mayChangeKeys(tables, federation, row, { environment, isTracked: due !== null || delivery !== null });
+        const mayChange =
+          claimant !== null &&
+          reachesEnvironment(tables, claimant, environment) &&
+          mayChangeKeys(tables, federation, row, { environment, isTracked: due !== null || delivery !== null });
         const content = mayChange
           ? contentOf(tables, row, environment, { delivery: isRestored ? null : delivery, protections }, this.#secrets)
           : null;
@@ -189,6 +196,14 @@ export class MemberOutboxSource implements OutboxSource {
         if (performance.now() > untilMs) break;
       }
       return snapshots;
+    });
+  }
+
+  withheld(mirror: number, stamps: readonly Stamp[]): Promise<readonly Stamp[]> {
+    return this.#read((tables) => {
+      const row = this.#rows(tables).find(({ id }) => id === mirror);
+      if (row === undefined) return stamps;
+      return withheldStampsOf(tables, this.#claimantOf(tables, row, readProgress(tables).accessVersion), stamps);
     });
   }
 
@@ -261,6 +276,10 @@ export class MemberOutboxSource implements OutboxSource {
     if (result.kind !== 'found' || result.environment.modifyRevision > revision) return null;
     const content = presentOf(row, result.environment, this.#secrets);
     return content.kind === 'present' ? content.variables : null;
+  }
+
+  #claimantOf(tables: ReadTables, row: MirrorRow, accessVersion: number): Claimant {
+    return this.#owners.claimantOf(tables, accessVersion, row, row === this.#proposed ? this.#proposed.author : null);
   }
 
   #rows(tables: ReadTables): readonly MirrorRow[] {

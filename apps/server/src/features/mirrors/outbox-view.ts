@@ -5,6 +5,9 @@ import { token } from '../../base/providers.ts';
 import type { MirrorCosts } from './costs/mirror-costs.ts';
 import type { DriftHistory } from './drift-history.ts';
 
+/** The row of a mirror after a change, and the principal that asks for this change. */
+export type ForecastMirror = MirrorRow & { readonly author: string };
+
 /** The part of the outbox worker that the API uses. The worker runs only on the leader. */
 export interface OutboxView {
   /**
@@ -14,7 +17,7 @@ export interface OutboxView {
   /** Plans deliveries of these environments. Reads the target and changes nothing. */
   plan(mirror: number, environments: readonly string[]): Promise<readonly PlannedEnvironment[]>;
   /** Adds to `forecast` what a mirror would do with this row. Reads the target and changes nothing. */
-  readonly forecast: (proposed: MirrorRow, forecast: Forecast, progress: RunProgress) => Promise<void>;
+  readonly forecast: (proposed: ForecastMirror, forecast: Forecast, progress: RunProgress) => Promise<void>;
   readonly repair: OutboxWorker['repair'];
   readonly scanStatus: OutboxWorker['scanStatus'];
   readonly drift: DriftHistory['of'];

@@ -1,5 +1,5 @@
 import { validateMirrorName } from '@env-cli/environments';
-import { type MirrorDefinition, type MirrorRow, readMirror } from '@env-cli/mirroring';
+import { type MirrorDefinition, type MirrorRow, readMirror, readMirrors } from '@env-cli/mirroring';
 import type { ProviderSettings } from '@env-cli/provider-registry';
 import { type Mirror, MirrorsPreviewResponseSchema } from '@env-cli/wire';
 
@@ -8,9 +8,10 @@ import type { Snapshot } from '../../calls/reads/snapshot.ts';
 import { namespaceOf } from '../../calls/requests/requested-names.ts';
 import type { Encoded } from '../../calls/requests/service-definition.ts';
 import { responseOf } from '../../calls/responses/response.ts';
+import { MirrorSelections } from '../../calls/rights/mirror-selections.ts';
 import { definitionWarnings, maySelectSecrets } from './definition-warnings.ts';
 import { definitionOf, wireMirrorOf } from './definition.ts';
-import { requireControl, requireDefinition } from './mirror-rights.ts';
+import { requireControl, requireDefinition, requireSharedPlace } from './mirror-rights.ts';
 import { demandsOfChange } from './protected-mirrors.ts';
 import { requireFollowedPlacement } from './region-policy.ts';
 import { allowsUpkeep } from './upkeep.ts';
@@ -45,6 +46,7 @@ export function checkedMirrorOf(
   if (current !== null) requireControl(snapshot.rights, current);
   const definition = definitionOf(mirror, current?.definition ?? null, settings, allowsUpkeep(snapshot.tables));
   requireDefinition(snapshot.rights, namespace, definition);
+  if (current === null) requireSharedPlace(snapshot.rights, new MirrorSelections(readMirrors(snapshot.tables, null)), definition);
   requireFollowedPlacement(snapshot.tables, namespace, { wanted: definition, current: current?.definition ?? null });
   requireSecretsForWorkloads(snapshot.tables, namespace, definition);
   if (current !== null) {

@@ -65,7 +65,7 @@ export class MirrorRunsController {
       if (request.change.case === 'create' && !this.member.isDrill)
         await targetAdapters.check(mirror.definition, providerSettings);
       if (request.change.case === 'delete' && request.change.value.abandon) return;
-      await this.mirrorWorker.forecast(mirror, forecast, progress);
+      await this.mirrorWorker.forecast({ ...mirror, author: context.identity.principal }, forecast, progress);
     };
     const subject = subjectOf(context, toBinary(MirrorsForecastRequestSchema, { ...request, runId: '' }));
     try {

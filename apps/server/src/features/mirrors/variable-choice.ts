@@ -60,11 +60,13 @@ function requestedOf(choice: VariableChoice): MirrorDefinition['variables'] {
   throw invalid(field, 'must be VARIABLE_CHOICE_ALL, VARIABLE_CHOICE_SECRET or VARIABLE_CHOICE_PLAIN');
 }
 
-/** Workloads cannot start without the secrets that they refer to. The refusal names no other mirror, which the caller may not see. */
+/** Workloads cannot start without the secrets that they refer to. A mirror of other environments has none of them, and can be hidden from the caller. */
 export function requireSecretsForWorkloads(tables: ReadTables, namespace: string, wanted: MirrorDefinition): void {
   const source = secretsFromOf(wanted);
   if (wanted.variables !== 'plain' && source === undefined) return;
-  const definitions = readMirrors(tables, namespace).flatMap(({ definition, deleting }) => (deleting ? [] : definition));
+  const definitions = readMirrors(tables, namespace)
+    .flatMap(({ definition, deleting }) => (deleting ? [] : definition))
+    .filter(({ prefix }) => prefix.startsWith(wanted.prefix) || wanted.prefix.startsWith(prefix));
   if (wanted.variables === 'plain' && definitions.some((other) => secretsFromOf(other) === wanted.name))
     throw invalid(
       field,

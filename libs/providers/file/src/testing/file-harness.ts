@@ -223,6 +223,7 @@ function reachedUntil(cluster: FakeCluster, cut: AbortSignal): OutboxSource & Re
     deliveredMs: (...query) => reach(() => cluster.deliveredMs(...query)),
     reported: (...query) => reach(() => cluster.reported(...query)),
     deliveryOf: (...query) => reach(() => cluster.deliveryOf(...query)),
+    withheld: (...query) => reach(() => cluster.withheld(...query)),
     namesIn: (mirror, range) => reach(() => cluster.namesIn(mirror, range)),
     record: (mirror, change) => cluster.record(mirror, change),
     propose: (...reports) => reach(() => cluster.propose(...reports)),

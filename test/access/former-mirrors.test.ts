@@ -1,0 +1,103 @@
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+
+import { type Client, connect, type MirrorDefinition, type MirrorForecast } from '@env-cli/client';
+import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
+
+import { attempt, cluster, folder, output, secret, useApprovalCluster } from './approval-cluster.ts';
+
+jest.setTimeout(120_000);
+useApprovalCluster(1);
+
+/** Lea maintains `hr/`, and Leo `blog/`. Both can use all folders below this one. */
+const targets = join(folder, 'targets');
+const clients = new Map<string, Client>();
+const pem = (name: string): string => join(folder, 'certs', `${name}.pem`);
+
+beforeAll(async () => {
+  for (const [user, team] of Object.entries({ lea: 'hr', leo: 'blog' })) {
+    await output('root', `access grant ${user} maintainer ${team}/ --target file${targets}/`);
+    const tls = { caFile: pem('ca'), certFile: pem(`user-${user}`), keyFile: pem(`user-${user}-key`) };
+    clients.set(user, await connect(cluster.addresses, { tls, timeoutMs: 30_000 }));
+  }
+  await output('lea', `create hr/prod --secret KEY=${secret}`);
+  await output('leo', 'create blog/web A=1');
+});
+afterAll(() => Promise.all([...clients.values()].map((client) => client.close())));
+
+const definitionOf = (name: string, place: string, prefix: string, omittedPrefix = ''): MirrorDefinition => ({
+  name,
+  prefix,
+  target: { provider: 'file', directory: join(targets, place), format: 'dotenv' },
+  deleteBrakePercent: 100,
+  adoption: { omittedPrefix },
+});
+
+async function remove(user: string, name: string, flag: '--abandon' | '--release'): Promise<void> {
+  await attempt(user, `mirror delete ${name} ${flag} --yes`);
+  expect(await output('root', 'mirror list')).not.toContain(`${name} `);
+}
+
+/** Lea abandons a mirror that has delivered `hr/prod`. Its folder has the same name. */
+async function abandon(name: string, omittedPrefix = ''): Promise<void> {
+  await clients.get('lea')!.mirrors.create(definitionOf(name, name, 'hr/', omittedPrefix));
+  await output('lea', `mirror wait ${name}`);
+  await remove('lea', name, '--abandon');
+}
+
+async function forecastOf(user: string, definition: MirrorDefinition): Promise<MirrorForecast> {
+  let last: MirrorForecast | undefined;
+  for await (last of clients.get(user)!.mirrors.forecast({ kind: 'create', definition }));
+  return last!;
+}
+
+async function expectHidden(command: string): Promise<void> {
+  expect((await attempt('leo', `${command} --reveal`)).stderr).toContain('contains data of a mirror');
+}
+
+test('a mirror with the name of a former one neither deletes, plans nor releases the files of another team', async () => {
+  await abandon('first');
+  const place = join(targets, 'first');
+  const definition = definitionOf('first', 'first', 'blog/');
+  expect(await forecastOf('leo', definition)).toMatchObject({ objects: { create: 1, delete: 0 } });
+  await clients.get('leo')!.mirrors.create(definition);
+  await output('leo', 'cloud sync push --mirrors first');
+  expect(await output('leo', 'mirror plan first hr/prod')).not.toContain('hr/prod.env');
+  await remove('leo', 'first', '--release');
+  await expectHidden(`cloud get hr/prod --file ${place}`);
+  expect(readFileSync(join(place, 'hr/prod.env'), 'utf8')).toContain(secret);
+});
+
+test('a mirror with the name of a former one withdraws the files that its owner can reveal', async () => {
+  await abandon('second');
+  await clients.get('lea')!.mirrors.create(definitionOf('second', 'second', 'hr/other/'));
+  await output('lea', 'cloud sync push --mirrors second');
+  expect(existsSync(join(targets, 'second/hr/prod.env'))).toBe(false);
+});
+
+test.each([
+  ['the same name', 'same', 'same', '', 'hr/prod'],
+  ['another name', 'former', 'later', '', 'hr/prod'],
+  ['the same name and an omitted folder', 'short', 'short', 'hr/', 'prod'],
+  ['another name and an omitted folder', 'omitting', 'another', 'hr/', 'prod'],
+])('a mirror that omits its folder gets nothing from a former mirror with %s', async (_, former, name, omitted, stored) => {
+  await abandon(former, omitted);
+  const definition = { ...definitionOf(name, former, `blog/${former}/`, `blog/${former}/`) };
+  const forecasts = [];
+  for (const guess of ['wrong', secret]) {
+    await output('leo', `set blog/${former}/${stored} --create --secret KEY=${guess}`);
+    forecasts.push(await forecastOf('leo', definition));
+  }
+  expect(forecasts[1]).toEqual(forecasts[0]);
+
+  await output('leo', `set blog/${former}/${stored} KEY=mine`);
+  await clients.get('leo')!.mirrors.create(definition);
+  expect((await attempt('leo', `mirror wait ${name}`)).exitCode).toBe(1);
+  await expectHidden(`cloud get blog/${former}/${stored} --mirror ${name}`);
+  await remove('leo', name, '--release');
+  await expectHidden(`cloud get ${stored} --file ${join(targets, former)}`);
+
+  await clients.get('lea')!.mirrors.create(definitionOf(name, former, 'hr/', omitted));
+  await output('lea', `mirror wait ${name}`);
+  expect(await output('lea', `cloud get hr/prod --mirror ${name} --reveal`)).toContain(secret);
+});
