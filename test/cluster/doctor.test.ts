@@ -35,6 +35,7 @@ test('each command that doctor can propose parses, and the manual lists each fin
     'apps/cli/src/verbs/doctor/client-checks.ts',
     'libs/editing/src/doctor/!(facts|*.test).ts',
     'apps/server/src/features/cluster/health/warnings.ts',
+    'libs/identity/src/issuer-advice.ts',
   ]);
   const source = files.map((file) => readFileSync(file, 'utf8')).join('');
   const commands = new Set(source.match(/(?<=['`])env-cli [^'`]+/g));

@@ -18,6 +18,7 @@ export const platformClaims = {
     repository_owner_id: '1234',
     repository_id: '5678',
     environment: 'production',
+    event_name: 'push',
   },
 } as const;
 export type Platform = keyof typeof platformClaims;
@@ -42,6 +43,10 @@ export class FakePlatforms {
   readonly issuer = new TestIssuer();
   lifetimeS = 600;
   isRefusing = false;
+  /** These replace the usual claims. */
+  claims: Env = {};
+  /** This many further requests for a token get no response. */
+  requestsToIgnore = 0;
   /** The end of the last token. */
   endMs = 0;
   #folder = '';
@@ -113,8 +118,9 @@ export class FakePlatforms {
   }
 
   #sign(platform: Platform, audience: string | null): Promise<string> {
+    if (this.requestsToIgnore-- > 0) return new Promise(() => undefined);
     const exp = Math.ceil(Date.now() / 1000) + this.lifetimeS;
     this.endMs = exp * 1000;
-    return this.issuer.sign({ ...platformClaims[platform], aud: audience ?? '', exp });
+    return this.issuer.sign({ ...platformClaims[platform], ...this.claims, aud: audience ?? '', exp });
   }
 }

@@ -12,6 +12,9 @@ import { FakePlatforms, type Platform, platformClaims } from './fake-platforms.t
 interface PlatformScene {
   readonly world: GuardedCluster;
   readonly platforms: FakePlatforms;
+  /** Runs the command line as an administrator, and returns its output. */
+  readonly administer: (words: string) => Promise<string>;
+  readonly administrator: () => Env;
   readonly envOf: (platform: Platform, host?: string) => Env;
   /** The exit code, a colon and both outputs. */
   readonly resultOf: (command: readonly string[], env: Env) => Promise<string>;
@@ -25,12 +28,15 @@ export function platformScene(): PlatformScene {
   const variables = new Map<string, Env>();
   let connection = '';
 
+  const administrator = (): Env => ({
+    ENV_CLI_ENDPOINT: world.cluster.addresses,
+    ENV_CLI_CA: file('ca.pem'),
+    ENV_CLI_CERT: file('user-admin.pem'),
+    ENV_CLI_KEY: file('user-admin-key.pem'),
+  });
+
   async function administer(words: string): Promise<string> {
-    const env = { ENV_CLI_CA: file('ca.pem'), ENV_CLI_CERT: file('user-admin.pem'), ENV_CLI_KEY: file('user-admin-key.pem') };
-    const { exitCode, stdout, stderr } = await run([...words.split(' '), '-e', world.cluster.addresses], {
-      env,
-      now: () => new Date(),
-    });
+    const { exitCode, stdout, stderr } = await run(words.split(' '), { env: administrator(), now: () => new Date() });
     expect(exitCode === 0 ? '' : stderr).toBe('');
     return stdout;
   }
@@ -51,6 +57,8 @@ export function platformScene(): PlatformScene {
   });
   afterEach(async () => {
     platforms.isRefusing = false;
+    platforms.claims = {};
+    platforms.requestsToIgnore = 0;
     await world.killClients();
   });
   afterAll(async () => {
@@ -61,6 +69,8 @@ export function platformScene(): PlatformScene {
   return {
     world,
     platforms,
+    administer,
+    administrator,
     envOf: (platform, host = '') => ({ ...platforms.env(host), ...variables.get(platform), ENV_CLI_CONNECTION: connection }),
     resultOf: async (command, env) => {
       const { exited, output } = world.spawn(command, env);

@@ -13,7 +13,44 @@ const dayS = 86_400;
 /** The account in tokens of AWS. The claims of AWS are below the name `https://sts.amazonaws.com/`. */
 const awsAccount = '/https:~1~1sts.amazonaws.com~1/aws_account';
 
-/** Numeric ids identify repositories and projects, because their names can be reused. */
+interface CiSystem {
+  readonly url: string;
+  /** Numeric ids identify repositories and projects, because their names can be reused. */
+  readonly subjects: readonly string[];
+  /** The claim that says why a job runs. */
+  readonly eventClaim: string;
+  /** The events that need the right to write, and belong to no pull request. */
+  readonly ownEvents: readonly string[];
+}
+
+export const ciSystems = {
+  /**
+   * `pull_request_target`, `workflow_run`, `issue_comment` and others have the default branch in `ref`, also for a fork.
+   * https://docs.github.com/en/actions/reference/workflows-and-actions/events-that-trigger-workflows
+   */
+  github: {
+    url: 'https://token.actions.githubusercontent.com',
+    subjects: ['{repository_id}/environment/{environment}', '{repository_id}/ref/{ref}'],
+    eventClaim: 'event_name',
+    ownEvents: ['push', 'release', 'schedule', 'workflow_dispatch'],
+  },
+  /**
+   * The pipeline of a merge request and its children have the name of the source branch in `ref`. Before GitLab 18.2.2, those of a
+   * fork could also have the `project_id` of the target. https://gitlab.com/gitlab-org/gitlab/-/issues/548165
+   */
+  gitlab: {
+    url: 'https://gitlab.com',
+    subjects: ['{project_id}/environment/{environment}', '{project_id}/{ref_type}/{ref}'],
+    eventClaim: 'pipeline_source',
+    ownEvents: ['api', 'pipeline', 'push', 'schedule', 'trigger', 'web'],
+  },
+} as const satisfies Readonly<Record<string, CiSystem>>;
+
+/** Adds templates for all other events. The event comes first, so that a grant for `ISSUER:REPOSITORY/*` does not include them. */
+export function withEventSubjects({ subjects, eventClaim, ownEvents }: CiSystem): readonly string[] {
+  return [...subjects.map((template) => `{${eventClaim}!=${ownEvents.join(',')}}/${template}`), ...subjects];
+}
+
 export const issuerPresets = {
   /** https://kubernetes.io/docs/reference/access-authn-authz/service-accounts-admin/#schema-for-service-account-private-claims */
   kubernetes: {
@@ -26,25 +63,32 @@ export const issuerPresets = {
   },
   /** https://docs.github.com/en/actions/reference/security/oidc */
   github: {
-    url: 'https://token.actions.githubusercontent.com',
+    url: ciSystems.github.url,
     algorithms: ['RS256'],
-    subjects: ['{repository_id}/environment/{environment}', '{repository_id}/ref/{ref}'],
+    subjects: withEventSubjects(ciSystems.github),
     tokenAgeMaxS: hourS,
     ownClaims: ['repository_owner_id', 'repository_id', 'enterprise_id'],
   },
   /** https://docs.gitlab.com/ci/secrets/id_token_authentication/ */
   gitlab: {
-    url: 'https://gitlab.com',
+    url: ciSystems.gitlab.url,
     algorithms: ['RS256'],
-    subjects: ['{project_id}/environment/{environment}', '{project_id}/{ref_type}/{ref}'],
+    subjects: withEventSubjects(ciSystems.gitlab),
     // A job gets one token, which ends with the timeout of the job.
     tokenAgeMaxS: dayS,
     ownClaims: ['namespace_id', 'project_id'],
   },
   /** https://docs.aws.amazon.com/IAM/latest/UserGuide/id_roles_providers_outbound_token_claims.html */
   aws: { url: '', algorithms: ['RS256', 'ES384'], subjects: ['{sub}'], tokenAgeMaxS: hourS, ownClaims: [awsAccount] },
-  /** https://learn.microsoft.com/en-us/entra/identity-platform/access-token-claims-reference. Tokens of managed identities live a day. */
-  azure: { url: '', algorithms: ['RS256'], subjects: ['{oid}'], tokenAgeMaxS: dayS, ownClaims: ['tid'] },
+  /** https://learn.microsoft.com/en-us/entra/identity-platform/access-token-claims-reference */
+  azure: {
+    url: '',
+    algorithms: ['RS256'],
+    subjects: ['{oid}'],
+    // A managed identity gets the same token until it expires, 24 hours and 5 minutes after `iat`.
+    tokenAgeMaxS: dayS + hourS,
+    ownClaims: ['tid'],
+  },
   /** https://cloud.google.com/compute/docs/instances/verifying-instance-identity#payload */
   gcp: {
     url: 'https://accounts.google.com',

@@ -12,8 +12,8 @@ const namePattern = /^[a-z][a-z0-9-]{0,62}$/;
 export const issuerBytesMax = 64 * 1024;
 /** Number of elements in each list of the settings. */
 const listLengthMax = 32;
-/** A day: managed identities of Azure get tokens for this time. */
-const tokenAgeMaxS = 86_400;
+/** Managed identities of Azure have the longest tokens. */
+const { tokenAgeMaxS } = issuerPresets.azure;
 
 /** A setting that cannot be used. */
 export interface IssuerProblem {

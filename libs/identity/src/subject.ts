@@ -3,7 +3,8 @@ import { type Claims, trustedStringsIn } from './claims.ts';
 /** Length of a principal in bytes. */
 export const principalBytesMax = 256;
 
-const claimInTemplate = /\{([^{}]+)\}/g;
+/** `{CLAIM}`, or `{CLAIM!=A,B}`, which counts as missing if the claim has one of these values. */
+const claimInTemplate = /\{([^{}]+?)(?:!=([^{}]*))?\}/g;
 
 /** The paths of the claims in a template. */
 export function claimsOfTemplate(template: string): string[] {
@@ -20,10 +21,10 @@ export function subjectOf(claims: Claims, templates: readonly string[]): string 
   for (const template of templates) {
     const isOnlyOne = /^\{[^{}]+\}$/.test(template);
     let isComplete = true;
-    const subject = template.replaceAll(claimInTemplate, (_all, path: string) => {
+    const subject = template.replaceAll(claimInTemplate, (_all, path: string, excluded: string | undefined) => {
       const values = trustedStringsIn(claims, path);
       const [value = ''] = values;
-      if (values.length !== 1 || value === '') isComplete = false;
+      if (values.length !== 1 || value === '' || excluded?.split(',').includes(value) === true) isComplete = false;
       return encoded(value, isOnlyOne);
     });
     if (isComplete) return subject;

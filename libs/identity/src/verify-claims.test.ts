@@ -64,6 +64,60 @@ describe('a token of a workload lasts until its platform replaces it', () => {
       'expired',
     ]);
   });
+
+  test('the token of a managed identity of Azure is accepted for all of its 24 hours and 5 minutes', () => {
+    const exp = 24 * hourS + 300;
+    expect([exp - 1, exp].map((nowS) => judged({ oid: 'a', exp }, issuerPresets.azure, nowS))).toEqual(['test:a', 'expired']);
+  });
+});
+
+const github = (claims: Claims): string =>
+  judged({ repository_id: '5678', ref: 'refs/heads/main', base_ref: '', ...claims }, issuerPresets.github);
+const gitlab = (claims: Claims): string =>
+  judged({ project_id: '20', ref_type: 'branch', ref: 'main', ...claims }, issuerPresets.gitlab);
+
+describe('a job that a fork can cause has neither the principal of a branch nor that of an environment', () => {
+  const main = 'ref/refs%2Fheads%2Fmain';
+
+  test.each([
+    'pull_request_target',
+    'pull_request',
+    'pull_request_review',
+    'workflow_run',
+    'issue_comment',
+    'merge_group',
+    'check_run',
+    'deployment_status',
+    'repository_dispatch',
+    'a_future_event',
+  ])('a job of GitHub for the event %s has that event in its principal', (event_name) => {
+    expect(github({ event_name })).toBe(`test:${event_name}/5678/${main}`);
+    expect(github({ event_name, environment: 'production' })).toBe(`test:${event_name}/5678/environment/production`);
+  });
+
+  test.each(['push', 'release', 'schedule', 'workflow_dispatch'])(
+    'a job of GitHub for the event %s has the principal of its branch or environment',
+    (event_name) => {
+      expect(github({ event_name })).toBe(`test:5678/${main}`);
+      expect(github({ event_name, environment: 'production' })).toBe('test:5678/environment/production');
+    },
+  );
+
+  test.each(['merge_request_event', 'external_pull_request_event', 'parent_pipeline'])(
+    'a job of GitLab from the source %s has that source in its principal',
+    (pipeline_source) => {
+      expect(gitlab({ pipeline_source })).toBe(`test:${pipeline_source}/20/branch/main`);
+      expect(gitlab({ pipeline_source, environment: 'production' })).toBe(`test:${pipeline_source}/20/environment/production`);
+    },
+  );
+
+  test('a tag with the name of a branch does not get the principal of that branch', () => {
+    expect(github({ event_name: 'push', ref: 'refs/tags/main' })).toBe('test:5678/ref/refs%2Ftags%2Fmain');
+    expect(['branch', 'tag'].map((ref_type) => gitlab({ pipeline_source: 'push', ref_type }))).toEqual([
+      'test:20/branch/main',
+      'test:20/tag/main',
+    ]);
+  });
 });
 
 test.each([

@@ -36,7 +36,10 @@ export interface IssuerDefinition {
   /** Accepted algorithms of signatures, such as `RS256`. */
   readonly algorithms: readonly string[];
   readonly requiredClaims: readonly RequiredClaim[];
-  /** Templates for the second part of the principal, such as `{sub}`. The first one whose claims all exist applies. */
+  /**
+   * Templates for the second part of the principal, such as `{sub}`. The first one whose claims all exist applies. `{CLAIM!=A,B}`
+   * counts as missing if the claim has one of these values.
+   */
   readonly subjects: readonly string[];
   /** The claim with the groups of a person. Empty if groups are not used. */
   readonly groupsClaim: string;

@@ -2,11 +2,12 @@ import { formatCount } from '@env-cli/support';
 
 import type { Facts } from './facts.ts';
 import { type Check, formatMinute, notChecked, problem, warning } from './finding.ts';
-import { formatMembers } from './member-warnings.ts';
+import { formatMembers, reportedBy } from './member-warnings.ts';
 import { detailsOf, seenStatuses } from './seen-members.ts';
 
 export function* issuers(facts: Facts): Check {
   const details = yield* detailsOf(yield* seenStatuses(facts));
+  yield* reportedBy(facts, 'issuer-');
   const states = details.flatMap(({ memberId, issuers: own }) => own.map((state) => ({ ...state, memberId })));
   const names = new Set(states.map(({ name }) => name));
   for (const name of names) {

@@ -10,6 +10,8 @@ const mildKinds = [
   'backups-earlier-key',
   'backups-hidden',
   'history-ahead',
+  'issuer-admits-forks',
+  'issuer-ends-tokens',
 ];
 
 /** `Member 1`, `Members 1, 2`. */

@@ -32,6 +32,7 @@ beforeEach(() => {
     'Access.DeleteToken': ({ id }: { readonly id: string }) => ({ deleted: id === '7' }),
     'Access.Change': () => ({ changed: true }),
     'Access.Issuers': () => ({ issuers: [] }),
+    'Cluster.Status': () => ({ featureLevel: 8 }),
   });
 });
 
@@ -111,6 +112,8 @@ describe('issuer create', () => {
     ['--client-id a', 86_400],
     ['--client-id a --token-age-max 10h', 36_000],
     ['--preset kubernetes --audience a --token-age-max 15m', 900],
+    ['--preset azure --audience a', 90_000],
+    ['--audience a --token-age-max 25h', 90_000],
   ])('with "%s", the cluster accepts a token for %d seconds', async (flags, tokenAgeMaxSeconds) => {
     await cli(`issuer create corp --url https://a ${flags}`);
     expect(member.calls.at(-1)!.request).toMatchObject({ edits: [{ setIssuer: { tokenAgeMaxSeconds } }] });
@@ -137,8 +140,36 @@ describe('issuer create', () => {
   });
 
   test.each([
+    ['--preset github', false],
+    ['--preset gitlab', false],
+    ['--preset github --subject {sub}', true],
+    ['--url https://token.actions.githubusercontent.com/acme', true],
+    ['--url https://git.example.com --subject {project_id}/{ref_type}/{ref}', true],
+    ['--preset github --subject {sub} --require event_name=push', false],
+    ['--preset github --subject {sub} --require event_name=push,workflow_run', true],
+    ['--preset github --subject {repository_id}/{event_name}', false],
+    ['--url https://gitlab.com --client-id people', false],
+  ])('an issuer with "%s" gets a warning about jobs for forks: %s', async (words, isWarned) => {
+    const { exitCode, stderr } = await cli(`issuer create ci --audience a ${words}`);
+    expect([exitCode, stderr.includes('env-cli issuer update ci --subject')]).toEqual([0, isWarned]);
+  });
+
+  test('below feature level 8, the presets stay usable, and a warning says that earlier members admit forks', async () => {
+    member.handlers['Cluster.Status'] = () => ({ featureLevel: 7 });
+    expect((await cli('issuer create ci --preset github --audience a')).stderr).toMatch(/^Members before version 0\.8\.0 .*fork/);
+    await cli('issuer create azure --preset azure --url https://a --audience a');
+    expect(member.calls.at(-1)!.request).toMatchObject({ edits: [{ setIssuer: { tokenAgeMaxSeconds: 86_400 } }] });
+  });
+
+  test('issuer update does not create an issuer', async () => {
+    expect(await cli('issuer update ci --subject {sub}')).toMatchObject({ exitCode: 3 });
+    expect(member.calls.map(({ method }) => method)).not.toContain('Access.Change');
+  });
+
+  test.each([
     ['issuer create corp', 2, 'Set --url'],
-    ['issuer create corp --url https://a --token-age-max 25h', 2, 'from 1m to 24h'],
+    ['issuer create corp --url https://a --token-age-max 26h', 2, 'from 1m to 25h'],
+    ['issuer update corp', 2, 'Set --subject or --token-age-max'],
     ['issuer create corp --url https://a --require team', 2, 'CLAIM=VALUE'],
     ['issuer create corp --url https://a --keys /does/not/exist', 1, 'cannot read /does/not/exist: ENOENT'],
   ])('"%s" is refused before a request', async (line, exitCode, message) => {

@@ -22,7 +22,7 @@ function claimArgument(text: string, before: IssuerFlags['require'] = []): Issue
 
 function tokenAgeArgument(text: string): number {
   const ageMs = durationArgument(text);
-  if (ageMs < 60_000 || ageMs > 86_400_000) throw new InvalidArgumentError('Write a duration from 1m to 24h.');
+  if (ageMs < 60_000 || ageMs > 90_000_000) throw new InvalidArgumentError('Write a duration from 1m to 25h.');
   return ageMs;
 }
 
@@ -141,7 +141,7 @@ function addTokenVerbs(token: Command, state: ProgramState): void {
 }
 
 function addIssuerVerbs(issuer: Command, state: ProgramState): void {
-  const create = issuer.command('create <name>').description('Accept tokens of an issuer, or change its settings');
+  const create = issuer.command('create <name>').description('Accept tokens of an issuer, or replace all its settings');
   addOutputOption(create)
     .addOption(new Option('--preset <platform>', 'settings for the tokens of a platform').choices(presets))
     .option('--url <address>', 'address of the issuer: the claim iss of its tokens')
@@ -154,7 +154,7 @@ function addIssuerVerbs(issuer: Command, state: ProgramState): void {
     .option('--public-client-secret <text>', 'secret of a desktop client, if the issuer requires one; every user can read it')
     .option(
       '--token-age-max <duration>',
-      'age at which a token is refused before its end, 1m to 24h (default: by the preset, or 1h; 24h for logins without offline_access)',
+      'age at which a token is refused before its end, 1m to 25h (default: by the preset, or 1h; 24h for logins without offline_access)',
       tokenAgeArgument,
     )
     .option('--scope <name>', 'scope that a login requests; can be repeated', repeatedArgument)
@@ -170,6 +170,15 @@ function addIssuerVerbs(issuer: Command, state: ProgramState): void {
   ]);
   setAction<IssuerFlags>(create, state, async (invocation, { one }, flags) => {
     await (await import('./issuer.ts')).create(invocation, one(0), flags);
+  });
+  const update = issuer.command('update <name>').description('Change the principals or the token age of an issuer');
+  addOutputOption(update)
+    .option('--subject <template>', 'form of the principal; replaces all present ones; can be repeated', repeatedArgument)
+    .option('--token-age-max <duration>', 'age at which a token is refused before its end, 1m to 25h', tokenAgeArgument)
+    .option('--reason <text>', 'reason for the audit');
+  addExamples(update, ['env-cli issuer update azure --token-age-max 25h'], 'The other settings stay as they are.');
+  setAction<IssuerFlags>(update, state, async (invocation, { one }, flags) => {
+    await (await import('./issuer.ts')).update(invocation, one(0), flags);
   });
   const list = issuer.command('list').description('List the issuers');
   addExamples(addOutputOption(list), ['env-cli issuer list']);

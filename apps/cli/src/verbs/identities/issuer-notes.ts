@@ -1,15 +1,13 @@
 import { isIP } from 'node:net';
 
 import type { IssuerDefinition } from '@env-cli/client';
+import { entraHosts, issuerAdvice } from '@env-cli/identity';
 
 import { type Invocation, withClient } from '../../invocation.ts';
 import { printMessage } from '../../output/io.ts';
 
 /** Host names that usually exist only within a Kubernetes cluster or a private network. */
 const privateHostPattern = /^[^.]+$|^kubernetes\.default$|\.(svc|local|internal)$/;
-
-/** The issuers of Microsoft Entra, whose tokens have no claim `email_verified`. */
-const entraHosts: ReadonlySet<string> = new Set(['login.microsoftonline.com', 'sts.windows.net']);
 
 /** Says that no client can use a token yet. Never throws, because the change before it has succeeded. */
 export async function noteIfCertificateRequired(invocation: Invocation): Promise<void> {
@@ -24,7 +22,8 @@ export async function noteIfCertificateRequired(invocation: Invocation): Promise
 }
 
 /** Warnings about settings that work at first and fail later. */
-export function issuerNotes({ url, keys, clientId, subjects, scopes, requiredClaims }: IssuerDefinition): readonly string[] {
+export function issuerNotes(issuer: IssuerDefinition): readonly string[] {
+  const { url, keys, clientId, subjects, scopes, requiredClaims, tokenAgeMaxSeconds: tokenAgeMaxS } = issuer;
   const host = URL.canParse(url) ? new URL(url).hostname : '';
   const isPublic = isIP(host) === 0 && !privateHostPattern.test(host);
   const usesEmail = subjects.some((template) => template.includes('{email}'));
@@ -37,5 +36,6 @@ export function issuerNotes({ url, keys, clientId, subjects, scopes, requiredCla
       entraHosts.has(host) &&
       !requiredClaims.some(({ claim }) => claim === 'email_verified') &&
       "Microsoft Entra does not confirm e-mail addresses, so a user who can choose an address gets its grants. Prefer --subject '{oid}'.",
+    ...issuerAdvice({ ...issuer, tokenAgeMaxS }).map(({ description, command }) => `${description}\n  $ ${command}`),
   ].filter((note) => note !== false);
 }

@@ -1,5 +1,12 @@
 import type { Client, IssuerDefinition, RequiredClaim, TokenTest } from '@env-cli/client';
-import { groupsProblem, type IssuerPresetName, issuerPresets, namingRulesOf, signingAlgorithms } from '@env-cli/identity';
+import {
+  earlierTokenAgeMaxS,
+  groupsProblem,
+  type IssuerPresetName,
+  issuerPresets,
+  namingRulesOf,
+  signingAlgorithms,
+} from '@env-cli/identity';
 import { shownPath } from '@env-cli/support';
 
 import { CliError, exitCodes, refusedError, usageError } from '../../errors/cli-error.ts';
@@ -41,6 +48,8 @@ const columns: readonly Column[] = [
 
 const hourS = 3_600;
 const dayS = 86_400;
+/** From this feature level on, all members know `!=` in templates, and accept an age of 25 hours. */
+const presetsLevel = 8;
 
 /** The arguments for the fields of an issuer. */
 const fields = {
@@ -60,28 +69,73 @@ const fields = {
 /** `env-cli issuer create NAME`. */
 export async function create(invocation: Invocation, name: string, flags: IssuerFlags): Promise<void> {
   const issuer = definitionOf(name, flags);
-  const { reason = '' } = flags;
+  await store(invocation, name, flags, async (client) => {
+    const isLowered =
+      flags.tokenAgeMax === undefined && issuer.tokenAgeMaxSeconds > earlierTokenAgeMaxS && (await canHaveEarlierMembers(client));
+    return isLowered ? { ...issuer, tokenAgeMaxSeconds: earlierTokenAgeMaxS } : issuer;
+  });
+}
+
+/** `env-cli issuer update NAME`. */
+export async function update(invocation: Invocation, name: string, flags: IssuerFlags): Promise<void> {
+  const { subject, tokenAgeMax } = flags;
+  if (subject === undefined && tokenAgeMax === undefined)
+    throw usageError(
+      "no setting is named. Set --subject or --token-age-max, or replace all settings with 'env-cli issuer create'",
+    );
+  await store(invocation, name, flags, async (_client, before) => {
+    if (before === undefined) throw unknownIssuer(name);
+    return {
+      ...before,
+      ...(subject !== undefined && { subjects: subject }),
+      ...(tokenAgeMax !== undefined && { tokenAgeMaxSeconds: Math.ceil(tokenAgeMax / 1_000) }),
+    };
+  });
+}
+
+/** Stores the issuer that `define` returns, and reports the consequences. */
+async function store(
+  invocation: Invocation,
+  name: string,
+  { reason = '' }: IssuerFlags,
+  define: (client: Client, before: IssuerDefinition | undefined) => Promise<IssuerDefinition>,
+): Promise<void> {
+  const { io } = invocation;
   invocation.attempt = { fields: { ...fields, name: `'${name}'` } };
-  const { consequences, changed } = await withClient(invocation, async (client) => ({
-    consequences: (await changesNames(client, issuer)) ? await consequencesOfChange(client, name) : [],
-    changed: await client.identities.setIssuer(issuer, { reason }),
-  }));
+  const { issuer, consequences, changed } = await withClient(invocation, async (client) => {
+    const before = (await client.identities.issuers()).issuers.find((each) => each.name === name);
+    const after = await define(client, before);
+    if (after.subjects.some((template) => template.includes('!=')) && (await canHaveEarlierMembers(client)))
+      await printMessage(
+        io,
+        'Members before version 0.8.0 skip templates with !=, so they can give a job for a fork the principal of a branch. Upgrade all members.',
+      );
+    const changesNames = before !== undefined && namingRulesOf(before) !== namingRulesOf(after);
+    return {
+      issuer: after,
+      consequences: changesNames ? await consequencesOfChange(client, name) : [],
+      changed: await client.identities.setIssuer(after, { reason }),
+    };
+  });
   if (!(await printAsData(invocation, { changed }))) {
     await printMessage(
-      invocation.io,
+      io,
       changed
         ? `The cluster accepts tokens of the issuer ${name}. To check a token, run 'env-cli issuer test'.`
         : `The issuer ${name} has these settings already.`,
     );
   }
-  if (changed) await printConsequences(invocation.io, consequences);
-  for (const note of issuerNotes(issuer)) await printMessage(invocation.io, note);
+  if (changed) await printConsequences(io, consequences);
+  for (const note of issuerNotes(issuer)) await printMessage(io, note);
   await noteIfCertificateRequired(invocation);
 }
 
-async function changesNames({ identities }: Client, issuer: IssuerDefinition): Promise<boolean> {
-  const before = (await identities.issuers()).issuers.find(({ name }) => name === issuer.name);
-  return before !== undefined && namingRulesOf(before) !== namingRulesOf(issuer);
+async function canHaveEarlierMembers({ cluster }: Client): Promise<boolean> {
+  return (await cluster.status()).featureLevel < presetsLevel;
+}
+
+function unknownIssuer(name: string): CliError {
+  return new CliError(exitCodes.notFound, `the issuer ${name} does not exist. To list all issuers, run 'env-cli issuer list'`);
 }
 
 /** A request ends with the naming rules of the issuer that have accepted its author or its approver. */
@@ -114,7 +168,7 @@ function definitionOf(name: string, flags: IssuerFlags): IssuerDefinition {
   };
 }
 
-/** A login that cannot be renewed lasts as long as its only token, up to the longest age that the cluster allows. */
+/** A login that cannot be renewed lasts as long as its only token, up to a day. */
 function tokenAgeDefaultS({ clientId = '', scope = [] }: IssuerFlags): number {
   return clientId === '' || scope.includes('offline_access') ? hourS : dayS;
 }
@@ -156,8 +210,7 @@ export async function remove(invocation: Invocation, name: string, { reason = ''
     consequences: await consequencesOfChange(client, name),
     isDeleted: await client.identities.deleteIssuer(name, { reason }),
   }));
-  if (!isDeleted)
-    throw new CliError(exitCodes.notFound, `the issuer ${name} does not exist. To list all issuers, run 'env-cli issuer list'`);
+  if (!isDeleted) throw unknownIssuer(name);
   if (!(await printAsData(invocation, { deleted: true })))
     await printMessage(invocation.io, `The cluster no longer accepts tokens of the issuer ${name}.`);
   await printConsequences(invocation.io, consequences);

@@ -2,6 +2,7 @@ import { statfsSync } from 'node:fs';
 
 import type { MessageInitShape } from '@bufbuild/protobuf';
 import { durationFromMs, timestampFromMs } from '@bufbuild/protobuf/wkt';
+import { issuerAdvice } from '@env-cli/identity';
 import type { MemberDetailsSchema, MemberHealthSchema } from '@env-cli/wire';
 import { Inject, Injectable } from '@nestjs/common';
 
@@ -10,6 +11,7 @@ import { certificatesIn, firstEndMsOf } from '../../../base/tls/certificate-chai
 import { TLS, type TlsIdentity } from '../../../base/tls/tls-identity.ts';
 import { REGION_TRANSPORT, type RegionTransport } from '../../../calls/regions/region.ts';
 import { AccessControl } from '../../../calls/rights/access-control.ts';
+import { settingsOf } from '../../../calls/rights/issuer-messages.ts';
 import { TokenProofs } from '../../../calls/rights/token-proofs.ts';
 import type { Keyring, KeyringStatus } from '../../../calls/secrets/keyring.ts';
 import { KEYRING } from '../../../calls/secrets/open-secrets.ts';
@@ -79,6 +81,7 @@ export class MemberHealth {
         ...(keys === undefined ? [] : masterKeyWarnings(keys, process.env['KUBERNETES_SERVICE_HOST'] !== undefined)),
         ...schedules.flatMap((schedule) => backupWarnings(schedule, nowMs)),
         ...historyWarnings(historyMs, nowMs),
+        ...this.access.rules.issuers.map(settingsOf).flatMap(issuerAdvice),
       ],
       details: this.#details(nowMs),
     };
