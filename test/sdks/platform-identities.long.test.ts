@@ -1,6 +1,7 @@
 import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 
+import { connect } from '@env-cli/client';
 import { expect, jest, test } from '@jest/globals';
 
 import { freePorts } from '../../apps/server/src/testing/free-ports.ts';
@@ -57,6 +58,13 @@ test.each([
   const result = await resultOf([process.execPath, cliProgram, 'who-am-i'], { ...envOf('aws'), ...env });
   expect(result).toMatch(expected);
   expect(result).not.toContain('planted');
+});
+
+test('with its defaults, the Node.js SDK repeats a request that the token service has lost', async () => {
+  platforms.requestsToIgnore = 1;
+  const credentials = { kind: 'gcp', audience: 'env-cli', endpoint: `http://${envOf('gcp')['GCE_METADATA_HOST']}` } as const;
+  const client = await connect(world.cluster.addresses, { tls: { caFile: join(world.folder, 'ca.pem') }, credentials });
+  expect(await client.access.whoAmI().finally(() => client.close())).toMatchObject({ principal: 'gcp:UNIQUE_ID' });
 });
 
 test('an agent delivers changes after its token has expired, also if STS has refused for a while', async () => {

@@ -2,6 +2,7 @@ import { resolve } from 'node:path';
 
 import { expect, jest, test } from '@jest/globals';
 
+import { examine } from '../cluster/examine.ts';
 import { describeWhere } from '../support/capability.ts';
 import { blocksOf } from '../support/page-blocks.ts';
 import type { Env } from './driver.ts';
@@ -11,7 +12,7 @@ import { pythonEnv, sdksMissing } from './tools.ts';
 
 jest.setTimeout(120_000);
 
-const { envOf, resultOf } = platformScene();
+const { world, platforms, administer, administrator, envOf, resultOf } = platformScene();
 const cli = (words: string, env: Env): Promise<string> =>
   resultOf([process.execPath, resolve(cliProgram), ...words.split(' ')], env);
 
@@ -39,9 +40,69 @@ test.each([
   expect(result).not.toMatch(/planted|env-cli login/);
 });
 
+test('a command repeats a request that the token service has lost', async () => {
+  platforms.requestsToIgnore = 1;
+  expect(await cli('run payments/prod --timeout 25s -- printenv LOG_LEVEL', envOf('github'))).toBe('0: info\n');
+});
+
+/** Runs a proposed command in a shell, as an administrator would. */
+function runProposal(command: string): Promise<string> {
+  const line = command.replace(/^env-cli/, '"$0" "$1"');
+  return resultOf(['/bin/sh', '-c', line, process.execPath, resolve(cliProgram)], administrator());
+}
+
+const issuerFindings = async () => (await examine(administrator())).findings.filter(({ id }) => id.startsWith('issuer-'));
+
+const readFor = (event_name: string): Promise<string> => {
+  platforms.claims = { event_name };
+  return cli('get payments/prod', envOf('github'));
+};
+
+test("doctor's command ends the access of jobs for forks at a stored issuer, and keeps its other settings", async () => {
+  const own = `--audience env-cli --audience other --require repository_owner_id=1234,99 --keys ${world.folder}/keys.json`;
+  const create = `issuer create github --preset github ${own} --token-age-max 20m --issuer-ca ${world.folder}/ca.pem`;
+  await administer(create);
+  const { issuers } = await world.admin.identities.issuers();
+  expect(await issuerFindings()).toEqual([]);
+
+  await administer(`${create} --subject {repository_id}/environment/{environment} --subject {repository_id}/ref/{ref}`);
+  expect(await readFor('pull_request_target')).toMatch(/^0: /);
+  const findings = await issuerFindings();
+  expect(findings).toMatchObject([{ id: 'issuer-admits-forks', state: 'warning' }]);
+  expect(await runProposal(findings[0]!.next)).toMatch(/^0: /);
+
+  expect(await readFor('pull_request_target')).toMatch(/^1: .*github:pull_request_target\/5678\/environment\/production/);
+  expect(await readFor('push')).toMatch(/^0: /);
+  expect((await world.admin.identities.issuers()).issuers).toEqual(issuers);
+  expect(await issuerFindings()).toEqual([]);
+});
+
+test("doctor's command lets a stored issuer accept tokens of Azure until their end", async () => {
+  const { issuers } = await world.admin.identities.issuers();
+  await world.admin.identities.setIssuer({ ...issuers.find(({ name }) => name === 'azure')!, tokenAgeMaxSeconds: 86_400 });
+  const findings = await issuerFindings();
+  expect(findings).toMatchObject([{ id: 'issuer-ends-tokens', state: 'warning' }]);
+  expect(await runProposal(findings[0]!.next)).toMatch(/^0: /);
+  expect((await world.admin.identities.issuers()).issuers).toEqual(issuers);
+});
+
+const load = (...lines: string[]): Promise<string> =>
+  resultOf(['python3', '-S', '-c', ['import env_cli, time', ...lines].join('\n')], { ...envOf('gcp'), ...pythonEnv });
+
 describeWhere('the Python SDK', sdksMissing, () => {
   test('the token function of the page logs in', async () => {
     const { input } = blocksOf('docs/identities.md').find((block) => block.input.includes('import env_cli'))!;
     expect(await resultOf(['python3', '-S', '-c', input], { ...envOf('gcp'), ...pythonEnv })).toBe('0: info\n');
+  });
+
+  test('a token function whose request has timed out is called again', async () => {
+    const { input } = blocksOf('docs/identities.md').find((block) => block.input.includes('import env_cli'))!;
+    platforms.requestsToIgnore = 1;
+    expect(await load(input.replace('timeout=5', 'timeout=1'))).toBe('0: info\n');
+  });
+
+  test('a token function that takes the whole timeout is named instead of the cluster', async () => {
+    const result = await load('env_cli.Client(token=lambda: time.sleep(0.3) or "late", timeout=0.2).load("payments/prod")');
+    expect(result).toContain('TOKEN_UNAVAILABLE: the token function took longer');
   });
 });

@@ -31,7 +31,7 @@ import { queuedMsMax } from './connection/queued-attempts.ts';
 import { isLoopback, securityOf, type TlsSettings } from './connection/tls.ts';
 import { AccessTokens } from './credentials/access-tokens.ts';
 import type { Credentials } from './credentials/credentials.ts';
-import { tokenFunctionOf } from './credentials/token-source.ts';
+import { tokenFunctionOf, usesTokenService } from './credentials/token-source.ts';
 import { EnvCliError } from './errors/error.ts';
 import { TokenStore } from './calls/token.ts';
 import { UnaryCalls } from './calls/unary.ts';
@@ -49,8 +49,9 @@ export interface ClientOptions {
   /** Maximum duration of a call in milliseconds, including retries. Defaults to 10,000. */
   readonly timeoutMs?: number;
   /**
-   * Maximum time that a call waits for a connection to any member, in milliseconds. Defaults to 5,000. Without this option, `connect`
-   * and `ready` wait up to a minute for a member that has accepted the connection, but is busy with those of other clients.
+   * Maximum time that a call waits for a connection to any member, in milliseconds. Defaults to 5,000, or to 10,000 with the
+   * identity of a platform. Without this option, `connect` and `ready` wait up to a minute for a member that has accepted the
+   * connection, but is busy with those of other clients.
    */
   readonly connectTimeoutMs?: number;
   /**
@@ -165,7 +166,9 @@ export class Client {
    * @internal
    */
   constructor(addresses: readonly string[], options: ClientOptions) {
-    const { timeoutMs = 10_000, connectTimeoutMs = 5000, followLeader = true, randomStart = false, token = '' } = options;
+    const { timeoutMs = 10_000, followLeader = true, randomStart = false, token = '' } = options;
+    // A second request to a token service needs the time.
+    const { connectTimeoutMs = usesTokenService(options.credentials) ? 10_000 : 5000 } = options;
     const backoff = { ...backoffDefault, ...options.backoff };
     const random = Math.random;
     const tls = options.tls ?? null;

@@ -73,6 +73,7 @@ export class Members {
   readonly #onClose = new Set<() => void>();
   /** Why there is no access token. */
   #tokenError: EnvCliError | null = null;
+  #isWaitingForToken = false;
   /** The error of the last attempt for each address. */
   readonly #lastErrors = new Map<string, EnvCliError>();
 
@@ -281,6 +282,7 @@ export class Members {
 
   /** Whether the client has an access token, or needs none. */
   async #hasToken(): Promise<boolean> {
+    this.#isWaitingForToken = this.#options.tokens !== null;
     try {
       await this.#options.tokens?.ready();
       this.#tokenError = null;
@@ -288,6 +290,8 @@ export class Members {
     } catch (error) {
       this.#tokenError = error as EnvCliError;
       return false;
+    } finally {
+      this.#isWaitingForToken = false;
     }
   }
 
@@ -382,6 +386,8 @@ export class Members {
 
   #unreachable(): EnvCliError {
     if (this.#tokenError !== null) return this.#tokenError;
+    if (this.#isWaitingForToken)
+      return new EnvCliError({ reason: 'TOKEN_UNAVAILABLE', message: 'no access token: its source has not responded in time' });
     const problems = new Map([...this.#lastErrors].map(([address, { message }]) => [address, message]));
     const lookingUp = this.#configured.filter((address) => pendingLookupOf(address) !== null);
     for (const address of lookingUp) problems.set(address, `${address}: ${pendingLookupOf(address)}`);

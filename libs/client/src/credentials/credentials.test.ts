@@ -95,6 +95,11 @@ test('a client whose source fails reports this instead of an unreachable cluster
   await expect(failed).rejects.toMatchObject({ reason: 'TOKEN_UNAVAILABLE', message: 'no access token: the vault is sealed' });
 });
 
+test('a client whose source has not responded yet reports this instead of an unreachable cluster', async () => {
+  const failed = started({}, { credentials: () => new Promise(() => undefined), connectTimeoutMs: 50 });
+  await expect(failed).rejects.toMatchObject({ reason: 'TOKEN_UNAVAILABLE', message: expect.stringContaining('not responded') });
+});
+
 test('a token is not sent to another machine without encryption', async () => {
   const failed = connect('10.0.0.1', { credentials: async () => 'token', lazy: true });
   await expect(failed).rejects.toMatchObject({ reason: 'INVALID_FIELD' });

@@ -55,6 +55,16 @@ test('a program returns the token on its standard output, and its error output n
   await expect(failed).rejects.toThrow(/^the program \S+ failed \(3\)$/);
 });
 
+test('a copy of @aws-sdk/client-sts without the call for tokens is named with the version that has it', async () => {
+  // Any module without the command stands for an earlier version.
+  Object.assign(globalThis, { stsOfBundle: 'node:os' });
+  try {
+    await expect(tokenOf({ kind: 'aws', audience: 'a' })).rejects.toThrow('@aws-sdk/client-sts 3.936.0 or newer');
+  } finally {
+    Reflect.deleteProperty(globalThis, 'stsOfBundle');
+  }
+});
+
 /** Follows the documents that `token-source.ts` names. */
 describe('workloads get tokens from their platform', () => {
   let server: Server;
@@ -65,6 +75,7 @@ describe('workloads get tokens from their platform', () => {
     server = createServer((request, response) => {
       requests.push(request);
       const { pathname } = new URL(request.url!, address);
+      if (pathname.startsWith('/silent')) return;
       const body = {
         '/github': '{"value":"of-github"}',
         '/azure': '{"access_token":"of-azure","expires_on":"1"}',
@@ -75,7 +86,7 @@ describe('workloads get tokens from their platform', () => {
     await new Promise<void>((ready) => server.listen(0, '127.0.0.1', ready));
     address = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   });
-  afterAll(() => new Promise((closed) => server.close(closed)));
+  afterAll(() => new Promise((closed) => server.close(closed).closeAllConnections()));
 
   test('a job of GitHub Actions asks for a token with the audience', async () => {
     const environment = {
@@ -128,6 +139,26 @@ describe('workloads get tokens from their platform', () => {
       proxy.close();
     }
   }, 60_000);
+
+  test('a request that a token service does not respond to ends early, and its error names the service', async () => {
+    const endpoint = `${address}/silent`;
+    const before = process.env;
+    process.env = { ...before, AWS_ACCESS_KEY_ID: 'id', AWS_SECRET_ACCESS_KEY: 'key', AWS_PROFILE: '' };
+    try {
+      const job = { ACTIONS_ID_TOKEN_REQUEST_URL: endpoint, ACTIONS_ID_TOKEN_REQUEST_TOKEN: 'job' };
+      const asked = [
+        tokenOf({ kind: 'github', audience: 'a' }, job),
+        tokenOf({ kind: 'aws', audience: 'a', region: 'eu-west-1', endpoint }),
+        tokenOf({ kind: 'azure', resource: 'a', endpoint }),
+        tokenOf({ kind: 'gcp', audience: 'a', endpoint }),
+      ];
+      expect(await Promise.all(asked.map((request) => request.catch(({ message }: Error) => message)))).toEqual(
+        ['GitHub', 'STS', 'Azure', 'Google'].map((service) => expect.stringMatching(`${service}.* did not respond within 5 s`)),
+      );
+    } finally {
+      process.env = before;
+    }
+  }, 25_000);
 
   test('the message of a refused request contains neither the response nor the query', async () => {
     const failed = tokenOf({ kind: 'azure', resource: 'private', endpoint: `${address}/other` });

@@ -13,6 +13,8 @@ declare const stsOfBundle: string | undefined;
 
 /** STS refuses a token that outlasts the credentials, which EC2 replaces five minutes before their end. */
 const awsTokenSeconds = 300;
+/** Half of the default timeout of a call, so that a lost request is repeated. */
+const serviceTimeoutMs = 5_000;
 const commandTimeoutMs = 30_000;
 /** Members accept tokens of at most 16 KiB. */
 const tokenFileBytesMax = 64 * 1024;
@@ -40,6 +42,12 @@ export function tokenFunctionOf(
   return identity === null ? null : (signal) => tokenOf(identity, environment, signal);
 }
 
+/** Whether the client can get its tokens over the network. */
+export function usesTokenService(credentials: Credentials | undefined): boolean {
+  if (credentials === 'auto') return Boolean(process.env['ENV_CLI_IDENTITY']);
+  return typeof credentials === 'object' && ['github', 'aws', 'azure', 'gcp'].includes(credentials.kind);
+}
+
 /** Messages of errors never contain a response or the output of a program, because these can contain the token. */
 async function tokenOf(source: TokenSource, environment: NodeJS.ProcessEnv, signal: AbortSignal): Promise<string> {
   switch (source.kind) {
@@ -60,7 +68,7 @@ async function tokenOf(source: TokenSource, environment: NodeJS.ProcessEnv, sign
       const server = source.endpoint ?? (host === undefined || host === '' ? googleMetadata : `http://${host}`);
       const query = new URLSearchParams({ audience: source.audience, format: 'full' });
       const address = `${server}/computeMetadata/v1/instance/service-accounts/default/identity?${query.toString()}`;
-      return (await load(address, { 'Metadata-Flavor': 'Google' }, signal)).trim();
+      return (await load('the metadata server of Google', address, { 'Metadata-Flavor': 'Google' }, signal)).trim();
     }
     default:
       return unreachable(source);
@@ -96,7 +104,8 @@ async function gitHubToken(audience: string, environment: NodeJS.ProcessEnv, sig
   if (!url || !token) throw new Error('this job of GitHub Actions cannot get tokens: add `id-token: write` to its permissions');
   const address = new URL(url);
   address.searchParams.set('audience', audience);
-  return fieldOf(await load(address.href, { authorization: `Bearer ${token}` }, signal, environment), 'value');
+  const headers = { authorization: `Bearer ${token}` };
+  return fieldOf(await load('the token service of GitHub', address.href, headers, signal, environment), 'value');
 }
 
 async function azureToken(
@@ -106,14 +115,15 @@ async function azureToken(
 ): Promise<string> {
   const { IDENTITY_ENDPOINT: service, IDENTITY_HEADER: secret, AZURE_POD_IDENTITY_AUTHORITY_HOST: host } = environment;
   const query = new URLSearchParams({ resource, ...(clientId === undefined ? {} : { client_id: clientId }) });
+  const name = 'the token service of Azure';
   // App Service, Functions and Container Apps have their own address.
   if (endpoint === undefined && service && secret) {
     query.set('api-version', '2019-08-01');
-    return fieldOf(await load(`${service}?${query.toString()}`, { 'X-IDENTITY-HEADER': secret }, signal), 'access_token');
+    return fieldOf(await load(name, `${service}?${query.toString()}`, { 'X-IDENTITY-HEADER': secret }, signal), 'access_token');
   }
   query.set('api-version', '2018-02-01');
   const address = endpoint ?? new URL('/metadata/identity/oauth2/token', host || azureMetadata).href;
-  return fieldOf(await load(`${address}?${query.toString()}`, { Metadata: 'true' }, signal), 'access_token');
+  return fieldOf(await load(name, `${address}?${query.toString()}`, { Metadata: 'true' }, signal), 'access_token');
 }
 
 /** The part of `@aws-sdk/client-sts` that is used. */
@@ -122,7 +132,8 @@ interface StsPackage {
     send(command: object, options: { readonly abortSignal: AbortSignal }): Promise<{ readonly WebIdentityToken?: string }>;
     destroy(): void;
   };
-  readonly GetWebIdentityTokenCommand: new (input: object) => object;
+  /** Missing before version 3.936.0. */
+  readonly GetWebIdentityTokenCommand?: new (input: object) => object;
 }
 
 /** https://docs.aws.amazon.com/STS/latest/APIReference/API_GetWebIdentityToken.html */
@@ -133,9 +144,11 @@ async function awsToken(
 ): Promise<string> {
   // The SDK of env-cli does not depend on this package. Programs at AWS often have it already.
   const name = typeof stsOfBundle === 'string' ? stsOfBundle : '@aws-sdk/client-sts';
+  const needsPackage = 'the identity of AWS needs the package @aws-sdk/client-sts 3.936.0 or newer';
   const { STSClient, GetWebIdentityTokenCommand } = (await import(name).catch((cause: unknown) => {
-    throw new Error('the identity of AWS needs the package @aws-sdk/client-sts. Install it', { cause });
+    throw new Error(`${needsPackage}. Install it`, { cause });
   })) as StsPackage;
+  if (GetWebIdentityTokenCommand === undefined) throw new Error(`${needsPackage}. Update it`);
   const http = await httpClientOf(environment);
   // One agent serves all addresses with TLS.
   const requestHandler = { httpsAgent: http.agentFor('https://sts.amazonaws.com') };
@@ -146,9 +159,9 @@ async function awsToken(
   });
   try {
     const input = { Audience: [audience], SigningAlgorithm: 'RS256', DurationSeconds: awsTokenSeconds };
-    const { WebIdentityToken } = await client
-      .send(new GetWebIdentityTokenCommand(input), { abortSignal: signal })
-      .catch(throwWithoutResponse);
+    const { WebIdentityToken } = await inTime("STS of AWS, or the source of the role's credentials,", signal, (abortSignal) =>
+      client.send(new GetWebIdentityTokenCommand(input), { abortSignal }).catch(throwWithoutResponse),
+    );
     return WebIdentityToken ?? '';
   } finally {
     client.destroy();
@@ -166,16 +179,38 @@ function throwWithoutResponse(error: Error & { readonly $metadata?: { readonly h
 
 /** `proxies` contains variables such as `HTTPS_PROXY`. A metadata service gets none, because it responds only to its own machine. */
 async function load(
+  service: string,
   url: string,
   headers: Readonly<Record<string, string>>,
   signal: AbortSignal,
   proxies: NodeJS.ProcessEnv = {},
 ): Promise<string> {
   const http = await httpClientOf(proxies);
-  const { status, body } = await http.send({ url, headers, signal }).finally(() => http.close());
+  const { status, body } = await inTime(service, signal, (limited) => http.send({ url, headers, signal: limited })).finally(() =>
+    http.close(),
+  );
   // The query can contain an identifier of the workload, and the address of GitHub contains one of the job.
   if (status !== 200) throw new Error(`${new URL(url).origin} returned the status ${status}`);
   return body.toString();
+}
+
+/** Does not wait for the end of `request`, because the SDK of AWS ignores the signal while it looks for credentials. */
+function inTime<T>(service: string, signal: AbortSignal, request: (signal: AbortSignal) => Promise<T>): Promise<T> {
+  const ended = new AbortController();
+  const end = (): void => ended.abort();
+  signal.addEventListener('abort', end);
+  if (signal.aborted) end();
+  let timer: NodeJS.Timeout;
+  return new Promise<T>((resolve, reject) => {
+    timer = setTimeout(() => {
+      reject(new Error(`${service} did not respond within ${serviceTimeoutMs / 1_000} s. Check that this machine can reach it`));
+      end();
+    }, serviceTimeoutMs).unref();
+    request(ended.signal).then(resolve, reject);
+  }).finally(() => {
+    clearTimeout(timer);
+    signal.removeEventListener('abort', end);
+  });
 }
 
 /** Loads the library at its first use, because most clients make no HTTP call. */

@@ -1,13 +1,14 @@
 import os
 import re
 import ssl
+import time
 from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 
 from ._connection_line import PREFIX, ConnectionLine, line_of_variables
-from ._error import EnvCliError, invalid
+from ._error import EnvCliError, invalid, token_outage
 
 FilePath = str | os.PathLike[str]
 
@@ -97,7 +98,7 @@ class Config:
         if self.cert_file or not (text or path):
             return ""
         if callable(text):
-            text = _call_for_token(text)
+            text = _call_for_token(text, self.timeout)
         elif path and not self.token:
             text = _read_token(path)
             if PREFIX in text:
@@ -136,15 +137,21 @@ class Config:
         return context
 
 
-def _call_for_token(function: Callable[[], object]) -> str:
+def _call_for_token(function: Callable[[], object], timeout: float) -> str:
+    deadline = time.monotonic() + timeout
     try:
-        if isinstance(token := function(), str):
+        if not isinstance(token := function(), str):
+            problem, is_outage = f"must return str, not {type(token).__name__}", False
+        elif time.monotonic() >= deadline:
+            # The request would have no time left, and its error would name the member.
+            problem, is_outage = f"took longer than the timeout of {timeout:g} s", True
+        else:
             return token
-        problem = f"must return str, not {type(token).__name__}"
     except Exception as error:
         # Its message can quote a token.
-        problem = f"raised {type(error).__name__}"
-    raise EnvCliError("TOKEN_UNAVAILABLE", f"the token function {problem}")
+        problem, is_outage = f"raised {type(error).__name__}", isinstance(error, OSError)
+    message = f"the token function {problem}"
+    raise token_outage(message) if is_outage else EnvCliError("TOKEN_UNAVAILABLE", message)
 
 
 def _read_token(path: FilePath) -> str:

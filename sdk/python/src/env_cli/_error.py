@@ -21,7 +21,13 @@ class EnvCliError(Exception):
 
 def is_temporary(error: EnvCliError) -> bool:
     """Whether another attempt is safe and can succeed."""
+    if error.reason == "TOKEN_UNAVAILABLE":
+        return error.metadata.get("cause") == "outage"
     return error.status in {408, 503} or error.reason in {"UNREACHABLE", "RIGHTS_CHANGED", "DEADLINE_EXCEEDED", "TOO_BUSY"}
+
+
+def token_outage(message: str) -> EnvCliError:
+    return EnvCliError("TOKEN_UNAVAILABLE", message, metadata={"cause": "outage"})
 
 
 def no_response(address: str, cause: str, *, may_be_executed: bool) -> EnvCliError:
