@@ -1,4 +1,4 @@
-import { keptSentenceIn, keptSentences, shellWord } from '@env-cli/support';
+import { keptSentenceIn } from '@env-cli/support';
 
 import type { Manager, ObservedKey } from './observed.ts';
 import type { Claim } from './ownership.ts';
@@ -42,27 +42,6 @@ export const toBeImported: Hold = {
   refusals: [],
   skipped: false,
 };
-
-export function disabledByOthers(writer: Claim['writer']): Hold {
-  return kept(`${keptSentences.disabled} Set a new value, or write the same one again with \`${syncCommand('push', writer)}\``);
-}
-
-export function newerThanBackup(writer: Claim['writer']): Hold {
-  return kept(
-    `${keptSentences.newer} To bring its values back, run \`${syncCommand('pull', writer)} --yes\`. ` +
-      `To discard them, as far as the delete brake allows, run \`${syncCommand('push', writer)}\``,
-  );
-}
-
-function kept(reason: string): Hold {
-  return { state: 'UNSYNCED', reason, refusals: [], skipped: false, needsPerson: true };
-}
-
-function syncCommand(strategy: 'pull' | 'push', { mirror, environment }: Claim['writer']): string {
-  const [namespace, name] = mirror.split('/');
-  const place = `--mirrors ${name}${namespace === 'default' ? '' : ` -n ${namespace}`}`;
-  return `env-cli cloud sync ${strategy} ${shellWord(environment)} ${place} --overwrite`;
-}
 
 export function blocked(reason: string): Hold {
   return { state: 'BLOCKED_BY_POLICY', reason, refusals: [], skipped: false };

@@ -35,7 +35,8 @@ export { type OutboxChange, MirrorState, type MirrorChangeResult, type Report } 
 export { type DueEnvironment, type OutboxKind, type OutboxRow, readOutbox, readOutboxRow } from './outbox-rows.ts';
 export { canAbandon, followedHome, isResponsible, isStandby, mayExistElsewhere, placementOfMirror } from './region-scope.ts';
 export { hasRowsIn, homeMirrorsOf } from './placement-mirrors.ts';
-export { isLostStamp, isReplaced, type RestoreFacts } from './restore-facts.ts';
+export { isLostStamp, isReplaced, type LostHistory, type RestoreFacts } from './restore-facts.ts';
+export { commandOfMirror, derivedAdviceOf, disabledByOthers, lostChangesHold, syncCommand } from './kept-holds.ts';
 export { mirrorRowAfterRestore } from './restored-mirror.ts';
 export { renewingIntervalMsOf, scanIntervalMsOf, validityMsOf } from './scan-interval.ts';
 export { adoptionLabelOf, hasAdoptedStore, otherEnvironmentReason, soleEnvironmentOf } from './adopted-selection.ts';
@@ -54,15 +55,7 @@ export {
   problemOf,
   type StepResult,
 } from './outcome.ts';
-export {
-  disabledByOthers,
-  type Hold,
-  newerThanBackup,
-  outrankedReason,
-  publicSummaryOf,
-  protectedLeftoverReason,
-  takeoverReason,
-} from './holds.ts';
+export { type Hold, outrankedReason, publicSummaryOf, protectedLeftoverReason, takeoverReason } from './holds.ts';
 export { type MirrorChange, protectedAffectedBy } from './protected-deliveries.ts';
 export {
   isFolderScope,

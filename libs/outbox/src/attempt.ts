@@ -57,6 +57,8 @@ export interface AttemptResult {
   readonly needsPerson?: boolean;
   /** Number of steps that succeeded at the target. */
   readonly steps: number;
+  /** The keys that the attempt has deleted. */
+  readonly deletedKeys?: readonly string[];
   /** See `AttemptEvent`. */
   readonly drift?: readonly Drift[];
   /** The shortest validity of a value that scans must renew, in milliseconds. Absent or Infinity: there is none. */
@@ -114,7 +116,7 @@ export async function attemptDelivery(
     }
     if (planned.kind !== 'plan') return { ...nothing, outcome: outcomeOfNoPlan(planned, attempt) };
     items = planned.items;
-    drift = await driftIn(items, job, provider, calls);
+    drift = await driftIn(items, { job, overriddenKeys: comparison.overriddenKeys }, provider, calls);
     run.brake.owns(
       items.filter(({ action, found }) => found?.valueHash != null && action !== 'foreign' && action !== 'release').length,
     );
@@ -150,12 +152,14 @@ export async function attemptDelivery(
   if (outcome.kind === 'done')
     run.brake.owns(items.filter(({ variables, hold }) => variables.length > 0 && hold === null).length);
   const steps = results.filter(({ failure }) => failure === null).length;
+  const deleting = new Set(items.flatMap(({ key, step }) => (step?.kind === 'delete' ? key : [])));
   return {
     outcome,
     isBraked,
     isDelayed,
     needsPerson: items.some(({ hold }) => hold?.needsPerson),
     steps,
+    deletedKeys: results.flatMap(({ key, failure }) => (failure === null && deleting.has(key) ? key : [])),
     drift: driftAfter(drift, results),
     renewedValidityMs: items.reduce((least, { found }) => Math.min(least, found?.renewedValidityMs ?? Infinity), Infinity),
     held: outcome.kind === 'done' ? heldKeysAfter(source, items, results) : [],

@@ -27,6 +27,8 @@ import { withoutWithheld } from './withheld-keys.ts';
 export interface Comparison {
   readonly request: PlanRequest;
   readonly planned: Plan;
+  /** The keys that would be kept, had no person asked to overwrite them. */
+  readonly overriddenKeys: ReadonlySet<string>;
 }
 
 /** Reads the target and plans a delivery. Writes nothing and does not check the delete brake. Rejects with a `TargetError`. */
@@ -37,11 +39,13 @@ export async function compareWithTarget(
   calls: ReadCalls,
 ): Promise<Comparison> {
   const facts = await planRequestOf(context, environment, job, calls);
-  const request = { ...facts, keptKeys: await keptKeysOf(context, job, facts, calls) };
+  const keptKeys = await keptKeysOf(context, job, facts, calls);
+  const request = context.isForced ? facts : { ...facts, keptKeys };
+  const overriddenKeys = new Set(context.isForced ? keptKeys.keys() : []);
   const planned = plan(request);
   const createdKeys = await createdKeysOf(context, planned.kind === 'plan' ? planned.items : [], calls);
-  if (createdKeys.size === 0) return { request, planned };
-  return { request: { ...request, createdKeys }, planned: plan({ ...request, createdKeys }) };
+  if (createdKeys.size === 0) return { request, planned, overriddenKeys };
+  return { request: { ...request, createdKeys }, planned: plan({ ...request, createdKeys }), overriddenKeys };
 }
 
 async function planRequestOf(context: DeliveryContext, environment: string, job: Job, calls: ReadCalls): Promise<PlanRequest> {

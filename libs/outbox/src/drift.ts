@@ -8,16 +8,19 @@ import { type CloudProvider, type PlainVariable, type ReadCalls, TargetError } f
 /** The drift in a plan, as it will be if all steps succeed. */
 export async function driftIn(
   items: readonly PlanItem[],
-  job: Job,
+  { job, overriddenKeys }: { readonly job: Job; readonly overriddenKeys: ReadonlySet<string> },
   provider: CloudProvider,
   calls: ReadCalls,
 ): Promise<readonly Drift[]> {
   const drift: Drift[] = [];
+  // After a restore, the status thus lists the objects that return to an empty target.
+  const wasDelivered = (name: string): boolean => job.delivered.has(name) || job.restore?.delivered.has(name) === true;
   for (const item of items) {
     const { key, action, step, hold, found } = item;
-    const isMissing = action === 'create' && item.variables.some((name) => job.delivered.has(name));
+    const isMissing = action === 'create' && item.variables.some(wasDelivered);
     const repaired = step?.kind === 'write';
-    if ((action !== 'foreign-changed' && !isMissing) || (!repaired && hold?.state !== 'UNSYNCED')) continue;
+    const differs = action === 'foreign-changed' || isMissing || overriddenKeys.has(key);
+    if (!differs || (!repaired && hold?.state !== 'UNSYNCED')) continue;
     const deleted = found?.valueHash == null && !found?.isDisabled;
     const variables =
       deleted || found?.isDisabled ? item.variables : await changedVariables(item, job.variables ?? [], provider, calls);

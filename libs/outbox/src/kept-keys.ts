@@ -4,15 +4,14 @@ import {
   isLostStamp,
   isOwnFor,
   isReplaced,
-  newerThanBackup,
   type ObservedKey,
   type PlanRequest,
   type WantedKey,
 } from '@env-cli/mirroring';
-import { equalBytes } from '@env-cli/support';
 
-import { keysOf, unavailable, variablesHashesOf } from './earlier-keys.ts';
+import { unavailable, variablesHashesOf } from './earlier-keys.ts';
 import type { DeliveryContext, Job } from './job.ts';
+import { lostChangesOf } from './lost-changes.ts';
 import type { ReadCalls } from './provider.ts';
 
 /** One key of the mirror that does not have its wanted content. */
@@ -22,54 +21,31 @@ interface Difference {
   readonly wanted: WantedKey;
 }
 
-/** Finds the keys that only a person may overwrite: disabled ones, and the last copies of values that a restore has lost. */
+/** Finds the keys that only a person may overwrite: disabled ones, and those that revisions have changed which a restore has lost. */
 export async function keptKeysOf(
   context: DeliveryContext,
   job: Job,
-  { writer, source, observed, unstampedKeys }: PlanRequest,
+  request: PlanRequest,
   calls: ReadCalls,
 ): Promise<ReadonlyMap<string, Hold>> {
-  const kept = new Map<string, Hold>();
+  const { writer, source, observed, unstampedKeys } = request;
   const { restore } = job;
-  if (context.isForced || job.isProtectedLeftover || (!restore && !observed.keys.some(({ isDisabled }) => isDisabled)))
-    return kept;
+  if (job.isProtectedLeftover) return new Map();
+  const kept = new Map(restore ? await lostChangesOf(context, { ...job, restore }, request, calls) : []);
   const { environment } = writer;
-  const wantedKeys = new Map(source.kind === 'wanted' ? source.keys.map((each) => [each.key, each]) : []);
-  const replaced = [...(restore?.replaced.keys() ?? [])].filter((name) => isReplaced(name, undefined, restore!));
-  const mayBeRemoved = replaced.length > 0 && (source.kind !== 'left' || source.isDeleted);
-  const removed = new Set(mayBeRemoved ? keysOf(context, environment, replaced) : []);
   for (const found of observed.keys) {
-    const { key, valueHash, isDisabled } = found;
-    const [stamp, wanted] = [found.stamps.at(-1), wantedKeys.get(key)];
-    if (!isOwnFor(found.stamps.at(-1), writer, environment) && !unstampedKeys?.has(key)) continue;
-    if ((valueHash === null && !isDisabled) || (wanted?.content.kind === 'value' && wanted.content.hash === valueHash)) continue;
-    // Without its stamp, another value can be that of a lost revision too.
+    if (!found.isDisabled || source.kind !== 'wanted') continue;
+    const { key } = found;
+    const [stamp, wanted] = [found.stamps.at(-1), source.keys.find((each) => each.key === key)];
+    if (wanted === undefined || (!isOwnFor(found.stamps.at(-1), writer, environment) && !unstampedKeys?.has(key))) continue;
     const isLost = restore && (stamp === undefined ? unstampedKeys?.get(key) === 'changed' : isLostStamp(stamp, restore));
-    if (wanted !== undefined && isDisabled) {
-      const isStamped = wanted.content.kind === 'value' && wanted.content.hash === stamp?.valueHash;
-      const isNew = isLost
-        ? !isStamped && wanted.variables.some((name) => isReplaced(name, stamp, restore))
-        : await hasNewValue(context, job, { environment, found, wanted });
-      if (!isNew) kept.set(key, disabledByOthers(writer));
-    } else if (isLost && (wanted ? await hasLostValue(context, job, { environment, found, wanted }, calls) : !removed.has(key))) {
-      kept.set(key, newerThanBackup(writer));
-    }
+    const isStamped = wanted.content.kind === 'value' && wanted.content.hash === stamp?.valueHash;
+    const isNew = isLost
+      ? !isStamped && wanted.variables.some((name) => isReplaced(name, stamp, restore))
+      : await hasNewValue(context, job, { environment, found, wanted });
+    if (!isNew) kept.set(key, disabledByOthers(writer));
   }
   return kept;
-}
-
-/** An object with several variables must stay while any of its values is neither in the cluster nor replaced on purpose. */
-async function hasLostValue(
-  { provider }: DeliveryContext,
-  job: Job,
-  { found, wanted }: Difference,
-  calls: ReadCalls,
-): Promise<boolean> {
-  const isNeeded = (name: string): boolean => !isReplaced(name, found.stamps.at(-1), job.restore!);
-  const stored = await provider.imported?.(found.key, found, wanted.variables, calls);
-  if (stored == null) return wanted.variables.length === 0 || wanted.variables.some(isNeeded);
-  const values = new Map(job.variables?.map(({ name, value }) => [name, value]));
-  return stored.some(({ name, value }) => isNeeded(name) && !(values.has(name) && equalBytes(values.get(name)!, value)));
 }
 
 /** The history decides where it can, because the hash in a stamp also depends on the home and on the form of the disabled value. */

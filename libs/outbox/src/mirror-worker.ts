@@ -22,6 +22,8 @@ export interface RepairRequest {
   readonly environments: readonly string[] | null;
   /** Whether to overwrite drift, whatever the policy of the mirror is. */
   readonly overwrite: boolean;
+  /** Called for each object that the mirror deletes meanwhile. */
+  readonly onDeleted?: (environment: string, key: string) => void;
 }
 
 /** A running delivery. Another one must follow if `seenIndex` is above `deliveredIndex`. */
@@ -51,6 +53,7 @@ export class MirrorWorker {
   readonly #comparisons = new ComparisonQueue();
   /** Comparisons and repairs with a failed attempt, until their last attempt has ended. They have no outbox row. */
   readonly #repairing = new Map<string, LiveStatus>();
+  readonly #deletionListeners = new Set<NonNullable<RepairRequest['onDeleted']>>();
   /** Environments whose drift a user wants overwritten, until their last attempt has ended. */
   readonly #overwrites = new Set<string>();
   readonly #results: AttemptResults;
@@ -217,15 +220,17 @@ export class MirrorWorker {
   }
 
   /** Compares environments with the target now. Rejects with {@link DeliveryAborted} if this worker ends first. */
-  async repair({ environments, overwrite }: RepairRequest, progress: RunProgress): Promise<void> {
+  async repair({ environments, overwrite, onDeleted }: RepairRequest, progress: RunProgress): Promise<void> {
     if (this.mirror.definition.paused) return progress.skipped('the mirror is paused');
     if (!this.#open) progress.advanced(this.#options.provider.limits.callMsMax);
     const stopListening = this.#calls.onSuccess(() => progress.advanced());
+    if (onDeleted) this.#deletionListeners.add(onDeleted);
     const compare = (environment: string) => this.#compare(environment, overwrite).then(() => progress.compared());
     await this.#serve(this.#scan.now(environments, { compare, stopSignal: progress.stopSignal })).catch((error: unknown) =>
       progress.skipped(problemOfError(error)),
     );
     stopListening();
+    if (onDeleted) this.#deletionListeners.delete(onDeleted);
     if (this.#stopSignal.stopped) throw new DeliveryAborted('the mirror worker ended during a repair');
     if (this.#results.stopped !== null) progress.skipped(this.#results.stopped.reason);
   }
@@ -325,6 +330,7 @@ export class MirrorWorker {
       const run = { calls, brake: this.#brake.portFor(environment, job), keyWriteLimiter: this.#keyWriteLimiter, attempt };
       const context = this.#overwrites.has(environment) ? overwriting(this.#options) : this.#options;
       const attempted = await attemptDelivery(context, environment, job, run);
+      for (const listener of this.#deletionListeners) for (const key of attempted.deletedKeys ?? []) listener(environment, key);
       // Versions keep their validity after the option is removed.
       this.#scan.limitInterval(renewingIntervalMsOf(attempted.renewedValidityMs ?? Infinity));
       return {

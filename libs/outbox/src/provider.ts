@@ -97,6 +97,8 @@ export interface StoredObject {
   readonly problem?: string;
   /** Set if the object refers to a secret in another store. `valueHash` is the keyed hash of that secret, if a mirror of this cluster wrote it. */
   readonly reference?: { readonly variable: string; readonly valueHash: string | null };
+  /** The variables that mirrors have written for the environment, in an object that other programs write too. Absent: all. */
+  readonly mirroredNames?: readonly string[];
   /** Only if the request asks for it. */
   readonly billing?: Billing;
   /** Reads the ownership stamps, oldest first. Some stores need a call for each object, so read only those that you need. */

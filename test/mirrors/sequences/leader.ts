@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { createHmac } from 'node:crypto';
 
 import { readClusterIdentity } from '@env-cli/keyspace';
-import { defaultOutboxLimits, type OpenProvider, OutboxWorker } from '@env-cli/outbox';
+import { defaultOutboxLimits, type KeyedHash, type OpenProvider, OutboxWorker, TargetError } from '@env-cli/outbox';
 import { hexOf } from '@env-cli/support';
 
 import { plainSecrets } from '../../../apps/server/src/calls/secrets/secrets.ts';
@@ -21,6 +21,10 @@ class UnbatchedSource extends MemberOutboxSource {
   override snapshots(mirror: number, environments: readonly string[]): ReturnType<MemberOutboxSource['snapshots']> {
     return super.snapshots(mirror, environments.slice(0, 1));
   }
+}
+
+export function keyedHashOf({ name }: Cluster): KeyedHash {
+  return (bytes) => createHmac('sha256', name).update(bytes).digest('hex');
 }
 
 /** Runs the mirror worker of a member, with its real source and reports, on a simulated cluster. Returns a function that kills it. */
@@ -46,7 +50,7 @@ export function startLeader(cluster: Cluster, scheduler: Scheduler, open: OpenPr
     reports: new MemberReportSink(member as Member),
     imports: { import: () => assert.fail('no mirror imports drift') },
     open,
-    hash: (bytes) => createHmac('sha256', cluster.name).update(bytes).digest('hex'),
+    hash: keyedHashOf(cluster),
     host: {
       nowMs: () => scheduler.nowMs,
       cpuMs: () => scheduler.nowMs,
@@ -59,7 +63,9 @@ export function startLeader(cluster: Cluster, scheduler: Scheduler, open: OpenPr
       attempted: ({ environment, outcome, status }) =>
         scheduler.trace?.(`${cluster.name} ${environment} ${outcome} ${status.reason}`),
       alarm: ({ reason }) => scheduler.trace?.(`${cluster.name} ${reason}`),
-      transientError: ({ error }) => scheduler.fail(error),
+      // The scan of a store that is down fails.
+      transientError: ({ error }) =>
+        error instanceof TargetError && error.class === 'unavailable' ? undefined : scheduler.fail(error),
     },
     limits: { ...defaultOutboxLimits, scanIntervalMs },
   });

@@ -2,8 +2,19 @@ import type { SourceEdit } from '../../../libs/simulation/src/source-edit.ts';
 
 const wrongDeletion = 'an object is deleted only if its variable was';
 
+export interface PlantedBug {
+  readonly name: string;
+  readonly rule: string;
+  readonly edit: SourceEdit;
+  /** Set if the sequences of restores must find it. */
+  readonly isOfRestores?: true;
+}
+
+/** The place of the server's sources, from the folder of the libraries. */
+const server = '../apps/server';
+
 /** Each bug exists only in the memory of `planted-child.ts`. `rule` is the one that a sequence must then break. */
-export const plantedBugs: readonly { readonly name: string; readonly rule: string; readonly edit: SourceEdit }[] = [
+export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'an adopted object gets the stamp of a created one, as in 0.5.0',
     rule: wrongDeletion,
@@ -38,5 +49,29 @@ export const plantedBugs: readonly { readonly name: string; readonly rule: strin
     name: 'no object is ever deleted',
     rule: 'the object of a removed variable is deleted',
     edit: { library: 'mirroring', function: 'planOrphan', find: 'mayDelete(request, found)', replace: 'false' },
+  },
+  {
+    name: 'a pull imports the objects that the restored cluster has written, as in 0.7.0',
+    rule: 'a variable has the newest surviving value',
+    edit: { library: server, function: 'withoutOutdated', find: 'isOutdated(name)', replace: 'false' },
+    isOfRestores: true,
+  },
+  {
+    name: 'an import does not consult the other targets',
+    rule: 'a variable has its own mark',
+    edit: { library: server, function: 'rescuedFrom', find: 'before.others', replace: '[]' },
+    isOfRestores: true,
+  },
+  {
+    name: 'an import takes the name that a store has changed',
+    rule: 'no other variable exists',
+    edit: { library: server, function: 'spellerOf', find: 'byKey.get(key)', replace: 'undefined' },
+    isOfRestores: true,
+  },
+  {
+    name: 'a mirror writes a variable that a lost revision has removed, as in 0.7.0',
+    rule: 'a removed value stays unreadable',
+    edit: { library: 'outbox', function: 'lostChangesOf', find: '!isReplaced(name, undefined, restore)', replace: 'false' },
+    isOfRestores: true,
   },
 ];

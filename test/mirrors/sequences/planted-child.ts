@@ -5,6 +5,9 @@ import type * as Seeds from './seeds.ts';
 
 const seedsMax = 300;
 
-const { name, edit } = plantedBugs.find((bug) => bug.name === process.argv[2])!;
-const { firstFailure } = (await importPlanted({ name, edits: [edit] }, import.meta.resolve('./seeds.ts'))) as typeof Seeds;
-process.stdout.write(JSON.stringify(await firstFailure(1, seedsMax)));
+const { name, edit, isOfRestores } = plantedBugs.find((bug) => bug.name === process.argv[2])!;
+const { firstFailure, restores } = (await importPlanted(
+  { name, edits: [edit] },
+  import.meta.resolve('./seeds.ts'),
+)) as typeof Seeds;
+process.stdout.write(JSON.stringify(await firstFailure(1, seedsMax, undefined, isOfRestores && restores)));

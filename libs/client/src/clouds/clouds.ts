@@ -131,6 +131,8 @@ export interface CloudImportOptions extends CallOptions {
   readonly allowEmpty?: boolean;
   /** Whether to skip objects that the cluster cannot store. Defaults to false: they let the import fail with STORED_ENVIRONMENT_UNFIT. */
   readonly skipUnfit?: boolean;
+  /** Whether to import only what a mirror wrote after the backup from which the cluster was restored. Needs members of version 0.8.0. */
+  readonly onlyLost?: boolean;
   /** The reason for the change, shown in the history. */
   readonly reason?: string;
 }
@@ -147,6 +149,8 @@ export interface CloudImportAnswer {
   readonly skippedKeys: readonly string[];
   /** The objects that `skipUnfit` has skipped, or that the mirror of the place has not adopted. Absent if there are none. */
   readonly unfitObjects?: readonly SkippedObject[];
+  /** What to check after an import of lost values, such as added secret marks. Absent if there is nothing. */
+  readonly notes?: readonly string[];
 }
 
 const read = { repeatable: 'repeatable', began: -1 } as const;
@@ -223,7 +227,7 @@ export class Clouds {
   /** Copies an environment of a store into the cluster with `apply`. Without it, returns the changes and writes nothing. */
   async import(place: CloudPlace, name: string, options: CloudImportOptions = {}): Promise<CloudImportAnswer> {
     const { environment = '', apply = false, overwrite = false, reason = '', skipUnfit = false, allowEmpty = false } = options;
-    const fields = { name, environment, apply, overwrite, reason, skipUnfit, allowEmpty };
+    const fields = { name, environment, apply, overwrite, reason, skipUnfit, allowEmpty, onlyLost: options.onlyLost ?? false };
     const request = create(CloudsImportRequestSchema, { ...this.#placeOf(place, options), ...fields });
     const how = apply ? once : read;
     const response = await this.#calls.unary(Service.method.import, request, this.#calls.bounds(options), how);
@@ -235,6 +239,7 @@ export class Clouds {
       created,
       skippedKeys,
       ...(response.unfitObjects.length > 0 && { unfitObjects: response.unfitObjects.map(skippedObjectOf) }),
+      ...(response.notes.length > 0 && { notes: response.notes }),
     };
   }
 

@@ -20,6 +20,7 @@ interface Pushed {
   readonly outcome: 'delivered' | 'pending' | 'failed';
   readonly variables: readonly CloudVariableDifference[];
   readonly repaired?: readonly string[];
+  readonly deleted?: readonly string[];
   readonly error: string;
 }
 
@@ -48,7 +49,7 @@ export async function push(mirrors: PushCalls, mirror: string, options: PushOpti
     }));
     const isSettled = behind.length === 0 && found.every(({ nextAttemptTime }) => nextAttemptTime === null);
     const isOver = isSettled || isPaused || performance.now() >= deadlineMs || signal?.aborted === true;
-    if (isOver || items.every(({ outcome }) => outcome !== 'pending')) return items;
+    if (isOver || items.every(({ outcome }) => outcome !== 'pending')) return withDeletions(items, repair);
     await new Promise((resolve) => setTimeout(resolve, lookIntervalMs));
   }
 }
@@ -66,6 +67,16 @@ async function repairNow(mirrors: PushCalls, mirror: string, options: PushOption
     if (!(error instanceof EnvCliError) || error.code !== 'UNIMPLEMENTED' || options.overwrite === true) throw error;
   }
   return { done: true, comparedCount: 0, problem: 'a member runs a version before 0.6.0', startTime: new Date() };
+}
+
+/** The status no longer has an environment whose last object was deleted. */
+function withDeletions(items: readonly Pushed[], { deleted = [] }: MirrorRepair): readonly Pushed[] {
+  const byName = new Map(items.map((item) => [item.environment, item]));
+  for (const { environment, key } of deleted) {
+    const item: Pushed = byName.get(environment) ?? { environment, outcome: 'delivered', variables: [], error: '' };
+    byName.set(environment, { ...item, deleted: [...(item.deleted ?? []), key].toSorted() });
+  }
+  return [...byName.values()].toSorted((a, b) => (a.environment < b.environment ? -1 : 1));
 }
 
 function outcomeOf(

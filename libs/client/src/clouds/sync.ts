@@ -32,6 +32,8 @@ export interface CloudSyncOptions extends CallOptions {
   readonly allowEmpty?: boolean;
   /** With `pull`: whether to skip objects that the cluster cannot store. Defaults to false: their environment fails. */
   readonly skipUnfit?: boolean;
+  /** With `pull`: see `CloudImportOptions`. The result then omits the environments with nothing to import or to report. */
+  readonly onlyLost?: boolean;
   /** Called with the first 100 objects of a store that belong to no environment, and the number of all of them. */
   readonly onOtherObjects?: (objects: readonly SkippedObject[], count: number) => void;
   /** With `pull`: the reason for the changes, shown in the history. */
@@ -63,6 +65,10 @@ export interface CloudSyncItem {
   readonly variables: readonly CloudVariableDifference[];
   /** The variables that `push` has repaired, or the key of an object in which something else differed. Absent if there are none. */
   readonly repaired?: readonly string[];
+  /** The objects that the mirror has deleted during `push`. Absent if there are none. */
+  readonly deleted?: readonly string[];
+  /** What to check after `pull` has imported lost values. Absent if there is nothing. */
+  readonly notes?: readonly string[];
   /** Why the environment is not equal. Never contains a value. Can be empty. */
   readonly error: string;
   /** The reason of the failed call; null if no call failed. */
@@ -97,10 +103,12 @@ interface StoreCalls {
     readonly written: boolean;
     readonly skippedKeys?: readonly string[];
     readonly unfitObjects?: readonly SkippedObject[];
+    readonly notes?: readonly string[];
   }>;
 }
 
-type ImportOptions = CallOptions & Pick<CloudSyncOptions, 'apply' | 'overwrite' | 'allowEmpty' | 'reason' | 'skipUnfit'>;
+type ImportOptions = CallOptions &
+  Pick<CloudSyncOptions, 'apply' | 'overwrite' | 'allowEmpty' | 'reason' | 'skipUnfit' | 'onlyLost'>;
 
 /** The calls that a synchronisation consists of. */
 export interface SyncCalls {
@@ -133,6 +141,8 @@ export async function sync(calls: SyncCalls, strategy: CloudSyncStrategy, option
   // Two stores can have the same environment, and their imports must not disturb each other.
   await Promise.all(Array.from({ length: strategy === 'pull' ? 1 : placesAtOnce }, worker));
   const found = items.flat();
+  if (options.onlyLost && strategy === 'pull')
+    return { items: found.filter(({ outcome, error }) => outcome !== 'equal' || error !== '') };
   // A store that could not be listed can have every environment.
   if (found.some(({ environment }) => environment === '')) return { items: found };
   const missing = (options.environments ?? []).filter((name) => !found.some(({ environment }) => environment === name));
@@ -207,7 +217,7 @@ async function namesAt(
     }
   }
   const count = unnamedCount + (last?.otherObjectCount ?? 0);
-  if (count > 0) options.onOtherObjects?.(last?.otherObjects ?? [], count);
+  if (count > 0 && !options.onlyLost) options.onOtherObjects?.(last?.otherObjects ?? [], count);
   return names;
 }
 
@@ -237,12 +247,20 @@ async function pullOne(
   environment: string,
   options: CloudSyncOptions,
 ): Promise<CloudSyncItem> {
-  const { variables, written, skippedKeys = [], unfitObjects = [] } = await clouds.import(place, environment, options);
+  const { variables, written, notes, skippedKeys = [], unfitObjects = [] } = await clouds.import(place, environment, options);
   const different = variables.filter(({ difference }) => importedDifferences.includes(difference));
   const planned = different.length === 0 ? 'equal' : 'different';
   const references = skippedKeys.length === 0 ? [] : [`references to secrets are not imported: ${skippedKeys.join(', ')}`];
   const error = [...references, ...unfitObjects.map(({ key, reason }) => `skipped: ${key} ${reason}`)].join('; ');
-  return { place, environment, outcome: written ? 'imported' : planned, variables: different, error, reason: null };
+  return {
+    place,
+    environment,
+    outcome: written ? 'imported' : planned,
+    variables: different,
+    ...(notes && { notes }),
+    error,
+    reason: null,
+  };
 }
 
 function failed(place: CloudPlace, environment: string, error: unknown): CloudSyncItem {

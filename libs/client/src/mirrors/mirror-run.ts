@@ -45,6 +45,8 @@ export interface MirrorRepairOptions extends CallOptions {
 export interface MirrorRepair extends MirrorProgress {
   /** By the clock of the leader, like the times of drift in `status`. */
   readonly startTime: Date;
+  /** The first 1,000 objects that the mirror has deleted meanwhile. Absent if there are none. */
+  readonly deleted?: readonly { readonly environment: string; readonly key: string }[];
 }
 
 /** Repeats a call until its run is done, or has made no progress for `stalledMsMax`. */

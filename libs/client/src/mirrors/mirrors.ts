@@ -274,7 +274,10 @@ export class Mirrors {
     const request = create(MirrorsRepairRequestSchema, { namespace, name, environments: [...(environments ?? [])], overwrite });
     const call = (runId: string) =>
       this.#calls.unary(Service.method.repair, { ...request, runId }, this.#calls.bounds(options), idempotent);
-    for await (const [run] of responsesOfRun(call, timeoutMs)) yield { ...progressOf(run), startTime: dateOf(run.startTime) };
+    for await (const [run, response] of responsesOfRun(call, timeoutMs)) {
+      const deleted = response.deleted.map(({ environment, key }) => ({ environment, key }));
+      yield { ...progressOf(run), startTime: dateOf(run.startTime), ...(deleted.length > 0 && { deleted }) };
+    }
   }
 
   /**

@@ -1,5 +1,6 @@
 import { formatCount, shellWord } from '@env-cli/support';
 
+import { removalAdviceOf } from '../kept-objects.ts';
 import { stateIn, troubleOf } from '../rotation-state.ts';
 import type { Facts, MirrorFacts, Scan } from './facts.ts';
 import { type Check, type Finding, namespaceFlag, notChecked, problem, unseen, warning } from './finding.ts';
@@ -31,7 +32,8 @@ export function* mirrors(facts: Facts): Check {
 }
 
 function* ofMirror(facts: Facts, mirror: MirrorFacts): Generator<Finding> {
-  const { name, namespace, failedCount, missingRight, abandonedCount, newerEnvironments: newer = [] } = mirror;
+  const { name, namespace, failedCount, missingRight, abandonedCount, lostChanges = [] } = mirror;
+  const newer = lostChanges.flatMap(({ environment, isNewer }) => (isNewer ? environment : []));
   const words = `${shellWord(name)}${namespaceFlag(facts, namespace)}`;
   const status = `env-cli mirror status ${words}`;
   if (mirror.fenced) yield problem('mirror-fenced', `Another cluster wrote to the target of ${name}.`, status);
@@ -43,7 +45,16 @@ function* ofMirror(facts: Facts, mirror: MirrorFacts): Generator<Finding> {
       `The target of ${name} has values of ${formatCount(newer.length, 'environment')} that the restored backup lacks. Bring them back, or discard them with \`env-cli cloud sync push ${newerWords}\`.`,
       `env-cli cloud sync pull ${newerWords} --yes`,
     );
-  if (failedCount > newer.length)
+  for (const changes of lostChanges) {
+    const { environment, removed, derived } = changes;
+    const flag = namespaceFlag(facts, namespace);
+    const { message, next } = removalAdviceOf(mirror, changes, flag);
+    if (removed.length > 0) yield problem('mirror-removed', message, next);
+    const read = `env-cli cloud get ${shellWord(environment)} --mirror ${words} --reveal`;
+    for (const { name: variable, error } of derived)
+      yield problem('mirror-newer-source', `${variable} of ${environment}: ${error}.`, read);
+  }
+  if (failedCount > lostChanges.length)
     yield problem('mirror-failed', `${name} could not deliver ${formatCount(failedCount, 'environment')}.`, status);
   if (mirror.retryError) yield warning('mirror-retrying', `${name} repeats a delivery: ${mirror.retryError}`, status);
   if (abandonedCount)

@@ -1,3 +1,4 @@
+import type { LostChanges } from '../kept-objects.ts';
 import type { RotationChange, StateEnvironment } from '../rotation-state.ts';
 
 /** Why a fact is missing. */
@@ -95,12 +96,14 @@ export interface MirrorFacts extends Numbers<'pendingCount' | 'failedCount'> {
   readonly missingRight: string;
   readonly abandonedCount?: number;
   readonly paused: boolean;
+  /** `secret` or `plain` if the mirror delivers only these. */
+  readonly choice?: string | undefined;
   readonly fenced?: boolean;
   readonly behind?: boolean;
   /** The error of a pending delivery, or empty. */
   readonly retryError: string;
-  /** The first environments whose target has values that a restore has lost. */
-  readonly newerEnvironments?: readonly string[];
+  /** The first environments whose target has changes that a restore has lost. */
+  readonly lostChanges?: readonly LostChanges[];
 }
 
 export interface EnvironmentFinding extends Readonly<Record<'namespace' | 'environment' | 'variable' | 'problem', string>> {

@@ -80,6 +80,11 @@ export function stampOf(tags: Tags | undefined): Stamp | null {
   return stamps.at(-1) ?? null;
 }
 
+/** The variable that a mirror has recorded; null if there is none. */
+export function taggedVariableOf(tags: Tags | undefined): string | null {
+  return tags?.[variableTag] ?? null;
+}
+
 /** Whether the tags name this mirror, even if the stamp is incomplete. */
 export function marks(tags: Tags | undefined, { clusterId, mirror }: StampOwner): boolean {
   return tags?.[tagNames.cluster] === clusterId && tags[tagNames.mirror] === mirror;

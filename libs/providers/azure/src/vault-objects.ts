@@ -4,7 +4,7 @@ import { batchesOf, forEachConcurrently, reusableTagsOf, storedValueOf } from '@
 
 import type { KeyVaultTarget } from './key-vault-target.ts';
 import { managerOf } from './secret-properties.ts';
-import { secretTagsProblem, stampOf } from './stamp-tags.ts';
+import { secretTagsProblem, stampOf, taggedVariableOf } from './stamp-tags.ts';
 import { tagRules } from './target-options.ts';
 import { type Current, denialOf, updatedMsOf, type VaultReader } from './vault-reader.ts';
 
@@ -81,12 +81,15 @@ export class VaultObjects {
   #objectOf(secret: SecretProperties, value: Uint8Array | null, calls: ReadCalls): StoredObject {
     const key = secret.name.toLowerCase();
     const stamp = stampOf(secret.tags);
+    const variable = taggedVariableOf(secret.tags);
+    // People can edit a tag, or copy it to another secret.
+    const fits = stamp !== null && variable !== null && this.#target.names.key(stamp.environment, variable) === key;
     return {
       key,
       environment: stamp?.environment ?? this.#target.names.environmentOf(key),
       changedMs: updatedMsOf(secret),
       secret: true,
-      ...storedValueOf(this.#target, key, value),
+      ...storedValueOf(this.#target, key, value, fits ? variable : null),
       ...(secret.enabled === false && { problem: 'is disabled' }),
       stamps: async () => (stamp === null ? [] : [stamp]),
       settings: async () => ({ tags: reusableTagsOf(secret.tags, tagRules), kmsKeyId: '' }),

@@ -104,14 +104,14 @@ export class Cluster {
   }
 
   /** Commits and applies a command now. */
-  commit(body: CommandBody, principal = 'member'): CommandResult {
+  commit(body: CommandBody, principal = 'member', reason = ''): CommandResult {
     const grows =
       body.kind === 'take-changes'
         ? body.changes.some(({ kind }) => kind !== 'deleted')
         : body.kind === 'merge-shared' && body.states.length > 0;
     if (this.isFull && grows) return { kind: 'refused', refusal: { code: 'no-space', stateBytes: 1, quotaBytes: 1 } };
     const before = this.federation;
-    const result = this.#append([commandBytes(body, principal)])[0]!;
+    const result = this.#append([commandBytes(body, principal, reason)])[0]!;
     this.#surroundings.observe({ cluster: this, body, principal, result, before });
     return result;
   }

@@ -18,10 +18,10 @@ export const sharedPrefix = 'team/';
 
 const members = [{ memberId: 1, diskId: new Uint8Array(16).fill(1), address: 'member:7381' }];
 
-export function commandBytes(body: CommandBody, principal: string): Uint8Array {
+export function commandBytes(body: CommandBody, principal: string, reason = ''): Uint8Array {
   const requestId = { member: 1, startNonce: 1, counter: 1 };
   const head = { level: commandLevel(body), group: 1, namespace, principal, authorisationRevision: 0, requestId };
-  return encodeCommand({ ...head, session: null, reason: new Uint8Array(0), body });
+  return encodeCommand({ ...head, session: null, reason: encodeUtf8(reason), body });
 }
 
 export function clusterIdOf(region: string): Uint8Array {

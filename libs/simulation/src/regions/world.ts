@@ -91,8 +91,10 @@ export class World {
   }
 
   /** Destroys a region, and starts it from a backup. */
-  restore({ identity, tables, history }: Backup): void {
-    this.#start(identity, restoredTables(tables), history.clone()).commit(restoreOf(identity.name, this.record.histories.size));
+  restore({ identity, tables, history }: Backup, epoch?: number): void {
+    this.#start(identity, restoredTables(tables), history.clone()).commit(
+      restoreOf(identity.name, epoch ?? this.record.histories.size),
+    );
   }
 
   /** Waits until the running regions agree, and checks that no write is lost. `meanwhile` runs between two attempts. */

@@ -193,6 +193,7 @@ Latency, failed calls and free quota come from the calls of existing mirrors.`,
       '--overwrite',
       'with pull: replace different values of the cluster; with push: overwrite drift, whatever the policy is',
     )
+    .option('--lost', 'with pull: import only what the mirrors wrote after the backup that was restored')
     .option('--allow-empty', 'with pull and --overwrite: let empty values and placeholders replace secrets')
     .option('--skip-unfit', 'with pull: leave out objects that the cluster cannot store')
     .option('--reason <text>', 'with pull: reason for the changes, shown in the history');

@@ -9,11 +9,12 @@ import { printData, printMessage } from '../../output/io.ts';
 import { RateProgress } from '../../output/progress.ts';
 import type { Style } from '../../output/style.ts';
 import { cell, formatTable, type Column } from '../../output/table.ts';
-import { formatCount } from '../../output/text.ts';
+import { formatCount, oneLine } from '../../output/text.ts';
 import { printWarnings } from '../../output/warnings.ts';
 import { hasTarget, type TargetFlags } from '../mirrors/target-options.ts';
 import { targetWithDefault } from '../mirrors/default-provider.ts';
 import { emptyPlaceText, withStoreClient } from './place.ts';
+import { removalNotesOf } from './lost-removals.ts';
 import { readUndelivered, undeliveredWarnings } from './undelivered-changes.ts';
 
 export interface SyncFlags extends TargetFlags, ConfirmFlags {
@@ -21,6 +22,7 @@ export interface SyncFlags extends TargetFlags, ConfirmFlags {
   readonly overwrite?: boolean;
   readonly allowEmpty?: boolean;
   readonly skipUnfit?: boolean;
+  readonly lost?: boolean;
   readonly reason?: string;
 }
 
@@ -39,11 +41,12 @@ export async function sync(
   flags: SyncFlags,
 ): Promise<void> {
   const apply = isConfirmed(flags);
-  const { yes = false, overwrite = false, allowEmpty = false, skipUnfit = false, reason } = flags;
+  const { yes = false, overwrite = false, allowEmpty = false, skipUnfit = false, lost = false, reason } = flags;
   if (strategy !== 'pull' && (yes || reason !== undefined)) {
     throw usageError(`--yes and --reason cannot be used with ${strategy}`);
   }
   if (strategy !== 'pull' && skipUnfit) throw usageError(`--skip-unfit cannot be used with ${strategy}`);
+  if (lost && (strategy !== 'pull' || hasTarget(flags))) throw usageError('--lost works only with pull and --mirrors');
   if (strategy !== 'pull' && allowEmpty) throw usageError(`--allow-empty cannot be used with ${strategy}`);
   if (strategy === 'check' && overwrite) throw usageError('--overwrite cannot be used with check');
   if (strategy === 'push' && flags.dryRun === true)
@@ -59,11 +62,12 @@ export async function sync(
   // The timeout of a push already starts again with each progress.
   const withSyncClient = strategy === 'push' ? withClient : withStoreClient;
   const { items, undelivered } = await withSyncClient(invocation, async (client) => ({
-    undelivered: await readUndelivered(invocation, client, strategy === 'pull' ? places : []),
+    undelivered: await readUndelivered(invocation, client, strategy === 'pull' && !lost ? places : []),
     ...(await client.clouds.sync(strategy, {
       ...(places.length === 0 ? {} : { places }),
       ...(environments.length === 0 ? {} : { environments }),
       ...(strategy === 'pull' ? { apply, overwrite, allowEmpty, skipUnfit, ...(reason === undefined ? {} : { reason }) } : {}),
+      ...(lost && { onlyLost: true }),
       ...(strategy === 'push' && { overwrite, onProgress }),
       onOtherObjects: (objects, count) => {
         const keys = objects.map(({ key }) => `\n  ${cell(key)}`).join('');
@@ -89,6 +93,13 @@ export async function sync(
         `To request this import, read the values with 'env-cli cloud get ${shellWord(environment)} --mirror ${shellWord(place.mirror)} --reveal', and write them with 'env-cli set --request'.`,
       );
   if (!isData && items.length + notes.length === 0 && hasTarget(flags)) notes.push(`The ${emptyPlaceText}`);
+  for (const item of items) notes.push(...(item.notes ?? []).map((note) => `${oneLine(note)}.`));
+  if (strategy === 'pull' && flags.mirrors !== undefined)
+    notes.push(
+      ...(await withClient(invocation, (client) =>
+        removalNotesOf(invocation, client, { mirrors: flags.mirrors!, environments, waits: lost }),
+      )),
+    );
   for (const note of notes) await printMessage(invocation.io, note);
   for (const item of items) await printWarnings(invocation.io, undeliveredWarnings(undelivered, item));
   const failure = failureOf(strategy, items);
@@ -130,8 +141,9 @@ function failureOf(strategy: CloudSyncStrategy, items: readonly CloudSyncItem[])
   return new CliError(exitCodes.refused, `found differences in ${countOf(different, items)}: ${namesOf(different)}.`);
 }
 
-function summaryOf(items: readonly CloudSyncItem[], flags: ConfirmFlags, strategy: CloudSyncStrategy): string {
+function summaryOf(items: readonly CloudSyncItem[], flags: SyncFlags, strategy: CloudSyncStrategy): string {
   const all = formatCount(items.length, 'environment');
+  if (items.length === 0 && flags.lost) return 'The targets have no value that the restore has lost.';
   if (items.length === 0) return 'There is no environment to synchronise.';
   if (strategy === 'check') return `All environments are equal (${all}).`;
   if (strategy === 'push') return `The mirrors have delivered all environments (${all}). ${formatRepairs(items)}`;
@@ -147,9 +159,11 @@ function summaryOf(items: readonly CloudSyncItem[], flags: ConfirmFlags, strateg
 
 function formatRepairs(items: readonly CloudSyncItem[]): string {
   const count = items.flatMap(({ repaired = [] }) => repaired).length;
-  const repairs = `They repaired ${formatCount(count, 'variable')}`;
+  const deletedCount = items.flatMap(({ deleted = [] }) => deleted).length;
+  const done = [`repaired ${formatCount(count, 'variable')}`, `deleted ${formatCount(deletedCount, 'object')}`];
+  const repairs = `They ${(deletedCount === 0 ? done.slice(0, 1) : count === 0 ? done.slice(1) : done).join(' and ')}`;
   if (items.some(({ error }) => error !== '')) return `${repairs}, but could not compare everything.`;
-  return count === 0 ? 'Nothing needed a repair.' : `${repairs}.`;
+  return count + deletedCount === 0 ? 'Nothing needed a repair.' : `${repairs}.`;
 }
 
 function countOf(some: readonly CloudSyncItem[], all: readonly CloudSyncItem[]): string {
@@ -171,9 +185,10 @@ function formatPlace(place: CloudPlace | null): string {
   return 'mirror' in place ? place.mirror : place.target.provider;
 }
 
-function noteOf({ error, variables, repaired }: CloudSyncItem): string {
+function noteOf({ error, variables, repaired, deleted }: CloudSyncItem): string {
   const differences = variables.map(({ name, difference }) => `${name} ${difference}`).join(', ');
-  return [repaired ? `repaired ${repaired.join(', ')}` : '', differences, error].filter((part) => part !== '').join('; ');
+  const changes = [repaired ? `repaired ${repaired.join(', ')}` : '', deleted ? `deleted ${deleted.join(', ')}` : ''];
+  return [...changes, differences, error].filter((part) => part !== '').join('; ');
 }
 
 function formatOutcome(outcome: CloudSyncOutcome, style: Style): string {

@@ -16,7 +16,7 @@ import { printData, printMessage } from '../../output/io.ts';
 import { PagedData } from '../../output/paged-data.ts';
 import type { Style } from '../../output/style.ts';
 import { cell, formatTable, TableWriter, type Column } from '../../output/table.ts';
-import { formatAge, formatCount, formatTime, formatValue } from '../../output/text.ts';
+import { formatAge, formatCount, formatTime, formatValue, oneLine } from '../../output/text.ts';
 import { printWarnings } from '../../output/warnings.ts';
 import { hasTarget, targetOf } from '../mirrors/target-options.ts';
 import { listMirrors } from './cloud-overview.ts';
@@ -182,6 +182,7 @@ export async function importEnvironment(
   await printDifferences(invocation, response.variables);
   for (const unfit of response.unfitObjects ?? [])
     await printMessage(invocation.io, `Skipped: ${cell(unfit.key)} ${cell(unfit.reason)}.`);
+  for (const note of response.notes ?? []) await printMessage(invocation.io, `${oneLine(note)}.`);
   if (response.skippedKeys.length > 0) {
     const keys = response.skippedKeys.map(cell).join(', ');
     await printMessage(

@@ -1,6 +1,13 @@
 import { type CallOptions, type Client, type Credentials, EnvCliError, type Mirror } from '@env-cli/client';
-import { findChangeSinceRun, type Gap, type Scan, type Seen, stateLabel } from '@env-cli/editing';
-import { keptSentences } from '@env-cli/support';
+import {
+  findChangeSinceRun,
+  type Gap,
+  type LostChanges,
+  lostChangesIn,
+  type Scan,
+  type Seen,
+  stateLabel,
+} from '@env-cli/editing';
 
 import { exitCodes } from '../../errors/cli-error.ts';
 import { failureOf } from '../../errors/failure.ts';
@@ -140,7 +147,8 @@ async function askCluster(client: Client, { io, settings }: Invocation, hasToken
         yield {
           ...mirror,
           retryError: await retryErrorOf(client, mirror, call),
-          newerEnvironments: await newerEnvironmentsOf(client, mirror, call),
+          choice: mirror.variables,
+          lostChanges: await lostChangesOf(client, mirror, call),
         };
     }),
     inNamespaces(async function* findingsOf(namespace) {
@@ -185,21 +193,21 @@ async function retryErrorOf(
   return '';
 }
 
-/** The proposed command names this many environments. The next run names further ones. */
-const newerEnvironmentsMax = 200;
+/** The findings name this many environments of a mirror. The next run names further ones. */
+const lostChangesMax = 200;
 
-async function newerEnvironmentsOf(
+async function lostChangesOf(
   client: Client,
   { name, namespace, failedCount }: Mirror,
   call: CallOptions,
-): Promise<string[]> {
-  const names: string[] = [];
-  if (failedCount === 0) return names;
+): Promise<LostChanges[]> {
+  const found: LostChanges[] = [];
+  if (failedCount === 0) return found;
   for await (const delivery of client.mirrors.status(name, { ...call, namespace, states: ['unsynced', 'blocked-by-policy'] })) {
-    const isNewer = [delivery, ...delivery.variables].some(({ error }) => error.includes(keptSentences.newer));
-    if (isNewer && names.push(delivery.environment) === newerEnvironmentsMax) break;
+    const changes = lostChangesIn(delivery);
+    if (changes !== null && found.push(changes) === lostChangesMax) break;
   }
-  return names;
+  return found;
 }
 
 async function see<T>(work: () => Promise<T>): Promise<Seen<T>> {

@@ -20,6 +20,9 @@ import type { Secrets } from '../secrets/secrets.ts';
 import type { Reader, ReadMemory, ReadRequest } from './read-memory.ts';
 import type { StateAges } from './state-ages.ts';
 
+/** A state whose secrets can be decrypted. */
+export type OpenState = Pick<Snapshot, 'tables' | 'secrets'>;
+
 /** A consistent state, with the response header that belongs to it. */
 export class Snapshot {
   readonly tables: ReadTables;

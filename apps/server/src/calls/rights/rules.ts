@@ -276,6 +276,7 @@ const clouds = {
       reason: 'harmless',
       skipUnfit: 'harmless',
       allowEmpty: 'harmless',
+      onlyLost: 'harmless',
     },
   },
   survey: { requires: surveysStore, fields: { mirror: 'checked', into: 'checked', keepLayout: 'harmless' } },

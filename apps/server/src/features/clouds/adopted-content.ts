@@ -10,12 +10,12 @@ import {
 import { type CloudProvider, omitsEnvironments, type StoredObject } from '@env-cli/outbox';
 import { forEachConcurrently } from '@env-cli/provider-common';
 
-import type { Snapshot } from '../../calls/reads/snapshot.ts';
+import type { OpenState } from '../../calls/reads/snapshot.ts';
 import { recentNamesOf } from '../mirrors/removals.ts';
 import { clusterEnvironmentOf } from './differences.ts';
 import { contentOf, type SkippedObject, type StoredContent } from './stored-content.ts';
 
-/** What a mirror that has adopted its store knows about one environment. */
+/** What a mirror knows about one environment. An import needs it after an adoption, and after a restore. */
 export interface AdoptedState {
   /** 0 if the environment does not exist. */
   readonly modifyRevision: number;
@@ -34,7 +34,7 @@ export interface AdoptedContent {
 }
 
 export function adoptedStateOf(
-  snapshot: Snapshot,
+  snapshot: OpenState,
   namespace: string,
   definition: MirrorDefinition,
   environment: string,
@@ -104,7 +104,7 @@ export async function* withSoleEnvironment(
 }
 
 /** A stamp can be written before its value, so a report must confirm it. */
-function isUndelivered(
+export function isUndelivered(
   name: string,
   { variables, deliveredRevision, reported, recent }: AdoptedState,
   stampRevision: number,

@@ -3,7 +3,6 @@ import type { PlainVariable } from '@env-cli/outbox';
 import type { ProviderSettings } from '@env-cli/provider-registry';
 import { decodeUtf8, encodeUtf8, hexOf } from '@env-cli/support';
 import {
-  CloudDifference,
   type CloudPlace,
   CloudPlaceSchema,
   type CloudsCompareRequest,
@@ -32,10 +31,9 @@ import {
   CloudsUsageResponseSchema,
   type CloudVariableUpdate,
 } from '@env-cli/wire';
-import { type DescMessage, toBinary } from '@bufbuild/protobuf';
+import { create, type DescMessage, toBinary } from '@bufbuild/protobuf';
 import { type Duration, durationFromMs } from '@bufbuild/protobuf/wkt';
-import { refusalOfHome } from '@env-cli/environments';
-import { FederationReader } from '@env-cli/regions';
+import { defaultLimits, validateEnvironmentName } from '@env-cli/environments';
 import { Controller, Inject } from '@nestjs/common';
 import { GrpcMethod } from '@nestjs/microservices';
 
@@ -57,21 +55,21 @@ import { RevocationLag } from '../../calls/rights/revocation-lag.ts';
 import { Writes } from '../../calls/writes/writes.ts';
 import { MEMBER, type Member } from '../../member/member.ts';
 import { OUTBOX, type OutboxView } from '../mirrors/outbox-view.ts';
-import { rescueReason } from '../mirrors/restores.ts';
 import { mirrorOf } from '../mirrors/status.ts';
 import { targetAdapters } from '../mirrors/target-adapters.ts';
-import { adoptedContentOf, type AdoptedState, adoptedStateOf, withSoleEnvironment } from './adopted-content.ts';
-import { comparable, comparableContentOf } from './comparable-content.ts';
-import { clusterEnvironmentOf, differencesOf, lostNamesOf, requireOwnValues } from './differences.ts';
-import { importWriteOf } from './import-write.ts';
+import { adoptedContentOf, adoptedStateOf, withSoleEnvironment } from './adopted-content.ts';
+import { comparableContentOf } from './comparable-content.ts';
+import { clusterEnvironmentOf, differencesOf } from './differences.ts';
+import { FailedTargets } from './failed-targets.ts';
+import { spellerOf, variableNamesOf, withOwnNames } from './own-names.ts';
 import { definitionOfPlace, requireOwners, federationIdOfPlace, stampNamesOf, storedName } from './place.ts';
 import { readKeyOf, RecentReads } from './recent-reads.ts';
-import { derivedAmong, rescuedContentOf, rescueOf } from './rescued-content.ts';
+import { type ImportPorts, type OpenEnvironment, planImport } from './store-import.ts';
 import { type ReadObjects, withStore } from './store-session.ts';
 import { type ChangeableStore, createStored, deleteStored, updateStored, versionOf } from './stored-change.ts';
-import { assertImportable, type StoredContent, storedContentOf, withoutReferences, withoutUnfit } from './stored-content.ts';
+import { type StoredContent, storedContentOf } from './stored-content.ts';
 import { storedPageOf, wireEnvironmentOf } from './stored-environments.ts';
-import { selectedDifferences, withoutUnselected } from './unselected-variables.ts';
+import { selectedDifferences } from './unselected-variables.ts';
 
 const service = 'envcli.v1.Clouds';
 const listSize = { default: 100, max: 1_000 } as const;
@@ -94,6 +92,7 @@ interface Place {
 @Controller()
 export class CloudsController {
   readonly #recentReads = new RecentReads();
+  readonly #failedTargets = new FailedTargets();
 
   constructor(
     @Inject(MEMBER) private readonly member: Member,
@@ -173,6 +172,7 @@ export class CloudsController {
       readKeyOf(this.member.view(), definition, [
         'environment',
         name,
+        environment,
         JSON.stringify(context.identity),
         this.access.rules.version,
       ]),
@@ -181,10 +181,14 @@ export class CloudsController {
         withStore(this.mirrorWorker, context, definition, async (objects, store) => {
           // An environment without a selected variable has no object.
           const mayBeEmpty = definition.variables !== undefined;
-          const all = await this.#contentOf(context, { namespace: namespaceOf(request), definition, clusterId }, name, objects, {
+          const read = await this.#contentOf(context, { namespace: namespaceOf(request), definition, clusterId }, name, objects, {
             mayBeEmpty,
           });
-          const adopted = await this.#adoptedState(context, namespaceOf(request), definition, environment);
+          const { names, adopted } = await this.#strongly(context, (snapshot) => ({
+            names: variableNamesOf(snapshot, namespaceOf(request), environment),
+            adopted: hasAdoptedStore(definition) ? adoptedStateOf(snapshot, namespaceOf(request), definition, environment) : null,
+          }));
+          const all = withOwnNames(read, spellerOf(definition, store.provider, name, names));
           const content = adopted === null ? all : (await adoptedContentOf(all, adopted, 'comparison')).content;
           return comparableContentOf(content, store.context);
         }),
@@ -206,77 +210,37 @@ export class CloudsController {
   async import(request: CloudsImportRequest, context: CallContext): Promise<Encoded> {
     const passedOn = await this.#atLeader(context, forwardedChange(`/${service}/Import`, CloudsImportRequestSchema, request));
     if (passedOn !== null) return passedOn;
+    const isMirror = request.place?.place.case === 'mirror';
+    if (request.onlyLost && !isMirror) throw invalid('only_lost', 'needs a mirror as the place');
+    const place = await this.#placeOf(context, request);
+    let { header } = place.snapshot;
+    // The place can have objects of other programs, whose names are none of an environment.
+    if (request.onlyLost && validateEnvironmentName(request.name, defaultLimits) !== null)
+      return responseOf(CloudsImportResponseSchema, header, {});
     const environment = environmentName(request.environment || request.name, 'environment');
-    const namespace = namespaceOf(request);
-    const stored = storedName(request.name, 'name');
-    const { definition, clusterId } = await this.#placeOf(context, request);
-    // A delivery during the read of the store must not make an old value look like a change of another program.
-    const adopted = await this.#adoptedState(context, namespace, definition, environment);
-    const rescue =
-      stored === environment
-        ? await this.#strongly(context, (snapshot) => rescueOf(snapshot, namespace, definition, environment))
-        : null;
-    const {
-      content: all,
-      skipped,
-      labels,
-      lostRevision,
-    } = await withStore(this.mirrorWorker, context, definition, async (objects) => {
-      const read = await this.#contentOf(context, { namespace: namespaceOf(request), definition, clusterId }, stored, objects);
-      const own = adopted === null ? { content: read, skipped: [] } : await adoptedContentOf(read, adopted, 'import');
-      return { ...own, labels: {}, lostRevision: null, ...(rescue && (await rescuedContentOf(own.content, rescue, clusterId))) };
-    });
-    // A mirror leaves a disabled object as it is, so that object must not stop the import of the others.
-    const alwaysSkipped = request.place?.place.case === 'mirror' ? 'disabled' : 'none';
-    const { content: fit, unfitObjects } = withoutUnfit(all, request.skipUnfit ? 'all' : alwaysSkipped);
-    const { content, skippedKeys } = withoutReferences(fit);
-    assertImportable(content, stored);
-    const { variables, omitted, differences, lost, modifyRevision, header } = await this.#strongly(context, (snapshot) => {
-      // A copy can be outdated, so only the home can show what an import would replace.
-      const federation = new FederationReader().read(snapshot.tables);
-      const elsewhere = federation && refusalOfHome(federation, namespace, environment);
-      if (elsewhere !== null) throw new Refused(elsewhere);
-      const found = clusterEnvironmentOf(snapshot, namespace, environment);
-      const selected = withoutUnselected(definition, content.variables, found);
-      const every = selectedDifferences(definition, differencesOf(comparable(selected.variables), found, snapshot));
-      const derived = lostRevision === null ? [] : derivedAmong(every, rescue!, { environment, mirror: definition.name });
-      const compared = every.filter(({ name }) => !derived.some(({ key }) => key === name));
-      if (found !== null) requireOwnValues(compared, found);
-      return {
-        variables: selected.variables,
-        omitted: [...selected.omitted, ...derived],
-        differences: compared,
-        lost: request.allowEmpty ? [] : lostNamesOf(selected.variables, found, snapshot),
-        modifyRevision: (adopted ?? rescue ?? found)?.modifyRevision ?? 0,
-        header: snapshot.header,
-      };
-    });
-    const result = {
-      variables: [...differences],
-      created: modifyRevision === 0,
-      skippedKeys: [...skippedKeys],
-      unfitObjects: [...skipped, ...unfitObjects, ...omitted],
+    const [namespace, stored] = [namespaceOf(request), storedName(request.name, 'name')];
+    const open = <T>(at: Place, mayBeEmpty: boolean, work: (opened: OpenEnvironment) => Promise<T>): Promise<T> =>
+      withStore(this.mirrorWorker, context, at.definition, async (objects, store) =>
+        work({ ...store, clusterId: at.clusterId, content: await this.#contentOf(context, at, stored, objects, { mayBeEmpty }) }),
+      );
+    const ports: ImportPorts = {
+      read: (work) =>
+        this.#strongly(context, (snapshot) => {
+          ({ header } = snapshot);
+          return work(snapshot);
+        }),
+      open: (work) => open(place, request.onlyLost, work),
+      openOther: (mirror, work) =>
+        this.#failedTargets.attempt(mirror.id, async () => {
+          const named = create(CloudPlaceSchema, { place: { case: 'mirror', value: mirror.definition.name } });
+          return open(await this.#placeOf(context, { namespace, place: named }), true, work);
+        }),
     };
-    if (!request.apply) return responseOf(CloudsImportResponseSchema, header, { ...result, written: false });
-    const changed = differences.filter(({ difference }) => difference === CloudDifference.CHANGED).map(({ name }) => name);
-    if (changed.length > 0 && !request.overwrite) {
-      throw new Refused({ code: 'import-overwrites', environment, variables: changed });
-    }
-    if (lost.length > 0) throw new Refused({ code: 'import-overwrites', environment, variables: lost, areMissing: true });
-    const isEqual = !differences.some(({ difference }) => difference === CloudDifference.ONLY_IN_STORE) && changed.length === 0;
-    if (isEqual && Object.keys(labels).length === 0 && (modifyRevision > 0 || fit.objects.length === 0))
-      return responseOf(CloudsImportResponseSchema, header, { ...result, written: false });
-    const write = importWriteOf({
-      namespace,
-      environment,
-      modifyRevision,
-      variables,
-      differences,
-      labels,
-      reason: lostRevision === null ? request.reason : rescueReason(lostRevision, request.reason),
-      // A mirror of plain variables would delete the object of a new secret.
-      marksSecrets: (adopted !== null || lostRevision !== null) && definition.variables !== 'plain',
-    });
+    // A mirror leaves a disabled object as it is, so that object must not stop the import of the others.
+    const skipped = request.skipUnfit ? 'all' : isMirror ? 'disabled' : 'none';
+    const { definition } = place;
+    const { write, ...result } = await planImport(ports, { ...request, namespace, environment, stored, definition, skipped });
+    if (write === null) return responseOf(CloudsImportResponseSchema, header, result);
     const done = await this.writes.write(context, write);
     return responseOf(CloudsImportResponseSchema, headerOf(this.member, done.appliedIndex, done.revision), {
       ...result,
@@ -371,17 +335,6 @@ export class CloudsController {
       this.reads.readLocal(context, { freshness: { kind: 'any' }, appliedIndex: 0 }, work);
     await requireOwners({ ...place, rights: this.access.rightsOf(context.identity), read }, content);
     return content;
-  }
-
-  /** Null unless the place is a mirror that has adopted its store. */
-  async #adoptedState(
-    context: CallContext,
-    namespace: string,
-    definition: MirrorDefinition,
-    environment: string,
-  ): Promise<AdoptedState | null> {
-    if (!hasAdoptedStore(definition)) return null;
-    return await this.#strongly(context, (snapshot) => adoptedStateOf(snapshot, namespace, definition, environment));
   }
 
   #placeOf(

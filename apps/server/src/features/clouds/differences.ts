@@ -5,7 +5,7 @@ import { decodeUtf8 } from '@env-cli/support';
 import { CloudDifference } from '@env-cli/wire';
 
 import { Refused } from '../../calls/errors/refusal.ts';
-import type { Snapshot } from '../../calls/reads/snapshot.ts';
+import type { OpenState } from '../../calls/reads/snapshot.ts';
 import { plaintextOf } from '../../calls/secrets/secrets.ts';
 import { type ComparableVariable, digestOf } from './comparable-content.ts';
 import type { StoredVariable } from './stored-content.ts';
@@ -19,7 +19,7 @@ export interface Difference {
 }
 
 /** The environment of the cluster; null if it does not exist. */
-export function clusterEnvironmentOf({ tables }: Snapshot, namespace: string, name: string): EnvironmentReader | null {
+export function clusterEnvironmentOf({ tables }: OpenState, namespace: string, name: string): EnvironmentReader | null {
   const found = getEnvironment(tables, { namespace, name, revision: null });
   return found.kind === 'found' ? found.environment : null;
 }
@@ -28,7 +28,7 @@ export function clusterEnvironmentOf({ tables }: Snapshot, namespace: string, na
 export function differencesOf(
   stored: readonly ComparableVariable[],
   environment: EnvironmentReader | null,
-  { secrets }: Snapshot,
+  { secrets }: OpenState,
 ): readonly Difference[] {
   const byName = new Map(stored.map((variable) => [variable.name, variable]));
   const differences: Difference[] = [];
@@ -55,7 +55,7 @@ export function differencesOf(
 export function lostNamesOf(
   stored: readonly StoredVariable[],
   environment: EnvironmentReader | null,
-  { secrets }: Snapshot,
+  { secrets }: OpenState,
 ): readonly string[] {
   const values = new Map(stored.map(({ name, value }) => [name, decodeUtf8(value)]));
   const names: string[] = [];

@@ -13,6 +13,8 @@ export interface ImportedContent {
   readonly modifyRevision: number;
   readonly variables: readonly StoredVariable[];
   readonly differences: readonly Difference[];
+  /** Values of lost revisions. They get exactly their marks. */
+  readonly rescued?: readonly StoredVariable[];
   readonly reason: string;
   /** Whether an existing variable becomes a secret if it gets an encrypted value. */
   readonly marksSecrets: boolean;
@@ -33,6 +35,7 @@ export function importWriteOf(content: ImportedContent): WriteRequest {
       return [{ name, value: decodeUtf8(value), ...(secret && content.marksSecrets && { secret }) }];
     return difference === CloudDifference.ONLY_IN_STORE ? [{ name, value: decodeUtf8(value), secret }] : [];
   });
+  for (const { name, value, secret } of content.rescued ?? []) variables.push({ name, value: decodeUtf8(value), secret });
   const changes = [
     ...(variables.length === 0 ? [] : [{ case: 'set', value: { variables } } as const]),
     ...(Object.keys(labels).length === 0 ? [] : [{ case: 'label', value: { set: labels } } as const]),

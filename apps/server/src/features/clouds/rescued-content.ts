@@ -1,106 +1,135 @@
-import {
-  isLostStamp,
-  isReplaced,
-  matchesLabels,
-  type MirrorDefinition,
-  readMirror,
-  type RestoreFacts,
-  type Stamp,
-} from '@env-cli/mirroring';
-import type { StoredObject } from '@env-cli/outbox';
-import { forEachConcurrently } from '@env-cli/provider-common';
-import { FederationReader } from '@env-cli/regions';
-import { shellWord } from '@env-cli/support';
-import { CloudDifference } from '@env-cli/wire';
+import { commandOfMirror, derivedAdviceOf, isReplaced, type RestoreFacts, syncCommand } from '@env-cli/mirroring';
+import type { PlainVariable } from '@env-cli/outbox';
+import { equalBytes, shellWord } from '@env-cli/support';
 
-import type { Snapshot } from '../../calls/reads/snapshot.ts';
-import { restoreFactsOf } from '../mirrors/restores.ts';
-import { clusterEnvironmentOf, type Difference } from './differences.ts';
-import { contentOf, type SkippedObject, type StoredContent } from './stored-content.ts';
-import { isMirrorStamp } from './stored-environments.ts';
+import { spellerOf } from './own-names.ts';
+import type { SkippedObject, StoredVariable } from './stored-content.ts';
+import type { TargetTraces } from './target-traces.ts';
 
-type Labels = Readonly<Record<string, string>>;
-
-/** An import from the target of a mirror, which can bring back values that a restore has lost. */
+/** An import from the target of a mirror that has objects of lost revisions. */
 export interface Rescue {
+  /** `mirror` is the namespace and the name, as in a stamp. */
+  readonly place: { readonly mirror: string; readonly environment: string };
   readonly restore: RestoreFacts;
-  /** The labels that the environment lacks for the mirror to select it. */
-  readonly labels: Labels;
-  /** The variables that are inherited or come from a template. */
-  readonly derived: ReadonlySet<string>;
-  /** The revision of the last change of each variable that is unchanged since the backup. */
-  readonly revisions: ReadonlyMap<string, number>;
-  /** 0 if the environment does not exist. */
-  readonly modifyRevision: number;
+  /** The variables of the cluster. */
+  readonly present: ReadonlyMap<string, PlainVariable & { readonly changedRevision: number }>;
+  readonly own: TargetTraces;
+  /** The targets of the other mirrors that can have the environment. An entry is null if its target could not be read. */
+  readonly others: readonly (TargetTraces | null)[];
 }
 
-export function rescueOf(
-  snapshot: Snapshot,
-  namespace: string,
-  definition: MirrorDefinition,
-  environment: string,
-): Rescue | null {
-  const { tables } = snapshot;
-  const mirror = readMirror(tables, namespace, definition.name);
-  if (mirror?.definition.targetKey !== definition.targetKey) return null;
-  const restore = restoreFactsOf(tables, new FederationReader().read(tables), mirror, environment);
-  if (restore === null) return null;
-  const found = clusterEnvironmentOf(snapshot, namespace, environment);
-  const labels = definition.labels.flatMap((each) => {
-    if (matchesLabels([each], found?.labels() ?? []) || (each.kind !== 'has' && each.kind !== 'in')) return [];
-    return [[each.key, each.kind === 'in' ? each.values[0]! : 'true'] as const];
-  });
-  const derived = new Set<string>();
-  const revisions = new Map<string, number>();
-  for (const cursor = found?.variables(); cursor?.next();) {
-    if (cursor.changedRevision <= restore.gaps.at(-1)!.below) revisions.set(cursor.name, cursor.changedRevision);
-    if (cursor.origin !== '') derived.add(cursor.name);
+export interface RescuedContent {
+  /** The variables to write, with their marks. */
+  readonly changed: readonly StoredVariable[];
+  /** The variables that the cluster has already. */
+  readonly equal: readonly StoredVariable[];
+  readonly skipped: readonly SkippedObject[];
+  readonly notes: readonly string[];
+  /** Objects with `changed` are outdated up to this revision, at all targets. Null if nothing changes. */
+  readonly lostRevision: number | null;
+}
+
+/** Stores that lose the spelling of a name report it in this form. */
+const usualName = /^[A-Z\d_]+$/;
+
+/** Chooses the values of one target that are the newest of all targets. The result does not depend on the order of the imports. */
+export function rescuedContentOf(rescue: Rescue): RescuedContent {
+  const { place, restore, present } = rescue;
+  const [own, ...others] = withCommonNames(rescue) as [TargetTraces, ...TargetTraces[]];
+  const byName = Map.groupBy(
+    [own, ...others]
+      .flatMap(({ definition, lost }) => lost.map((each) => ({ ...each, mirror: definition.name })))
+      .toSorted((a, b) => b.revision - a.revision),
+    ({ name }) => name,
+  );
+  const [changed, equal, skipped]: [StoredVariable[], StoredVariable[], SkippedObject[]] = [[], [], []];
+  const [marked, doubtful, revisions]: [string[], string[], number[]] = [[], [], []];
+  const discard = `To discard it, run \`${syncCommand('push', place)}\``;
+
+  for (const found of own.lost) {
+    const { name, key, value } = found;
+    if (isReplaced(name, found, restore)) continue;
+    const current = present.get(name);
+    const newest = byName.get(name)![0]!;
+    const isCurrent = (bytes: Uint8Array): boolean => current !== undefined && equalBytes(current.value, bytes);
+    if (restore.sources.has(name)) {
+      const advice = derivedAdviceOf(place, name, restore.sources.get(name)!);
+      if (!isCurrent(value))
+        skipped.push({ key, reason: `has another value for ${name}, which comes from another variable. ${advice}` });
+      continue;
+    }
+    // After two restores, the backup can be newer than a lost revision. `replaced` shows that only until the history is compacted.
+    if (restore.unchanged.has(name) && !restore.replaced.has(name) && current!.changedRevision > found.revision) {
+      if (!isCurrent(value)) skipped.push({ key, reason: `has an older value for ${name} than the backup. ${discard}` });
+      continue;
+    }
+    if (!equalBytes(newest.value, value)) {
+      // No write would show the mirror that its object is outdated.
+      const next = isCurrent(newest.value) ? `, which the cluster has. ${discard}` : '';
+      if (!isCurrent(value) || next !== '')
+        skipped.push({ key, reason: `has an older value for ${name} than the mirror ${newest.mirror}${next}` });
+      continue;
+    }
+    const same = byName.get(name)!.filter((each) => equalBytes(each.value, value));
+    const shown =
+      restore.marked.has(name) && current !== undefined ? current.secret : same.find((each) => each.secret !== null)?.secret;
+    // Without a sign, a new value counts as a secret, unless a target shows it to all its readers anyway.
+    const secret =
+      shown ?? (isCurrent(value) ? current!.secret : (current?.secret ?? false) || !same.some((each) => each.isUnencrypted));
+    if (isCurrent(value) && current!.secret === secret) {
+      equal.push({ name, key, value, secret });
+      if (
+        own.definition.variables === undefined ? found.secret === !secret && !restore.marked.has(name) : found.secret !== secret
+      )
+        skipped.push({ key, reason: `has an older mark for ${name} than the cluster. ${discard}` });
+      continue;
+    }
+    changed.push({ name, key, value, secret });
+    revisions.push(newest.revision);
+    if (secret && (current === undefined ? shown === undefined : !current.secret)) marked.push(name);
+    if (current === undefined && others.some((other) => lacksSince(other, name, newest.revision))) doubtful.push(name);
   }
-  return { restore, derived, revisions, labels: Object.fromEntries(labels), modifyRevision: found?.modifyRevision ?? 0 };
+
+  // An unknown target can have a newer value for one variable, even if this target has a still newer value for another one.
+  const bound = rescue.others.includes(null) ? Math.min : Math.max;
+  const command = (verb: string, names: readonly string[]): string =>
+    commandOfMirror(place, [verb, ...[place.environment, ...names].map(shellWord)].join(' '));
+  const notes = [
+    marked.length > 0 &&
+      `The import marks ${marked.join(', ')} as secret, because no target has the value as a plain one. ` +
+        `For those that are no secrets, run \`${command('mark', marked)} --no-secret\``,
+    doubtful.length > 0 &&
+      `Another target is newer and lacks ${doubtful.join(', ')}. If that was a removal, repeat it with \`${command('unset', doubtful)}\``,
+  ].filter((note) => note !== false);
+  return {
+    changed,
+    equal,
+    skipped,
+    notes,
+    lostRevision: revisions.length === 0 ? null : revisions.reduce((a, b) => bound(a, b)),
+  };
 }
 
-/** Removes the values that are older than those of the cluster. Returns the labels only if a lost revision has written an object. */
-export async function rescuedContentOf(
-  content: StoredContent,
-  { restore, labels, revisions }: Rescue,
-  clusterId: string,
-): Promise<{ readonly content: StoredContent; readonly labels: Labels; readonly lostRevision: number | null }> {
-  const stamps = new Map<StoredObject, Stamp>();
-  await forEachConcurrently(content.objects, async (object) => {
-    const stamp = (await object.stamps()).at(-1);
-    // Some stores keep only a hash of the owner.
-    if (
-      stamp !== undefined &&
-      stamp.epoch < restore.epoch &&
-      isMirrorStamp(stamp) &&
-      (stamp.clusterId === clusterId || stamp.mirror === '')
-    )
-      stamps.set(object, stamp);
+/** The readable targets, this one first. A variable has the same name in all of them, also if only one store has kept its spelling. */
+function withCommonNames({ place, present, own, others }: Rescue): TargetTraces[] {
+  const targets = [own, ...others.filter((other) => other !== null)];
+  const stored = targets.flatMap(({ lost }) => lost.map(({ name }) => name));
+  const spelled = stored.filter((name) => !usualName.test(name));
+  return targets.map((target) => {
+    const spell = spellerOf(target.definition, target.provider, place.environment, [...present.keys(), ...spelled]);
+    // A name with small letters is no guess of the store.
+    const lost = target.lost.map((each) =>
+      each.name === each.name.toUpperCase() ? { ...each, name: spell(each.key, each.name) } : each,
+    );
+    return { ...target, lost };
   });
-  const objects = content.objects.map((object) => {
-    const stamp = stamps.get(object);
-    if (stamp === undefined || object.variables === null) return object;
-    return {
-      ...object,
-      variables: object.variables.filter(
-        ({ name }) => !isReplaced(name, stamp, restore) && (revisions.get(name) ?? 0) <= stamp.revision,
-      ),
-    };
-  });
-  const lost = [...stamps.values()].flatMap((stamp) => (isLostStamp(stamp, restore) ? stamp.revision : []));
-  if (lost.length === 0) return { content: contentOf(objects), labels: {}, lostRevision: null };
-  return { content: contentOf(objects), labels, lostRevision: Math.min(...lost) };
 }
 
-/** The derived variables that differ. A rescue skips them, because the lost change can be that of their source, or an override. */
-export function derivedAmong(
-  differences: readonly Difference[],
-  { derived }: Rescue,
-  place: { readonly environment: string; readonly mirror: string },
-): SkippedObject[] {
-  const command = `env-cli cloud get ${shellWord(place.environment)} --mirror ${place.mirror} --reveal`;
-  const reason = `is inherited or a template. If it still differs after the import of its source, read it with \`${command}\`, and set it`;
-  return differences.flatMap(({ name, difference }) =>
-    difference === CloudDifference.CHANGED && derived.has(name) ? { key: name, reason } : [],
+/** Whether a target that gets all variables has a later revision of the environment, but not the variable. */
+function lacksSince({ definition, lost }: TargetTraces, name: string, revision: number): boolean {
+  return (
+    definition.variables === undefined &&
+    lost.some((each) => each.revision > revision) &&
+    !lost.some((each) => each.name === name)
   );
 }

@@ -178,7 +178,8 @@ export class MemberOutboxSource implements OutboxSource {
           : null;
         const isInherited = homeSinceMs !== undefined && (delivery?.delivered?.timeMs ?? -1) < homeSinceMs;
         const needsHistory = isInherited && content?.kind === 'present' && row?.definition.onDrift === 'report';
-        const restore = row && gaps.length > 0 && restoreFactsOf(tables, federation, row, environment);
+        const restore =
+          row && gaps.length > 0 && restoreFactsOf({ tables, secrets: this.#secrets }, federation, row, environment);
         snapshots.push({
           revision,
           due: due === null ? null : { environment, ...due },

@@ -92,7 +92,7 @@ export function rowOf(tables: ReadTables, { namespace }: MirrorRow, name: string
   return bytes === undefined ? null : new EnvironmentRow(namespace, name, bytes);
 }
 
-function stateAt(tables: ReadTables, { namespace }: MirrorRow, name: string, revision: number): EnvironmentReader | null {
+export function stateAt(tables: ReadTables, { namespace }: MirrorRow, name: string, revision: number): EnvironmentReader | null {
   const gap = readProgress(tables).gaps.find(({ below, above }) => revision > below && revision < above);
   const result = getEnvironment(tables, { namespace, name, revision: toRevision(gap?.below ?? revision) });
   return result.kind === 'found' ? result.environment : null;

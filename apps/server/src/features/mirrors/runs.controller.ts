@@ -32,6 +32,14 @@ import { refusalOf, targetAdapters } from './target-adapters.ts';
 const service = 'envcli.v1.Mirrors';
 const newest = { freshness: { kind: 'strong' }, appliedIndex: 0 } as const;
 
+/** Maximum number of deleted objects that the response of a repair names. */
+const deletedObjectsMax = 1_000;
+
+interface DeletedObject {
+  readonly environment: string;
+  readonly key: string;
+}
+
 /** Uses the binary form, because JSON cannot express every request, such as one with a duration of mixed signs. */
 function subjectOf({ principal }: CallContext, request: Uint8Array): string {
   return `${principal} ${Buffer.from(request).toString('base64')}`;
@@ -41,7 +49,7 @@ function subjectOf({ principal }: CallContext, request: Uint8Array): string {
 @Controller()
 export class MirrorRunsController {
   readonly #forecasts = new Runs<Forecast>();
-  readonly #repairs = new Runs<null>();
+  readonly #repairs = new Runs<DeletedObject[]>();
 
   constructor(
     @Inject(MEMBER) private readonly member: Member,
@@ -95,14 +103,19 @@ export class MirrorRunsController {
       return { mirror: row, header: snapshot.header, hasWorker: !isStandby(row, new FederationReader().read(snapshot.tables)) };
     });
     const environments = names.length === 0 ? null : names.filter((name) => name.startsWith(mirror.definition.prefix));
-    const work = async (progress: RunProgress): Promise<void> => {
+    const work = async (progress: RunProgress, deleted: DeletedObject[]): Promise<void> => {
+      const onDeleted = (environment: string, key: string): void => {
+        if (deleted.length < deletedObjectsMax && (environments?.includes(environment) ?? true))
+          deleted.push({ environment, key });
+      };
       if (!hasWorker) progress.skipped('the mirror is on standby');
-      else if (environments?.length !== 0) await this.mirrorWorker.repair(mirror, { environments, overwrite }, progress);
+      else if (environments?.length !== 0)
+        await this.mirrorWorker.repair(mirror, { environments, overwrite, onDeleted }, progress);
     };
     const subject = subjectOf(context, toBinary(MirrorsRepairRequestSchema, { ...request, runId: '' }));
     try {
-      const { run } = await this.#repairs.attend({ id: request.runId, subject, state: null, work }, context.deadline);
-      return responseOf(MirrorsRepairResponseSchema, header, { run });
+      const { run, state } = await this.#repairs.attend({ id: request.runId, subject, state: [], work }, context.deadline);
+      return responseOf(MirrorsRepairResponseSchema, header, { run, deleted: state });
     } catch (error) {
       throw planRefusal(error, request.name);
     }

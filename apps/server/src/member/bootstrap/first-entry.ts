@@ -108,6 +108,11 @@ export function epochOfRestore(backupEpoch: number, wallMs: number, randomPart: 
   return epoch;
 }
 
+/** The earliest time at which the restore with an epoch can have happened, in milliseconds since 1970. */
+export function restoreMsOf(epoch: number): number {
+  return Math.floor((epoch - epochRandomRange) / epochsPerMs);
+}
+
 /** Composes the data of the first entry of a cluster that is restored from a backup. */
 export function composeRestoreEntry(
   { clusterId, epoch, backupDigest, isDrill }: RestoredMark,

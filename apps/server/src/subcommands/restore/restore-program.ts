@@ -123,11 +123,12 @@ function aboutTargets(mirrors: readonly MirrorRow[]): string {
       Map.groupBy(mirrors, ({ namespace }) => namespace),
       ([namespace, own]) => {
         const names = own.map(({ definition }) => definition.name).join(',');
-        return `  env-cli cloud sync pull --mirrors ${names}${namespace === 'default' ? '' : ` -n ${namespace}`} --overwrite --yes`;
+        return `  env-cli cloud sync pull --mirrors ${names}${namespace === 'default' ? '' : ` -n ${namespace}`} --overwrite --yes --lost`;
       },
     ),
     "Without --yes, it lists the changes. 'env-cli doctor' names the environments, and the command that discards their newer values.",
-    'Variables that were removed after the backup return to the targets. Remove them again.',
+    'Variables that were removed after the backup exist again in the cluster. The mirrors keep them removed, and the command names them.',
+    'An empty target, and a workload without its variables, get all of them again. Remove them again if no other target shows the removal.',
     'For a test, do not start it. Delete the data directory, and restore with --drill.\n',
   ].join('\n');
 }

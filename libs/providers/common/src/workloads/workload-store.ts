@@ -155,6 +155,7 @@ export class WorkloadStore<Described extends PlatformWorkload> implements StoreC
         changedMs: null,
         secret: true,
         variables: withValues && isVisible ? own.map(([name, value]) => ({ name, value: encodeUtf8(value!) })) : null,
+        mirroredNames: markersIn(variables).flatMap(({ stamp, names }) => (stamp.environment === environment ? names : [])),
         stamps: async () => markersIn(variables).map(({ stamp }) => stamp),
       };
     }

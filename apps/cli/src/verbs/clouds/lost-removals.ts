@@ -1,0 +1,56 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+
+import type { CallOptions, Client } from '@env-cli/client';
+import { lostChangesIn, removalAdviceOf } from '@env-cli/editing';
+import { shellWord } from '@env-cli/support';
+
+import type { Invocation } from '../../invocation.ts';
+import { oneLine } from '../../output/text.ts';
+import { readForWarning } from '../../output/warnings.ts';
+
+/** Maximum time for which a pull waits for the mirrors to compare their targets, and the pause between two looks, in milliseconds. */
+const waitMsMax = 20_000;
+const lookIntervalMs = 250;
+
+interface Pull {
+  readonly mirrors: readonly string[];
+  /** Empty for all. */
+  readonly environments: readonly string[];
+  /** Whether the cluster is known to be restored, so that pending deliveries can still find removals. */
+  readonly waits: boolean;
+}
+
+/** Names the variables that a restore has brought back after their removal. An import never removes one, because the removal can be the mistake. */
+export async function removalNotesOf(invocation: Invocation, client: Client, pull: Pull): Promise<string[]> {
+  const { namespace } = invocation.settings;
+  const namespaceFlag = namespace === 'default' ? '' : ` -n ${shellWord(namespace)}`;
+  const untilMs = performance.now() + waitMsMax;
+  const look = async (options: CallOptions) => {
+    const mirrors = (await client.mirrors.list(options)).mirrors.filter(({ name }) => pull.mirrors.includes(name));
+    const found: string[] = [];
+    for (const mirror of mirrors.filter(({ failedCount }) => failedCount > 0))
+      for await (const delivery of client.mirrors.status(mirror.name, {
+        ...options,
+        states: ['unsynced', 'blocked-by-policy'],
+      })) {
+        const changes = lostChangesIn(delivery);
+        if (!changes?.removed.length || (pull.environments.length > 0 && !pull.environments.includes(changes.environment)))
+          continue;
+        const { message, next } = removalAdviceOf({ name: mirror.name, choice: mirror.variables }, changes, namespaceFlag);
+        found.push(oneLine(`${message} To repeat it in the cluster, run \`${next}\`.`));
+      }
+    return { found, behind: mirrors.filter(({ pendingCount }) => pendingCount > 0) };
+  };
+  for (;;) {
+    const { found = [], behind = [] } = (await readForWarning(invocation, 'whether a restore has undone removals', look)) ?? {};
+    if (behind.length === 0 || (!pull.waits && found.length === 0)) return found;
+    if (behind.every(({ paused }) => paused) || performance.now() > untilMs || invocation.io.interrupted.aborted) {
+      const names = behind.map(({ name }) => name).join(', ');
+      return [
+        ...found,
+        `These mirrors have not compared all their objects yet: ${names}. Afterwards, 'env-cli doctor' names the removals that they find.`,
+      ];
+    }
+    await sleep(lookIntervalMs);
+  }
+}
