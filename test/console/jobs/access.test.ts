@@ -134,7 +134,7 @@ describeWhere('tokens, grants and proposals in the console', chromiumMissing, ()
     await stage.admin.environments.create('team/dev', { variables: { PORT: '80' } });
     const newcomer = await stage.person('/environments/team/', 'corp:new@example.com');
     await newcomer.sees('You have no access yet');
-    await newcomer.sees('env-cli access grant corp:new@example.com developer team/');
+    await newcomer.sees('env-cli access grant corp:new@example.com viewer team/');
     await newcomer.inspect('no-access');
     const admin = await stage.person('/access');
     await admin.push('Grant a role');

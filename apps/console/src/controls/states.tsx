@@ -4,7 +4,7 @@ import type { ReactNode } from 'react';
 import { useIdentity } from '../api/identity.ts';
 import { isTemporary, needsLogin, problemOf } from '../api/problem.ts';
 import type { Pages } from '../api/queries.ts';
-import { commandOf, folderOf, nameIn, routeBase } from '../base/place.ts';
+import { commandOf, isFolder, nameIn, routeBase } from '../base/place.ts';
 import { Button } from './button.tsx';
 import { Command } from './command.tsx';
 
@@ -90,18 +90,17 @@ export function Allowed({ missing, children }: { readonly missing: string | null
   if (missing === null) return children;
   if (grants.length > 0)
     return <Empty icon={Lock} title={missing} detail="Ask an administrator for a grant." command="env-cli who-am-i" />;
+  const opened = nameIn(location.pathname.slice(routeBase.length));
+  // A folder can contain production, so its proposal shows no secrets.
+  const [role, effect] = isFolder(opened)
+    ? ['viewer', 'read the environments of the folder, without their secrets']
+    : ['developer', 'edit this environment and see its secrets. The role viewer only reads, without secrets'];
   return (
     <Empty
       icon={Lock}
       title="You have no access yet"
-      detail="Ask an administrator or a maintainer for a role in the folder of your team: viewer to read, or developer to edit and see secrets. Send them this command."
-      command={commandOf(
-        'access',
-        'grant',
-        principal,
-        'developer',
-        folderOf(nameIn(location.pathname.slice(routeBase.length))) || 'FOLDER/',
-      )}
+      detail={`Send this command to an administrator or a maintainer. It lets you ${effect}.`}
+      command={commandOf('access', 'grant', principal, role, opened || 'FOLDER/')}
     />
   );
 }
