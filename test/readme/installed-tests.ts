@@ -58,10 +58,17 @@ export function describeInstalledPackage(source: string, node: string, installed
       expect(paths.filter((path) => !existsSync(join(user, 'node_modules/env-cli', path)))).toEqual([]);
     });
 
-    test('env-cli-server starts, or names the Node.js version that it needs', () => {
+    test('env-cli-server downloads nothing: it starts, or names the Node.js version that it needs', () => {
       const runsMember = node === process.execPath;
-      const output = sh(`npx env-cli-server --help 2>&1${runsMember ? '' : ' || true'}`, user, env);
+      const cache = join(user, 'empty-cache');
+      const output = sh(`npx env-cli-server --help 2>&1${runsMember ? '' : ' || true'}`, user, { ...env, XDG_CACHE_HOME: cache });
       expect(output).toContain(runsMember ? '--data-dir' : 'Install Node.js 22.19 or newer');
+      expect(existsSync(join(cache, 'env-cli'))).toBe(false);
+    });
+
+    test('env-cli-server runs on the Node.js that env-cli start has downloaded, and passes its exit code on', () => {
+      expect(sh('npx env-cli-server --help', user, env)).toContain('--data-dir');
+      expect(sh('npx env-cli-server --no-such-flag 2>/dev/null || echo $?', user, env).trim()).toBe('2');
     });
 
     test('the bill of materials names every package with its licence', () => {

@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { copyFileSync, existsSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { copyFileSync, existsSync, lstatSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -49,6 +49,18 @@ export function memberNode(report: (message: string) => void): string {
   }
 }
 
+/** Like {@link memberNode} on an older Node.js, but downloads nothing. Null if this machine does not have the package yet. */
+export function presentMemberNode(): string | null {
+  const locked = nodePackage();
+  if (locked === null) return null;
+  const installed = installedFolder(locked);
+  if (installed !== null) return join(installed, locked.bin.node);
+  const program = join(folderInCache(locked), locked.bin.node);
+  // `sudo -E` keeps the home of a user, whose files root must not run.
+  const owner = existsSync(program) ? lstatSync(program).uid : null;
+  return owner === 0 || owner === (process.getuid?.() ?? 0) ? program : null;
+}
+
 /** The package for this platform, as dist/package.json lists it. */
 function nodePackage(): NodePackage | null {
   const manifest = readFileSync(fileURLToPath(import.meta.resolve('@env-cli/server/package.json')), 'utf8');
@@ -65,11 +77,16 @@ function installedFolder({ name, version }: NodePackage): string | null {
   return existsSync(manifest) && (JSON.parse(readFileSync(manifest, 'utf8')) as NodePackage).version === version ? folder : null;
 }
 
-/** Downloads the package if the cache lacks it. npm compares it with our hash only if that is in a lock file. */
-function cachedFolder({ name, version, integrity, bin }: NodePackage): string {
+function folderInCache({ name, version }: NodePackage): string {
   const { XDG_CACHE_HOME, LOCALAPPDATA } = process.env;
   const cache = XDG_CACHE_HOME || (process.platform === 'win32' && LOCALAPPDATA) || join(homedir(), '.cache');
-  const folder = resolve(cache, 'env-cli', `${name}-${version}`);
+  return resolve(cache, 'env-cli', `${name}-${version}`);
+}
+
+/** Downloads the package if the cache lacks it. npm compares it with our hash only if that is in a lock file. */
+function cachedFolder(locked: NodePackage): string {
+  const { name, version, integrity, bin } = locked;
+  const folder = folderInCache(locked);
   const program = join(folder, bin.node);
   if (existsSync(program)) return folder;
   makeHomeFolder(dirname(program));

@@ -23,6 +23,7 @@ import { addressLines, consoleLines, endpointLine } from './welcome.ts';
 
 export { memberNode };
 
+export { runOnNewerNode } from './newer-node.ts';
 export { controlTrial } from './trial-control.ts';
 
 /** Loaded on demand, because it needs the client. */
