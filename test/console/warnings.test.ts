@@ -59,6 +59,45 @@ describeWhere('warnings in the console', chromiumMissing, () => {
     await visitor.inspect('warning-mirror');
   });
 
+  test('the console proposes a grant only for the opened environment, and imports that detect secrets', async () => {
+    await stage.admin.environments.create('team/dev', { variables: {} });
+    const newcomer = await stage.person('/environments/team/dev', 'corp:new@example.com');
+    await newcomer.sees(/access grant corp:new@example.com developer team\/dev$/);
+    await newcomer.inspect('no-access-environment');
+    const give = { subject: 'corp:new@example.com', role: 'developer', namespace: 'default', environments: 'team/dev' } as const;
+    await stage.admin.access.change([{ give }]);
+    await newcomer.visit('/environments/team/dev');
+    await newcomer.sees('env-cli import .env team/dev --detect-secrets');
+    await newcomer.inspect('no-variables');
+    const visitor = await stage.person('/environments/empty/');
+    await visitor.sees('env-cli import .env empty/dev --create --detect-secrets');
+    await visitor.inspect('no-environments');
+  });
+
+  test('the warning about a plain secret has a button that marks it in the same save, without rights for other columns', async () => {
+    for (const name of ['cache/dev', 'cache/prod'])
+      await stage.admin.environments.create(name, { variables: { REDIS_URL: 'redis://cache' } });
+    const give = { subject: 'corp:dev@example.com', namespace: 'default' } as const;
+    await stage.admin.access.change([
+      { give: { ...give, role: 'developer', environments: 'cache/dev' } },
+      { give: { ...give, role: 'viewer', environments: 'cache/' } },
+    ]);
+    const developer = await stage.person('/environments/cache/', give.subject);
+    await developer.edit('REDIS_URL', 'redis://:otter@cache');
+    await developer.sees('REDIS_URL looks like a secret');
+    expect(await developer.page.getByText('env-cli mark').count()).toBe(0);
+    await developer.inspect('warning-unmarked');
+    await developer.push('Mark as a secret');
+    await developer.button('Unmark REDIS_URL as a secret').waitFor();
+    await developer.inspect('warning-marked');
+    await developer.button('Save 1 change').click();
+    await developer.sees('Saved cache/dev');
+    expect([await stage.stored('cache/dev'), await stage.stored('cache/prod')]).toEqual([
+      { REDIS_URL: 'secret:redis://:otter@cache' },
+      { REDIS_URL: 'redis://cache' },
+    ]);
+  });
+
   test('a failed preview stops no save, and is reported', async () => {
     await stage.admin.environments.create('blind/a', { variables: { POOL: '10' } });
     const visitor = await stage.person('/environments/blind/a');

@@ -36,7 +36,7 @@ export const ChangeCard = memo(function ChangeCard({ change, state, present, res
     <li className={state === 'Conflict' ? 'change conflict' : 'change'} aria-label={name}>
       <div className="change-head">
         <code className="name grow">{name}</code>
-        {state === 'Added' && (
+        {(state === 'Added' || (state !== 'Conflict' && hasContent(edit) && !base?.secret)) && (
           <Button
             look="quiet"
             icon={secret ? Lock : LockOpen}

@@ -24,6 +24,7 @@ import { stateOf } from './change-state.ts';
 import { Effects } from './effects.tsx';
 import { usePendingPreview } from './pending-preview.ts';
 import { discard, environmentsOf, pending, resumed, save, saving } from './pending.ts';
+import { isSolvedByMark, UnmarkedSecrets } from './unmarked-secrets.tsx';
 
 /** The pending changes of all environments, and the only way to save them. */
 export function ReviewPanel(): ReactNode {
@@ -51,6 +52,7 @@ export function ReviewPanel(): ReactNode {
   const approvalOf = useApproval(names);
   const approval = approvalOf();
   const previewed = preview.result?.consequences?.notes ?? [];
+  const unmarked = preview.result?.consequences?.warnings.filter((warning) => isSolvedByMark(warning, byKey)) ?? [];
   const [late, setLate] = useState({ byKey, notes: [] as readonly string[] });
   const lateNotes = late.byKey === byKey ? late.notes.filter((note) => !previewed.includes(note)) : [];
   const write = useMutation({
@@ -175,7 +177,13 @@ export function ReviewPanel(): ReactNode {
         ))}
       </div>
       <div className="stack tight">
-        <Effects preview={preview} named={names} isShown={(environment, name) => byKey.has(keyOf({ environment, name }))} />
+        <UnmarkedSecrets warnings={unmarked} changes={byKey} isSaving={write.isPending} />
+        <Effects
+          preview={preview}
+          named={names}
+          isShown={(environment, name) => byKey.has(keyOf({ environment, name }))}
+          hasNote={(note) => unmarked.some(({ message }) => message === note)}
+        />
         <Warnings of={lateNotes} />
         <Failure
           error={(isRepeated ? null : error) ?? (identity.isError ? null : (reads.find((each) => each.isError)?.error ?? null))}
