@@ -99,6 +99,38 @@ test.each([
   },
 );
 
+test('an import and the warning of the member judge a field value by the name beside it', async () => {
+  const path = file('values.yaml', 'extraEnv:\n- {name: DB_PASSWORD, value: otter-river}\n- {name: LOG_LEVEL, value: info}\n');
+  await cli(`import ${path} payments/chart --create --nested flatten --detect-secrets`);
+  expect(await secretsOf('payments/chart')).toEqual(['extraEnv__0__value']);
+  expect(await cli(`import ${path} payments/plain-chart --create --nested flatten`)).toMatch(
+    /^extraEnv__0__value looks like a secret/,
+  );
+  expect(await cli('set payments/plain-chart extraEnv__0__value=otter-moss')).toMatch(/^extraEnv__0__value looks like a secret/);
+});
+
+test('a secret that replaces null gets its mark from the next import', async () => {
+  const line = 'import - payments/laravel --create --detect-secrets';
+  await cli(line, { stdin: 'REDIS_PASSWORD=null\nADMIN_PIN=null\n' });
+  expect(await secretsOf('payments/laravel')).toEqual([]);
+  await cli(line, { stdin: 'REDIS_PASSWORD=otter\nADMIN_PIN=4821\n' });
+  expect(await secretsOf('payments/laravel')).toEqual(['ADMIN_PIN', 'REDIS_PASSWORD']);
+});
+
+test('an import that detects no secret says so, and names the plain variables that look like secrets', async () => {
+  const line = 'import - payments/nothing --create --detect-secrets';
+  expect(await cli(line, { stdin: 'PORT=80\n' })).toMatch(/^Detected no secrets in payments\/nothing\.\n/);
+  await cli('set payments/nothing DB_CREDS=shop:otter');
+  const text = await cli(line, { stdin: 'DB_CREDS=shop:otter\n' });
+  expect(text).toMatch(/^Detected no new secrets in payments\/nothing\. .* keep their marks: DB_CREDS\./);
+  await cli(/env-cli (mark [^']*)/.exec(text)![1]!);
+  expect(await secretsOf('payments/nothing')).toEqual(['DB_CREDS']);
+  mkdirSync(join(folder, 'plain'));
+  for (let at = 0; at < 21; at++) file(`plain/e${at}.env`, 'PORT=80\n');
+  const bulk = await cli(`import ${join(folder, 'plain')} payments/plain/ --create --detect-secrets`);
+  expect(bulk.match(/Detected no/g)).toHaveLength(1);
+});
+
 test('an import detects the secrets that override inherited values or templates, and keeps equal values linked', async () => {
   await cli('create payments/layers/base DB_PASSWORD=dev SHARED_PASSWORD=plain-on-purpose DB_HOST=localhost');
   await cli(`set payments/layers/base API_TOKEN=${secret} --secret`);

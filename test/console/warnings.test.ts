@@ -62,7 +62,8 @@ describeWhere('warnings in the console', chromiumMissing, () => {
   test('the console proposes a grant only for the opened environment, and imports that detect secrets', async () => {
     await stage.admin.environments.create('team/dev', { variables: {} });
     const newcomer = await stage.person('/environments/team/dev', 'corp:new@example.com');
-    await newcomer.sees(/access grant corp:new@example.com developer team\/dev$/);
+    await newcomer.sees('You have no access yet');
+    expect(await newcomer.page.getByText('env-cli access grant').textContent()).toMatch(/ developer team\/dev$/);
     await newcomer.inspect('no-access-environment');
     const give = { subject: 'corp:new@example.com', role: 'developer', namespace: 'default', environments: 'team/dev' } as const;
     await stage.admin.access.change([{ give }]);

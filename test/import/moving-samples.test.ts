@@ -37,11 +37,11 @@ test('the recipe for Vercel moves a sample of its file, and a repetition keeps a
   page.save('sample.env', '# Created by Vercel CLI\nFLAGS="{"cart":true}"\nKEY="[SENSITIVE]"\nPATTERN="a\\\\b\\nc"\nTOKEN=""\n');
   page.program('vercel', 'cp sample.env "$3"');
   await page.follow('Vercel');
-  const secrets = { FLAGS: '{"cart":true}', PATTERN: 'a\\\\b\nc' };
-  expect(await page.stored()).toEqual({ plain: {}, secrets });
+  const plain = { FLAGS: '{"cart":true}', PATTERN: 'a\\\\b\nc' };
+  expect(await page.stored()).toEqual({ plain, secrets: {} });
   await page.sh('env-cli set shop/prod KEY=1 TOKEN=2 --secret');
   await page.follow('Vercel');
-  expect(await page.stored()).toEqual({ plain: {}, secrets: { ...secrets, KEY: '1', TOKEN: '2' } });
+  expect(await page.stored()).toEqual({ plain, secrets: { KEY: '1', TOKEN: '2' } });
 });
 
 test('the recipe for dotenv files moves a folder', async () => {

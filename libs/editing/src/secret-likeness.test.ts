@@ -14,6 +14,12 @@ test.each([
     'apiKey',
     'GH_TOKEN_2',
     'DB_PWD',
+    'RABBITMQ_ERLANG_COOKIE',
+    'ENCRYPTIONKEY',
+    'SITE_ACCESS_KEY',
+    'SITE_PASSWORD',
+    'ADMIN_PASSCODE',
+    'DB_CREDS',
   ].map((name) => [name, 'hunter2']),
   ['DATABASE_URL', 'postgres://shop:hunter2@db/shop'],
   ['CACHE', 'redis://:hunter2@cache'],
@@ -61,6 +67,17 @@ test.each([
   'MAIL_FROM="Der Bücher Shop" <no-reply+shop@mail1.example.com>',
   'ADMINS=ann1@example.com, bo@example.com, cy@example.com; di@example.com',
   'URL=postgres://${DB_HOST}/shop',
+  'AllowedHosts=*',
+  'BasePath=/',
+  'Auth__QueueLimit=0',
+  'Jwt__AccessTokenMinutes=45',
+  'Storage=s3',
+  'MaxUploadBytes=10485760',
+  'DB_HOST=db1',
+  'CHARSET=utf8mb4',
+  'JWT_ALGORITHM=HS256',
+  'pullPolicy=IfNotPresent',
+  'REDIS_PASSWORD=null',
 ])('an import proposes no secret mark for %s', (line) => {
   expect(proposesSecret(line.split('=')[0]!, line.slice(line.indexOf('=') + 1))).toBe(false);
 });
@@ -87,6 +104,32 @@ test.each([
   'INBOX=3ax6xnjp29jd6fds@in.example.com',
   'OTHER=Grüße2024!',
   'RECOVERY=lamp river stone paper',
+  'Jwt__SigningKey=otter-7731-river',
+  'ADMIN_PASSCODE=48213',
+  'DB_LOGIN=shop:otter',
+  'DB_PASSWORD_SOURCE=otter',
+  'DB_PASSWORD=${PASSWORD:otter}',
+  'ApiKeys__Partner=otter',
+  'OPTIONS=--port 80 --password otter',
+  'extraEnv=[{"name":"DB_PASSWORD","value":"otter"}]',
 ])('an import proposes a secret mark for %s', (line) => {
   expect(proposesSecret(line.split('=')[0]!, line.slice(line.indexOf('=') + 1))).toBe(true);
+});
+
+test.each([
+  ['extraEnv__0__name', 'extraEnv__0__value'],
+  ['environment__2__Name', 'environment__2__Value'],
+  ['vars.0.key', 'vars.0.value'],
+  ['0__ParameterKey', '0__ParameterValue'],
+])('in a list of names and values, %s decides about %s, and stays plain itself', (nameField, valueField) => {
+  for (const rule of [looksLikeSecret, proposesSecret]) {
+    const marksWith = (name: string): boolean[] => {
+      const item = { [nameField]: name, [valueField]: 'otter-river' };
+      return Object.entries(item).map(([field, value]) => rule(field, value, (other) => item[other]));
+    };
+    expect([marksWith('DB_PASSWORD'), marksWith('LOG_LEVEL')]).toEqual([
+      [false, true],
+      [false, false],
+    ]);
+  }
 });

@@ -15,7 +15,12 @@ export function proposedMarks(files: readonly FileVariables[]): Map<string, bool
   const marks = new Map<string, boolean>();
   for (const { values, secretNames } of files)
     for (const [name, value] of Object.entries(values))
-      marks.set(name, marks.get(name) === true || secretNames?.has(name) === true || proposesSecret(name, value));
+      marks.set(
+        name,
+        marks.get(name) === true ||
+          secretNames?.has(name) === true ||
+          proposesSecret(name, value, (other) => (Object.hasOwn(values, other) ? values[other] : undefined)),
+      );
   return marks;
 }
 

@@ -135,7 +135,7 @@ function assertValidNames(files: readonly FolderFile[], project: ProjectFiles): 
     project.refuseIfForeign(bad[0]!.path);
     throw refusedError(
       `${summarizeNames(bad.map(({ path }) => path))}: invalid environment name. Names contain a-z, 0-9, '.', '_', '-' and '/'. ` +
-        `Rename the file, leave it out with --exclude NAME, or import it separately with 'env-cli import FILE ENVIRONMENT'. ${bad.some(({ format }) => format === 'json' || format === 'yaml') ? project.dotenvAdvice : ''}Nothing was written.`,
+        `Rename the file, leave it out with --exclude NAME, or import it separately with 'env-cli import FILE ENVIRONMENT --detect-secrets'. ${bad.some(({ format }) => format === 'json' || format === 'yaml') ? project.dotenvAdvice : ''}Nothing was written.`,
     );
   }
   const fileOf = new Map<string, string>();

@@ -31,7 +31,7 @@ import { readFolder } from './import-folder.ts';
 import { keptValuesOf, lossError, needsGuard, readIfAllowed, skippedField } from './kept-values.ts';
 import { layerWarnings } from './layered-files.ts';
 import { listNames, summarizeNames } from './name-list.ts';
-import { BulkHints, hintsOfFolder, markAdvice, undeclaredNames } from './secret-marks.ts';
+import { BulkHints, hintsOfFolder, markAdvice, noDetectionNote, undeclaredNames } from './secret-marks.ts';
 import { placeholdersOf } from './value-guard.ts';
 
 /** Maximum number of concurrent writes. */
@@ -80,10 +80,10 @@ function required(environment: string | undefined, file: string): string {
   if (environment !== undefined) return environment;
   const lines =
     file === '-'
-      ? '. For one environment per line, add --format jsonl'
+      ? ". For one environment per line, run 'env-cli import - --format jsonl'"
       : '. Write a dot for the environment of the present folder';
   throw usageError(
-    `name the environment, or a prefix for the files of a folder: 'env-cli import ${shellWord(file)} ENVIRONMENT'${lines}`,
+    `name the environment, or a prefix for the files of a folder: 'env-cli import ${shellWord(file)} ENVIRONMENT --detect-secrets'${lines}`,
   );
 }
 
@@ -158,13 +158,24 @@ async function importFolder(invocation: Invocation, folder: string, prefix: stri
   const wait = new MirrorWait(flags);
   const isBulk = imports.length > previewedFilesMax;
   const heirs = new Set<string>();
+  const detected = new Set<string>();
   const hints = new BulkHints();
   if (isBulk && !flags.detectSecrets) for (const file of imports) hints.add(invocation, file);
   try {
     await withClient(invocation, async (client) => {
       for (const group of await groupsOf(client, imports, flags))
-        await writeAll(invocation, client, { imports: group, flags: { ...flags, isBulk }, written, heirs, progress, wait });
+        await writeAll(invocation, client, {
+          imports: group,
+          flags: { ...flags, isBulk },
+          written,
+          heirs,
+          detected,
+          progress,
+          wait,
+        });
       progress.end();
+      if (isBulk && flags.detectSecrets && detected.size === 0)
+        await printMessage(invocation.io, `Detected no new secrets in ${folder}.`);
       if (flags.dryRun !== true && !submits(flags)) for (const hint of hints.lines) await printMessage(invocation.io, hint);
     });
   } catch (error) {
@@ -245,7 +256,7 @@ async function groupsOf(client: Client, imports: readonly Import[], flags: Impor
   const [guarded, open] = [imports.filter(isGuarded), imports.filter((each) => !isGuarded(each))];
   if (flags.request === true && flags.at === undefined && guarded.length > 0 && open.length > 0)
     throw refusedError(
-      `of these environments, only ${summarizeNames(guarded.map(({ environment }) => environment))} can get a request. Import each protected one with 'env-cli import FILE ENVIRONMENT --request', and the others from a folder without these files. Nothing was written.`,
+      `of these environments, only ${summarizeNames(guarded.map(({ environment }) => environment))} can get a request. Import each protected one with 'env-cli import FILE ENVIRONMENT --detect-secrets --request', and the others from a folder without these files. Nothing was written.`,
     );
   return [guarded, open];
 }
@@ -257,6 +268,8 @@ interface Writing {
   readonly written: ImportAnswer[];
   /** The written environments that have inherited variables. */
   readonly heirs: Set<string>;
+  /** The written environments in which secrets were detected. */
+  readonly detected: Set<string>;
   readonly progress: Progress;
   readonly wait: MirrorWait;
 }
@@ -265,7 +278,7 @@ interface Writing {
 async function writeAll(
   invocation: Invocation,
   client: Client,
-  { imports, flags, written, heirs, progress, wait }: Writing,
+  { imports, flags, written, heirs, detected, progress, wait }: Writing,
 ): Promise<void> {
   // A question needs the terminal for itself.
   const mayAsk = !flags.isBulk && hasUser(invocation.io);
@@ -278,6 +291,7 @@ async function writeAll(
         const response = await wait.write(async (options) => {
           const result = await write(invocation, client, each, flags, options);
           if (result.before.some(({ origin }) => origin !== undefined)) heirs.add(each.environment);
+          if (result.detected.length > 0) detected.add(each.environment);
           return result.response;
         });
         written.push(response);
@@ -381,6 +395,9 @@ async function write(
   const result = await writeFileVariables(invocation, client, file, options, flags);
   const { response, warnings, rotated, overridden, detected, marked, before, kept } = result;
   if (detected.length > 0) await printMessage(io, `Detected as secrets in ${environment}: ${listNames(detected)}.`);
+  const isFruitless = flags.detectSecrets === true && detected.length === 0 && !flags.isBulk;
+  const note = isFruitless ? noDetectionNote(invocation, file, before) : null;
+  if (note !== null) await printMessage(io, note);
   if (kept.note !== null) await printMessage(io, kept.note);
   if (marked.length > 0)
     await printMessage(io, `These values of ${from} contain a secret, so they are secrets too: ${summarizeNames(marked)}.`);

@@ -18,11 +18,15 @@ const hintsMax = 5;
 const examinedMax = 1000;
 
 /** The variables for which the import says nothing about a mark, and which pass the test. */
-export function undeclaredNames(variables: Updates, test: (name: string, value: string) => boolean): string[] {
+export function undeclaredNames(variables: Updates, test: typeof proposesSecret): string[] {
+  const textOf = (name: string): string | undefined => {
+    const update = Object.hasOwn(variables, name) ? variables[name] : undefined;
+    if (typeof update !== 'object') return update;
+    return 'template' in update ? update.template : update.value;
+  };
   return Object.entries(variables).flatMap(([name, update]) => {
-    if (typeof update === 'string') return test(name, update) ? name : [];
-    const value = 'template' in update ? update.template : update.value;
-    return update.secret === undefined && value !== undefined && test(name, value) ? name : [];
+    const [isDeclared, text] = [typeof update !== 'string' && update.secret !== undefined, textOf(name)];
+    return !isDeclared && text !== undefined && test(name, text, textOf) ? name : [];
   });
 }
 
@@ -36,18 +40,38 @@ export async function detectedSecrets(
   const mayAsk = hasUser(io) && !flags.yes && !flags.dryRun && !flags.isBulk && flags.secretNames === undefined;
   if (!flags.detectSecrets && !mayAsk) return [];
   const existing = new Map(before.map((variable) => [variable.name, variable]));
-  const names = undeclaredNames(variables, (name, value) => {
+  const names = undeclaredNames(variables, (name, value, siblings) => {
     const present = existing.get(name);
-    if (present === undefined) return proposesSecret(name, value);
+    if (present === undefined) return proposesSecret(name, value, siblings);
     // Another value creates an own variable. An equal one stays inherited, and an override of a secret needs no mark.
     if (present.origin !== undefined)
-      return !present.secret && value !== present.value && value !== present.template?.text && proposesSecret(name, value);
-    // A user has chosen to keep a doubtful value plain. An ordinary one, such as a URL without a password, shows no such choice.
-    return !present.secret && !proposesSecret(name, present.value ?? '') && looksLikeSecret(name, value);
+      return (
+        !present.secret && value !== present.value && value !== present.template?.text && proposesSecret(name, value, siblings)
+      );
+    // A user has chosen to keep a doubtful value plain. An ordinary one, such as `null` or a URL without a password, shows no such choice.
+    return (
+      !present.secret &&
+      !proposesSecret(name, present.value ?? '', (other) => existing.get(other)?.value ?? undefined) &&
+      proposesSecret(name, value, siblings)
+    );
   });
   if (flags.detectSecrets || names.length === 0) return names;
   await printMessage(io, `These variables of ${environment} may be secrets: ${listNames(names)}.`);
   return (await agrees(io, 'Mark them as secrets?')) ? names : [];
+}
+
+/** What `--detect-secrets` reports if it has marked nothing. Null if the input marks each variable itself. */
+export function noDetectionNote(
+  invocation: Invocation,
+  { environment, variables }: FileContent,
+  before: readonly Variable[],
+): string | null {
+  if (undeclaredNames(variables, () => true).length === 0) return null;
+  const plain = new Set(before.filter(({ secret, origin }) => !secret && origin === undefined).map(({ name }) => name));
+  const kept = undeclaredNames(variables, looksLikeSecret).filter((name) => plain.has(name));
+  const note = `Detected no ${before.length === 0 ? '' : 'new '}secrets in ${environment}.`;
+  if (kept.length === 0) return note;
+  return `${note} These look like secrets, but existing variables keep their marks: ${listNames(kept)}. ${markAdvice(invocation, environment, kept)}`;
 }
 
 /** A bulk import has no preview, so its hints know only the input. They contain no values. */

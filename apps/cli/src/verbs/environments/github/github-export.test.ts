@@ -123,6 +123,12 @@ test('export for GitHub Actions masks plain values that look like secrets, and n
   expect(runner.logged[1]).toContain('look like secrets: PAYMENT_SECRET_KEY, DATABASE_URL.');
 });
 
+test('export for GitHub Actions masks a plain field value if the name beside it is that of a secret', async () => {
+  const values = { env__0__name: 'DB_PASSWORD', env__0__value: 'otter-river', REDIS_PASSWORD: 'null' };
+  variables = Object.entries(values).map(([name, value]) => ({ name, value }));
+  expect([...(await runnerAfter()).masks]).toEqual(['otter-river']);
+});
+
 test.each(['NODE_OPTIONS', 'github_path', 'RUNNER_TEMP', 'ACTIONS_ALLOW_UNSECURE_COMMANDS'])(
   'export for GitHub Actions leaves out the reserved name %s, even if it is allowed, and says so',
   async (name) => {

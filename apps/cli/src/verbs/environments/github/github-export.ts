@@ -60,9 +60,13 @@ export async function exportToSteps(
 
   const secretNames = new Set(selected.filter(({ secret }) => secret).map(({ name }) => name));
   const secrets = variables.filter(({ name }) => secretNames.has(name));
-  // `proposesSecret` would also take image tags and ids, and the runner drops a job output that contains a mask.
+  // `proposesSecret` would also take doubtful values, and the runner drops a job output that contains a mask.
+  const values = new Map(all.map(({ name, value }) => [name, value]));
   const unmarked = variables.filter(
-    ({ name, value }) => !secretNames.has(name) && Buffer.byteLength(value) >= maskedBytesMin && looksLikeSecret(name, value),
+    ({ name, value }) =>
+      !secretNames.has(name) &&
+      Buffer.byteLength(value) >= maskedBytesMin &&
+      looksLikeSecret(name, value, (other) => values.get(other) ?? undefined),
   );
   // A template can contain a secret that --only leaves out. The runner gets no other secret.
   const isPassed = ({ secret, value }: Variable): boolean => secret && secrets.some((each) => each.value.includes(value ?? ''));

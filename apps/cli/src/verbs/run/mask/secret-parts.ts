@@ -20,6 +20,13 @@ const settingValues = [
 const loginSetting = /^auth[_.-]?(?:source|mechanism|method|scheme|plugin|db|database)$/i;
 /** These fields describe the secret that contains them, as do those that `proposesSecret` knows. */
 const describingField = /^(?:user_?name|scopes?|port|method|alg|kty)$/i;
+/** Within a secret, only these values stay readable. An import leaves more values plain, such as `Summer2024`. */
+const simpleValues = [
+  /^(?:|-?\d{1,5}(?:\.\d{1,4}){0,3}(?:ms|[smhd%]|[kmg]i?b?)?)$/i,
+  // A few short words: `info`, `Europe/Berlin`, `eu-west-1`, `db.internal:5432`, `/var/log`.
+  /^[./]{0,2}(?:(?:\p{Lu}?[\p{Ll}\p{Lo}\p{Lm}\p{M}]{1,15}|\p{Lu}{1,8}|v?\d{1,5})(?:[-_./:,@ ]+|$)){1,12}$/u,
+];
+const simpleCharactersMax = 120;
 
 /** The values of the secrets of an environment, and the parts that their templates have from other environments. */
 export function secretsOf(variables: readonly Variable[]): string[] {
@@ -54,15 +61,20 @@ function fieldsOf(value: unknown, name: string, isInSecret: boolean, depth: numb
   if (depth === depthMax) return [];
   if (Array.isArray(value)) return value.flatMap((item) => fieldsOf(item, name, isInSecret, depth + 1));
   const hasSecretName = isSecretName(name);
-  if (typeof value === 'object' && value !== null)
-    return Object.entries(value).flatMap(([key, field]) => fieldsOf(field, key, isInSecret || hasSecretName, depth + 1));
+  if (typeof value === 'object' && value !== null) {
+    // An item of a list of names and values.
+    const isListed = 'name' in value && typeof value.name === 'string' && isSecretName(value.name);
+    return Object.entries(value).flatMap(([key, field]) =>
+      fieldsOf(field, key, isInSecret || hasSecretName || (isListed && key === 'value'), depth + 1),
+    );
+  }
   // A value without a name, as in a list of keys, is the secret itself.
   const isSecret =
     name === '' || hasSecretName || (isInSecret && !describingField.test(name) && isSecretName(`password_${name}`));
   if (typeof value === 'number') return isSecret ? [String(value)] : [];
   if (typeof value !== 'string' || isSwitch(value)) return [];
   return [
-    ...(isSecret || proposesSecret(loginSetting.test(name) ? '' : name, value) ? [value] : []),
+    ...(isSecret || !isSimple(value) || proposesSecret(loginSetting.test(name) ? '' : name, value) ? [value] : []),
     ...partsOf(value, depth + 1),
   ];
 }
@@ -83,6 +95,8 @@ function settingsIn(text: string): string[] {
 
 const isSecretName = (name: string): boolean =>
   !loginSetting.test(name) && (proposesSecret(name, 'word') || looksLikeSecret('', `${name}=word`));
+
+const isSimple = (value: string): boolean => value.length <= simpleCharactersMax && simpleValues.some((form) => form.test(value));
 
 const isSwitch = (value: string): boolean => /^(?:true|false|null|none)$/i.test(value);
 

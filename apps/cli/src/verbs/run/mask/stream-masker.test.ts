@@ -145,6 +145,13 @@ test.each([
   ['a secret field of JSON', '{"client_id":"shop","client_secret":"otter"}', 'shop otter', 'shop ***'],
   ['a field below a secret one', '{"tokens":{"ci":["otter"]},"pin":7731,"port":5432}', 'otter 7731 5432', '*** *** 5432'],
   ['a generated value under any name', '{"kty":"oct","k":"Ot7eR9x2Qw"}', 'Ot7eR9x2Qw', '***'],
+  ['a chosen password under any name', '{"ann":"Summer2024"}', 'Summer2024', '***'],
+  [
+    'a value in a list of names and values',
+    '[{"name":"password","value":"otter"},{"name":"user","value":"shop"}]',
+    'shop otter',
+    'shop ***',
+  ],
   ['a line of a field', JSON.stringify({ private_key: 'BEGIN\notter\nEND' }), '> otter', '> ***'],
   ['a field of JSON in JSON', JSON.stringify({ data: '{"password":"otter"}' }), 'otter', '***'],
   ['the password of a URL in JSON', '{"url":"redis://:otter@cache"}', 'otter', '***'],

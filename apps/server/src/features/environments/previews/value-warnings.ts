@@ -58,11 +58,19 @@ function ofCases(written: WrittenEnvironment): Warning[] {
 }
 
 function ofUnmarkedSecrets(written: WrittenEnvironment): Warning[] {
-  const { name: environment } = written;
+  const { namespace, name: environment, snapshot } = written;
+  // The warning must not depend on a value that the caller may not know.
+  let after: ReturnType<WrittenEnvironment['after']> | undefined;
+  const siblings = (name: string): string | undefined => {
+    const variable = (after ??= written.after())?.variable(name);
+    const isKnown = variable?.secret === false && !written.sight?.hidingsOf(environment)?.has(name);
+    if (!isKnown || variable.details?.template) return undefined;
+    return decodeUtf8(storedTextOf(snapshot.secrets, { namespace, environment }, variable));
+  };
   const variables = written.changed((change) => {
     const text = change.after?.secret === false && !change.before?.secret ? writtenText(written, change) : null;
     // The references are missing from the text of a template, so only its form counts.
-    return text !== null && looksLikeSecret(change.after!.isTemplate ? '' : change.name, text);
+    return text !== null && looksLikeSecret(change.after!.isTemplate ? '' : change.name, text, siblings);
   });
   if (variables.length === 0) return [];
   const [looks, it] = variables.length === 1 ? ['looks like a secret', 'it'] : ['look like secrets', 'them'];
