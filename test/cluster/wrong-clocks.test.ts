@@ -17,6 +17,7 @@ import { systemClocks } from '../../apps/server/src/base/clocks/retention-clock.
 import { RecordFilter } from '../../apps/server/src/calls/audit/record-filter.ts';
 import { internalProposal } from '../../apps/server/src/calls/requests/internal-proposal.ts';
 import { AccessControl } from '../../apps/server/src/calls/rights/access-control.ts';
+import { SpaceReserve } from '../../apps/server/src/calls/writes/space-reserve.ts';
 import { AuditLog } from '../../apps/server/src/features/audit/audit-log.ts';
 import { RequestWorker } from '../../apps/server/src/features/change-requests/request-worker.ts';
 import { HistoryRetention } from '../../apps/server/src/features/environments/history/history-retention.ts';
@@ -46,7 +47,13 @@ const giveForHour = (subject: string) =>
 
 function requestWorker(): () => Promise<void> {
   const { member, keyring: secrets, calls } = app.api;
-  const worker = new RequestWorker({ member, secrets, access: calls.modules.get(AccessControl), log });
+  const worker = new RequestWorker({
+    member,
+    secrets,
+    access: calls.modules.get(AccessControl),
+    reserve: calls.modules.get(SpaceReserve),
+    log,
+  });
   return () => worker.run();
 }
 

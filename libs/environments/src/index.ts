@@ -135,7 +135,14 @@ export { hasLevel6Lists, isListed, type Person, type Protection, strengthOf } fr
 export type { Actor, Approval, ChangeRequest, Credential, NeededRight, Obstacle } from './change-requests/change-request.ts';
 export { readNumber, requestKeys } from './change-requests/request-keys.ts';
 export { requestLimits } from './change-requests/request-limits.ts';
-export { dueRequests, findRequest, findSubmission, requestsAfter, writeOfRequest } from './change-requests/request-rows.ts';
+export {
+  dueRequests,
+  findRequest,
+  findSubmission,
+  requestsAfter,
+  requestSizesAfter,
+  writeOfRequest,
+} from './change-requests/request-rows.ts';
 export {
   expireMsOf,
   lackingApprovals,

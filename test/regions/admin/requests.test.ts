@@ -7,6 +7,7 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { internalProposal } from '../../../apps/server/src/calls/requests/internal-proposal.ts';
 import { AccessControl } from '../../../apps/server/src/calls/rights/access-control.ts';
 import { SECRETS } from '../../../apps/server/src/calls/secrets/secrets.ts';
+import { SpaceReserve } from '../../../apps/server/src/calls/writes/space-reserve.ts';
 import { RequestWorker } from '../../../apps/server/src/features/change-requests/request-worker.ts';
 import { FakeMember } from '../../../apps/server/src/testing/fake-member.ts';
 import { TestRegions } from '../../../apps/server/src/testing/test-regions.ts';
@@ -39,6 +40,7 @@ function work(region: string): Promise<void> {
     member,
     secrets: server.modules.get(SECRETS),
     access: server.modules.get(AccessControl),
+    reserve: server.modules.get(SpaceReserve),
     log,
   }).run();
 }

@@ -13,6 +13,7 @@ import { Gate } from './admission/gate.ts';
 import { AUDIT } from './audit/audit.ts';
 import { CallPath } from './call-path.ts';
 import { Callers } from './callers/callers.ts';
+import { ClientConnections } from './connections/client-connections.ts';
 import { FAULTS, statusOf } from './errors/faults.ts';
 import { LeaderCalls } from './leader-calls.ts';
 import { Reads } from './reads/reads.ts';
@@ -50,8 +51,12 @@ const providers = [
   })),
   factory(TRACER, [TRACING], (tracing) => tracing?.tracer ?? null),
   service(CallCounts, [], () => ({ start: () => new CallCounts(), figures: (counts) => counts.figures() })),
-  service(AccessControl, [MEMBER], (member) => ({
-    start: () => new AccessControl(member),
+  service(AccessControl, [MEMBER, ClientConnections], (member, connections) => ({
+    start: () => {
+      const access = new AccessControl(member);
+      connections.groupCallers((name) => access.creators.known(name));
+      return access;
+    },
     stop: (access) => access.close(),
     figures: (access) => access.figures(),
   })),

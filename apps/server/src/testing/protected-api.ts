@@ -19,6 +19,7 @@ import { jest } from '@jest/globals';
 import { Refused } from '../calls/errors/refusal.ts';
 import { rpcStatusOf } from '../calls/errors/status.ts';
 import { AccessControl } from '../calls/rights/access-control.ts';
+import { SpaceReserve } from '../calls/writes/space-reserve.ts';
 import { RequestWorker } from '../features/change-requests/request-worker.ts';
 import { grantOf } from './access-rules.ts';
 import { GuardedApi } from './guarded-api.ts';
@@ -99,6 +100,7 @@ export class ProtectedApi extends LinkedApi {
       member,
       secrets,
       access: calls.modules.get(AccessControl),
+      reserve: calls.modules.get(SpaceReserve),
       log,
     }).run();
   }

@@ -41,6 +41,19 @@ export function* requestsAfter(tables: ReadTables, state: 'open' | 'closed', aft
   for (const { value } of rowsWith(tables, prefix, prefix + sortable(after + 1))) yield requestIn(value, marks);
 }
 
+/** The authors and the stored sizes of the open and the closed requests with a higher number than `after`. */
+export function* requestSizesAfter(
+  tables: ReadTables,
+  after: number,
+): Generator<{ readonly author: string; readonly bytes: number }, undefined> {
+  for (const prefix of [requestKeys.open, requestKeys.closed])
+    for (const { value } of rowsWith(tables, prefix, prefix + sortable(after + 1))) {
+      const { number, author } = readRequest(new ByteReader(value));
+      const write = tables.get('requests', bytesOfBinaryString(requestKeys.write(number)));
+      yield { author: author.principal, bytes: value.length + (write?.length ?? 0) };
+    }
+}
+
 export function* dueRequests(tables: ReadTables, nowMs: number): Generator<ChangeRequest> {
   for (const number of dueSubjects(tables, requestKeys.dueRequests, nowMs)) yield findRequest(tables, Number(number))!;
 }

@@ -86,6 +86,14 @@ test('a new connection replaces the longest idle one of the caller that has the 
   expect(Object.fromEntries(connections.countsByCaller())).toEqual({ leaker: 3, new: 1 });
 });
 
+test('many services of one creator replace their own connections, and not those of a service with more', () => {
+  start({ connectionsMax: 40 });
+  connections.groupCallers((name) => (name.startsWith('blog/') ? 'mia' : name));
+  const others = open(8, 'shop/web');
+  const own = [...open(3, 'blog/large'), ...Array.from({ length: 45 }, (_, at) => new FakeSocket(`blog/${at}`))];
+  expect([countOf(others, 'open'), countOf(own, 'open'), countOf(own.slice(0, 3), 'open')]).toEqual([8, 32, 0]);
+});
+
 test('the connections of other members are closed last', () => {
   start({ connectionsMax: 3 });
   expect(statesOf([...open(2, 'member:2'), ...open(2, 'ann')])).toEqual(['open', 'open', 'closing', 'open']);

@@ -28,9 +28,13 @@ export interface ClientConnectionsOptions {
 
 type Port = 'grpc' | 'http' | 'metrics';
 
-interface CallerCount {
+interface Count {
   readonly name: string;
   count: number;
+}
+
+interface CallerCount extends Count {
+  readonly creator: Count;
 }
 
 interface Connection extends Candidate {
@@ -51,12 +55,14 @@ export class ClientConnections {
   /** With the times at which they are destroyed. */
   readonly #closing = new Map<Connection, number>();
   readonly #callers = new Map<string, CallerCount>();
+  readonly #creators = new Map<string, Count>();
   readonly #evicted: Record<Port, number> = { grpc: 0, http: 0, metrics: 0 };
   readonly #timer = setInterval(() => this.#check(), checkIntervalMs).unref();
   #renewals = 0;
   /** The number of connections when memory became scarce. Infinity while it is not. */
   #countAtShortage = Infinity;
   #mirrorFiles = (): number => 0;
+  #creatorOf = (caller: string): string => caller;
 
   constructor(options: ClientConnectionsOptions) {
     this.#options = options;
@@ -79,6 +85,11 @@ export class ClientConnections {
   /** `files` returns how many files the mirrors can need at present. */
   reserveForMirrors(files: () => number): void {
     this.#mirrorFiles = files;
+  }
+
+  /** At the limit, the connections of all callers with the same creator count together. */
+  groupCallers(creatorOf: (caller: string) => string): void {
+    this.#creatorOf = creatorOf;
   }
 
   /** Adds a TCP connection before its handshake. At the limit, this closes another one. */
@@ -196,13 +207,19 @@ export class ClientConnections {
   }
 
   #countUp(name: string): CallerCount {
-    const caller = this.#callers.get(name) ?? { name, count: 0 };
+    const caller = this.#callers.get(name) ?? { name, count: 0, creator: this.#creatorCount(this.#creatorOf(name)) };
     if (caller.count++ === 0) this.#callers.set(name, caller);
+    if (caller.creator.count++ === 0) this.#creators.set(caller.creator.name, caller.creator);
     return caller;
+  }
+
+  #creatorCount(name: string): Count {
+    return this.#creators.get(name) ?? { name, count: 0 };
   }
 
   #countDown(caller: CallerCount): void {
     if (--caller.count === 0) this.#callers.delete(caller.name);
+    if (--caller.creator.count === 0) this.#creators.delete(caller.creator.name);
   }
 }
 

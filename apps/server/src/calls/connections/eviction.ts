@@ -6,7 +6,8 @@ const unprovenShareMax = 0.25;
 
 /** What the choice needs to know about a connection. */
 export interface Candidate {
-  readonly caller: { readonly count: number };
+  /** The numbers of connections of its caller, and of the creator of that caller with all its services. */
+  readonly caller: { readonly count: number; readonly creator: { readonly count: number } };
   readonly standing: 'unproven' | 'client' | 'member';
   readonly protocol: { isBusy(): boolean };
   readonly openedMs: number;
@@ -16,7 +17,7 @@ export interface Candidate {
 /** A higher rank is closed first. */
 const ranks = { member: 0, new: 1, client: 2, overdue: 3 } as const;
 
-/** Chooses the connection to close at the limit: by rank, then of the caller with the most, then without a running call, then the longest idle. */
+/** Chooses the connection to close at the limit: by rank, then of the creator and the caller with the most, then without a running call, then the longest idle. */
 export function chooseToClose<T extends Candidate>(connections: readonly T[], nowMs: number): T {
   const unprovenCount = connections.reduce((count, { standing }) => count + Number(standing === 'unproven'), 0);
   const rankOfNew = unprovenCount > connections.length * unprovenShareMax ? ranks.client : ranks.new;
@@ -26,6 +27,7 @@ export function chooseToClose<T extends Candidate>(connections: readonly T[], no
   };
   const compare = (a: T, b: T): number =>
     rankOf(b) - rankOf(a) ||
+    b.caller.creator.count - a.caller.creator.count ||
     b.caller.count - a.caller.count ||
     Number(a.protocol.isBusy()) - Number(b.protocol.isBusy()) ||
     a.usedMs - b.usedMs;

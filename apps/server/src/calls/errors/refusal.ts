@@ -17,7 +17,9 @@ export type ApiOnlyRefusal =
       readonly code: 'space-reserved';
       readonly stateBytes: number;
       readonly quotaBytes: number;
+      /** With `withServices`, the creator of the services. Empty if it is unknown. */
       readonly principal: string;
+      readonly withServices: boolean;
       readonly addedBytes: number;
     }
   /** The bytes are not a valid message of this type. */

@@ -9,6 +9,7 @@ import { CallerRights, hasOnlyGrantedRights, unlimitedRights } from './caller-ri
 import type { Demands } from './demand.ts';
 import { Denials } from './denials.ts';
 import { MirrorSelections, noMirrors } from './mirror-selections.ts';
+import { ServiceCreators } from './service-creators.ts';
 
 /** Time limit for reading the rules in milliseconds. Without a leader, a member decides by the rules that it knows. */
 const readTimeoutMs = 2_000;
@@ -21,6 +22,7 @@ const removersMax = 10_000;
 /** Knows the access rules of the newest state that this member has seen. They never become older. */
 export class AccessControl {
   readonly denials = new Denials();
+  readonly creators = new ServiceCreators(() => this.#rules);
   readonly #member: Member;
   readonly #unsubscribe: () => void;
   readonly #changed = new Listeners<ReadTables>();

@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto';
 import { join } from 'node:path';
 
-import { type Identity, isTokenDeleted, readToken, type ServiceToken as StoredToken } from '@env-cli/access';
+import { type Identity, isTokenDeleted, readToken } from '@env-cli/access';
 import {
   FailureLimit,
   failuresPerSecondMax,
@@ -128,9 +128,7 @@ export class TokenProofs {
       const need = { freshness: { kind }, appliedIndex: 0, deadline: performance.now() + readTimeoutMs } as const;
       return await this.#member.read(
         need,
-        (tables) =>
-          this.#remember(token, parsed, readToken(tables, parsed.id)) ??
-          (isTokenDeleted(tables, parsed.id) ? 'deletion' : 'nothing'),
+        (tables) => this.#remember(token, parsed, tables) ?? (isTokenDeleted(tables, parsed.id) ? 'deletion' : 'nothing'),
       );
     };
     // This member can lag behind the one that created the token.
@@ -144,11 +142,13 @@ export class TokenProofs {
   }
 
   /** Runs while the state is read, so that `#follow` sees the token if a later state does not contain it. */
-  #remember(token: string, parsed: ServiceToken, stored: StoredToken | null): TokenProof | null {
+  #remember(token: string, parsed: ServiceToken, tables: ReadTables): TokenProof | null {
+    const stored = readToken(tables, parsed.id);
     if (stored === null || !isSecretOf(parsed, stored.secretHash)) return null;
     const { id, service, madeAtMs, untilMs } = stored;
     const identity = { principal: `service:${service}`, groups: [] };
     const known = { id: `token ${id}`, tokenId: id, identity, issuedAtMs: madeAtMs, endMs: untilMs };
+    this.#access.creators.find(tables, identity.principal);
     this.#services.set(digestOf(token), known);
     return known;
   }

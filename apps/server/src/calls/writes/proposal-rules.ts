@@ -23,6 +23,10 @@ function bytesOf(proposal: Proposal, limits: Limits): number {
     const bytesMax = bytesMaxOf(body);
     if (bytesMax <= limits.writeBytesMax) return bytesMax;
   }
+  return encodedBytesOf(proposal);
+}
+
+export function encodedBytesOf(proposal: Proposal): number {
   // A wrong id cannot be encoded. The rules for the command refuse it next.
   const session = proposal.session?.session.length === sessionIdBytes ? proposal.session : null;
   return encodeCommand({ ...proposal, session, requestId: { member: 0, startNonce: 0, counter: 0 } }).length;

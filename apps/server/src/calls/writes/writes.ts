@@ -188,7 +188,8 @@ export class Writes {
     requireProof(context, this.#access.rules.version);
     const proposal = proposalOf(context, body, metadata, this.#checkedVersion(context, demands));
     checkProposal(proposal, settings.limits);
-    return this.#propose(context, proposal, demands);
+    if (this.#reserve === null || body.kind === 'write') return this.#propose(context, proposal, demands);
+    return this.#reserve.admit(context, proposal, () => this.#proposeNow(context, proposal, demands));
   }
 
   /** Rejects if apply would refuse a command in any state. */

@@ -3,13 +3,16 @@ import {
   dueRequests,
   dueReverts,
   movedTargetOf,
+  obstacleOf,
   refusalOfHome,
+  requestLimits,
   requestsAfter,
   type RequestState,
   tracksRequests,
 } from '@env-cli/environments';
 import { readProgress, type ReadTables } from '@env-cli/keyspace';
 import { FederationReader } from '@env-cli/regions';
+import { EvictingMap } from '@env-cli/support';
 
 import { JumpGuard, settleMs } from '../../base/clocks/jump-guard.ts';
 import { systemClocks } from '../../base/clocks/retention-clock.ts';
@@ -20,6 +23,7 @@ import { internalProposal } from '../../calls/requests/internal-proposal.ts';
 import type { AccessControl } from '../../calls/rights/access-control.ts';
 import type { Secrets } from '../../calls/secrets/secrets.ts';
 import { propose } from '../../calls/writes/proposer.ts';
+import { isFarFromReserve, spaceIn, type SpaceReserve } from '../../calls/writes/space-reserve.ts';
 import { type Member, MemberUnavailable, type Proposal } from '../../member/member.ts';
 import { lapsedApprovalsOf, standingOfAuthor } from './request-actors.ts';
 import { requestStateOf } from './request-state.ts';
@@ -37,6 +41,7 @@ interface RequestWorkerParts {
   readonly member: Member;
   readonly secrets: Secrets;
   readonly access: AccessControl;
+  readonly reserve: SpaceReserve;
   readonly log: Pick<Log, 'warn'>;
 }
 
@@ -55,6 +60,8 @@ export class RequestWorker {
     ),
   );
   readonly #skipped = new Set<string>();
+  /** The due requests whose wait for space is logged. */
+  readonly #waiting = new EvictingMap<number, true>(requestLimits.openRequestsMax);
   /** The version of the federation for which this member has removed everything whose home has moved. */
   #sweptVersion = 0;
   /** The version of the access rules by which all open requests were valid. Credentials also end by time, so it is reset regularly. */
@@ -105,7 +112,7 @@ export class RequestWorker {
     const tasks = new Map<string, Task>();
     for (const task of this.#tasksIn(tables)) {
       if (!this.#skipped.has(task.subject)) tasks.set(task.subject, task);
-      if (tasks.size === batchMax) break;
+      if (tasks.size === batchMax || (tasks.size > 0 && !isFarFromReserve(spaceIn(tables)))) break;
     }
     return [...tasks.values()];
   }
@@ -115,7 +122,8 @@ export class RequestWorker {
     // Most searches find no request, and must not read the policies.
     let state: RequestState | undefined;
     const stateOf = (): RequestState => (state ??= requestStateOf(tables, federation));
-    for (const request of dueRequests(tables, nowMs)) yield this.#taskOfRequest(stateOf(), request);
+    for (const request of dueRequests(tables, nowMs))
+      if (!this.#waitsForSpace(stateOf(), request)) yield this.#taskOfRequest(stateOf(), request);
     for (const place of dueReverts(tables, nowMs)) yield taskOfRevert(place);
     if (readProgress(tables).accessVersion !== this.#checkedAccessVersion) yield* this.#tasksOfLapses(stateOf());
     // A restored region does not know yet whether it is still a home.
@@ -127,6 +135,24 @@ export class RequestWorker {
     if (moved.length + left.length === 0) this.#sweptVersion = federation.version;
     for (const request of moved) yield this.#taskOfRequest(stateOf(), request);
     yield* left.map(taskOfRevert);
+  }
+
+  /** A request that can no longer run must fail, because that frees its space. */
+  #waitsForSpace(state: RequestState, request: ChangeRequest): boolean {
+    const { number, author } = request;
+    const subject = `request ${number}`;
+    if (this.#skipped.has(subject)) return true;
+    const waits = this.#parts.reserve.holdsBack(state.tables, request) && obstacleOf(state, request) === null;
+    if (!waits) return false;
+    this.#skipped.add(subject);
+    if (this.#waiting.get(number) === undefined) {
+      this.#waiting.set(number, true);
+      this.#parts.log.warn(
+        { subject, author: author.principal },
+        'a due request waits, because its author cannot use the last tenth of the quota. Make space, or raise the quota',
+      );
+    }
+    return true;
   }
 
   /** The requests with a void approval, or whose author has lost its credential. A change of the rules starts a search at once. */
