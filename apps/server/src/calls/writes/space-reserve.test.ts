@@ -109,23 +109,29 @@ test('a write that needs no space does not overtake one that waits for the check
   expect(proposed).toEqual(['set', 'delete']);
 });
 
+const createToken = (caller: string, name: string) => {
+  const expireTime = timestampFromMs(Date.now() + 86_400_000);
+  return api.call(Access.method.createToken, { service: `loop/${name}`, expireTime }, caller);
+};
+const writeAs = (token: string) => api.call(Environments.method.write, largeWrite('loop'), token);
+const schedule = (token: string) => {
+  const operations = [setOperation(`loop/e${count}`, { A: `${count++}`.padEnd(60_000, 'x') }, false)];
+  const runTime = timestampFromMs(member.nowMs + 600_000);
+  return api.call(ChangeRequests.method.submit, { write: { operations }, runTime }, token);
+};
+const fillTo = async (percent: number): Promise<void> => {
+  while (usedPercent() < percent) await api.call(Environments.method.write, largeWrite('shop'), 'root');
+};
+
+const putSchema = () => {
+  const variables = Array.from({ length: 40 }, (_, at) => ({ name: `V${at}`, description: 'x'.repeat(1_000) }));
+  const policy = { name: `p${count}`, scope: `loop/p${count++}/`, kind: { case: 'schema', value: { variables } } } as const;
+  return api.call(Policies.method.put, { policy }, 'loop');
+};
+
 describe('the services and requests of one person', () => {
   beforeEach(() => switchAccessOn(member, [...grants, grantOf('service:default/loop/*', 'maintainer', 'loop/')]));
   afterEach(() => void jest.restoreAllMocks());
-
-  const createToken = (caller: string, name: string) => {
-    const expireTime = timestampFromMs(Date.now() + 86_400_000);
-    return api.call(Access.method.createToken, { service: `loop/${name}`, expireTime }, caller);
-  };
-  const writeAs = (token: string) => api.call(Environments.method.write, largeWrite('loop'), token);
-  const schedule = (token: string) => {
-    const operations = [setOperation(`loop/e${count}`, { A: `${count++}`.padEnd(60_000, 'x') }, false)];
-    const runTime = timestampFromMs(member.nowMs + 600_000);
-    return api.call(ChangeRequests.method.submit, { write: { operations }, runTime }, token);
-  };
-  const fillTo = async (percent: number): Promise<void> => {
-    while (usedPercent() < percent) await api.call(Environments.method.write, largeWrite('shop'), 'root');
-  };
 
   test.each<[string, (name: string) => Promise<string>]>([
     ['a person has created', async (name) => (await createToken('loop', name)).token],
@@ -198,11 +204,6 @@ describe('the services and requests of one person', () => {
 
   test('schemas count for their author', async () => {
     await fillTo(90);
-    const put = () => {
-      const variables = Array.from({ length: 40 }, (_, at) => ({ name: `V${at}`, description: 'x'.repeat(1_000) }));
-      const policy = { name: `p${count}`, scope: `loop/p${count++}/`, kind: { case: 'schema', value: { variables } } } as const;
-      return api.call(Policies.method.put, { policy }, 'loop');
-    };
-    expect([await untilRefused(put), usedPercent()]).toMatchObject([{ code: 'space-reserved' }, 91]);
+    expect([await untilRefused(putSchema), usedPercent()]).toMatchObject([{ code: 'space-reserved' }, 91]);
   });
 });
