@@ -5,6 +5,7 @@ import { join } from 'node:path';
 
 import { create } from '@bufbuild/protobuf';
 import { timestampFromMs } from '@bufbuild/protobuf/wkt';
+import { readAccessRules } from '@env-cli/access';
 import { connect } from '@env-cli/client';
 import { readAuditAnchors } from '@env-cli/environments';
 import { readProgress } from '@env-cli/keyspace';
@@ -58,10 +59,10 @@ function requestWorker(): () => Promise<void> {
 }
 
 /** A member without access control, for real clients. */
-async function serve(stack: AsyncDisposableStack) {
+async function serve(stack: AsyncDisposableStack, member = FakeMember.alone()) {
   // The deadlines of gRPC need the real time.
   jest.spyOn(Date, 'now').mockImplementation(() => new Date().getTime());
-  const server = stack.adopt(await TestServer.of(FakeMember.alone()), (each) => each.close());
+  const server = stack.adopt(await TestServer.of(member), (each) => each.close());
   const options = { env: { ENV_CLI_ENDPOINT: server.address }, now: () => new Date(app.api.member.nowMs) };
   return { server, cli: async (line: string) => (await run(line.split(' '), options)).stdout };
 }
@@ -100,6 +101,22 @@ const places: [rule: string, expected: unknown, scenario: (jump: Jump) => Promis
       const limit = { principal: 'service:default/till', blocked: false, issuedAfterMs: Date.now() + 1 };
       await changeAccess(app.api.member, [{ kind: 'limit-identity', limit }]);
       return await whoAmI(token);
+    },
+  ],
+  [
+    'a token that seemed to have expired has got no right that its creator lacks',
+    'token-extended',
+    async (jump) => {
+      const { calls } = app.api;
+      const expireTime = timestampFromMs(Date.now() + hourMs / 2);
+      await calls.call(Access.method.createToken, { service: 'app/x', expireTime }, 'max');
+      const give = {
+        case: 'give',
+        value: { subject: 'service:default/app/x', role: 'consumer', environments: 'hr/prod' },
+      } as const;
+      let outcome = '';
+      await jump(async () => (outcome = await outcomeOf(calls.call(Access.method.change, { edits: [{ edit: give }] }, 'root'))));
+      return outcome;
     },
   ],
   [
@@ -260,3 +277,17 @@ describe.each([
     expect(await scenario(jump)).toEqual(expected);
   });
 });
+
+test.each(['revoke bob consumer hr/prod', 'revoke bob', 'revoke bob --and-made --yes', 'remove bob --yes'])(
+  'access %s removes a grant that has ended by the clock of the member',
+  async (line) => {
+    await using stack = new AsyncDisposableStack();
+    const member = FakeMember.alone();
+    const { cli } = await serve(stack, member);
+    await changeAccess(member, [
+      { kind: 'give', grant: { ...grantOf('bob', 'consumer', 'hr/prod'), untilMs: Date.now() - hourMs } },
+    ]);
+    await cli(`access ${line}`);
+    expect(readAccessRules(member.tables, 0).grants).toEqual([]);
+  },
+);

@@ -70,6 +70,8 @@ export interface CanIAnswer {
 export interface ShowOptions extends CallOptions {
   /** Only the grants of this subject. Defaults to all. */
   readonly subject?: string;
+  /** Also the grants that have ended. Defaults to false. Members before version 0.8.0 refuse it with UNKNOWN_FIELD. */
+  readonly includeEnded?: boolean;
   /** Maximum number of grants in a page, up to 1,000, which is the default. */
   readonly pageSize?: number;
 }
@@ -155,9 +157,9 @@ export class Access {
    * with the right `audit`.
    */
   show(options: ShowOptions = {}): Listing<Grant, GrantPage> {
-    const { subject = '', pageSize = 0 } = options;
+    const { subject = '', pageSize = 0, includeEnded = false } = options;
     return new Listing(() => async (pageToken) => {
-      const request = create(AccessShowRequestSchema, { subject, pageSize, pageToken });
+      const request = create(AccessShowRequestSchema, { subject, pageSize, pageToken, includeEnded });
       const response = await this.#calls.unary(Service.method.show, request, this.#calls.bounds(options), read);
       return {
         header: headerOf(response.header),

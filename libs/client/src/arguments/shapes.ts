@@ -15,7 +15,14 @@ const canIOptionsShape: Shape = {
   },
 };
 const showOptionsShape: Shape = {
-  properties: { 'subject?': 'string', 'pageSize?': 'count', 'namespace?': 'string', 'timeoutMs?': 'limit', 'signal?': 'signal' },
+  properties: {
+    'subject?': 'string',
+    'includeEnded?': 'boolean',
+    'pageSize?': 'count',
+    'namespace?': 'string',
+    'timeoutMs?': 'limit',
+    'signal?': 'signal',
+  },
 };
 const roleShape: Shape = {
   values: ['admin', 'auditor', 'backup', 'consumer', 'developer', 'editor', 'maintainer', 'operator', 'viewer'],

@@ -1,12 +1,25 @@
-import type { Client, Grant } from '@env-cli/client';
+import type { Client, EnvCliError, Grant } from '@env-cli/client';
+
+interface Rules {
+  readonly grants: readonly Grant[];
+  readonly version: number;
+}
 
 /** Returns all grants that the user can see, and the version of the rules. */
-export async function currentRules({ access }: Client): Promise<{ readonly grants: readonly Grant[]; readonly version: number }> {
+export async function currentRules({ access }: Client, options: Parameters<Client['access']['show']>[0] = {}): Promise<Rules> {
   const grants: Grant[] = [];
   let version = 0;
-  for await (const page of access.show().pages()) {
+  for await (const page of access.show(options).pages()) {
     version = page.version;
     grants.push(...page.items);
   }
   return { grants, version };
+}
+
+/** The rules for a revocation. They include ended grants, which apply again if the clock of the member was ahead. */
+export function revocableRules(client: Client, subject = ''): Promise<Rules> {
+  return currentRules(client, { subject, includeEnded: true }).catch((error: EnvCliError) => {
+    if (error.reason !== 'UNKNOWN_FIELD') throw error;
+    return currentRules(client, { subject });
+  });
 }

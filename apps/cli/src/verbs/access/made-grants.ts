@@ -7,18 +7,23 @@ import { isClusterRole } from './roles.ts';
  * grant that allowed them, and has no other one that does. Rights of groups do not count, because a grant does not name the groups of
  * its author.
  */
-export function grantsMadeBy(subject: string, grants: readonly Grant[]): readonly Grant[] {
+export function grantsMadeBy(subject: string, grants: readonly Grant[], now: Date): readonly Grant[] {
   const revoked = new Set(grants.filter((grant) => grant.subject === subject || isNamedBy(subject, grant.givenBy)));
   for (let before = -1; before < revoked.size;) {
     before = revoked.size;
     const lost = [...revoked].filter(canGive);
-    const kept = grants.filter((grant) => canGive(grant) && !revoked.has(grant));
+    const kept = grants.filter((grant) => canGive(grant) && !revoked.has(grant) && lasts(grant, now));
     for (const grant of grants) {
       const isBasis = (held: Grant): boolean => held !== grant && isNamedBy(held.subject, grant.givenBy) && allows(held, grant);
       if (!revoked.has(grant) && lost.some(isBasis) && !kept.some(isBasis)) revoked.add(grant);
     }
   }
   return [...revoked];
+}
+
+/** Whether a grant has not ended. */
+export function lasts({ expireTime }: Grant, now: Date): boolean {
+  return expireTime === null || expireTime > now;
 }
 
 /** Whether a subject includes a user. A pattern ends in `/*` or `:*`. */

@@ -13,8 +13,8 @@ import { consequencesFor, pendingChangesOf, printConsequences } from '../request
 import { protectionWarnings } from '../requests/protection-problems.ts';
 import { setBlocked } from './block.ts';
 import { changeInSteps } from './change-in-steps.ts';
-import { currentRules } from './current-rules.ts';
-import { grantsMadeBy } from './made-grants.ts';
+import { revocableRules } from './current-rules.ts';
+import { grantsMadeBy, lasts } from './made-grants.ts';
 import { linkGrantsMadeBy, printLinkGrants } from './made-link-grants.ts';
 import { formatToken, principalOf, tokensMadeBy, visibleTokens } from './made-tokens.ts';
 import { requireOneIdentity } from './one-identity.ts';
@@ -58,7 +58,7 @@ export async function removePerson(invocation: Invocation, subject: string, flag
     await client.identities.issuers();
     if ((await client.access.whoAmI()).principal === subject)
       throw refusedError('you cannot remove yourself. Ask another administrator. Nothing was changed.');
-    const planned = await planOf(client, subject, andMade);
+    const planned = await planOf(client, subject, andMade, invocation.io.now());
     otherRegions = await otherRegionsOf(client);
     const ended = { isPrincipal: (principal: string) => principal === subject, tokens: planned.deletedTokens };
     consequences = consequencesFor(await pendingChangesOf(client), ended);
@@ -81,7 +81,7 @@ export async function removePerson(invocation: Invocation, subject: string, flag
     const stoppedMirrors = [...(await revoke(planned.revoked))];
     await setBlocked(client, subject, true, reason);
     // Until the block, the person could still make grants and tokens.
-    const late = await planOf(client, subject, andMade);
+    const late = await planOf(client, subject, andMade, invocation.io.now());
     stoppedMirrors.push(...(await revoke(late.revoked)));
     for (const { id } of late.deletedTokens) await client.identities.deleteToken(id, { reason });
     warnings = await protectionWarnings(client);
@@ -123,14 +123,14 @@ export async function removePerson(invocation: Invocation, subject: string, flag
   if (!yes) throw refusedError(`nothing was changed. To remove ${oneLine(subject)}, add --yes.`);
 }
 
-async function planOf(client: Client, subject: string, andMade: boolean): Promise<Removal> {
-  const { grants } = await currentRules(client);
+async function planOf(client: Client, subject: string, andMade: boolean, now: Date): Promise<Removal> {
+  const { grants } = await revocableRules(client);
   const tokens = await visibleTokens(
     client,
     grants.map(({ namespace }) => namespace),
   );
   const deletedTokens = tokensMadeBy(subject, tokens);
-  const made = new Set(grantsMadeBy(subject, grants));
+  const made = new Set(grantsMadeBy(subject, grants, now));
   for (const grant of grants) {
     const canBeByToken = (token: ServiceToken): boolean =>
       grant.givenBy === principalOf(token) && grant.giveTime !== null && grant.giveTime >= token.createTime;
@@ -142,10 +142,10 @@ async function planOf(client: Client, subject: string, andMade: boolean): Promis
     subject,
     revoked: [...made].filter(isRevoked),
     deletedTokens,
-    remainingGrants: [...made].filter((grant) => !isRevoked(grant)),
+    remainingGrants: [...made].filter((grant) => !isRevoked(grant) && lasts(grant, now)),
     madeByServices: {
       tokens: tokens.filter((token) => token.createdBy.startsWith('service:') && !deletedTokens.includes(token)),
-      grants: grants.filter((grant) => grant.givenBy.startsWith('service:') && !made.has(grant)),
+      grants: grants.filter((grant) => grant.givenBy.startsWith('service:') && !made.has(grant) && lasts(grant, now)),
     },
     stoppedMirrors: [],
     isKnown,

@@ -11,7 +11,7 @@ import { formatCount, oneLine } from '../../output/text.ts';
 import { printWarnings } from '../../output/warnings.ts';
 import { protectionWarnings } from '../requests/protection-problems.ts';
 import { changeInSteps } from './change-in-steps.ts';
-import { currentRules } from './current-rules.ts';
+import { revocableRules } from './current-rules.ts';
 import { groupsNote } from './groups-note.ts';
 import { grantsMadeBy } from './made-grants.ts';
 import { linkGrantsMadeBy, type MadeLinkGrant, printLinkGrants } from './made-link-grants.ts';
@@ -55,7 +55,7 @@ export async function revoke(invocation: Invocation, selection: Selection, flags
   }
   invocation.attempt = { checkCommand: `env-cli access status ${shellWord(subject)}` };
   const { revoked, stoppedMirrors, tokens, warnings } = await withClient(invocation, async (client) => {
-    const grants = await grantsOf(client, subject);
+    const { grants } = await revocableRules(client, subject);
     const selected = grants.filter(
       (grant) =>
         role === undefined ||
@@ -105,8 +105,8 @@ async function revokeWithMade(invocation: Invocation, subject: string, flags: Co
   invocation.attempt = { checkCommand: 'env-cli access status' };
   let warnings: readonly string[] = [];
   const result = await withClient(invocation, async (client) => {
-    const { grants, version } = await currentRules(client);
-    const revoked = grantsMadeBy(subject, grants);
+    const { grants, version } = await revocableRules(client);
+    const revoked = grantsMadeBy(subject, grants, invocation.io.now());
     const deletedTokens = tokensMadeBy(subject, await visibleTokens(client, namespacesOf(grants)));
     const withLinkGrants = async (stoppedMirrors: readonly string[]) => ({
       revoked,
@@ -167,12 +167,6 @@ async function printRevoked(invocation: Invocation, result: Revoked): Promise<vo
 
 async function warningsOf(client: Client, subject: string): Promise<readonly string[]> {
   return (await Promise.all([modeWarnings(client, subject), regionWarnings(client, subject), protectionWarnings(client)])).flat();
-}
-
-async function grantsOf({ access }: Client, subject: string): Promise<readonly Grant[]> {
-  const grants: Grant[] = [];
-  for await (const grant of access.show({ subject })) grants.push(grant);
-  return grants;
 }
 
 async function notFoundError(

@@ -347,7 +347,10 @@ const access = {
     requires: 'identity',
     fields: { verb: 'harmless', namespace: 'harmless', environment: 'harmless', subject: 'checked' },
   },
-  show: { requires: 'identity', fields: { subject: 'harmless', pageSize: 'harmless', pageToken: 'harmless' } },
+  show: {
+    requires: 'identity',
+    fields: { subject: 'harmless', pageSize: 'harmless', pageToken: 'harmless', includeEnded: 'harmless' },
+  },
   change: {
     requires: 'identity',
     fields: { edits: 'checked', version: 'harmless', reason: 'harmless', dryRun: 'harmless', extendTokens: 'harmless' },

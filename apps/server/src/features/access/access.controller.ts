@@ -114,7 +114,7 @@ export class AccessController {
           (subject === '' || grant.subject === subject) &&
           (seesAll || rights.granted.allowsScope('grant', grant) || rights.granted.grants.includes(grant)),
       );
-      const found = visible.slice(from).filter((grant) => !isEnded(grant, nowMs));
+      const found = visible.slice(from).filter((grant) => request.includeEnded || !isEnded(grant, nowMs));
       const next = found[rowsMax];
       return responseOf(AccessShowResponseSchema, header, {
         mode: modeNumberOf(rules.mode),

@@ -80,7 +80,7 @@ export function requireTokensUnextended(
     if (edit.kind !== 'give') continue;
     const { grant } = edit;
     for (const token of tokensOf(tables, grant.subject)) {
-      if (token.untilMs <= nowMs) continue;
+      // An expired token counts too, because it works again if this clock is ahead.
       if (--left < 0)
         throw invalid('edits', `can concern at most ${checkedTokensMax} tokens without the role admin. Name fewer services`);
       if (isTrusted(token, grant) || covers(rules.rightsOf(identityOf(token), nowMs), grant, token)) continue;
