@@ -104,6 +104,17 @@ const cases: readonly (readonly [title: string, prepare: () => Write | Promise<W
     [`ROTATED_VARIABLE ${prod} KEY ?`],
   ],
   ['a rollback by an editor', () => rollbackOf([set(prod, { KEY: 'zebra-2' })]), [], 'eve'],
+  ...['zebra', 'zebra-3'].map((KEY): (typeof cases)[number] => [
+    `a rollback by an editor of a rotation that has written ${KEY === 'zebra' ? 'the earlier' : 'another'} value`,
+    async () => {
+      const rollback = await rollbackOf([set(prod, { KEY: 'zebra-2' })]);
+      await app.write([set(prod, { KEY })], { reason: 'rotation 1: draining' });
+      return rollback;
+    },
+    [`ROTATED_VARIABLE ${prod} KEY ?`],
+    'eve',
+  ]),
+  ['a rollback by an editor to after a rotation', () => rotate().then(() => rollbackOf([set(prod, { POOL: '1' })])), [], 'eve'],
   ['a line break for a secret', () => [set(prod, { KEY: '\n' })], [`PLACEHOLDER_REPLACES_SECRET ${prod} KEY`], 'eve'],
   [
     'a new value after a rotation',

@@ -21,8 +21,11 @@ const changesMax = 100;
 /** The history needs no right for the state of the rotation. The search for that state costs more, so it runs only if a doubt remains. */
 export function warningsOfRotations(written: WrittenEnvironment, users: NameUsers): Warning[] {
   const { name: environment } = written;
-  const replaced = written.changed((change) => change.before?.origin === '' && replacesValue(written, change));
-  if (replaced.length === 0 || written.change?.kind !== 'updated') return [];
+  const changed = written.changed((change) => change.before?.origin === '' && replacesValue(written, change));
+  const replaced = [
+    ...new Set([...(written.change?.kind === 'updated' ? changed : []), ...rewrittenSecrets(written)]),
+  ].toSorted();
+  if (replaced.length === 0) return [];
   const { rotated, isCertain } = rotatedByHistory(written);
   if (!isCertain) for (const name of users.rotatedVariables(environment)) rotated.add(name);
   const variables = replaced.filter((name) => rotated.has(name));
@@ -41,6 +44,16 @@ function replacesValue(written: WrittenEnvironment, { name, before, after }: Var
   if (written.sight?.hidingsOf(written.name)?.has(name)) return true;
   const place = { namespace: written.namespace, environment: written.name };
   return !equalBytes(plaintextOf(written.snapshot.secrets, place, before!), plaintextOf(written.snapshot.secrets, place, after));
+}
+
+/** For a caller without the right `reveal`, a restore replaces each secret that was written since, even by an equal value. */
+function rewrittenSecrets(written: WrittenEnvironment): string[] {
+  const { restoredRevision } = written;
+  if (restoredRevision === undefined || written.allows('reveal') || written.after() === null) return [];
+  const names: string[] = [];
+  for (const cursor = written.before()?.variables(); cursor?.next() === true;)
+    if (cursor.secret && cursor.origin === '' && cursor.changedRevision > restoredRevision) names.push(cursor.name);
+  return names;
 }
 
 /** The variables whose present values a rotator has written. */
