@@ -136,7 +136,9 @@ describeWhere('the cluster of docs/first-cluster.md', labMissing() ?? Seaweed.mi
 
   test('a join uses no credential of the default context, which stays the default', async () => {
     const before = readContexts(homeOf('alice'));
-    await run(['context', 'set', 'other', '--cert=missing', '--key=missing', '--token-file=missing'], { env: homeOf('alice') });
+    await run(['context', 'set', 'other', '--cert=./missing', '--key=./missing', '--token-file=./missing'], {
+      env: homeOf('alice'),
+    });
     await run(['context', 'use', 'other'], { env: homeOf('alice') });
     await as('alice', `${trustIssuer} npx env-cli join team invitation.json --yes`);
     expect(readContexts(homeOf('alice'))).toMatchObject({ current: 'other', contexts: { ...before.contexts, team: {} } });

@@ -8,6 +8,7 @@ import { completeRunArguments } from './verbs/run/run-arguments.ts';
 import { styleFor } from './output/style.ts';
 import { overviewOf } from './help/overview.ts';
 import { addGlobalOptions } from './arguments/command-options.ts';
+import { withoutTokens } from './arguments/misplaced-token.ts';
 import { parserMessage } from './arguments/parser-message.ts';
 import { handleRepeatedOptions } from './arguments/repeated-options.ts';
 import { verbIn } from './arguments/verb-word.ts';
@@ -47,11 +48,6 @@ export async function runProgram(args: readonly string[], io: Io): Promise<numbe
   } finally {
     for (const meaning of state.timeMeanings ?? []) await printMessage(io, meaning).catch(() => undefined);
   }
-}
-
-/** Messages quote wrong arguments, and one of them can be a connection or a service token. */
-function withoutTokens(message: string): string {
-  return message.replaceAll(/envcli-connection\.\d[\w.-]*\w|envcli_[\dA-Za-z]{60}/g, '***');
 }
 
 /** Output of commander is short, so nothing waits for it. The stream reports errors. */

@@ -162,9 +162,12 @@ function fieldMessage(error: EnvCliError, attempt: Attempt): string {
   const { field, description } = violation;
   const argument = fieldInCommandLine(field, attempt);
   const { environment = '' } = attempt;
-  return sentences(`${argument}: ${description}`, ...(argument === `'${environment}'` ? nameAdvice(environment) : []));
+  const shown = argument.length > argumentShownMax ? `${argument.slice(0, argumentShownMax)}…` : argument;
+  return sentences(`${shown}: ${description}`, ...(argument === `'${environment}'` ? nameAdvice(environment) : []));
 }
 
+/** Characters of an argument in a message. Each valid name is shorter. */
+const argumentShownMax = 300;
 /** Maximum number of variable names that replace the name of one field. */
 const namesShownMax = 5;
 

@@ -140,3 +140,13 @@ describe('invalid contexts', () => {
     });
   });
 });
+
+test.each(['ca', 'cert', 'key', 'token-file'])('a password in --%s is neither stored in a context nor printed', async (flag) => {
+  const { exitCode, stderr } = await run(`context set prod -e a:1 --${flag}=hunter2`);
+  expect([exitCode, stderr, (await run('context list -o json')).stdout].join()).toMatch(/^2,(?!.*hunter2)/s);
+});
+
+test('a long timeout does not make a verb wait for a token file whose name can be a password', () => {
+  const waitsMs = ['hunter2', '/run/token'].map((tokenFile) => readSettings({ timeout: '30s', tokenFile }, env).connectTimeoutMs);
+  expect(waitsMs).toEqual([3_000, 30_000]);
+});

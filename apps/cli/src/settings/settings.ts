@@ -9,6 +9,7 @@ import {
   connectionVariableOf,
   parseDurationMs,
   shellWord,
+  shownPath,
 } from '@env-cli/support';
 
 import { refusedError, usageError } from '../errors/cli-error.ts';
@@ -131,16 +132,19 @@ export function readOwnSettings(flags: Flags, env: Env): Settings {
     if (problem !== null) throw usageError(`${from}: ${problem}`);
   }
   const timeoutMs = parseDurationMs(origins.timeout.value)!;
+  const tokenFile =
+    flags.tokenFile ?? (nonEmpty(env['ENV_CLI_TOKEN']) === undefined ? explicitValue(origins.tokenFile) : undefined);
+  // This time includes the first token, for which a cloud can need several calls. A token file can appear later.
+  const connectTimeoutMs = origins.timeout.from === 'default' && !env['ENV_CLI_IDENTITY'] ? connectTimeoutMsDefault : timeoutMs;
   return {
     endpoint: origins.endpoint.value,
     tls: connection?.tls ? { ca: connection.ca, ...tlsOf(origins) } : tlsOf(origins),
     connection,
-    tokenFile: flags.tokenFile ?? (nonEmpty(env['ENV_CLI_TOKEN']) === undefined ? explicitValue(origins.tokenFile) : undefined),
+    tokenFile,
     regions: [],
     namespace: origins.namespace.value,
     timeoutMs,
-    // This time includes the first token, for which a cloud can need several calls.
-    connectTimeoutMs: origins.timeout.from === 'default' && !env['ENV_CLI_IDENTITY'] ? connectTimeoutMsDefault : timeoutMs,
+    connectTimeoutMs: isDoubtfulPath(tokenFile) ? Math.min(connectTimeoutMs, connectTimeoutMsDefault) : connectTimeoutMs,
     color: origins.color.value as Color,
     pager: origins.pager.value === '' || origins.pager.value === 'cat' ? null : origins.pager.value,
     context: name,
@@ -200,6 +204,11 @@ export function requireContextFiles({ origins, context }: Settings): void {
   throw refusedError(
     `the context ${context} has relative paths, and this directory does not contain their files. In the directory that contains them, run 'env-cli context set ${shellWord(context)} ${flags}'`,
   );
+}
+
+/** Whether the value of an option for a file names no file, and can be the secret itself. */
+export function isDoubtfulPath(path: string | undefined): boolean {
+  return path !== undefined && shownPath(path) !== path && !existsSync(path);
 }
 
 /** The context that a flag or a variable names, or the default context. */

@@ -1,4 +1,4 @@
-import { expect, test } from '@jest/globals';
+import { expect, jest, test } from '@jest/globals';
 
 import { reusableTagsOf, tagsIn, tagsOption } from './tags-option.ts';
 
@@ -15,4 +15,12 @@ test('the value of a tag can be empty or contain =', () => {
 test('stamps, names of tools, and tags that the option cannot express are not reused', () => {
   const tags = { team: 'shop', 'env-cli-hash': '1', ManagedBy: 'Terraform', list: 'a,b', 'a=b': 'c' };
   expect(reusableTagsOf(tags, rules)).toEqual({ team: 'shop' });
+});
+
+test('too many tags are refused without being parsed', () => {
+  const parse = jest.spyOn(Object, 'fromEntries');
+  const isValid = tagsOption(rules).isValid('a=1,'.repeat(300_000));
+  const parsings = parse.mock.calls.length;
+  parse.mockRestore();
+  expect([isValid, parsings]).toEqual([false, 0]);
 });

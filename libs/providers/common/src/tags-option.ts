@@ -25,9 +25,9 @@ export function tagsOption(rules: TagRules): TargetOption {
     argument: 'list',
     canUpdate: true,
     isValid: (value) => {
-      const pairs = pairsIn(value);
-      const areDistinct = Object.keys(tagsIn(value)).length === pairs.length;
-      return areDistinct && pairs.length <= rules.countMax && pairs.every((pair) => isAccepted(pair, rules));
+      const pairs = pairsIn(value, rules.countMax + 1);
+      if (pairs.length > rules.countMax) return false;
+      return pairs.every((pair) => isAccepted(pair, rules)) && Object.keys(tagsIn(value)).length === pairs.length;
     },
     allowed: `at most ${rules.countMax} pairs KEY=VALUE of ${rules.characters}, with different keys that do not start with env-cli`,
   };
@@ -48,8 +48,8 @@ export function reusableTagsOf(tags: Tags | null | undefined, rules: TagRules): 
   );
 }
 
-function pairsIn(value: string): readonly string[] {
-  return value === '' ? [] : value.split(',');
+function pairsIn(value: string, countMax?: number): readonly string[] {
+  return value === '' ? [] : value.split(',', countMax);
 }
 
 function isAccepted(pair: string, rules: TagRules): boolean {

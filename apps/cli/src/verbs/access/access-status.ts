@@ -1,5 +1,6 @@
 import type { AccessMode } from '@env-cli/client';
 
+import { requireNoToken } from '../../arguments/misplaced-token.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
 import { printData, printMessage } from '../../output/io.ts';
 import { PagedData } from '../../output/paged-data.ts';
@@ -22,6 +23,7 @@ export const modeTexts: Readonly<Record<AccessMode, string>> = {
 
 /** `env-cli access status [SUBJECT]`. */
 export async function accessStatus(invocation: Invocation, subject = ''): Promise<void> {
+  requireNoToken(subject);
   await withClient(invocation, async (client) => {
     const table = new TableWriter(columns, invocation);
     const data = PagedData.of(invocation.output, 'grants', 'line-per-item');

@@ -479,3 +479,14 @@ test.each([
 ])('the known word that %s was probably meant to be is %s', (word, meant) => {
   expect(similarWord(word, ['bob', 'alice', 'cd'])).toBe(meant);
 });
+
+test.each(['can-i read app --as $', 'access grant $ viewer', 'access block $', 'access remove $ --yes', 'access status $'])(
+  '%s neither sends nor prints a token or a connection',
+  async (line) => {
+    const token = `envcli_${'z'.repeat(60)}`;
+    for (const secret of [token, `envcli-connection.1.eyJ9..${token}.12345678`]) {
+      const { exitCode, stdout, stderr } = await cli(line.replace('$', secret));
+      expect([exitCode, stdout + stderr, member.calls]).toEqual([2, expect.not.stringContaining('zzz'), []]);
+    }
+  },
+);

@@ -1,5 +1,6 @@
 import type { CanIAnswer, Verb } from '@env-cli/client';
 
+import { requireNoToken } from '../../arguments/misplaced-token.ts';
 import { exitCodes } from '../../errors/cli-error.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
@@ -17,6 +18,7 @@ export async function canI(
   flags: ScopeFlags & { readonly as?: string },
 ): Promise<number> {
   const { as: subject } = flags;
+  requireNoToken(subject ?? '');
   const what = { what: `the right ${verb}`, isForCluster: isClusterRight(verb) };
   const { namespace, environments: environment } = scopeOf(invocation, environments, flags, what);
   const response = await withClient(invocation, (client) =>

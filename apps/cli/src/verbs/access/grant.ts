@@ -2,6 +2,7 @@ import type { AccessMode, Client, NewGrant, Role } from '@env-cli/client';
 import { shellWord, storedSubject } from '@env-cli/support';
 
 import { requireFilled } from '../../arguments/filled-argument.ts';
+import { requireNoToken } from '../../arguments/misplaced-token.ts';
 import { usageError } from '../../errors/cli-error.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
@@ -26,6 +27,7 @@ export async function grant(
   flags: GrantFlags,
 ): Promise<void> {
   const { for: durationMs, reason = '', target: targets = [], extendTokens = false } = flags;
+  requireNoToken(subject);
   requireFilled('the scope', scope, 'To grant the role for all environments of the namespace, omit the scope');
   if (targets.length > 0 && role !== 'maintainer') throw usageError('--target requires the role maintainer');
   const given: NewGrant = {

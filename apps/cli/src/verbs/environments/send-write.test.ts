@@ -32,10 +32,11 @@ test('an import of JSON Lines makes no preview', async () => {
   expect([exitCode, methods()]).toEqual([0, expect.not.stringContaining('Preview')]);
 });
 
-test('a refusal of both the preview and the write is reported once', async () => {
+test('a denied write is reported once, and makes one denied call', async () => {
   for (const method of ['Preview', 'Write'])
     member.handlers[`Environments.${method}`] = () => new FakeRefusal('PERMISSION_DENIED', 'ACCESS_DENIED', 'denied');
   expect((await cli('set app A=1')).stderr).toMatch(/^env-cli: .*\n$/);
+  expect(methods()).toBe('Preview');
 });
 
 test('a rollback asks an earlier member for no full preview, which needs the right reveal', async () => {

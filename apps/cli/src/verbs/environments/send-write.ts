@@ -50,6 +50,8 @@ export async function sendWrite(
       });
   const { preview, failure }: Awaited<ReturnType<typeof previewWarnings>> =
     tried ?? (await previewWarnings(invocation, write, send));
+  // The write needs the same rights, and the member would record a second denial.
+  if (failure?.reason === 'ACCESS_DENIED') throw failure;
 
   const isUnchecked = preview !== undefined || failure?.code === 'DEADLINE_EXCEEDED' || failure?.code === 'RESOURCE_EXHAUSTED';
   const rotated =

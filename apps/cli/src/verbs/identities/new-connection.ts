@@ -79,15 +79,20 @@ async function httpAddressesOf(
 }
 
 function requireValid(connection: Connection): void {
+  if (!connection.urls.every((url) => URL.canParse(url)) || !isValid({ ...connection, ca: '' }))
+    throw usageError(
+      'a connection needs a valid namespace, and at most 16 addresses of each kind. Write --program-url as https://HOST:PORT',
+    );
+  if (!isValid(connection))
+    throw usageError('the file of --ca is too large for a connection. Name a file with only the CA of the cluster');
+}
+
+function isValid(connection: Connection): boolean {
   try {
-    if (!connection.urls.every((url) => URL.canParse(url))) throw new InvalidConnection('fields', '--program-url');
     formatConnection({ ...connection, login: { filler } });
+    return true;
   } catch (error) {
     if (!(error instanceof InvalidConnection)) throw error;
-    throw usageError(
-      error.problem === 'length'
-        ? 'the file of --ca is too large for a connection. Name a file with only the CA of the cluster'
-        : 'a connection needs a valid namespace, and at most 16 addresses of each kind. Write --program-url as https://HOST:PORT',
-    );
+    return false;
   }
 }

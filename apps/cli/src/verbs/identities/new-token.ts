@@ -64,13 +64,14 @@ async function createWithGrants(
   { for: ageMs, reason = '', extendTokens }: NewTokenFlags,
 ): ReturnType<Client['identities']['createToken']> {
   const expireTime = new Date(io.now().getTime() + (ageMs ?? ageMsDefault));
-  const edits = (await withEnds(access, grants, expireTime)).map((grant) => ({ give: grant }));
-  const give = async (dryRun: boolean): Promise<void> => {
+  const give = async (tokenEnd: Date, dryRun: boolean): Promise<void> => {
+    const edits = (await withEnds(access, grants, tokenEnd)).map((grant) => ({ give: grant }));
     if (edits.length > 0) await access.change(edits, { reason, extendTokens: extendTokens === true, dryRun });
   };
-  await give(true);
+  await give(expireTime, true);
   const created = await identities.createToken(service, { ...(ageMs !== undefined && { expireTime }), reason });
-  await give(false).catch(async (error: unknown) => {
+  // An agent removes its values if its grant ends before its token.
+  await give(created.expireTime, false).catch(async (error: unknown) => {
     await identities
       .deleteToken(created.id, { reason: 'its grant failed' })
       .catch(() => printMessage(io, `A token was created, but never shown. Run 'env-cli token delete ${created.id}'.`));

@@ -14,7 +14,7 @@ import {
   optionNames,
   type OptionName,
 } from '../../settings/global-options.ts';
-import type { Flags } from '../../settings/settings.ts';
+import { type Flags, isDoubtfulPath } from '../../settings/settings.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { cell, formatTable, type Column } from '../../output/table.ts';
 
@@ -70,6 +70,12 @@ export async function set(invocation: Invocation, name: string, flags: Flags): P
     const optionFlags = contextOptionNames.map((option) => globalOptions[option].flags.replace(/^-\w, /, ''));
     throw usageError(`there is nothing to set. Use ${optionFlags.join(', ')}`);
   }
+  // As a part of an absolute path, a password would be stored, and would look like a path in later messages.
+  const doubtful = fileOptionNames.find((option) => option !== 'pager' && isDoubtfulPath(flags[option]));
+  if (doubtful !== undefined)
+    throw usageError(
+      `the file of ${longFlagOf(doubtful)} does not exist, and its name can be a password. Create the file first, or write its path as ./NAME`,
+    );
   const { current, contexts } = readContexts(invocation.io.env);
   const isNew = !Object.hasOwn(contexts, name);
   writeContexts(invocation.io.env, {
