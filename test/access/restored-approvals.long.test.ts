@@ -1,3 +1,5 @@
+import { execSync } from 'node:child_process';
+import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { until } from '@env-cli/support/testing';
@@ -66,3 +68,25 @@ test('a restore lists the requests that it drops, and repeats no number, also if
     expect([Number(next) > Number(lost), (await attempt('dev', `request wait ${lost}`)).exitCode]).toEqual([true, 3]);
   }
 }, 180_000);
+
+test('a restore lists who has access again, and its command finds each undone withdrawal in the old audit files', async () => {
+  const [backup, old] = [join(folder, 'access-backup'), join(folder, 'old-member')];
+  const { id } = JSON.parse(await output('root', 'token create payments/ci -o json')) as { readonly id: string };
+  for (const name of ['bob', 'eve']) await output('root', `access grant ${name} consumer payments/leak`);
+  await output('root', 'access block eve');
+  for (const value of ['old', 'new']) await output('root', `set payments/leak --secret KEY=${value} --create`);
+  await output('root', `backup ${backup}`);
+  const withdrawals = [`token delete ${id}`, 'access remove bob --yes', 'redact payments/leak KEY --yes'];
+  for (const line of withdrawals) await output('root', line);
+  await cluster.end(1);
+  cpSync(join(cluster.member(1).dataDir, 'audit'), join(old, 'audit'), { recursive: true });
+
+  const printed = await restoreCluster(backup);
+  expect(printed).toMatch(/cannot know which.*\n {2}bob: consumer for payments\/leak\n/s);
+  expect(printed).toContain(`token ${id} of service:default/payments/ci, created by root`);
+  expect(printed).not.toContain('eve:');
+  const search = /awk .*/.exec(printed)![0].replace('OLD_DATA_DIRECTORY', old);
+  const found = execSync(search, { encoding: 'utf8' }).match(/(?<="object":")[^"]+/g)!;
+  expect(found.slice(-4)).toEqual([`delete token ${id}`, 'revoke consumer bob', 'block bob', 'redact KEY']);
+  for (const line of withdrawals) await output('root', line);
+}, 120_000);

@@ -65,6 +65,7 @@ describeKubernetes('the recovery of a Store', { nodes: true }, () => {
     expect(await store.ids('voter')).toEqual([3]);
     expect(await store.cli('get shop/payments TOKEN --reveal')).toBe('saved\n');
     expect(await store.names('PersistentVolumeClaim')).toContain('data-main-1-0');
+    expect((await store.reaches('Restored')).message).toMatch(/cannot know which.*env-cli-admin: admin.*token delete ID/s);
   });
 
   test('the Jobs of a completed restore are deleted, because their pods would keep claims', async () => {

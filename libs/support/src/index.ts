@@ -15,6 +15,7 @@ export { randomSecret, secretBytes, type SecretFormat, secretFormats } from './r
 export { formatAge, formatCount, formatDuration, formatSize, formatTime } from './quantities.ts';
 export { repeatedFlagWarning, repeatedFlagWarnings } from './repeated-flags.ts';
 export { platformIdentityIn } from './platform-identity.ts';
+export { listedAccessMax, notesAboutAccess, readRestoredAccess, type RestoredAccess } from './restored-access.ts';
 export { fileContentProblem, isFileContent, shownPath } from './secret-as-path.ts';
 export { hmacSha256, sha256 } from './sha256.ts';
 export { shellWord } from './shell-word.ts';

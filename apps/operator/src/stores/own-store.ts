@@ -31,6 +31,7 @@ import { locatePods } from './upkeep/pod-locations.ts';
 import { keepQuota } from './upkeep/quota.ts';
 import { keepRegionService } from './upkeep/region-service.ts';
 import { deleteRestoreJobs } from './upkeep/restore-jobs.ts';
+import { restoreNotes } from './upkeep/restore-notes.ts';
 import { keepVolumes } from './upkeep/volumes.ts';
 
 /** Observes a Store whose members run here, and executes at most one step. The report contains the step if it succeeded. */
@@ -116,7 +117,9 @@ async function upkeep(turn: Turn, { state }: Decision, autoscaler: Autoscaler): 
   const { leader } = turn;
   return {
     VolumesSized: await keepVolumes(turn).catch(failure),
+    ...(turn.seen.plan?.restore?.done !== true && { Restored: null }),
     ...(leader && {
+      Restored: await restoreNotes(turn, leader).catch(failure),
       QuotaSized: await keepQuota(turn, leader).catch(failure),
       RolesGranted: await keepGrants(leader).catch(failure),
       MirrorsDefined: await keepMirrors(turn, leader).catch(failure),

@@ -7,13 +7,14 @@ import { type MirrorRow, readMirrors } from '@env-cli/mirroring';
 import type { RegionIdentity } from '@env-cli/regions';
 import { type BackupFacts, BackupReader, BackupRefused } from '@env-cli/snapshot-file';
 import { restoreDirectory } from '@env-cli/store-lmdb';
-import { assert } from '@env-cli/support';
+import { assert, notesAboutAccess } from '@env-cli/support';
 
 import type { HeldKeyring } from '../../calls/secrets/key-holders.ts';
 import { readHeldKeyring } from '../../calls/secrets/keyring-proposals.ts';
 import type { KnownCluster } from '../../member/bootstrap/known-cluster.ts';
 import { encodeRestoredMark, restoreBootstrapIdOf } from '../../member/bootstrap/restored-mark.ts';
 import { storePositionOf } from '../../member/snapshots/store-position.ts';
+import { accessIn } from './restored-access.ts';
 import { checkRestoredRegion } from './restored-region.ts';
 import { rotationIn } from './restored-rotations.ts';
 
@@ -56,6 +57,8 @@ export interface RestoreResult {
   readonly mirrors: readonly MirrorRow[];
   readonly rotations: readonly RotationEnvironment[];
   readonly droppedRequests: RestoredState['droppedRequests'];
+  /** The lines about the rights and values that return. */
+  readonly accessNotes: readonly string[];
 }
 
 /**
@@ -114,6 +117,11 @@ export async function restoreMember(options: RestoreMemberOptions): Promise<Rest
             mirrors: readMirrors(tables, null),
             rotations,
             droppedRequests: state.droppedRequests,
+            accessNotes: notesAboutAccess(
+              access?.kind === 'admin' ? 'replaced' : reader.decodeRows(() => accessIn(tables, Date.now())),
+              // The time of a recovered backup is that of its recovery. That of its last entry can be ahead.
+              Math.min(backup.takenAtMs, found.progress.peopleTimeMs),
+            ),
           };
           keyring = reader.decodeRows(() => readHeldKeyring(tables));
         });

@@ -60,7 +60,7 @@ async function restoreFile(
   let percent = -1;
   let aboutKeys = '';
   try {
-    const { backup, revision, region, mirrors, rotations, droppedRequests } = await restoreMember({
+    const { backup, revision, region, mirrors, rotations, droppedRequests, accessNotes } = await restoreMember({
       from,
       dataDir,
       memberId,
@@ -94,7 +94,8 @@ async function restoreFile(
     output.write(aboutKeys + (isDrill ? aboutDrill : aboutOldCluster + aboutTargets(mirrors)));
     const rejoin = isDrill ? "'env-cli region rejoin --alone' in this drill of" : "'env-cli region rejoin' in";
     if (region !== null) output.write(`Then run ${rejoin} the region ${region}. Until then, it is the home of no placement.\n`);
-    if (!isDrill) output.write(`${aboutRequests(droppedRequests)}${notesAfterRestore(rotations).join('\n')}\n`);
+    if (!isDrill)
+      output.write(`${aboutRequests(droppedRequests)}${[...notesAfterRestore(rotations), ...accessNotes].join('\n')}\n`);
   } catch (error) {
     if (percent >= 0) output.write('\r\u001B[2K');
     if (error instanceof StoreFailed)

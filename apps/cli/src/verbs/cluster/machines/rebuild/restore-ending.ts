@@ -1,5 +1,6 @@
 import { type Client, EnvCliError } from '@env-cli/client';
 import { notesAfterRestore, stateLabel } from '@env-cli/editing';
+import { notesAboutAccess, readRestoredAccess } from '@env-cli/support';
 
 import { CliError, exitCodes } from '../../../../errors/cli-error.ts';
 import { printMessage } from '../../../../output/io.ts';
@@ -13,7 +14,7 @@ import { recoveredFile } from './newest-data.ts';
 import type { Restore } from './restore-marker.ts';
 
 /** The steps after the start of the members, and the tasks that remain. */
-export async function finishRestore(job: Job, restore: Restore): Promise<void> {
+export async function finishRestore(job: Job, restore: Restore, replacesRules: boolean): Promise<void> {
   const { origin, description = origin, earlierAddresses, hasEarlierKey, aside, retired = '', unchecked = [] } = restore;
   const { folder } = job;
   const { io } = job.invocation;
@@ -22,7 +23,12 @@ export async function finishRestore(job: Job, restore: Restore): Promise<void> {
   for (const [name, files] of outdatedContexts(io.env, folder, { admin, retired })) replaceContextFiles(io.env, name, files);
   await updateClients(io, folder, earlierAddresses);
   await rejoin(job);
-  const notes = await notesOf(await job.client());
+  const client = await job.client();
+  const access = await readRestoredAccess(client, io.now()).catch((error: unknown) => {
+    if (!(error instanceof EnvCliError)) throw error;
+    return null;
+  });
+  const notes = [...(await notesOf(client)), ...notesAboutAccess(replacesRules ? 'replaced' : access, restore.takenAtMs ?? null)];
   folder.write({ ...markerEdit(null), [recoveredFile]: null });
   const distrusting = distrustingContexts(io.env, folder, earlierAddresses);
   const lines = [

@@ -14,6 +14,8 @@ export interface Restore {
   readonly aside?: { readonly hosts: readonly string[]; readonly suffix: string; readonly isDone: boolean };
   /** The certificate of a CA that the restore has replaced. */
   readonly retired?: string;
+  /** When the backup was taken, in milliseconds since 1970. Absent for the data of a survivor. */
+  readonly takenAtMs?: number;
   /** The old machines that ssh has not reached. */
   readonly unchecked?: readonly string[];
 }

@@ -69,7 +69,8 @@ export async function restore(invocation: Invocation, path: string, given: Resto
     // Version 0.5.0 wrote the default of --from into the marker. Another request begins a new restore.
     const forms = [request, { ...request, from: from ?? backupUrlOf(folder) ?? undefined }];
     const isSame = begun !== null && forms.some((form) => wordsOf(form).join(' ') === folder.marker!.words.join(' '));
-    if (await (isSame ? resume(job, request, begun) : begin(job, request))) await finishRestore(job, begunRestore(folder)!);
+    if (await (isSame ? resume(job, request, begun) : begin(job, request)))
+      await finishRestore(job, begunRestore(folder)!, accessAdmin !== undefined);
   });
 }
 
@@ -201,6 +202,7 @@ async function planWith(
     origin,
     description,
     digest: backup.facts.digest,
+    ...(origin !== folder.pathOf(recoveredFile) && { takenAtMs: backup.facts.takenAtMs }),
     earlierAddresses,
     hasEarlierKey: Object.keys(keyEdits).length > 0,
     isWritten: false,

@@ -1,0 +1,31 @@
+import { isEnded, listTokens, readAccessRules, type ServiceToken } from '@env-cli/access';
+import type { ReadTables } from '@env-cli/keyspace';
+import { listedAccessMax, type RestoredAccess } from '@env-cli/support';
+
+import { placeOfService } from '../../features/access/token-rights.ts';
+
+/** Tokens that are read at once. */
+const pageRows = 1_000;
+
+/** Who has access in a restored state at a time in milliseconds since 1970. */
+export function accessIn(tables: ReadTables, nowMs: number): RestoredAccess {
+  const rules = readAccessRules(tables, 0);
+  const tokens: ServiceToken[] = [];
+  for (let after: ServiceToken | null = null; tokens.length <= listedAccessMax;) {
+    const page = listTokens(tables, [{ names: '', isPrefix: true }], { after, limit: pageRows });
+    tokens.push(...page.filter((token) => !isEnded(token, nowMs)));
+    if (page.length < pageRows) break;
+    after = page.at(-1)!;
+  }
+  return {
+    isEnforced: rules.mode === 'on',
+    grants: rules
+      .grantsAt(nowMs)
+      .map(({ subject, role, namespace, names }) => ({ subject, role, namespace, environments: names })),
+    tokens: tokens.map((token) => {
+      const { namespace, name: service } = placeOfService(token);
+      return { id: token.id, namespace, service, createdBy: token.madeBy };
+    }),
+    blocked: rules.identityLimits.flatMap(({ principal, blocked }) => (blocked ? principal : [])),
+  };
+}

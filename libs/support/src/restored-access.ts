@@ -1,0 +1,124 @@
+import { oneLine } from './visible-text.ts';
+
+interface RestoredGrant {
+  readonly subject: string;
+  readonly role: string;
+  readonly namespace: string;
+  readonly environments: string;
+}
+
+interface RestoredToken {
+  readonly id: string;
+  readonly namespace: string;
+  readonly service: string;
+  readonly createdBy: string;
+}
+
+/** Who has access in restored data. */
+export interface RestoredAccess {
+  readonly isEnforced: boolean;
+  /** Those that have not ended. */
+  readonly grants: readonly RestoredGrant[];
+  /** The first {@link listedAccessMax} + 1 that have not expired, or more. */
+  readonly tokens: readonly RestoredToken[];
+  readonly blocked: readonly string[];
+}
+
+/** The listed subjects, and the listed tokens. */
+export const listedAccessMax = 25;
+const listedRolesMax = 3;
+/** The clock of a member's audit log can differ from that of the leader. */
+const clockSkewMs = 60_000;
+
+/** The objects of the audit records of calls that remove a right or hide a value. */
+const withdrawals = 'revoke|block|limit|delete token|delete issuer|issuer|mode|redact';
+
+/**
+ * Says that a restore undoes withdrawals, and how to repeat them. `access` is null if the rules could not be read, and `replaced` if an
+ * administrator has replaced them. `dataMs` is the time of the restored data, if it is known.
+ */
+export function notesAboutAccess(access: RestoredAccess | 'replaced' | null, dataMs: number | null): string[] {
+  const ofValues = ['  env-cli link revoke SOURCE SCOPE', '  env-cli redact ENVIRONMENT VARIABLE --yes'];
+  const since = dataMs === null ? '' : `$4 >= "${new Date(dataMs - clockSkewMs).toISOString()}" && `;
+  const search = [
+    `If the data directories of old members survive, their audit files name these calls, except 'link revoke'. For each member, run:`,
+    `  awk -F'"' '${since}/"outcome":"allowed"/ && /"object":"(${withdrawals}) /' OLD_DATA_DIRECTORY/audit/*.jsonl`,
+  ];
+  if (access === 'replaced')
+    return [
+      'The restore undoes later redactions and revocations of link grants, and cannot know them. As soon as the cluster serves, repeat each:',
+      ...ofValues,
+      ...search,
+    ];
+  return [
+    'Tokens that were deleted after the restored data work again. So do blocked or removed people and revoked grants, and redacted values are readable. The restore cannot know which.',
+    ...(access === null ? [] : holderLines(access)),
+    "As soon as the cluster serves, check 'env-cli access status' and 'env-cli token list', and repeat each later withdrawal:",
+    '  env-cli token delete ID',
+    '  env-cli access remove NAME --yes',
+    '  env-cli access block NAME',
+    '  env-cli access revoke NAME ROLE SCOPE',
+    ...ofValues,
+    ...search,
+  ];
+}
+
+function holderLines({ isEnforced, grants, tokens, blocked }: RestoredAccess): string[] {
+  const isBlocked = new Set(blocked);
+  const bySubject = new Map<string, string[]>();
+  for (const { subject, role, namespace, environments } of grants) {
+    if (isBlocked.has(subject)) continue;
+    if (!bySubject.has(subject)) bySubject.set(subject, []);
+    const place = namespace === 'default' || namespace === '*' ? '' : ` in the namespace ${namespace}`;
+    bySubject.get(subject)!.push(`${role}${environments === '' ? '' : ` for ${environments}`}${place}`);
+  }
+  // A removed person matters more than a service, which needs a token too.
+  const subjects = [...bySubject]
+    .toSorted(([a], [b]) => Number(a.startsWith('service:')) - Number(b.startsWith('service:')))
+    .map(([subject, roles]) => {
+      const more = roles.length > listedRolesMax ? `, and ${roles.length - listedRolesMax} more` : '';
+      return `${subject}: ${roles.slice(0, listedRolesMax).join(', ')}${more}`;
+    });
+  const lines = [
+    ...subjects.slice(0, listedAccessMax),
+    ...(subjects.length > listedAccessMax ? [`and ${subjects.length - listedAccessMax} more subjects`] : []),
+    ...tokens.slice(0, listedAccessMax).flatMap(({ id, namespace, service, createdBy }) => {
+      const principal = `service:${namespace}/${service}`;
+      return isBlocked.has(principal) ? [] : `token ${id} of ${principal}, created by ${createdBy}`;
+    }),
+    ...(tokens.length > listedAccessMax ? ['and more tokens'] : []),
+  ];
+  return [
+    ...(isEnforced ? [] : ["Access control is not on in the restored data. If it was on later, run 'env-cli access on'."]),
+    ...(lines.length === 0 ? [] : ['These have access in the restored data:', ...lines.map((line) => `  ${oneLine(line)}`)]),
+  ];
+}
+
+/** The part of a client that {@link readRestoredAccess} uses. */
+interface AccessSource {
+  readonly access: {
+    show(): { pages(): AsyncIterable<{ readonly mode: string; readonly items: readonly RestoredGrant[] }> };
+  };
+  readonly identities: {
+    tokens(
+      service: string,
+      options: { readonly namespace: string },
+    ): AsyncIterable<RestoredToken & { readonly expireTime: Date }>;
+    issuers(): Promise<{ readonly limits: readonly { readonly subject: string; readonly blocked: boolean }[] }>;
+  };
+}
+
+/** Asks a restored cluster as its administrator. */
+export async function readRestoredAccess({ access, identities }: AccessSource, now: Date): Promise<RestoredAccess> {
+  const grants: RestoredGrant[] = [];
+  const tokens: RestoredToken[] = [];
+  let isEnforced = false;
+  for await (const { mode, items } of access.show().pages()) {
+    isEnforced = mode === 'on';
+    grants.push(...items);
+  }
+  for await (const token of identities.tokens('', { namespace: '*' }))
+    if (token.expireTime > now && tokens.push(token) > listedAccessMax) break;
+  const { limits } = await identities.issuers();
+  return { isEnforced, grants, tokens, blocked: limits.flatMap(({ subject, blocked }) => (blocked ? subject : [])) };
+}
