@@ -139,7 +139,7 @@ describeWhere('the way out of a lost majority and a lost folder', labMissing(), 
     for (const step of ['Stopping', 'Reading', 'Writing', 'Moving', 'Preparing', 'Starting member 2'])
       expect(await lab.run(restore, { killsAt: (line) => line.includes(`==> ${step}`) })).toMatchObject({ exitCode: null });
     expect(await messageOf(restore, 'succeeds')).toMatch(
-      /Tokens that were created after.*rotate -f FILE.*shop \(state rotations\/shop\).*cannot know which.*have access in the restored data:\n.*admin.*token delete ID/s,
+      /cannot know which.*have access in the restored data:\n.*admin.*token delete ID.*Tokens that were created after.*rotate -f FILE.*shop \(state rotations\/shop\)/s,
     );
     await expectHealthy('newest');
     expect(await lab.machine(3).sh('cat /var/lib/private/env-cli.before-*/identity | sha256sum')).toBe(identity);

@@ -95,7 +95,7 @@ async function restoreFile(
     const rejoin = isDrill ? "'env-cli region rejoin --alone' in this drill of" : "'env-cli region rejoin' in";
     if (region !== null) output.write(`Then run ${rejoin} the region ${region}. Until then, it is the home of no placement.\n`);
     if (!isDrill)
-      output.write(`${aboutRequests(droppedRequests)}${[...notesAfterRestore(rotations), ...accessNotes].join('\n')}\n`);
+      output.write(`${aboutRequests(droppedRequests)}${[...accessNotes, ...notesAfterRestore(rotations)].join('\n')}\n`);
   } catch (error) {
     if (percent >= 0) output.write('\r\u001B[2K');
     if (error instanceof StoreFailed)

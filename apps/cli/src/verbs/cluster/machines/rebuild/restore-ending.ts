@@ -28,7 +28,7 @@ export async function finishRestore(job: Job, restore: Restore, replacesRules: b
     if (!(error instanceof EnvCliError)) throw error;
     return null;
   });
-  const notes = [...(await notesOf(client)), ...notesAboutAccess(replacesRules ? 'replaced' : access, restore.takenAtMs ?? null)];
+  const notes = [...notesAboutAccess(replacesRules ? 'replaced' : access, restore.takenAtMs ?? null), ...(await notesOf(client))];
   folder.write({ ...markerEdit(null), [recoveredFile]: null });
   const distrusting = distrustingContexts(io.env, folder, earlierAddresses);
   const lines = [
