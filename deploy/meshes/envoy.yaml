@@ -14,12 +14,16 @@ static_resources:
                   virtual_hosts:
                     - name: member
                       domains: ['*']
+                      # A member with readers renews its connections, and refuses the streams that cross its GOAWAY. It has not run them.
+                      retry_policy: { retry_on: refused-stream, num_retries: 3 }
                       routes: [{ match: { prefix: / }, route: { cluster: member, timeout: 0s } }]
                 http_filters:
                   - name: envoy.filters.http.router
                     typed_config: { '@type': type.googleapis.com/envoy.extensions.filters.http.router.v3.Router }
   clusters:
     - name: member
+      # By default, only three retries run at a time.
+      circuit_breakers: { thresholds: [{ max_retries: 1024 }] }
       typed_extension_protocol_options:
         envoy.extensions.upstreams.http.v3.HttpProtocolOptions:
           '@type': type.googleapis.com/envoy.extensions.upstreams.http.v3.HttpProtocolOptions

@@ -131,6 +131,15 @@ test('with HTTP/2, an old connection gets GOAWAY, and its stream continues', asy
   expect(JSON.stringify((await watch.next()).value)).toContain('NEW_NAME');
 });
 
+test('a trusted proxy keeps its connection of HTTP/2 at a renewal, because it would fail the requests that cross a GOAWAY', async () => {
+  api = await ServedApi.start('optional', { ...options, 'http.trusted_proxies': ['127.0.0.1'] });
+  const proxy = await api.user(null, 2);
+  await proxy.send('/readyz');
+  addReader();
+  await until(() => figure('client_connections_aged_total') > 0);
+  expect([(await proxy.send('/readyz')).status, proxy.session!.closed]).toEqual([200, false]);
+});
+
 test('a client with grpc-js keeps its connection through the renewal after a call that it could not repeat', async () => {
   api = await ServedApi.start(undefined, { 'server.connection_age_max': 0 });
   const attach = jest.spyOn(ClientConnections.prototype, 'attach');

@@ -2,10 +2,14 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { connect } from '@env-cli/client';
 import { eventually } from '@env-cli/support/testing';
+import { Environments } from '@env-cli/wire';
 import { afterEach, beforeEach, expect, jest, test } from '@jest/globals';
 
+import { ClientConnections } from '../../apps/server/src/calls/connections/client-connections.ts';
 import { freePorts } from '../../apps/server/src/testing/free-ports.ts';
+import { TestClient } from '../../apps/server/src/testing/test-server.ts';
 import { pathOf, python } from '../clients/tools.ts';
+import { ServedApi } from '../http/served-api.ts';
 import { Program } from '../kubernetes/support/program.ts';
 import { envCli } from '../regions/command-line.ts';
 import { describeWhere } from '../support/capability.ts';
@@ -67,21 +71,46 @@ async function revisionsThrough(startProxy: () => Program): Promise<number[]> {
   }
 }
 
+function startEnvoy(memberPort: number | string): Program {
+  const configuration = replaced(readFileSync('deploy/meshes/envoy.yaml', 'utf8'), {
+    ' 8371 ': ` ${port} `,
+    ' 7371 ': ` ${memberPort} `,
+  });
+  return start([
+    join(envoyPython!, '..', 'envoy'),
+    '--disable-hot-restart',
+    '--concurrency',
+    '1',
+    '--config-yaml',
+    configuration,
+  ]);
+}
+
 describeWhere('Envoy', envoyPython === null ? 'it is not installed' : null, () => {
   test('calls and watches pass Envoy with deploy/meshes/envoy.yaml, and continue after restarts', async () => {
-    const configuration = replaced(readFileSync('deploy/meshes/envoy.yaml', 'utf8'), {
-      ' 8371 ': ` ${port} `,
-      ' 7371 ': ` ${cluster.addresses.split(':')[1]} `,
-    });
-    const command = [
-      join(envoyPython!, '..', 'envoy'),
-      '--disable-hot-restart',
-      '--concurrency',
-      '1',
-      '--config-yaml',
-      configuration,
-    ];
-    expect(await revisionsThrough(() => start(command))).toEqual([1, 2, 3, 4]);
+    expect(await revisionsThrough(() => startEnvoy(cluster.addresses.split(':')[1]!))).toEqual([1, 2, 3, 4]);
+  });
+
+  test('Envoy with deploy/meshes/envoy.yaml repeats the calls that cross the renewal of a connection', async () => {
+    const api = await ServedApi.start(undefined, { 'server.connection_age_max': 0 });
+    const attach = jest.spyOn(ClientConnections.prototype, 'attach');
+    startEnvoy(api.server.address.split(':')[1]!);
+    const client = new TestClient(address);
+    const call = () => client.call(Environments, 'batchGet', {});
+    try {
+      await eventually('the proxy', call);
+      for (let renewals = 0; renewals < 20; renewals++) {
+        const calls = Array.from({ length: 32 }, async () => [await call(), await call()]);
+        await Promise.race(calls);
+        attach.mock.calls.at(-1)![1].close();
+        await Promise.all(calls);
+      }
+      expect(attach.mock.calls.length).toBeGreaterThan(10);
+    } finally {
+      attach.mockRestore();
+      client.close();
+      await api.close();
+    }
   });
 });
 

@@ -28,6 +28,11 @@ describeWhere('hvac', 'missing' in tool ? tool.missing : null, () => {
     expect(JSON.parse(await outputAfterRecipe('import json', 'print(json.dumps([values, names]))'))).toEqual([values, ['prod']]);
   });
 
+  test('hvac lists with the method LIST directly after other requests of the same connection', async () => {
+    const both = '(kv.read_secret_metadata("payments/prod") and kv.list_secrets("payments")["data"]["keys"][0])';
+    expect(await outputAfterRecipe(`print({${both} for _ in range(40)})`)).toBe("{'prod'}\n");
+  });
+
   test('hvac logs in by JWT, Kubernetes and AppRole', async () => {
     const output = await outputAfterRecipe(
       'token = client.token',

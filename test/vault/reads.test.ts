@@ -1,3 +1,6 @@
+import { connect } from 'node:net';
+import { text } from 'node:stream/consumers';
+
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 
 import { PlacedRegions } from '../../apps/server/src/testing/placed-regions.ts';
@@ -23,6 +26,24 @@ describe('a member without TLS', () => {
 
   const create = (names: string[]): Promise<void> =>
     write({ operations: names.map((environment) => ({ environment, create: {} })) });
+
+  const listHead = 'LIST /v1/secret/metadata/listed HTTP/1.1\r\nHost: localhost\r\nX-Vault-Token: trial\r\n';
+
+  test.each([
+    ['a whole LIST', `${listHead}\r\n`, /^HTTP\/1.1 200 .*"keys":\["prod"\]/s],
+    ['a LIST with a further request', `${listHead}\r\n${listHead}\r\n`, /^HTTP\/1.1 200 (?!.*HTTP\/1.1)/s],
+    ['the first part of a LIST', listHead, /^HTTP\/1.1 400 .*\r\n\r\n\{"errors":\[".*\?list=true.*strict_http/s],
+    ['a LIST with a malformed header', `${listHead}no header\r\n\r\n`, /^HTTP\/1.1 400 /],
+    ['a LIST for another host', `${listHead.replace('localhost', 'other.example')}\r\n`, /^HTTP\/1.1 4(?!.*prod)/s],
+    ['a LIST outside the paths of Vault', 'LIST /readyz HTTP/1.1\r\nHost: localhost\r\n\r\n', /^HTTP\/1.1 405 /],
+    ['another unknown method', `${listHead.replace('LIST', 'SCAN')}\r\n`, /^HTTP\/1.1 400 /],
+  ])('%s gets one response, and its connection ends', async (_what, request, expected) => {
+    await http.call('Environments/Write', writeOf('create', 'listed/prod', {}));
+    const socket = connect(api.listener.port, '127.0.0.1');
+    socket.write(request);
+    expect(await text(socket)).toMatch(expected);
+    await write({ operations: [{ environment: 'listed/prod', delete: {} }] });
+  });
 
   /** In each version, `V` is its number. */
   async function writeVersions(name: string, count: number): Promise<void> {

@@ -101,10 +101,26 @@ test.each([
   ['GET kv/data/payments/prod', '400 PATH_NOT_FOUND'],
   ['GET sys/internal/ui/mounts/secrets/payments', '400 PATH_NOT_FOUND'],
   ['POST auth/token/renew', '400 REQUEST_UNSUPPORTED'],
-  ['LIST secret/metadata/payments', '405 REQUEST_UNSUPPORTED'],
+  ['LIST secret/metadata/web', '403 ACCESS_DENIED'],
+  ['LIST secret/metadata/payments?list=true', '200'],
+  ['LIST secret/data/payments/prod', '405 REQUEST_UNSUPPORTED'],
 ])('only an absent environment gives 404: %s gives %s', async (call, outcome) => {
   expect((await consumer.send(call)).outcome).toBe(outcome);
 });
+
+test.each([1, 2] as const)(
+  'the method LIST returns the keys of a folder with HTTP/%d, between other requests',
+  async (version) => {
+    const user = new VaultUser(await api.user(null, version), consumer.token);
+    for (const call of [
+      'GET secret/metadata/payments?list=true',
+      'LIST secret/metadata/payments',
+      'LIST secret/metadata/payments/',
+    ])
+      expect((await user.send(call)).json['data']).toEqual({ keys: ['prod'] });
+    expect((await user.send('LIST secret/metadata/web')).outcome).toBe('403 ACCESS_DENIED');
+  },
+);
 
 test('an outage gives 503, also for an absent environment', async () => {
   api.member.leaderless = true;

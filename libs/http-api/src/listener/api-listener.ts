@@ -10,10 +10,11 @@ import { Failure, refusal, tooBusy } from '../failure.ts';
 import { limits } from '../limits.ts';
 import { BufferedBodies } from './buffered-bodies.ts';
 import { Callers } from './callers.ts';
-import { Connections, type OpenRequest } from './connections.ts';
+import { Connections, type OpenConnection, type OpenRequest } from './connections.ts';
 import { Conversions } from './conversions.ts';
 import { Exchange, type Resources, type Route } from './exchange.ts';
 import { requireKnownHost, requireSameOrigin, type Site } from './guards.ts';
+import { type ParserError, UnparsedRequests } from './unparsed-requests.ts';
 
 interface ListenerTls {
   readonly options: TlsOptions;
@@ -61,9 +62,9 @@ export class ApiListener {
   constructor(options: ListenerOptions) {
     const { admission } = options;
     this.#options = options;
-    this.#connections = new Connections(admission);
     this.#site = { hasTls: options.tls !== null, publicUrl: options.publicUrl };
     this.#callers = new Callers(options.trustedProxies);
+    this.#connections = new Connections(admission, (host) => this.#callers.isProxy(host));
     // Node.js applies and announces one time for all clients. With proxies there are two, so only `closeIdle` applies them.
     const http1Options = { ...http1Limits, keepAliveTimeout: options.trustedProxies.length === 0 ? limits.idleMsMax : 0 };
     this.#server =
@@ -73,7 +74,15 @@ export class ApiListener {
     if (admission === undefined) this.#server.maxConnections = limits.connectionsMax;
     else this.#server.prependListener('connection', (socket) => admission.accept(socket, 'http'));
     this.#server.on('connection', (socket) => this.#sockets.add(socket.once('close', () => this.#sockets.delete(socket))));
-    this.#server.on('request', (request: IncomingMessage, response: ServerResponse) => this.#receive(request, response));
+    this.#server.on('request', (request: IncomingMessage, response: ServerResponse) => {
+      const open = this.#connections.open.get(connectionOf(request));
+      if (open === undefined) response.destroy();
+      else this.#receive(request, response, open);
+    });
+    const unparsed = new UnparsedRequests((request, response, open) => this.#receive(request, response, open));
+    this.#server.on('clientError', (error: ParserError, socket: Socket) =>
+      unparsed.handle(error, socket, this.#connections.open.get(socket)),
+    );
   }
 
   get port(): number {
@@ -137,9 +146,7 @@ export class ApiListener {
     return server;
   }
 
-  #receive(request: IncomingMessage, response: ServerResponse): void {
-    const open = this.#connections.open.get(connectionOf(request));
-    if (open === undefined) return void response.destroy();
+  #receive(request: IncomingMessage, response: ServerResponse, open: OpenConnection): void {
     const exchange = new Exchange(request, response, this.#callers.of(request.headers, open), this.#resources);
     const route = this.#options.routes.find((each) => each.matches(exchange.path));
     const end = (): void => {

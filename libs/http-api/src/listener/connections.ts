@@ -19,13 +19,15 @@ export class OpenConnection implements ConnectionProtocol {
   readonly noteCaller: NoteCaller | undefined;
   /** Without a request, the connection is closed at this time of `performance.now()`. */
   idleUntilMs: number = performance.now() + limits.receiveMsMax;
+  readonly #isOfProxy: boolean;
   #endsAfterResponse = false;
 
-  constructor(connection: Connection, admission: Admission | undefined) {
+  constructor(connection: Connection, admission: Admission | undefined, isProxy: (host: string) => boolean) {
     const socket = connection instanceof Socket ? connection : connection.socket;
     this.connection = connection;
     this.host = socket.remoteAddress ?? 'unknown';
     this.port = socket.remotePort ?? 0;
+    this.#isOfProxy = isProxy(this.host);
     this.noteCaller = admission?.attach(socket, this);
   }
 
@@ -41,7 +43,8 @@ export class OpenConnection implements ConnectionProtocol {
   /** With HTTP/1.1, a response announces the end, because a request can be on its way while the connection looks idle. */
   renew(): void {
     if (!(this.connection instanceof Socket)) {
-      this.connection.close();
+      // Envoy fails the requests that cross a GOAWAY.
+      if (!this.#isOfProxy) this.connection.close();
       return;
     }
     this.#endsAfterResponse = true;
@@ -50,8 +53,9 @@ export class OpenConnection implements ConnectionProtocol {
   }
 
   close(): void {
-    if (this.connection instanceof Socket && !this.isBusy()) this.connection.destroy();
-    else this.renew();
+    if (!(this.connection instanceof Socket)) this.connection.close();
+    else if (this.isBusy()) this.renew();
+    else this.connection.destroy();
   }
 }
 
@@ -59,13 +63,15 @@ export class OpenConnection implements ConnectionProtocol {
 export class Connections {
   readonly open = new Map<Connection, OpenConnection>();
   readonly #admission: Admission | undefined;
+  readonly #isProxy: (host: string) => boolean;
 
-  constructor(admission?: Admission) {
+  constructor(admission: Admission | undefined, isProxy: (host: string) => boolean) {
     this.#admission = admission;
+    this.#isProxy = isProxy;
   }
 
   add(connection: Connection): void {
-    const open = new OpenConnection(connection, this.#admission);
+    const open = new OpenConnection(connection, this.#admission, this.#isProxy);
     this.open.set(connection, open);
     connection.once('close', () => {
       this.open.delete(connection);

@@ -10,7 +10,7 @@ import type { Conversions, Step } from './conversions.ts';
 export interface Route {
   /** The label in metrics. */
   readonly name: string;
-  readonly methods: readonly ('GET' | 'HEAD' | 'POST' | 'PUT' | 'PATCH' | 'DELETE')[];
+  readonly methods: readonly ('GET' | 'HEAD' | 'POST' | 'PUT' | 'PATCH' | 'LIST' | 'DELETE')[];
   /** Set if the responses contain no data of the cluster, so that other sites may link to them. */
   readonly isPublic?: true;
   /** `path` is neither decoded nor normalized. */

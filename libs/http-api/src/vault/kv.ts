@@ -11,8 +11,9 @@ const notDeleted = { deletion_time: '', destroyed: false } as const;
 /** `/v1/secret/SECTION/NAME`. The backend checks the name. */
 export async function serveKv(request: VaultRequest, section: string, name: string): Promise<void> {
   if (request.method === 'GET' && section === 'data') return serveData(request, name);
-  if (request.method === 'GET' && section === 'metadata') return serveMetadata(request, name);
+  if ((request.method === 'GET' || request.method === 'LIST') && section === 'metadata') return serveMetadata(request, name);
   request.exchange.response.setHeader('allow', 'GET');
+  if (request.method === 'LIST') throw refusal('REQUEST_UNSUPPORTED', 'folders are listed at /v1/secret/metadata/FOLDER', 405);
   throw refusal('REQUEST_UNSUPPORTED', `clients of Vault can only read. Use: ${commandFor(request, section, name)}`, 405);
 }
 
@@ -28,7 +29,7 @@ async function serveData(request: VaultRequest, name: string): Promise<void> {
 }
 
 async function serveMetadata(request: VaultRequest, name: string): Promise<void> {
-  if (onlyParameter(request, /^\?list=(true|1)$/i, 'list=true') !== null)
+  if (onlyParameter(request, /^\?list=(true|1)$/i, 'list=true') !== null || request.method === 'LIST')
     return request.respond({ data: { keys: await folderKeys(request, name === '' ? '' : `${name}/`) } });
   const environment = await request.environment(name, View.MASKED);
   const { version, labels } = environment;

@@ -11,7 +11,7 @@ const mount = { path: 'secret/', type: 'kv', options: { version: '2' } } as cons
 export function vaultRoute(backend: Backend, hasTls: boolean): Route {
   return {
     name: 'vault',
-    methods: ['GET', 'POST', 'PUT', 'PATCH', 'DELETE'],
+    methods: ['GET', 'POST', 'PUT', 'PATCH', 'DELETE', 'LIST'],
     // Unknown paths too, because the listener would respond with 404.
     matches: (path) => path.startsWith('/v1/') && !path.startsWith('/v1/environments'),
     serve: (exchange) => serve(new VaultRequest(exchange, backend, hasTls)),
