@@ -67,6 +67,8 @@ store:
     keepCount: 28
     # Also uploads backups to an object store, with the credentials of mirrors (docs/backup.md).
     # url: s3://acme-backups/prod
+    # Gives Jobs a volume for their temporary files. Defaults to true on GKE Autopilot.
+    # scratchVolume: true
 
 # The HTTP API and the web console. 'env-cli console' works without these values.
 console:
@@ -76,6 +78,8 @@ console:
   host: ''
   # A Gateway, whose HTTPRoute replaces the Ingress.
   # gateway: { name: public, namespace: gateways, sectionName: https }
+  # The HTTPRoute turns off the timeout of requests. Set false for a Gateway that refuses this field, as that of GKE does.
+  routeTimeouts: true
   ingressClassName: ''
   # The certificate of the host. Defaults to that of the ingress controller.
   tlsSecretName: ''

@@ -106,6 +106,28 @@ describeKubernetes('the values of the chart', {}, () => {
     expect(podAnnotations.size).toBe(3);
   });
 
+  test.each([
+    [{}, [], undefined],
+    [{}, ['--api-versions=auto.gke.io/v1'], true],
+    [{ scratchVolume: false }, ['--api-versions=auto.gke.io/v1'], false],
+  ])(
+    'with the backup values %j and %j, scratchVolume is %s, because GKE Autopilot limits temporary files',
+    async (backup, args, expected) => {
+      const store = dataOf(await renderChart({ store: { backup } }, args), 'env-cli-store')!['store.json']!;
+      expect(JSON.parse(store).backup.scratchVolume).toBe(expected);
+    },
+  );
+
+  test.each([
+    [{}, { request: '0s' }],
+    [{ routeTimeouts: null }, { request: '0s' }],
+    [{ routeTimeouts: false }, undefined],
+  ])('with %j, the route of the console has the timeouts %j', async (values, timeouts) => {
+    const objects = await renderChart({ console: { host: 'a.example', gateway: { name: 'public' }, ...values } });
+    const backendRefs = [{ name: 'env-cli-console', port: 7391 }];
+    expect(ofKind(objects, 'HTTPRoute')[0]!['spec']).toHaveProperty('rules', [{ backendRefs, timeouts }]);
+  });
+
   test('with global.userFromPlatform, no pod of the chart names a user or group', async () => {
     const notifiers = [{ name: 'a', format: 'slack', secretName: 'a', tlsSecretName: 'b' }];
     expect(JSON.stringify(await renderChart({ global: { userFromPlatform: true }, notifiers }))).not.toContain('10001');

@@ -107,6 +107,7 @@ schema.properties.console = object({
   enabled: boolean,
   host: dnsName,
   gateway: object({ name: dnsName, namespace: dnsName, sectionName: dnsName }, ['name']),
+  routeTimeouts: boolean,
   ingressClassName: dnsName,
   tlsSecretName: dnsName,
   annotations: strings,

@@ -25,8 +25,10 @@ spec:
   hostnames: [{{ quote $console.host }}]
   rules:
     - backendRefs: [{ name: env-cli-console, port: 7391 }]
+      {{- if ne (toString $console.routeTimeouts) "false" }}
       # A watch has no end.
       timeouts: { request: 0s }
+      {{- end }}
 ---
 apiVersion: gateway.networking.k8s.io/v1
 kind: BackendTLSPolicy

@@ -165,6 +165,9 @@ spec:
                     persistentVolumeClaim: { type: string, description: 'An existing claim. By default, the operator creates one.' }
                     size: { type: string, pattern: '^[1-9][0-9]{0,6}[MGT]i?$', default: 20Gi }
                     storageClassName: { type: string, description: Defaults to that of storage. }
+                    scratchVolume:
+                      type: boolean
+                      description: Jobs for backups and restores keep their temporary files on a volume like that of a member, not on the node.
                 restoreFrom:
                   type: object
                   description: The data of a new cluster. Used once, when the Store has no StatefulSets.

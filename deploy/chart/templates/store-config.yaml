@@ -39,6 +39,10 @@
 
   {{- $spec = merge (pick .Values "autoscaling" "cloudProviders") (omit $store "create" "name" "backend" "replicationFactor" "consistencyLevel" "serviceAccount") }}
   {{- $_ := set $spec "members" $store.replicationFactor }}
+  {{- /* GKE Autopilot evicts a pod with more than 1 GiB of temporary files. */}}
+  {{- if and (.Capabilities.APIVersions.Has "auto.gke.io/v1") (not (hasKey ($store.backup | default dict) "scratchVolume")) }}
+    {{- $_ = set $spec "backup" (merge (dict "scratchVolume" true) ($store.backup | default dict)) }}
+  {{- end }}
   {{- if .Values.global.userFromPlatform }}{{ $_ = set $spec "userFromPlatform" true }}{{ end }}
   {{- if ($store.serviceAccount).create }}
     {{- $_ = set $spec "serviceAccountName" (include "env-cli.memberAccount" .) }}

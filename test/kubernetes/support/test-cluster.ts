@@ -16,6 +16,7 @@ export interface TestClusterOptions extends Omit<ControlPlaneOptions, 'scheduler
 const controllersForPods = [
   'cronjob-controller',
   'disruption-controller',
+  'ephemeral-volume-controller',
   'job-controller',
   'persistentvolume-binder-controller',
   'persistentvolume-protection-controller',

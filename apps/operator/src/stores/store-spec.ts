@@ -59,6 +59,7 @@ export interface StoreSpec {
     readonly keepCount: number;
     readonly url?: string;
     readonly persistentVolumeClaim?: string;
+    readonly scratchVolume?: boolean;
   };
   readonly restoreFrom?: RestoreSource;
   readonly upgrade: { readonly paused: boolean; readonly soak: string };

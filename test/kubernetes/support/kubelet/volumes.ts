@@ -46,12 +46,13 @@ export class Volumes {
     this.#pod = { ...this.#pod, metadata };
     for (const volume of this.#pod.spec.volumes ?? []) {
       if (!this.folders.has(volume.name)) this.folders.set(volume.name, await this.#create(volume));
-      if (!volume.persistentVolumeClaim && !volume.emptyDir) await this.#project(volume);
+      if (!volume.persistentVolumeClaim && !volume.emptyDir && !volume.ephemeral) await this.#project(volume);
     }
   }
 
-  async #create({ name, emptyDir, persistentVolumeClaim: claim }: IVolume): Promise<string> {
+  async #create({ name, emptyDir, ephemeral, persistentVolumeClaim }: IVolume): Promise<string> {
     const { metadata, spec } = this.#pod;
+    const claim = ephemeral ? { claimName: `${metadata.name}-${name}`, readOnly: false } : persistentVolumeClaim;
     const folder = claim ? await claimFolder(this.#objects, `${metadata.namespace}/${claim.claimName}`) : join(this.#home, name);
     mkdirSync(folder, { recursive: true });
     if (emptyDir) chmodSync(folder, 0o777);

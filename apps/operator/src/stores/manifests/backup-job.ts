@@ -40,6 +40,7 @@ export function backupJob(store: Store, clusterId: string): Manifest {
   const { metadata, spec } = store;
   const template = jobPod(store, {
     script,
+    copiesState: true,
     variables: {
       ...clientVariables(`${serviceHost(partName(metadata, 'api'))}:${ports.api}`),
       ENV_CLI_SERVER_CLUSTER_ID: clusterId,

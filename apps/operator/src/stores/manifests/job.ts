@@ -1,6 +1,7 @@
 import { labels } from '../names.ts';
 import type { Store } from '../store-access.ts';
 import type { Strings } from '../store-spec.ts';
+import { claimSpec } from './claim.ts';
 import { cloudEnv } from './member-options.ts';
 import { containerFields, envOf, podFields } from './pod.ts';
 
@@ -12,6 +13,8 @@ interface JobWork {
   readonly volumeMounts: readonly object[];
   /** Gives the pod the variables, volumes and service account token of the members. */
   readonly usesCloud?: boolean;
+  /** Whether the script puts a copy of the state into `$SCRATCH`. */
+  readonly copiesState: boolean;
 }
 
 const scratchMount = '/scratch';
@@ -19,9 +22,14 @@ const scratchMount = '/scratch';
 const passingProbe = { exec: { command: ['true'] }, periodSeconds: 60, timeoutSeconds: 60, failureThreshold: 60 };
 
 export function jobPod({ metadata, spec }: Store, work: JobWork): object {
-  const { script, variables, volumes, volumeMounts, usesCloud } = work;
+  const { script, variables, volumes, volumeMounts, usesCloud, copiesState } = work;
   const cloud = usesCloud ? spec : null;
   const mapSize = spec.options?.['storage.map_size'];
+  // A claim is not the default, because it needs a StorageClass that creates volumes.
+  const scratch =
+    copiesState && spec.backup.scratchVolume
+      ? { ephemeral: { volumeClaimTemplate: { spec: claimSpec(spec.storage) } } }
+      : { emptyDir: {} };
   const container = {
     ...containerFields(spec, script),
     readinessProbe: passingProbe,
@@ -45,7 +53,7 @@ export function jobPod({ metadata, spec }: Store, work: JobWork): object {
       automountServiceAccountToken: cloud?.serviceAccountName ? undefined : false,
       restartPolicy: 'Never',
       containers: [container],
-      volumes: [...(cloud?.volumes ?? []), ...volumes, { name: 'scratch', emptyDir: {} }],
+      volumes: [...(cloud?.volumes ?? []), ...volumes, { name: 'scratch', ...scratch }],
     },
   };
 }

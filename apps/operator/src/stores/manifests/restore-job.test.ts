@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { afterAll, expect, test } from '@jest/globals';
 
 import { exampleStore } from '../../testing/example-store.ts';
+import { backupJob } from './backup-job.ts';
 import { restoreJob } from './restore-job.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'env-cli-restore-job-'));
@@ -53,3 +54,23 @@ test('a restore of latest does not choose between clusters, and names the newest
     expect.stringMatching(/main.2.aa.backup or main.3.bb.backup.*several clusters/),
   ]);
 });
+
+test.each([
+  ['a backup', null, true],
+  ['a restore from a URL', { url: 's3://acme/prod' }, true],
+  ['a restore from a member', { memberClaim: 'data-main-1-0' }, true],
+  ['a restore from a file', { file: 'latest' }, false],
+])(
+  'with scratchVolume, the Job for %s gets a volume like that of a member if it copies the state',
+  (_job, restoreFrom, hasClaim) => {
+    const [storage, backup] = [
+      { size: '50Gi', storageClassName: 'fast' },
+      { ...exampleStore().spec.backup, scratchVolume: true },
+    ];
+    const store = exampleStore({ storage, backup, ...(restoreFrom && { restoreFrom }) });
+    const job = restoreFrom ? restoreJob(store, 4, store) : backupJob(store, 'aa');
+    const spec = { accessModes: ['ReadWriteOnce'], storageClassName: 'fast', resources: { requests: { storage: '50Gi' } } };
+    const scratch = { name: 'scratch', ...(hasClaim ? { ephemeral: { volumeClaimTemplate: { spec } } } : { emptyDir: {} }) };
+    expect(job).toHaveProperty('spec.template.spec.volumes', expect.arrayContaining([scratch]));
+  },
+);

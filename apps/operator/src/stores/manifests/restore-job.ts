@@ -63,6 +63,7 @@ export function restoreJob(store: Store, id: number, claim: KubeObject): Manifes
       'sync "$DATA/.."',
     ],
     usesCloud: url !== undefined,
+    copiesState: url !== undefined || fromClaim === fromMember,
     variables: {
       ...(file && { FILE: file }),
       ...(masterKey && { ENV_CLI_SECURITY_MASTER_KEY_FILE: `${masterKeyMount}/${masterKeyFile}` }),
