@@ -1,0 +1,21 @@
+import { readFileSync } from 'node:fs';
+
+import { expect, test } from '@jest/globals';
+
+const page = (name: string): string => readFileSync(`docs/${name}.md`, 'utf8');
+
+test.each(['mirrors-google', 'mirrors-google-workloads'])('%s grants each role that it creates at Google Cloud', (name) => {
+  const text = page(name);
+  const roles = text.match(/(?<=gcloud iam roles create )\w+/g)!;
+  expect(roles.filter((role) => !text.includes(`--role projects/$PROJECT/roles/${role} `))).toEqual([]);
+});
+
+test('the recipe for Cloud Run lets the service read a secret before the service refers to it', () => {
+  expect(page('mirrors-google-workloads')).toMatch(
+    /gcloud secrets add-iam-policy-binding (\S+) [^`]*roles\/secretmanager\.secretAccessor[^`]*--update-secrets \w+=\1:/,
+  );
+});
+
+test("the example with Node.js's slim image says how it gets the CAs that STS and GitHub need", () => {
+  expect(page('containers')).toMatch(/FROM node:\S+-slim[^#]*ENV_CLI_IDENTITY[^#]*install [^`]*ca-certificates/);
+});
