@@ -2,10 +2,13 @@ import { expect, test } from '@jest/globals';
 
 import { replaced } from '../support/examples.ts';
 import { examples } from './machine.ts';
-import { cli, environment, key, machine, resource, valuesOf, variables } from './provider-suite.ts';
+import { cli, environment, key, machine, resource, revisionOf, valuesOf, variables } from './provider-suite.ts';
 import { hasSecret, secret } from './workspace.ts';
 
 const withPool = (pool: number, ...lines: string[]): string => variables('warned/a', `values = { POOL = "${pool}" }`, ...lines);
+
+const part = (label: string, ...lines: string[]): string => resource('variables', label, 'environment = "move/a"', ...lines);
+const retries = 'values = { RETRIES = "3" }';
 
 /** The last test stops a member. */
 export function mainCases(): void {
@@ -97,6 +100,39 @@ export function mainCases(): void {
     // The apply plans again, so it also warns of a value that the first plan did not have.
     for (const command of ["TF_VAR_secret='[SENSITIVE]' tofu plan", "tofu plan -out plan; TF_VAR_secret='\n' tofu apply plan"])
       expect(await workspace.run(command)).toContain('Warning: PLACEHOLDER_REPLACES_SECRET in warned/a');
+  });
+
+  test('a plan that moves variables to another resource is refused, and the steps of the refusal move them without a write', async () => {
+    const workspace = await machine.workspace('move', 'editor');
+    await cli('create move/a');
+    await workspace.apply(part('mail', 'values = { HOST = "mx", RETRIES = "3" }', key(1)) + part('queue'));
+    const revision = await revisionOf('move/a');
+    const moved = part('mail', 'values = { HOST = "mx" }') + part('queue', retries, key(1));
+    expect(await workspace.refused(moved)).toContain("'tofu state rm ADDRESS'");
+    await workspace.run('tofu state rm envcli_variables.queue; tofu import envcli_variables.queue move/a:KEY,RETRIES');
+    expect(await workspace.refused(moved)).toMatch(/VARIABLE_MOVED.*KEY, RETRIES/);
+    await workspace.run('tofu state rm envcli_variables.mail; tofu import envcli_variables.mail move/a:HOST');
+    await workspace.apply();
+    expect(await valuesOf('move/a')).toEqual({ HOST: 'mx', RETRIES: '3', KEY: 'SECRET' });
+    expect(await revisionOf('move/a')).toBe(revision);
+  });
+
+  test('a replaced resource keeps the variables that it still has, and writes its secrets again', async () => {
+    const workspace = await machine.workspace('again', 'editor');
+    const both = (values: string): string =>
+      environment('again/a', `values = { A = "1" }`, key(1).replaceAll('KEY', 'OWN')) +
+      variables('${envcli_environment.a.name}', `values = { ${values} }`, key(1));
+    await workspace.apply(both('B = "1", C = "1"'));
+    workspace.write(both('B = "1", D = "1"'));
+    const revisionsOfKept = async (): Promise<unknown> =>
+      (await machine.admin.environments.get('again/a', { variables: ['A', 'B'] })).environment.variables;
+    const before = await revisionsOfKept();
+    const replace = '-replace envcli_environment.a -replace envcli_variables.it';
+    await workspace.run(
+      `export TF_VAR_secret=next; tofu plan -out plan ${replace}; tofu apply plan; tofu plan -detailed-exitcode`,
+    );
+    expect(await valuesOf('again/a')).toEqual({ A: '1', B: '1', D: '1', KEY: 'next', OWN: 'next' });
+    expect(await revisionsOfKept()).toEqual(before);
   });
 
   test('a state of the released provider plans without changes', async () => {

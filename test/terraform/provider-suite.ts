@@ -29,6 +29,10 @@ export async function valuesOf(name: string): Promise<unknown> {
   );
 }
 
+export async function revisionOf(name: string): Promise<number> {
+  return (await machine.admin.environments.get(name)).environment.modifyRevision;
+}
+
 /** Runs `tests` on a machine with this program and the provider. */
 export function describeProvider(program: keyof typeof requirements, tests: () => void): void {
   const installed = condaPrograms(requirements[program]);

@@ -6,7 +6,7 @@ import { TestIssuer } from '../../libs/identity/src/testing/test-issuer.ts';
 import { FakeTokenServices, platformSecret } from '../sdks/fake-token-services.ts';
 import { replaced } from '../support/examples.ts';
 import { examples } from './machine.ts';
-import { cli, environment, key, machine, resource, valuesOf, variables } from './provider-suite.ts';
+import { cli, environment, key, machine, resource, revisionOf, valuesOf, variables } from './provider-suite.ts';
 import { secret } from './workspace.ts';
 
 const numbered = (n: number): string => environment('late/a', `values = { A = ${n}, B = ${n} }`, `labels = { a = ${n} }`, key(1));
@@ -52,6 +52,51 @@ export function rareCases(): void {
     await workspace.apply(grants + variables('many/a', 'count = 12', 'values = { "V${count.index}" = "1" }'));
     const output = await workspace.refused(variables('many/a', 'count = 12', 'values = { SAME = count.index }'));
     expect(output.match(/VARIABLE_EXISTS/g)).toHaveLength(11);
+  });
+
+  test('no kind of move or rename removes a variable, an environment or a grant', async () => {
+    const workspace = await machine.workspace('moves', 'maintainer');
+    const [a, b] = ['values = { A = "1" }', 'templates = { B = "$${A}" }'];
+    const own = (...lines: string[]): string => environment('moves/a', ...lines);
+    const part = (...lines: string[]): string => variables('${envcli_environment.a.name}', ...lines);
+    const grant = resource('grant', 'it', 'subject = "bob"', 'role = "viewer"', 'scope = "moves/"');
+    const original = own(a) + part(b, key(1)) + grant;
+    await workspace.apply(original);
+    const revision = await revisionOf('moves/a');
+    const unknown = 'resource "terraform_data" "x" { input = "1" }\n';
+    for (const [configuration, refusal] of [
+      [own() + part(a, b, key(1)) + grant, /VARIABLE_(EXISTS|MOVED)/],
+      [own(a, key(1)) + part(b) + grant, /VARIABLE_(EXISTS|MOVED)/],
+      [own(a, b, key(1)) + grant, /VARIABLE_(EXISTS|MOVED)/],
+      [unknown + own() + part('values = { A = terraform_data.x.output }', b, key(1)) + grant, /VARIABLE_(EXISTS|MOVED)/],
+      [original.replace('"envcli_variables" "it"', '"envcli_variables" "next"'), /VARIABLE_(EXISTS|MOVED).*moved block/],
+      [original.replace('"envcli_environment" "a"', '"envcli_environment" "b"').replace('.a.name', '.b.name'), /moved block/],
+      [original.replace('"envcli_grant" "it"', '"envcli_grant" "next"'), /GRANT_EXISTS.*moved block/],
+    ] as const) {
+      workspace.write(configuration);
+      expect(await workspace.run('tofu plan', 1)).toMatch(refusal);
+    }
+    workspace.write(original);
+    expect(await workspace.run('tofu taint envcli_variables.it; tofu plan', 1)).toContain("'untaint'");
+    await workspace.run('tofu untaint envcli_variables.it; tofu apply -auto-approve -replace envcli_grant.it');
+    const block = 'moved {\nfrom = envcli_variables.it\nto = envcli_variables.next\n}\n';
+    await workspace.apply(original.replace('"envcli_variables" "it"', '"envcli_variables" "next"') + block);
+    expect(await revisionOf('moves/a')).toBe(revision);
+  });
+
+  test('a move that only the apply can see removes no variable', async () => {
+    const workspace = await machine.workspace('hidden', 'editor');
+    await cli('create hidden/a');
+    const old = (...lines: string[]): string => resource('variables', 'old', 'environment = "hidden/a"', ...lines);
+    await workspace.apply(old('values = { A = "1" }'));
+    workspace.write(
+      'resource "terraform_data" "x" { input = { A = "1" } }\n' +
+        old() +
+        variables('hidden/a', 'values = terraform_data.x.output'),
+    );
+    // The order of the two writes decides whether the apply succeeds.
+    await workspace.shell('tofu apply -auto-approve');
+    expect(await valuesOf('hidden/a')).toEqual({ A: '1' });
   });
 
   test('the plan of a viewer records no denial, unlike its apply', async () => {

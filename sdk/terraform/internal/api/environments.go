@@ -209,6 +209,17 @@ func NotFound(key Key) error {
 	return Refuse("ENVIRONMENT_NOT_FOUND", "The namespace %s has no environment %s. Correct the name, or create it first.", key.Namespace, key.Name)
 }
 
+// EnvironmentExists is the refusal for a new resource whose environment exists.
+func EnvironmentExists(name string) error {
+	return Refuse("ENVIRONMENT_EXISTS", "%s exists. Nothing was written. To manage it, import it with the id %q.", name, name)
+}
+
+// VariableExists is the refusal for an added variable that exists. The resource needs an import of all these names.
+func VariableExists(environment, name string, imported []string) error {
+	return Refuse("VARIABLE_EXISTS", "%s exists in %s. Nothing was written. To manage it, import it with the id %q.",
+		name, environment, environment+":"+strings.Join(imported, ","))
+}
+
 // Changed is the refusal for an object that differs from the state on which the plan is based.
 func Changed(object string) error {
 	return Refuse("PLAN_OUTDATED", "%s changed after the plan was made. Nothing was written; plan again.", object)

@@ -20,13 +20,18 @@ type Change struct {
 // Touches reports whether the plan changes a variable.
 func (c Change) Touches(name string) bool { return c.From[name].Definition != c.To[name].Definition }
 
+// Removed returns the sorted names that the plan no longer has.
+func (c Change) Removed() []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(c.From)), func(name string) bool { return c.To[name].Kind != 0 })
+}
+
 // Operations returns the operations of the write, or all refusals. Variables that the plan does not change cause neither.
 func (c Change) Operations(live api.Environment) ([]api.Object, error) {
 	var operations, updates []api.Object
 	var removed []string
 	var refusals []error
-	for _, name := range slices.Sorted(maps.Keys(c.From)) {
-		if _, stays := c.To[name]; !stays && live.Own(name) != nil {
+	for _, name := range c.Removed() {
+		if live.Own(name) != nil {
 			removed = append(removed, name)
 			refusals = append(refusals, c.conflict(name, live))
 		}
@@ -58,8 +63,7 @@ func (c Change) conflict(name string, live api.Environment) error {
 	known, isOwned := c.From[name]
 	switch variable := live.Own(name); {
 	case !isOwned && variable != nil:
-		return api.Refuse("VARIABLE_EXISTS", "%s exists in %s. Nothing was written. To manage it, import it with the id %q.",
-			name, live.Name, live.Name+":"+name)
+		return api.VariableExists(live.Name, name, []string{name})
 	case isOwned && (variable == nil || !known.isCurrent(variable)):
 		return api.Changed(name + " in " + live.Name)
 	}

@@ -88,6 +88,16 @@ func (s Set) Undecided(live api.Environment) []string {
 	})
 }
 
+// Unversioned returns the variables with the version 0, so that a change writes each secret again.
+func (s Set) Unversioned() Set {
+	result := Set{}
+	for name, variable := range s {
+		variable.Version = 0
+		result[name] = variable
+	}
+	return result
+}
+
 // Foreign returns the own variables of the environment that are not in the set.
 func (s Set) Foreign(live api.Environment) []string {
 	var names []string

@@ -3,6 +3,7 @@ package provider
 import (
 	"cmp"
 	"strings"
+	"sync"
 
 	"github.com/hashicorp/terraform-plugin-framework/diag"
 	"github.com/hashicorp/terraform-plugin-framework/types"
@@ -11,7 +12,11 @@ import (
 )
 
 // connection is shared by all resources. Its cluster is nil in a plan in which arguments of the provider are unknown.
-type connection struct{ cluster *api.Cluster }
+type connection struct {
+	cluster *api.Cluster
+	// ledgers has a *ledger for each api.Key.
+	ledgers sync.Map
+}
 
 // isKnown reports an error if the cluster cannot be read yet.
 func (c *connection) isKnown(diags *diag.Diagnostics) bool {

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/hashicorp/terraform-plugin-framework/diag"
 	"github.com/hashicorp/terraform-plugin-framework/resource"
@@ -14,9 +13,6 @@ import (
 	"env-cli.invalid/sdk/terraform/internal/api"
 	"env-cli.invalid/sdk/terraform/internal/owned"
 )
-
-// namesShownMax limits the variables that one message lists.
-const namesShownMax = 10
 
 type environmentResource struct{ owner }
 
@@ -33,7 +29,7 @@ func (m environmentModel) writeFrom(state environmentModel, change owned.Change)
 		var creation []api.Object
 		switch isNew := state.Name == ""; {
 		case isNew && live.Exists():
-			return nil, api.Refuse("ENVIRONMENT_EXISTS", "%s exists. Nothing was written. To manage it, import it with the id %q.", m.Name, m.Name)
+			return nil, api.EnvironmentExists(m.Name)
 		case isNew:
 			creation = []api.Object{{"create": api.Object{}}}
 		case !live.Exists():
@@ -53,7 +49,7 @@ func (m environmentModel) deletion(live api.Environment) ([]api.Object, error) {
 	if names := change.From.Foreign(live); len(names) > 0 {
 		return nil, api.Refuse("ENVIRONMENT_NOT_EMPTY",
 			"%s has variables that this resource does not manage, such as %s. Nothing was deleted. Remove them, or use 'env-cli delete'.",
-			m.Name, strings.Join(names[:min(len(names), namesShownMax)], ", "))
+			m.Name, shortList(names))
 	}
 	_, conflict := change.Operations(live)
 	return []api.Object{{"delete": api.Object{}}}, conflict
@@ -77,9 +73,20 @@ func (r environmentResource) ModifyPlan(ctx context.Context, req resource.Modify
 
 func (r environmentResource) Create(ctx context.Context, req resource.CreateRequest, resp *resource.CreateResponse) {
 	var plan environmentModel
-	if diags := &resp.Diagnostics; load(ctx, req.Plan, &plan, diags) && r.apply(ctx, environmentModel{}, &plan, req.Config, diags) {
+	if diags := &resp.Diagnostics; load(ctx, req.Plan, &plan, diags) && r.apply(ctx, r.takeKept(plan), &plan, req.Config, diags) {
 		diags.Append(resp.State.Set(ctx, plan)...)
 	}
+}
+
+// takeKept returns the state that a replaced object has left, or the zero value.
+func (r environmentResource) takeKept(plan environmentModel) (state environmentModel) {
+	plan.Namespace = r.namespace(plan.Namespace)
+	l := r.lock(plan.key(plan.Name))
+	defer l.Unlock()
+	if l.keptEnvironment != nil {
+		state, l.keptEnvironment = *l.keptEnvironment, nil
+	}
+	return state
 }
 
 func (r environmentResource) Update(ctx context.Context, req resource.UpdateRequest, resp *resource.UpdateResponse) {
@@ -115,6 +122,13 @@ func (r environmentResource) Read(ctx context.Context, req resource.ReadRequest,
 func (r environmentResource) Delete(ctx context.Context, req resource.DeleteRequest, resp *resource.DeleteResponse) {
 	var state environmentModel
 	if !r.isKnown(&resp.Diagnostics) || !load(ctx, req.State, &state, &resp.Diagnostics) {
+		return
+	}
+	if getPrivate(ctx, req.Private, successorKey, &holding{}, &resp.Diagnostics) {
+		state.setVariables(state.variables().Unversioned())
+		l := r.lock(state.key(state.Name))
+		defer l.Unlock()
+		l.keptEnvironment = &state
 		return
 	}
 	r.write(ctx, state.key(state.Name), owned.Change{From: state.variables()}, state.deletion, &resp.Diagnostics)

@@ -34,6 +34,14 @@ func (m grantModel) grant() api.Grant {
 	}
 }
 
+func (m grantModel) id() string {
+	return fmt.Sprintf("%s,%s@%s,%s", m.Role, m.Namespace.ValueString(), m.Scope, m.Subject)
+}
+
+func (m grantModel) exists() error {
+	return api.Refuse("GRANT_EXISTS", "%s has this grant. Nothing was written. To manage it, import it with the id %q.", m.Subject, m.id())
+}
+
 func (m grantModel) hasEnded() bool {
 	return !m.Expires.IsNull() && m.grant().ExpireTime.Before(time.Now())
 }
@@ -74,6 +82,24 @@ func (grantResource) ValidateConfig(ctx context.Context, req resource.ValidateCo
 
 func (r grantResource) ModifyPlan(ctx context.Context, req resource.ModifyPlanRequest, resp *resource.ModifyPlanResponse) {
 	r.planNamespace(ctx, req, resp)
+	var model grantModel
+	var earlier string
+	diags := &resp.Diagnostics
+	if !req.State.Raw.IsNull() {
+		if load(ctx, req.State, &model, diags) {
+			setPrivate(ctx, resp, earlierKey, model.id())
+		}
+		return
+	}
+	if r.cluster == nil || diags.HasError() || !resp.Plan.Raw.IsFullyKnown() || !load(ctx, resp.Plan, &model, diags) {
+		return
+	}
+	// A renamed resource must fail in the plan, because the apply revokes the grant of the old name in any case.
+	if getPrivate(ctx, req.Private, earlierKey, &earlier, diags); earlier != model.id() {
+		if live, _ := r.cluster.FindGrant(ctx, model.grant()); live != nil {
+			failed(model.exists(), diags)
+		}
+	}
 }
 
 func (r grantResource) Create(ctx context.Context, req resource.CreateRequest, resp *resource.CreateResponse) {
@@ -84,8 +110,7 @@ func (r grantResource) Create(ctx context.Context, req resource.CreateRequest, r
 	plan.Namespace = r.namespace(plan.Namespace)
 	err := r.cluster.ChangeGrant(ctx, plan.grant(), func(live *api.Grant) (api.Object, error) {
 		if live != nil {
-			id := fmt.Sprintf("%s,%s@%s,%s", plan.Role, live.Namespace, plan.Scope, plan.Subject)
-			return nil, api.Refuse("GRANT_EXISTS", "%s has this grant. Nothing was written. To manage it, import it with the id %q.", plan.Subject, id)
+			return nil, plan.exists()
 		}
 		return api.Object{"give": plan.grant()}, nil
 	})

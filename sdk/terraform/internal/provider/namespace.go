@@ -2,7 +2,6 @@ package provider
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 
 	"github.com/hashicorp/terraform-plugin-framework/path"
@@ -21,12 +20,9 @@ var namespaceAttribute = schema.StringAttribute{
 	PlanModifiers: []planmodifier.String{stringplanmodifier.UseStateForUnknown(), stringplanmodifier.RequiresReplace()},
 }
 
-const earlierNamespaceKey = "namespace"
-
 // planNamespace shows the default namespace of a new object in the plan, and refuses a replacement that would move the resource.
 //
-// Terraform plans a replacement in two calls. The second one has no state, but has the private data of the first one. The plan
-// cannot keep the earlier namespace, because the apply plans the new object again without that data.
+// The plan cannot keep the earlier namespace, because the apply plans the new object again without the private data.
 func (c *connection) planNamespace(ctx context.Context, req resource.ModifyPlanRequest, resp *resource.ModifyPlanResponse) {
 	if req.Plan.Raw.IsNull() {
 		return
@@ -39,14 +35,10 @@ func (c *connection) planNamespace(ctx context.Context, req resource.ModifyPlanR
 	var earlier string
 	if !req.State.Raw.IsNull() {
 		diags.Append(req.State.GetAttribute(ctx, attribute, &earlier)...)
-		if encoded, err := json.Marshal(earlier); !failed(err, diags) {
-			diags.Append(resp.Private.SetKey(ctx, earlierNamespaceKey, encoded)...)
-		}
+		setPrivate(ctx, resp, earlierNamespaceKey, earlier)
 		return
 	}
-	encoded, problems := req.Private.GetKey(ctx, earlierNamespaceKey)
-	diags.Append(problems...)
-	if encoded != nil && !failed(json.Unmarshal(encoded, &earlier), diags) && c.isKnown(diags) && earlier != c.cluster.Namespace() {
+	if getPrivate(ctx, req.Private, earlierNamespaceKey, &earlier, diags) && c.isKnown(diags) && earlier != c.cluster.Namespace() {
 		diags.AddError("NAMESPACE_AMBIGUOUS", fmt.Sprintf(
 			"The replacement would move this resource from the namespace %[1]s to %[2]s. Set namespace = %[1]q to keep it there, or %[2]q to move it.",
 			earlier, c.cluster.Namespace()))

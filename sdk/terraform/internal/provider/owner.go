@@ -19,6 +19,8 @@ type owner struct {
 	nameAttribute string
 }
 
+func (o owner) ownsEnvironment() bool { return o.nameAttribute == "name" }
+
 // refresh reads an environment, and updates the variables in state.
 func (o owner) refresh(ctx context.Context, name string, state *content, diags *diag.Diagnostics) (live api.Environment, ok bool) {
 	if !o.isKnown(diags) {
@@ -64,6 +66,15 @@ func (o owner) write(ctx context.Context, key api.Key, change owned.Change, deci
 			touched[name] = known
 		}
 	}
+	// A resource whose names the plan did not know can have declared a variable since.
+	l, removed := o.lock(key), change.Removed()
+	defer l.Unlock()
+	for _, name := range removed {
+		l.removed[name] = true
+	}
+	if failed(l.refuseMoves(key, removed), diags) {
+		return false
+	}
 	written, err := o.cluster.Change(ctx, key, func(live api.Environment) ([]api.Object, error) {
 		if err := o.revealTemplates(ctx, key, touched, live); err != nil {
 			return nil, err
@@ -72,6 +83,9 @@ func (o owner) write(ctx context.Context, key api.Key, change owned.Change, deci
 	})
 	if failed(err, diags) {
 		return false
+	}
+	for _, name := range removed {
+		delete(l.removed, name)
 	}
 	if frozen := written.Dependents.Frozen; frozen > 0 {
 		diags.AddWarning("Dependents are frozen", fmt.Sprintf("The change of %s froze %d of its dependents. See 'env-cli check'.", key.Name, frozen))

@@ -14,12 +14,14 @@ import (
 	"env-cli.invalid/sdk/terraform/internal/owned"
 )
 
+var variableArguments = []string{"values", "templates", "secret_versions"}
+
 // ValidateConfig skips unknown values. Terraform calls it again when they are known.
 func (owner) ValidateConfig(ctx context.Context, req resource.ValidateConfigRequest, resp *resource.ValidateConfigResponse) {
 	diags := &resp.Diagnostics
 	refuseBlanks(req.Config, diags)
 	definedIn := map[string]string{}
-	for _, argument := range []string{"values", "templates", "secret_versions"} {
+	for _, argument := range variableArguments {
 		elements, _ := mapArgument(ctx, req.Config, argument, diags)
 		for name, value := range elements {
 			if other, found := definedIn[name]; found {
@@ -47,6 +49,9 @@ func (owner) ValidateConfig(ctx context.Context, req resource.ValidateConfigRequ
 
 func (o owner) checkPlan(ctx context.Context, req resource.ModifyPlanRequest, resp *resource.ModifyPlanResponse) {
 	o.planNamespace(ctx, req, resp)
+	if o.cluster != nil && !resp.Diagnostics.HasError() {
+		o.checkMoves(ctx, req, resp)
+	}
 	if req.Plan.Raw.IsNull() || req.Plan.Raw.Equal(req.State.Raw) {
 		return
 	}

@@ -72,7 +72,7 @@ func (p *envcliProvider) Configure(ctx context.Context, req provider.ConfigureRe
 		TokenFile:  config.TokenFile.ValueString(),
 	})
 	if !failed(err, &resp.Diagnostics) {
-		p.connection.cluster = &api.Cluster{Client: client}
+		p.connection = connection{cluster: &api.Cluster{Client: client}}
 	}
 }
 

@@ -2,6 +2,7 @@ package provider
 
 import (
 	"context"
+	"maps"
 	"strings"
 
 	"github.com/hashicorp/terraform-plugin-framework/diag"
@@ -51,9 +52,24 @@ func (r variablesResource) ModifyPlan(ctx context.Context, req resource.ModifyPl
 
 func (r variablesResource) Create(ctx context.Context, req resource.CreateRequest, resp *resource.CreateResponse) {
 	var plan variablesModel
-	if diags := &resp.Diagnostics; load(ctx, req.Plan, &plan, diags) && r.apply(ctx, nil, &plan, req.Config, diags) {
+	if diags := &resp.Diagnostics; load(ctx, req.Plan, &plan, diags) && r.apply(ctx, r.takeKept(plan), &plan, req.Config, diags) {
 		diags.Append(resp.State.Set(ctx, plan)...)
 	}
+}
+
+// takeKept returns the variables that a replaced object has left to this one.
+func (r variablesResource) takeKept(plan variablesModel) owned.Set {
+	plan.Namespace = r.namespace(plan.Namespace)
+	l := r.lock(plan.key(plan.Environment))
+	defer l.Unlock()
+	kept := owned.Set{}
+	for name := range plan.variables() {
+		if variable, found := l.keptVariables[name]; found {
+			kept[name] = variable
+			delete(l.keptVariables, name)
+		}
+	}
+	return kept
 }
 
 func (r variablesResource) Update(ctx context.Context, req resource.UpdateRequest, resp *resource.UpdateResponse) {
@@ -86,8 +102,23 @@ func (r variablesResource) Read(ctx context.Context, req resource.ReadRequest, r
 
 func (r variablesResource) Delete(ctx context.Context, req resource.DeleteRequest, resp *resource.DeleteResponse) {
 	var state variablesModel
-	if r.isKnown(&resp.Diagnostics) && load(ctx, req.State, &state, &resp.Diagnostics) {
-		r.write(ctx, state.key(state.Environment), owned.Change{From: state.variables()}, state.deletion, &resp.Diagnostics)
+	diags := &resp.Diagnostics
+	if !r.isKnown(diags) || !load(ctx, req.State, &state, diags) {
+		return
+	}
+	var successor holding
+	getPrivate(ctx, req.Private, successorKey, &successor, diags)
+	key, removed, kept := state.key(state.Environment), state.variables(), owned.Set{}
+	for _, name := range successor.Names {
+		if variable, found := removed[name]; found {
+			kept[name] = variable
+			delete(removed, name)
+		}
+	}
+	if change := (owned.Change{From: removed}); r.write(ctx, key, change, change.Operations, diags) {
+		l := r.lock(key)
+		defer l.Unlock()
+		maps.Copy(l.keptVariables, kept.Unversioned())
 	}
 }
 
