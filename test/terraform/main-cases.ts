@@ -10,6 +10,12 @@ const withPool = (pool: number, ...lines: string[]): string => variables('warned
 const part = (label: string, ...lines: string[]): string => resource('variables', label, 'environment = "move/a"', ...lines);
 const retries = 'values = { RETRIES = "3" }';
 
+const replaceable = (values: string): string =>
+  environment('again/a', `values = { A = "1" }`, key(1).replaceAll('KEY', 'OWN')) +
+  variables('${envcli_environment.a.name}', `values = { ${values} }`, key(1));
+const keptVariables = async (): Promise<unknown> =>
+  (await machine.admin.environments.get('again/a', { variables: ['A', 'B'] })).environment.variables;
+
 /** The last test stops a member. */
 export function mainCases(): void {
   test('the examples of the manual work', async () => {
@@ -119,20 +125,15 @@ export function mainCases(): void {
 
   test('a replaced resource keeps the variables that it still has, and writes its secrets again', async () => {
     const workspace = await machine.workspace('again', 'editor');
-    const both = (values: string): string =>
-      environment('again/a', `values = { A = "1" }`, key(1).replaceAll('KEY', 'OWN')) +
-      variables('${envcli_environment.a.name}', `values = { ${values} }`, key(1));
-    await workspace.apply(both('B = "1", C = "1"'));
-    workspace.write(both('B = "1", D = "1"'));
-    const revisionsOfKept = async (): Promise<unknown> =>
-      (await machine.admin.environments.get('again/a', { variables: ['A', 'B'] })).environment.variables;
-    const before = await revisionsOfKept();
+    await workspace.apply(replaceable('B = "1", C = "1"'));
+    workspace.write(replaceable('B = "1", D = "1"'));
+    const before = await keptVariables();
     const replace = '-replace envcli_environment.a -replace envcli_variables.it';
     await workspace.run(
       `export TF_VAR_secret=next; tofu plan -out plan ${replace}; tofu apply plan; tofu plan -detailed-exitcode`,
     );
     expect(await valuesOf('again/a')).toEqual({ A: '1', B: '1', D: '1', KEY: 'next', OWN: 'next' });
-    expect(await revisionsOfKept()).toEqual(before);
+    expect(await keptVariables()).toEqual(before);
   });
 
   test('a state of the released provider plans without changes', async () => {

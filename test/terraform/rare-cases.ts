@@ -27,6 +27,10 @@ const templates = (text: string): string =>
 
 const events = (): Promise<string> => cli('audit search --who service:default/viewed');
 
+const whole = (...lines: string[]): string => environment('moves/a', ...lines);
+const part = (...lines: string[]): string => variables('${envcli_environment.a.name}', ...lines);
+const giver = (...lines: string[]): string => resource('variables', 'old', 'environment = "hidden/a"', ...lines);
+
 export function rareCases(): void {
   test('a saved plan overwrites no later change, and ignores those of other variables', async () => {
     const workspace = await machine.workspace('late', 'editor');
@@ -57,18 +61,16 @@ export function rareCases(): void {
   test('no kind of move or rename removes a variable, an environment or a grant', async () => {
     const workspace = await machine.workspace('moves', 'maintainer');
     const [a, b] = ['values = { A = "1" }', 'templates = { B = "$${A}" }'];
-    const own = (...lines: string[]): string => environment('moves/a', ...lines);
-    const part = (...lines: string[]): string => variables('${envcli_environment.a.name}', ...lines);
     const grant = resource('grant', 'it', 'subject = "bob"', 'role = "viewer"', 'scope = "moves/"');
-    const original = own(a) + part(b, key(1)) + grant;
+    const original = whole(a) + part(b, key(1)) + grant;
     await workspace.apply(original);
     const revision = await revisionOf('moves/a');
     const unknown = 'resource "terraform_data" "x" { input = "1" }\n';
     for (const [configuration, refusal] of [
-      [own() + part(a, b, key(1)) + grant, /VARIABLE_(EXISTS|MOVED)/],
-      [own(a, key(1)) + part(b) + grant, /VARIABLE_(EXISTS|MOVED)/],
-      [own(a, b, key(1)) + grant, /VARIABLE_(EXISTS|MOVED)/],
-      [unknown + own() + part('values = { A = terraform_data.x.output }', b, key(1)) + grant, /VARIABLE_(EXISTS|MOVED)/],
+      [whole() + part(a, b, key(1)) + grant, /VARIABLE_(EXISTS|MOVED)/],
+      [whole(a, key(1)) + part(b) + grant, /VARIABLE_(EXISTS|MOVED)/],
+      [whole(a, b, key(1)) + grant, /VARIABLE_(EXISTS|MOVED)/],
+      [unknown + whole() + part('values = { A = terraform_data.x.output }', b, key(1)) + grant, /VARIABLE_(EXISTS|MOVED)/],
       [original.replace('"envcli_variables" "it"', '"envcli_variables" "next"'), /VARIABLE_(EXISTS|MOVED).*moved block/],
       [original.replace('"envcli_environment" "a"', '"envcli_environment" "b"').replace('.a.name', '.b.name'), /moved block/],
       [original.replace('"envcli_grant" "it"', '"envcli_grant" "next"'), /GRANT_EXISTS.*moved block/],
@@ -87,11 +89,10 @@ export function rareCases(): void {
   test('a move that only the apply can see removes no variable', async () => {
     const workspace = await machine.workspace('hidden', 'editor');
     await cli('create hidden/a');
-    const old = (...lines: string[]): string => resource('variables', 'old', 'environment = "hidden/a"', ...lines);
-    await workspace.apply(old('values = { A = "1" }'));
+    await workspace.apply(giver('values = { A = "1" }'));
     workspace.write(
       'resource "terraform_data" "x" { input = { A = "1" } }\n' +
-        old() +
+        giver() +
         variables('hidden/a', 'values = terraform_data.x.output'),
     );
     // The order of the two writes decides whether the apply succeeds.
