@@ -11,24 +11,12 @@ import { ServedApi } from '../http/served-api.ts';
 import { describeWhere } from '../support/capability.ts';
 import { condaPrograms } from '../support/conda-programs.ts';
 import { pythonEnv } from './tools.ts';
+import { changeMsMax, workersWith } from './wsgi-workers.ts';
 
 // This build contains its interpreter, and cannot load the modules of a later patch version.
 const uwsgi = condaPrograms('uwsgi=2.0.31=py313*_2', 'python=3.13.11');
 const bin = 'bin' in uwsgi ? uwsgi.bin : '';
 const flags = '--processes 2 --enable-threads --need-app --wsgi-file sdk/python/tests/uwsgi_app.py';
-const changeMsMax = 30_000;
-
-/** Resolves with the process ids of the workers, when two have responded with the level. */
-async function workersWith(address: string, level: string): Promise<number[]> {
-  const workers = new Set<number>();
-  const ask = async (): Promise<boolean> => {
-    const replies = await Promise.all([1, 2, 3, 4].map(() => new HttpUser(`http://${address}`).send('/')));
-    for (const { text, headers } of replies) if (text === level) workers.add(Number(headers['worker']));
-    return workers.size >= 2;
-  };
-  await eventually(`both workers serve the level ${level}`, ask, changeMsMax);
-  return [...workers];
-}
 
 type SetLevel = (level: string) => Promise<unknown>;
 

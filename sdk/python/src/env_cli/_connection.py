@@ -1,3 +1,4 @@
+import _socket
 import os
 import socket
 import ssl
@@ -10,6 +11,7 @@ from http.client import HTTPConnection, HTTPException, HTTPResponse, HTTPSConnec
 from ._config import Config
 from ._error import EnvCliError, no_response
 from ._response import Response
+from ._threads import Threads
 
 RESPONSE_BYTES_MAX = 64 * 1024 * 1024
 CHUNK_BYTES = 64 * 1024
@@ -28,9 +30,10 @@ class Request:
 class Connection:
     """Sends the requests of one thread. It follows no redirect and uses no proxy."""
 
-    def __init__(self, config: Config) -> None:
-        self.ended = threading.Event()
-        self.opening = threading.Lock()
+    def __init__(self, config: Config, threads: Threads | None = None) -> None:
+        self.threads = threads or Threads()
+        self.ended = self.threads.event()
+        self.opening = self.threads.lock()
         """Held while TLS starts, which includes the session tickets before the first response."""
         self._config = config
         self._attempt_seconds = config.timeout / min(len(config.addresses), 3)
@@ -67,8 +70,7 @@ class Connection:
         self.ended.set()
         if self._http is not None and (sock := self._http.sock) is not None:
             with suppress(OSError):
-                # The method of SSLSocket would also remove TLS, and the other thread could then send plain text.
-                socket.socket.shutdown(sock, socket.SHUT_RDWR)
+                _shut_down(sock)
 
     def abandon(self) -> None:
         """Releases the socket in a forked child. It takes no inherited lock, and does not disturb the parent."""
@@ -97,6 +99,11 @@ class Connection:
                 response = Response(address, received.status, received.headers, self._read(received, sock, deadline))
         except (OSError, HTTPException, ValueError) as error:
             return _connection_error(address, error, may_be_executed=may_be_executed)
+        except Exception:
+            # In a forked child, gevent and eventlet wake the reader of an abandoned socket with errors of their own.
+            if not self.ended.is_set():
+                raise
+            return no_response(address, "the connection has ended", may_be_executed=may_be_executed)
         if len(response.body) > RESPONSE_BYTES_MAX:
             problem = f"the response of {address} exceeds {RESPONSE_BYTES_MAX} bytes"
             return EnvCliError("MALFORMED_ANSWER", f"{problem}. Request less data")
@@ -140,6 +147,19 @@ class Connection:
         if (seconds := deadline - time.monotonic()) <= 0 or self.ended.is_set():
             raise TimeoutError
         return seconds
+
+
+def _shut_down(sock: socket.socket) -> None:
+    """The method of SSLSocket would also remove TLS, and the other thread could then send plain text."""
+    if isinstance(sock, _socket.socket):
+        _socket.socket.shutdown(sock, socket.SHUT_RDWR)
+    elif (descriptor := sock.fileno()) >= 0:
+        # gevent and eventlet wrap their sockets.
+        plain = _socket.socket(fileno=descriptor)
+        try:
+            plain.shutdown(socket.SHUT_RDWR)
+        finally:
+            plain.detach()
 
 
 def _connection_error(address: str, error: Exception, *, may_be_executed: bool) -> EnvCliError:

@@ -16,6 +16,7 @@ from ._error import EnvCliError, invalid
 from ._history import history_cause
 from ._members import RETRY_BACKOFF, REVOKED_BACKOFF, Members
 from ._status import Snapshot, Status
+from ._threads import Threads
 from ._values import Values, warn_if_frozen
 
 # Most proxies end a request after a minute.
@@ -140,10 +141,22 @@ class Live:
 
     def _use(self, connection: Connection) -> None:
         self._connection = connection
-        self._notifying = threading.RLock()
+        self._notifying = connection.threads.reentrant_lock()
 
     def _start(self) -> None:
-        threading.Thread(target=self._follow, args=[self._connection], name=f"env-cli {self._name}", daemon=True).start()
+        connection = self._connection
+        connection.threads.start(f"env-cli {self._name}", lambda: self._follow(connection))
+
+    def _reconnect_in_child(self, forking_thread: int | None) -> None:
+        inherited, connection = self._connection, Connection(self._members.config, Threads(after_fork=True))
+        inherited.abandon()
+        if inherited.threads.are_of_gevent:
+            # A running callback continues, and then releases its lock.
+            self._connection = connection
+            return
+        for listener in self._listeners:
+            listener.continue_in_child(forking_thread)
+        self._use(connection)
 
     def _follow(self, connection: Connection) -> None:
         failures = 0
@@ -234,10 +247,7 @@ def _continue_in_child(*, is_late: bool = False) -> None:
             return
         deadline = time.monotonic() + WORKER_START_SECONDS_MAX
         for live in tuple(_open):
-            live._connection.abandon()
-            for listener in live._listeners:
-                listener.continue_in_child(None if is_late else threading.get_ident())
-            live._use(Connection(live._members.config))
+            live._reconnect_in_child(None if is_late else threading.get_ident())
             if _pid is None:
                 # uWSGI can replace a worker long after it has loaded the application.
                 live._snapshot = live._poll(live._connection, deadline)
