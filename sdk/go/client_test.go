@@ -121,13 +121,21 @@ func TestTokenOptionReplacesTheIdentityOfVariables(t *testing.T) {
 	}
 }
 
+// server has unexported fields, below which fmt calls no method.
+type server struct {
+	client *Client
+	values Values
+	live   *Live
+}
+
 func TestNoFormatShowsASecret(t *testing.T) {
 	client, config := newClient(t)
 	s := snapshotOf(t, `{"KEY":"planted"}`)
-	for _, value := range []any{config, client, s.values, &Live{snapshot: s}} {
+	for _, value := range []any{config, client, s.values, &Live{snapshot: s}, server{client, s.values, &Live{snapshot: s}}} {
 		var text strings.Builder
 		fmt.Fprintf(&text, "%v %+[1]v %#[1]v %[1]s %[1]d", value)
 		slog.New(slog.NewJSONHandler(&text, nil)).Info("", "value", value)
+		slog.New(slog.NewTextHandler(&text, nil)).Info("", "value", value)
 		if strings.Contains(text.String(), "planted") {
 			t.Errorf("%T shows the secret", value)
 		}

@@ -22,6 +22,7 @@ const (
 var addressPattern = regexp.MustCompile(`^https?://` + hostPattern + `(:\d{1,5})?$`)
 
 // Config describes a client. Empty fields come from the variables in parentheses.
+// Do not keep it in an unexported field of a struct that you print; see [Secret].
 type Config struct {
 	// Connection is one line with the addresses, the namespace, the CA and a token (ENV_CLI_CONNECTION, or the file of
 	// ENV_CLI_CONNECTION_FILE). Addresses and Agent replace all of it, and other fields replace their part.
@@ -63,7 +64,8 @@ type Config struct {
 	tokens *identity.Tokens
 }
 
-// Secret is a string that fmt, slog and encoding/json do not show.
+// Secret is a string that fmt, slog and encoding/json do not show, with one exception: below an unexported field, fmt and the
+// text handler of slog call no method, and print the string. Keep the [Client] in such a field, and not its [Config].
 type Secret string
 
 const secretPlaceholder = "(hidden envcli.Secret)"
