@@ -163,6 +163,19 @@ test.each<[string, (consumer: Consumer) => Promise<unknown>]>([
   expect([existsSync(pathOf(`${name}.json`)), agent.output()]).toEqual([false, expect.stringContaining(`${name}.json: removed`)]);
 });
 
+test('--once keeps and names the file of a user, but not that of an earlier version, which has no record', async () => {
+  const consumer = await world.consumerOf('own');
+  writeFileSync(pathOf('own.json'), '{"MINE": "1"}', { mode: 0o600 });
+  const first = spawnAgent(consumer, '--once');
+  await first.exited;
+  expect(textOf(/kept in .*(\.own\.json\S+)\. /.exec(first.output())![1]!)).toBe('{"MINE": "1"}');
+  rmSync(pathOf('.own.json.env-cli'));
+  await world.admin.environments.set('own', { LEVEL: 'debug' });
+  const second = spawnAgent(consumer, '--once');
+  await second.exited;
+  expect([textOf('own.json'), second.output()]).toEqual([expect.stringContaining('debug'), expect.not.stringContaining('kept')]);
+});
+
 test('SIGHUP makes the agent read its password again, and its log names values that readers misread', async () => {
   writeFileSync(pathOf('password'), 'first-0123456789');
   const agent = spawnAgent(await world.consumerOf('hup'), '--listen=127.0.0.1:0', '--password-file=password', '--file=hup.env');

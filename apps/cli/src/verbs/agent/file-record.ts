@@ -15,6 +15,7 @@ export type Origins = Readonly<Record<string, string>>;
  * its values, which that agent must not replace by older ones.
  *
  * It identifies the file by its size. A hash would allow guesses at the secrets, and the inode and the time change when a volume is copied.
+ * The time in its third line only decides whether the file may have been edited.
  */
 export class FileRecord {
   readonly #file: FileOptions;
@@ -34,6 +35,14 @@ export class FileRecord {
     return records.every((record) => record === null) ? 'unknown' : 'other';
   }
 
+  /** Whether an agent wrote the file, for any environment, and nothing has changed it since. Earlier versions recorded no time. */
+  async isUntouched({ size, mtimeMs }: Stats): Promise<boolean> {
+    return [this.#saved, await this.#read()].some((record) => {
+      const [identity, , time] = record?.split('\n') ?? [];
+      return identity?.endsWith(`"size":${size}}`) === true && [undefined, '', String(mtimeMs)].includes(time);
+    });
+  }
+
   async origins(): Promise<Origins> {
     try {
       const found = JSON.parse((await this.#read())?.split('\n')[1] ?? '') as object;
@@ -45,7 +54,7 @@ export class FileRecord {
 
   /** Returns false if the record cannot be written. */
   async save(stats: Stats, origins: Origins): Promise<boolean> {
-    this.#saved = `${this.#textOf(stats)}${JSON.stringify(origins)}\n`;
+    this.#saved = `${this.#textOf(stats)}${JSON.stringify(origins)}\n${stats.mtimeMs}\n`;
     if ((await this.#read()) === this.#saved) return true;
     try {
       // The exclusive creation follows no link.

@@ -9,6 +9,9 @@ import type { AgentOptions } from './agent-options.ts';
 import type { OutputFile, Removal } from './output-file.ts';
 import type { NoValues } from './served.ts';
 
+/** Limits of the search for the revision that a file has. The write of the file waits for it. */
+const search = { revisionsMax: 10, timeoutMs: 1000 } as const;
+
 /** Removes files, including those of agents of earlier versions, which wrote no record. A mistyped name has neither a cache nor a history. */
 export class FileRemover {
   readonly #client: Client;
@@ -33,6 +36,24 @@ export class FileRemover {
       if (cache !== null && this.#cacheFiles.includes(basename(cache.path))) return true;
       return kind === 'missing' && (await this.#hasLastVariables(file, format).catch(() => false));
     });
+  }
+
+  /** Whether the file has a recent state of its environment, so that it can be replaced without a copy. False if that is unknown. */
+  async isExport(file: OutputFile): Promise<boolean> {
+    const { environment: name, format } = file.options;
+    if (typeof format !== 'string') return false;
+    const { environments } = this.#client;
+    const { revisionsMax: pageSize, timeoutMs } = search;
+    try {
+      const { items, header } = (await environments.history(name, { pageSize, timeoutMs }).pages().next()).value!;
+      for (const { revision } of items) {
+        const { environment } = await environments.get(name, { revision, home: header.home ?? false, view: 'full', timeoutMs });
+        if (await file.contains(await formatExport(requireRevealed(name, environment.variables), format))) return true;
+      }
+    } catch {
+      // The cluster is unavailable, or the history is compacted.
+    }
+    return false;
   }
 
   async #hasLastVariables(file: OutputFile, format: ExportFormat): Promise<boolean> {

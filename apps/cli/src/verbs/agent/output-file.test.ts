@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process';
 import {
   chmodSync,
   chownSync,
@@ -70,6 +71,7 @@ test('a later agent removes a file only if it is unchanged and was written for t
   expect(await (await prepared({ environment: 'typo' })).remove(always)).toBe('kept');
   writeFileSync(path, 'MINE=1\n');
   expect(await (await prepared()).remove(always)).toBe('kept');
+  rmSync(path);
   await (await prepared()).replace('A=1\n');
   expect([await (await prepared()).remove(never), readdirSync(dirname(path))]).toEqual(['removed', []]);
 });
@@ -87,6 +89,49 @@ test('the agent records an equal file of an earlier version, and can then remove
   expect(await (await prepared()).remove(never)).toBe('kept');
   await (await prepared()).replace('A=1\n');
   expect(await (await prepared()).remove(never)).toBe('removed');
+});
+
+const copyIn = ([notice = '']: readonly string[]): string | undefined => /kept in (.+)\. Take/.exec(notice)?.[1];
+
+test('the agent keeps each file of a user in a new private folder that Git ignores', async () => {
+  path = join(folder, '.env');
+  execFileSync('git', ['init', '-q', folder]);
+  writeFileSync(join(folder, '.git', 'info', 'exclude'), '/.env\n/..env.env-cli\n');
+  const copies: string[] = [];
+  for (const text of ['MINE=first\n', 'MINE=second\n']) {
+    rmSync(path, { force: true });
+    writeFileSync(path, text, { mode: 0o400 });
+    copies.push(copyIn(await (await prepared()).replace('A=1\n'))!);
+  }
+  expect([path, ...copies].map((each) => readFileSync(each, 'utf8'))).toEqual(['A=1\n', 'MINE=first\n', 'MINE=second\n']);
+  expect([copies[0]!, dirname(copies[0]!)].map((each) => statSync(each).mode & 0o777)).toEqual([0o400, 0o700]);
+  expect(execFileSync('git', ['status', '--porcelain', '-uall'], { cwd: folder, encoding: 'utf8' })).toBe('');
+});
+
+test('the agent keeps an edit of its file that has the same size, but no more than 20 edits', async () => {
+  const file = await prepared();
+  await file.replace('A=1\n');
+  for (let edit = 1; edit <= 21; edit++) {
+    writeFileSync(path, 'A=2\n');
+    utimesSync(path, edit, edit);
+    expect(await file.replace('A=1\n')).toEqual([expect.stringContaining(edit <= 20 ? 'is kept in' : 'no copy was kept')]);
+  }
+});
+
+test('the agent keeps no copy of a file of any agent, of an empty file, or of the same content', async () => {
+  await prepared();
+  writeFileSync(path, '');
+  await (await prepared()).replace('A=1\n');
+  await (await prepared({ environment: 'other' })).replace('A=22\n');
+  const record = join(dirname(path), '.a.env.env-cli');
+  for (const released of ['{"environment":"a","size":5}\n', '{"environment":"a","size":5}\n{"a":"origin"}\n']) {
+    writeFileSync(path, 'A=33\n');
+    writeFileSync(record, released);
+    await (await prepared()).replace('A=1\n');
+  }
+  rmSync(record);
+  await (await prepared({ mode: 0o600 })).replace('A=1\n');
+  expect(readdirSync(dirname(path))).toEqual(['.a.env.env-cli', 'a.env']);
 });
 
 async function ownedBy1234(): Promise<OutputFile> {

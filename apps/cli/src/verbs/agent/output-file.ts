@@ -6,11 +6,15 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { renameOver } from '@env-cli/system';
 
 import { CliError, refusedError } from '../../errors/cli-error.ts';
+import { countCopies, discardCopy, keepCopy } from '../../settings/kept-copy.ts';
 import type { CodeVariableRule } from '../run/code-variables.ts';
 import { contentOf, type FileContent, type FileValues, isVariableGone } from './file-content.ts';
 import type { FileOptions } from './file-options.ts';
 import type { Owner } from './file-owner.ts';
 import { FileRecord, type Origins } from './file-record.ts';
+
+/** Limits the copies of one file that another program changes again and again. */
+const copiesMax = 20;
 
 /** `kept`: nothing shows that an agent wrote the file. */
 export type Removal = 'removed' | 'absent' | 'kept';
@@ -72,30 +76,38 @@ export class OutputFile {
     }
   }
 
-  /** Replaces the file atomically, and returns warnings. An equal file stays, so that a program that watches it does not reload. */
-  replace(text: FileContent['text'], origins: Origins = {}): Promise<readonly string[]> {
+  /**
+   * Replaces the file atomically, and returns warnings. An equal file stays, so that a program that watches it does not reload.
+   *
+   * Keeps a copy of a file that no agent wrote. `isExport` is asked if the record does not show that.
+   */
+  replace(
+    text: FileContent['text'],
+    origins: Origins = {},
+    isExport: () => Promise<boolean> = never,
+  ): Promise<readonly string[]> {
     const { owner, endingWarning } = this.options;
     return this.#withPath(async () => {
       const before = await this.#stats();
       if (before?.isFile() === true && this.#ownerWarning === null) this.#previousOwner = before;
       const isEqual = before !== null && (owner === null || isSameOwner(before, owner)) && (await this.contains(text));
-      const isRecorded = await this.#record.save(isEqual ? before : await this.#write(text), origins);
+      const { stats, copyNotice } = isEqual ? { stats: before, copyNotice: null } : await this.#write(text, isExport);
+      const isRecorded = await this.#record.save(stats, origins);
       const recordWarning = isRecorded
         ? null
         : 'its record cannot be written, so a later agent will not remove it after a revocation';
-      return [endingWarning, this.#ownerWarning, recordWarning].filter((warning) => warning !== null);
+      return [copyNotice, endingWarning, this.#ownerWarning, recordWarning].filter((warning) => warning !== null);
     });
   }
 
   /** Whether the file has this content and the requested mode. */
   async contains(text: FileContent['text']): Promise<boolean> {
     const stats = await this.#stats();
-    if (stats === null || !this.#hasMode(stats) || stats.size !== Buffer.byteLength(text)) return false;
-    return (await readFile(this.options.path).catch(() => null))?.equals(Buffer.from(text)) === true;
+    return stats !== null && this.#hasMode(stats) && (await this.#hasText(stats, text));
   }
 
   /** Removes the file only if an agent wrote it for this environment. `isUnrecorded` decides that for a file without a record. */
-  remove(isUnrecorded: () => Promise<boolean> = () => Promise.resolve(false)): Promise<Removal> {
+  remove(isUnrecorded: () => Promise<boolean> = never): Promise<Removal> {
     return this.#withPath(async () => {
       const stats = await this.#stats();
       if (stats === null) return 'absent';
@@ -109,7 +121,10 @@ export class OutputFile {
     });
   }
 
-  async #write(text: FileContent['text']): Promise<Stats> {
+  async #write(
+    text: FileContent['text'],
+    isExport: () => Promise<boolean>,
+  ): Promise<{ stats: Stats; copyNotice: string | null }> {
     const { path, mode } = this.options;
     // systemd removes a RuntimeDirectory= when its service stops.
     await this.#makeDirectory();
@@ -121,13 +136,46 @@ export class OutputFile {
       if (hasModes()) await file.chmod(mode);
       this.#ownerWarning = await this.#setOwner(file);
       await file.sync();
-      await renameOver(temporaryPath, path);
+      // Some file systems set the time when the file is closed.
+      await file.close();
+      const stats = await lstat(temporaryPath);
+      const copyNotice = await this.#keepIfForeign(text, isExport, () => renameOver(temporaryPath, path));
       this.#onChanged();
-      return await file.stat();
+      return { stats, copyNotice };
     } finally {
       await file.close();
       await rm(temporaryPath, { force: true });
     }
+  }
+
+  /** Calls `replace`. Returns a notice if the present file has content that no agent wrote. */
+  async #keepIfForeign(
+    text: FileContent['text'],
+    isExport: () => Promise<boolean>,
+    replace: () => Promise<void>,
+  ): Promise<string | null> {
+    const { path } = this.options;
+    const stats = await this.#stats();
+    if (
+      stats?.isFile() !== true ||
+      stats.size === 0 ||
+      (await this.#record.isUntouched(stats)) ||
+      (await this.#hasText(stats, text)) ||
+      (this.#hasMode(stats) && (await isExport()))
+    )
+      return await replace().then(() => null);
+    const isEdited = (await this.#record.writerOf(stats)) !== 'unknown';
+    if (isEdited && countCopies(path) >= copiesMax) {
+      await replace();
+      return `it was changed again, and no copy was kept, because ${copiesMax} exist. Stop the program that changes it, and remove the copies`;
+    }
+    const copy = keepCopy(path);
+    await replace().catch((error: unknown) => {
+      discardCopy(path, copy);
+      throw error;
+    });
+    const cause = isEdited ? 'it was changed after an agent wrote it' : 'nothing shows that an agent wrote it';
+    return `${cause}, so its earlier content is kept in ${copy}. Take what you need from it, and remove that folder`;
   }
 
   /** Returns a warning if the file does not get the owner of the previous one. */
@@ -169,6 +217,11 @@ export class OutputFile {
     return lstat(this.options.path).catch(() => null);
   }
 
+  async #hasText({ size }: Stats, text: FileContent['text']): Promise<boolean> {
+    if (size !== Buffer.byteLength(text)) return false;
+    return (await readFile(this.options.path).catch(() => null))?.equals(Buffer.from(text)) === true;
+  }
+
   #hasMode(stats: Stats): boolean {
     return stats.isFile() && (!hasModes() || (stats.mode & 0o777) === this.options.mode);
   }
@@ -181,6 +234,10 @@ export class OutputFile {
       throw refusedError(`cannot write ${this.options.path}: ${(error as Error).message.split(',')[0]}`);
     }
   }
+}
+
+function never(): Promise<boolean> {
+  return Promise.resolve(false);
 }
 
 /** Windows keeps only the permission to write, and cannot replace a file without it. */

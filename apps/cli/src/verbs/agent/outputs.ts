@@ -123,7 +123,8 @@ export class Outputs {
     const { text, warnings } = await file.contentFrom(values, this.#parts.codeVariables);
     const isNew = (warning: string): boolean => states.every(({ codeNotice }) => codeNotice !== warning);
     const origins = Object.fromEntries(states.map(({ environment, origin }) => [environment.name, origin]));
-    const lines = ['written', ...(await file.replace(text, origins)), ...warnings.filter(isNew)];
+    const notices = await file.replace(text, origins, () => this.#parts.remover.isExport(file));
+    const lines = ['written', ...notices, ...warnings.filter(isNew)];
     this.#written.add(file);
     return lines.map((line) => `${options.path}: ${line}`);
   }

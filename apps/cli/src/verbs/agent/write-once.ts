@@ -42,7 +42,7 @@ export async function writeOnce(
       if (removal !== 'absent') lines.push(describeRemoval(file.options, removal));
     }
   }
-  for (const line of lines.splice(0)) await print(line);
+  for (const line of lines) await print(line);
   const values = new Map<string, readonly RevealedVariable[]>();
   for (const { name, ready } of environments) {
     invocation.attempt = { environment: name };
@@ -55,9 +55,10 @@ export async function writeOnce(
   for (const { file, text, warnings } of await Promise.all(pending)) {
     const own = environments.filter(({ name }) => environmentsOf(file.options).includes(name));
     const origins = Object.fromEntries(own.map(({ name, origin }) => [name, origin]));
-    for (const warning of [...(await file.replace(text, origins)), ...warnings]) lines.push(`${file.options.path}: ${warning}`);
+    // A failure of a later file must not hide the name of a copy.
+    for (const warning of [...(await file.replace(text, origins, () => remover.isExport(file))), ...warnings])
+      await print(`${file.options.path}: ${warning}`);
   }
-  for (const line of lines) await print(line);
   for (const { name, status, environment } of environments) {
     await noteIfFrozen(invocation.io, environment);
     const problems = [statuses.get(name)!.problem?.message, status.cache?.problem].flatMap((each) => each ?? []);

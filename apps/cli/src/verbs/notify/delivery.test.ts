@@ -198,8 +198,12 @@ describe('the state file', () => {
     ['foreign', () => 'null'],
   ])('a state file that is %s is kept as a copy, and its gap survives a restart', (_what, edit) => {
     const text = edited(edit);
-    for (const nowMs of [2, 3]) expect(new StateFile(path, nowMs, ignore).position).toMatchObject({ changes: '', damage: 2 });
-    expect(readFileSync(`${path}.damaged`, 'utf8')).toBe(text);
+    const copies: string[] = [];
+    const log = (line: string): void => void copies.push(line.split(' is now in ')[1]!);
+    for (const nowMs of [2, 3]) expect(new StateFile(path, nowMs, log).position).toMatchObject({ changes: '', damage: 2 });
+    edited(() => 'later');
+    expect(new StateFile(path, 4, log).position.damage).toBe(4);
+    expect(copies.map((copy) => readFileSync(copy, 'utf8'))).toEqual([text, 'later']);
   });
 
   test('a folder is refused as the state file', () => expect(() => new StateFile(folder, 1, ignore)).toThrow('cannot use'));

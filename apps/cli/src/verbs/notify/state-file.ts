@@ -1,8 +1,9 @@
-import { copyFileSync, existsSync } from 'node:fs';
+import { existsSync, lstatSync, realpathSync } from 'node:fs';
 
 import { refusedError } from '../../errors/cli-error.ts';
 import { inputLimits, readFileWithin } from '../../formats/bounded-input.ts';
 import { oneLine } from '../../output/text.ts';
+import { keepCopy } from '../../settings/kept-copy.ts';
 import { writePrivateFile } from '../../settings/private-file.ts';
 import { decodePosition, encodePosition, firstPosition, type Position } from './position.ts';
 
@@ -40,10 +41,11 @@ function readPosition(path: string, nowMs: number, log: (line: string) => void):
     const position = decodePosition(readFileWithin(path, inputLimits.settings).toString());
     if (position !== null) return { ...firstPosition(nowMs), ...position };
     // The option can name another file by mistake.
-    copyFileSync(path, `${path}.damaged`);
+    // The next write replaces a link, and not its target.
+    const kept = lstatSync(path).isSymbolicLink() ? realpathSync(path) : keepCopy(path);
+    log(`${path} is damaged, or is no state file. Its content is now in ${kept}`);
   } catch (error) {
     throw refusedError(oneLine(`cannot use ${path} as the state file: ${(error as Error).message}`));
   }
-  log(`${path} is damaged, or is no state file. Its content is now in ${path}.damaged`);
   return { ...firstPosition(nowMs), damage: nowMs };
 }
