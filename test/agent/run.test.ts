@@ -1,6 +1,7 @@
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
+import { constants } from 'node:os';
 import { join } from 'node:path';
 
 import { afterAll, afterEach, beforeAll, expect, jest, test } from '@jest/globals';
@@ -45,11 +46,11 @@ test('run --watch ends the server of npm start before the restart, and after SIG
 
 const hasScript = process.platform === 'linux' && spawnSync('script', ['--version']).status === 0;
 describeWhere('a terminal', hasScript ? null : 'it needs script of util-linux', () => {
-  test('after a restart, the command reads the terminal, and Ctrl-Z, fg and Ctrl-C reach it', async () => {
+  test('after a restart, the command has the first settings of the terminal, and Ctrl-Z, fg and Ctrl-C reach it', async () => {
     const { env } = await world.consumerOf('tty');
     writeFileSync(
       join(world.folder, 'ask.sh'),
-      'echo "level $LEVEL"; while read -r line </dev/tty; do echo "$LEVEL:$line"; done',
+      '[ $LEVEL = info ] && stty raw -echo; echo "level $LEVEL"; while read -r line </dev/tty; do echo "$LEVEL:$line"; done',
     );
     const shell = spawn('script', ['-qec', 'bash --norc -i', '/dev/null'], {
       cwd: world.folder,
@@ -66,10 +67,15 @@ describeWhere('a terminal', hasScript ? null : 'it needs script of util-linux', 
       await type(`"$NODE" "$CLI" run tty --watch -- sh -c 'sh ask.sh; :'\n`, 'level info');
       await world.admin.environments.set('tty', { LEVEL: 'debug' });
       await world.until(() => screen.includes('level debug'));
-      await type('one\n', 'debug:one');
+      await type('one\n', 'one\r\ndebug:one');
       await type('\u001A', 'Stopped');
       await type('fg\n', 'ask.sh');
       await type('two\n', 'debug:two');
+      // In the background, the read suspends the job.
+      await type('\u001A', 'Stopped');
+      await type('bg; wait %1; echo "job $?"\n', `job ${128 + constants.signals.SIGTTIN}`);
+      await type('fg\n', 'ask.sh');
+      await type('three\n', 'debug:three');
       await type('\u0003', 'prompt>');
       await type('echo "code $?"\n', 'code 130');
       expect(screen).toContain('code 130');

@@ -1,4 +1,4 @@
-import { spawn, type ChildProcess } from 'node:child_process';
+import { fork, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
@@ -42,6 +42,14 @@ function start(...args: string[]): ChildProcess & { stdout: NodeJS.ReadableStrea
   });
   children.push(child);
   return child;
+}
+
+function startWithChannel(...args: string[]): { ran: ChildProcess; messages: unknown[] } {
+  const env = { ...process.env, ENV_CLI_ENDPOINT: fakeMember.address };
+  const ran = fork(main, args, { env, execArgv: ['--conditions=@env-cli/source'], stdio: 'ignore' });
+  const messages: unknown[] = [];
+  children.push(ran.on('message', (message) => messages.push(message)));
+  return { ran, messages };
 }
 
 async function read(stream: NodeJS.ReadableStream): Promise<string> {
@@ -129,6 +137,45 @@ describe('run', () => {
   });
 
   test.each([
+    ['the process group of env-cli', (pid: number) => -pid],
+    ['env-cli alone', (pid: number) => pid],
+  ])('the command of env-cli run receives each signal that servers use once, if it is sent to %s', async (_to, target) => {
+    const signals = ['SIGWINCH', 'SIGTTIN', 'SIGTTOU', 'SIGTSTP', 'SIGCONT', 'SIGALRM', 'SIGABRT', 'SIGUSR1', 'SIGTERM'];
+    const script = `for (const name of ${JSON.stringify(signals)}) process.on(name, () => console.log(name))`;
+    const ran = start('run', 'e', ...reportingCommand(script));
+    const next = linesOf(ran);
+    const pid = Number.parseInt(await next());
+    try {
+      for (const signal of signals) {
+        process.kill(target(ran.pid!), signal);
+        expect(await next()).toBe(signal);
+        // Signals are forwarded in order, so a second one would arrive before this one.
+        ran.kill('SIGUSR1');
+        expect(await next()).toBe('SIGUSR1');
+      }
+    } finally {
+      process.kill(pid, 'SIGKILL');
+    }
+  });
+
+  test.each([[[]], [['--mask']]])(
+    'run passes messages between its parent and the command, up to the last one (%j)',
+    async (flags) => {
+      const script = "process.once('message', (got) => process.send({ got }, () => process.exit(3))); process.send('ready')";
+      const { ran, messages } = startWithChannel('run', 'e', ...flags, '--', process.execPath, '-e', script);
+      ran.send('early');
+      expect([(await once(ran, 'close'))[0], messages]).toEqual([3, ['ready', { got: 'early' }]]);
+    },
+  );
+
+  test('the command of run notices when the parent closes its channel', async () => {
+    const script = "process.on('disconnect', () => process.exit(4)); process.send('ready')";
+    const { ran } = startWithChannel('run', 'e', '--', process.execPath, '-e', script);
+    ran.once('message', () => ran.disconnect());
+    expect((await once(ran, 'exit'))[0]).toBe(4);
+  });
+
+  test.each([
     ['the command does not exist', 127, './no-such-command'],
     ['the file is not executable for you', 126, '/'],
     ['not a directory', 126, `${main}/x`],
@@ -198,6 +245,16 @@ describe('run --watch', () => {
     ran.kill('SIGTERM');
     expect((await once(ran, 'exit'))[0]).toBe(5);
     expect(await stderr).toBe('env-cli: e has changed (revision 10): restarting the command\n');
+  });
+
+  test('run --watch gives each restarted command the channel of its parent', async () => {
+    const script = "process.on('message', (code) => process.exit(code)); process.send(process.env.V)";
+    const { ran, messages } = startWithChannel('run', 'e', '--watch', '--', process.execPath, '-e', script);
+    await Promise.all([once(ran, 'message'), watchStarted]);
+    change('2');
+    await once(ran, 'message');
+    ran.send(6);
+    expect([(await once(ran, 'exit'))[0], messages]).toEqual([6, ['1', '2']]);
   });
 
   test('run without --watch makes one call', async () => {

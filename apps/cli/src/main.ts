@@ -15,6 +15,7 @@ const running = runProgram(process.argv.slice(2), {
     return process.stdin;
   },
   env,
+  parent: process.send === undefined ? undefined : process,
   interrupted: new AbortController().signal,
   now: () => new Date(),
 });

@@ -13,6 +13,9 @@ export interface Sink {
   write(data: string | Uint8Array, done: (error?: Error | null) => void): boolean;
 }
 
+/** The IPC channel of Node.js to the parent process. */
+export type ParentChannel = Pick<NodeJS.Process, 'connected' | 'send' | 'disconnect'> & NodeJS.EventEmitter;
+
 /** The connections of the program to its environment. Tests pass their own. */
 export interface Io {
   /** Only data. */
@@ -21,6 +24,8 @@ export interface Io {
   readonly stderr: Sink;
   readonly stdin: AsyncIterable<Uint8Array | string>;
   readonly env: Readonly<Record<string, string | undefined>>;
+  /** Set if the parent has opened a channel. */
+  readonly parent?: ParentChannel | undefined;
   readonly now: () => Date;
   /** Ends a verb that runs until it is interrupted. */
   readonly interrupted: AbortSignal;

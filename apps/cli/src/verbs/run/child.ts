@@ -6,6 +6,8 @@ import { constants } from 'node:os';
 import { getSystemErrorMap } from 'node:util';
 
 import { CliError } from '../../errors/cli-error.ts';
+import type { ParentChannel } from '../../output/io.ts';
+import { relayMessages } from './message-relay.ts';
 import { ProcessTree } from './process-tree.ts';
 import { programProblem, windowsProgram } from './program-path.ts';
 import { killTreeOnWindows, spawnOnWindows } from './windows-process.ts';
@@ -28,6 +30,8 @@ export interface ChildOptions {
   readonly isRestartable: boolean;
   /** Starts the command with other output streams than those of this process. */
   readonly output?: { spawn(start: (stdio: StdioOptions) => ChildProcess): ChildProcess } | undefined;
+  /** The command exchanges messages with this parent. */
+  readonly parent?: ParentChannel | undefined;
 }
 
 /** A child process that uses the standard streams of this process. */
@@ -42,13 +46,14 @@ export class Child {
   /** The exit code, as a shell reports it. If a signal of this program ended a restartable command, the processes that it left have ended too. */
   readonly exited: Promise<number>;
 
-  private constructor(command: ChildProcess, mark: string | null, graceMs: number) {
+  private constructor(command: ChildProcess, mark: string | null, { graceMs, parent }: ChildOptions) {
     this.#process = command;
     this.#graceMs = graceMs;
     this.#isRestartable = mark !== null;
     this.#tree = new ProcessTree(() => ((command.exitCode ?? command.signalCode) === null ? (command.pid ?? null) : null), mark);
+    const relayed = parent && command.pid !== undefined ? relayMessages(parent, command, mark === null) : null;
     this.exited = new Promise((resolve) => {
-      command.once('exit', (code, signal) => resolve(this.#afterExit(code, signal ?? 'SIGKILL')));
+      command.once('exit', (code, signal) => resolve(this.#afterExit(code, signal ?? 'SIGKILL').finally(() => relayed)));
     });
   }
 
@@ -58,9 +63,14 @@ export class Child {
     try {
       // Node reports some system errors with an event, and throws the others.
       const start = (stdio: StdioOptions): ChildProcess =>
-        spawnCommand(file, args, { ...env, ...(id === null ? {} : { [markVariable]: id }) }, stdio);
+        spawnCommand(
+          file,
+          args,
+          { ...env, ...(id === null ? {} : { [markVariable]: id }) },
+          options.parent ? withChannel(stdio) : stdio,
+        );
       const command = options.output?.spawn(start) ?? start('inherit');
-      const child = new Child(command, id === null ? null : `${markVariable}=${id}`, options.graceMs);
+      const child = new Child(command, id === null ? null : `${markVariable}=${id}`, options);
       await once(command, 'spawn');
       return child;
     } catch (error) {
@@ -100,6 +110,10 @@ export class Child {
     this.#treeEnded ??= this.#tree.end(this.#graceMs);
     return this.#treeEnded;
   }
+}
+
+function withChannel(stdio: StdioOptions): StdioOptions {
+  return [...(typeof stdio === 'string' ? [stdio, stdio, stdio] : stdio), 'ipc'];
 }
 
 function spawnCommand(file: string, args: readonly string[], env: ProcessEnv, stdio: StdioOptions): ChildProcess {

@@ -1,36 +1,50 @@
 import { spawn, type ChildProcess } from 'node:child_process';
+import { createInterface } from 'node:readline';
 
 /**
- * Maximum time between the end of a probe process and the arrival of the same signal in this process, in milliseconds. On a busy machine, Node can
- * report the end of the probe first.
+ * Maximum time between the report of the probe and the arrival of the same signal in this process, in milliseconds. On a busy machine, the report
+ * can be first.
  */
 const signalDelayMsMax = 1000;
+
+/** Prints each signal among its arguments, and an empty line for each line of input. A signal makes `read` fail, as the end of the input does. */
+const script = `for name do trap "echo SIG$name; signalled=1" "$name"; done
+while signalled=; do if read -r line; then echo; elif [ -z "$signalled" ]; then exit; fi; done`;
 
 /**
  * Detects whether a signal was sent to the whole process group or only to this process. Node does not report this.
  *
- * The probe is a `cat` process in the same process group. A signal to the group, such as Ctrl-C in a terminal, ends the probe. After a signal to
- * only this process, the probe still returns its input. The probe ends with this process, because its standard input is then closed.
+ * The probe is a shell in the same process group. It reports a signal to the group, such as Ctrl-C in a terminal, before it replies to later
+ * input. The probe ends with this process, because its standard input is then closed.
  */
 export class ProcessGroupProbe {
-  /** Null if `cat` cannot start. */
+  readonly #signals: readonly NodeJS.Signals[];
+  /** Null if `sh` cannot start. */
   #process: ChildProcess | null = null;
   #isClosed = false;
-  #pending: { readonly signal: NodeJS.Signals; readonly reply: (groupReceived: boolean | null) => void } | null = null;
-  /** The last end of a probe process that no caller was waiting for. */
-  #ended: { readonly signal: NodeJS.Signals | null; readonly atMs: number } | null = null;
-  #lastReply: Promise<unknown> = Promise.resolve();
+  /** One for each line of input without a reply, oldest first. */
+  readonly #replies: (() => void)[] = [];
+  /** The signals of the group that no caller has asked for. */
+  #reports: { readonly signal: string; readonly atMs: number }[] = [];
 
-  constructor() {
+  constructor(signals: readonly NodeJS.Signals[]) {
+    this.#signals = signals;
     this.#start();
   }
 
   /** Returns whether the whole process group received `signal`, which this process has just received. Null: unknown. */
-  groupReceived(signal: NodeJS.Signals): Promise<boolean | null> {
-    // One check at a time, because a signal may have ended the probe process that the next check needs.
-    const reply = this.#lastReply.then(() => this.#probe(signal));
-    this.#lastReply = reply;
-    return reply;
+  async groupReceived(signal: NodeJS.Signals): Promise<boolean | null> {
+    const sinceMs = performance.now() - signalDelayMsMax;
+    if (this.#process === null) return null;
+    await new Promise<void>((reply) => {
+      this.#replies.push(reply);
+      this.#process!.stdin!.write('\n');
+    });
+    this.#reports = this.#reports.filter(({ atMs }) => atMs >= sinceMs);
+    const at = this.#reports.findIndex((report) => report.signal === signal);
+    if (at === -1) return this.#process === null ? null : false;
+    this.#reports.splice(at, 1);
+    return true;
   }
 
   close(): void {
@@ -39,36 +53,32 @@ export class ProcessGroupProbe {
   }
 
   #start(): void {
+    const names = this.#signals.map((signal) => signal.slice('SIG'.length));
     // SIGQUIT can cause a core file. Therefore the probe has no variables except PATH, and does not run in the directory of the user.
-    const probe = spawn('cat', [], { cwd: '/', env: { PATH: process.env['PATH'] }, stdio: ['pipe', 'pipe', 'ignore'] });
-    this.#process = probe;
-    probe.once('error', () => {
-      this.#process = null;
-      this.#pending?.reply(null);
+    const probe = spawn('sh', ['-c', script, 'env-cli-signal-probe', ...names], {
+      cwd: '/',
+      env: { PATH: process.env['PATH'] },
+      stdio: ['pipe', 'pipe', 'ignore'],
     });
+    this.#process = probe;
+    probe.once('error', () => this.#onEnd(null));
+    probe.once('exit', (_code, signal) => this.#onEnd(signal));
     // A write to a probe that has just ended fails. The exit event contains the result.
     probe.stdin.on('error', () => undefined);
-    probe.stdout.on('data', () => this.#pending?.reply(false));
-    probe.once('exit', (_code, signal) => {
-      this.#process = null;
-      // If the process ended without a signal, it is not a working `cat`, and a new one would end too.
-      if (signal !== null && !this.#isClosed) this.#start();
-      if (this.#pending === null) this.#ended = { signal, atMs: performance.now() };
-      else this.#pending.reply(signal === this.#pending.signal);
-    });
+    createInterface(probe.stdout).on('line', (line) => (line === '' ? this.#replies.shift()?.() : this.#record(line)));
   }
 
-  async #probe(signal: NodeJS.Signals): Promise<boolean | null> {
-    const ended = this.#ended;
-    this.#ended = null;
-    if (ended?.signal === signal && performance.now() - ended.atMs < signalDelayMsMax) return true;
-    if (this.#process === null || this.#isClosed) return null;
-    const { stdin } = this.#process;
-    const groupReceived = await new Promise<boolean | null>((reply) => {
-      this.#pending = { signal, reply };
-      stdin!.write('\n');
-    });
-    this.#pending = null;
-    return groupReceived;
+  #record(signal: string): void {
+    this.#reports.push({ signal, atMs: performance.now() });
+  }
+
+  /** A signal ends the probe if it arrives before the traps are set. Without a signal, `sh` does not work, and a new one would end too. */
+  #onEnd(signal: NodeJS.Signals | null): void {
+    this.#process = null;
+    if (signal !== null && !this.#isClosed) {
+      this.#record(signal);
+      this.#start();
+    }
+    for (const reply of this.#replies.splice(0)) reply();
   }
 }

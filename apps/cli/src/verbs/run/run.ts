@@ -114,7 +114,7 @@ async function runOnce(
   await secretFiles.write(files);
   const signals = new SignalForwarder();
   try {
-    const child = await Child.start(command, env, { graceMs: graceMsDefault, isRestartable: false, output });
+    const child = await Child.start(command, env, { graceMs: graceMsDefault, isRestartable: false, output, parent: io.parent });
     signals.forwardTo(child);
     return await child.exited;
   } finally {

@@ -3,31 +3,37 @@ import { isatty } from 'node:tty';
 import type { Child } from './child.ts';
 import { ProcessGroupProbe } from './process-group-probe.ts';
 
-/** Signals that are forwarded to the command. */
-const forwardedSignals: readonly NodeJS.Signals[] = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT', 'SIGUSR1', 'SIGUSR2'];
+/** Signals that suspend a job. Servers give them other meanings: gunicorn adds a worker on SIGTTIN, and Sidekiq takes no more jobs after SIGTSTP. */
+const suspendingSignals: readonly NodeJS.Signals[] = ['SIGTSTP', 'SIGTTIN', 'SIGTTOU'];
+
+/** Signals that are forwarded to the command. The others report an event of this process itself, or cannot be handled. */
+const forwardedSignals: readonly NodeJS.Signals[] = [
+  ...(['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT', 'SIGUSR1', 'SIGUSR2', 'SIGWINCH', 'SIGALRM', 'SIGABRT', 'SIGCONT'] as const),
+  ...suspendingSignals,
+  ...(process.platform === 'linux' ? (['SIGPWR'] as const) : []),
+];
 
 /** Windows sends these events to every process of the console. Forwarding one would kill the command while it cleans up. */
 const consoleSignals: readonly NodeJS.Signals[] = ['SIGINT', 'SIGBREAK', 'SIGHUP'];
 
 /** Signals that a terminal sends to its whole foreground process group. */
-const terminalSignals = new Set<NodeJS.Signals>(['SIGINT', 'SIGHUP', 'SIGQUIT']);
+const terminalSignals = new Set<NodeJS.Signals>(['SIGINT', 'SIGHUP', 'SIGQUIT', ...suspendingSignals]);
 
 /** Signals that usually end a program. */
 const endingSignals = new Set<NodeJS.Signals>(['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT', 'SIGBREAK']);
 
 /** Forwards a signal to the running command only if the command has not received it, so that it receives each signal exactly once. */
 export class SignalForwarder {
-  readonly #groupProbe = process.platform === 'win32' ? null : new ProcessGroupProbe();
-  readonly #removeListeners: readonly (() => void)[];
+  readonly #groupProbe = process.platform === 'win32' ? null : new ProcessGroupProbe(forwardedSignals);
+  readonly #signals = process.platform === 'win32' ? consoleSignals : forwardedSignals;
+  readonly #listener = (signal: NodeJS.Signals): void => void this.#onSignal(signal);
+  /** Rises when this process continues, which ends all earlier requests to suspend it. */
+  #continuations = 0;
   #child: Child | null = null;
   #endingAtMs = -Infinity;
 
   constructor() {
-    this.#removeListeners = (process.platform === 'win32' ? consoleSignals : forwardedSignals).map((signal) => {
-      const listener = (): void => void this.#onSignal(signal);
-      process.on(signal, listener);
-      return () => process.off(signal, listener);
-    });
+    for (const signal of this.#signals) process.on(signal, this.#listener);
   }
 
   /**
@@ -44,7 +50,7 @@ export class SignalForwarder {
   }
 
   close(): void {
-    for (const removeListener of this.#removeListeners) removeListener();
+    for (const signal of this.#signals) process.off(signal, this.#listener);
     this.#groupProbe?.close();
   }
 
@@ -52,13 +58,26 @@ export class SignalForwarder {
     if (endingSignals.has(signal))
       this.#endingAtMs = Math.max(this.#endingAtMs, signal === 'SIGTERM' ? Infinity : performance.now());
     if (this.#groupProbe === null) return;
-    const groupReceived = await this.#groupProbe.groupReceived(signal);
+    if (signal === 'SIGCONT') this.#continuations++;
+    const continuations = this.#continuations;
+    const groupReceived = (await this.#groupProbe.groupReceived(signal)) ?? mayBeFromTerminal(signal);
+    const suspends = suspendingSignals.includes(signal);
+    if (suspends && continuations !== this.#continuations) return;
     // The command is in the same process group. If the group received the signal, the command has it too.
-    if (!(groupReceived ?? mayBeFromTerminal(signal))) this.#child?.signal(signal);
+    if (!groupReceived) this.#child?.signal(signal);
+    else if (suspends) this.#suspend(signal);
+  }
+
+  /** Has the default effect of the signal, so that the shell sees a stopped job. Returns when the job continues. */
+  #suspend(signal: NodeJS.Signals): void {
+    process.off(signal, this.#listener);
+    process.kill(process.pid, signal);
+    process.on(signal, this.#listener);
+    this.#continuations++;
   }
 }
 
-/** A guess for systems without `cat`, such as small container images. */
+/** A guess for systems without `sh`, such as small container images. */
 function mayBeFromTerminal(signal: NodeJS.Signals): boolean {
   return terminalSignals.has(signal) && [0, 1, 2].some((descriptor) => isatty(descriptor));
 }

@@ -10,6 +10,7 @@ import type { CommandEnv } from './command-env.ts';
 import type { SecretFiles } from './secret-files.ts';
 import { SignalForwarder } from './signal-forwarder.ts';
 import type { Source } from './source.ts';
+import { saveTerminal } from './terminal-settings.ts';
 import { printNotice, UpdateNotices } from './update-notices.ts';
 
 /** How often a postponed restart checks whether the command has outlived a signal. */
@@ -37,6 +38,7 @@ export class WatchedRun {
   readonly #signals: SignalForwarder;
   readonly #abortController = new AbortController();
   readonly #bursts: Bursts;
+  readonly #restoreTerminal: () => void;
   readonly #notices = new UpdateNotices(
     (sentence) => void this.#report(sentence),
     'The command keeps running with its current variables.',
@@ -53,6 +55,7 @@ export class WatchedRun {
   private constructor(options: WatchedRunOptions, signals: SignalForwarder) {
     this.#options = options;
     this.#signals = signals;
+    this.#restoreTerminal = options.signal === null ? saveTerminal() : () => undefined;
     this.#bursts = new Bursts(options.quietMs, this.#abortController.signal);
     // Each source adds listeners, and Node.js would report more than ten as a leak.
     setMaxListeners(0, this.#abortController.signal);
@@ -145,6 +148,7 @@ export class WatchedRun {
     const startMs = performance.now();
     await this.#report(`${this.#change}: restarting the command`);
     await this.#child.stop();
+    this.#restoreTerminal();
     // Changes during a slow stop need no second restart.
     const newest = this.#startableEnv(next);
     if (!this.#signals.isEndingSince(startMs)) await this.#start(newest instanceof CliError ? next : newest);
@@ -164,9 +168,9 @@ export class WatchedRun {
   }
 
   async #start(next: CommandEnv): Promise<void> {
-    const { command, graceMs, signal, output } = this.#options;
+    const { io, command, graceMs, signal, output } = this.#options;
     await this.#provide(next);
-    this.#child = await Child.start(command, next.env, { graceMs, isRestartable: signal === null, output });
+    this.#child = await Child.start(command, next.env, { graceMs, isRestartable: signal === null, output, parent: io.parent });
     this.#signals.forwardTo(this.#child);
   }
 
