@@ -51,6 +51,19 @@ describeKubernetes('changes of a Store', { nodes: true }, () => {
     expect(await store.cli('mirror list -o json')).not.toContain('mirror/aws');
   });
 
+  test("the operator neither takes over nor deletes a team's mirror with the name of a cloud", async () => {
+    await store.cli('mirror create aws --prefix blog/ --selector mirror/aws --aws-ssm --account 123456789012 --region us-west-2');
+    await store.change({ cloudProviders: { aws: { enabled: true } } });
+    await store.reaches('Ready');
+    const [{ variables }] = JSON.parse(await store.cli('mirror list -o json')).mirrors;
+    expect(variables).not.toBe('plain');
+    expect((await store.reaches('MirrorsDefined=False')).message).toContain('another selector or prefix');
+    await store.change({ cloudProviders: { aws: { enabled: false } } });
+    await store.reaches('Ready');
+    expect(JSON.parse(await store.cli('mirror list -o json')).mirrors).toMatchObject([{ prefix: 'blog/' }]);
+    await store.cli('mirror delete aws --abandon --yes');
+  });
+
   test('a larger volume and a renewed certificate need no restart', async () => {
     const uids = await store.podUids();
     const ca = (await store.cluster.secret('env-cli/main-ca'))!;

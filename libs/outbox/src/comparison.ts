@@ -19,6 +19,7 @@ import { keptKeysOf } from './kept-keys.ts';
 import { canLoseStamps, unstampedKeysOf } from './lost-stamps.ts';
 import { yieldedKeysOf } from './precedence.ts';
 import { contentHash, type ReadCalls } from './provider.ts';
+import { renamedKeysOf } from './renamed-keys.ts';
 import { intrusionOf } from './sole-environment.ts';
 import { inStoredForm, withoutExposure } from './stored-form.ts';
 import { withoutWithheld } from './withheld-keys.ts';
@@ -39,7 +40,7 @@ export async function compareWithTarget(
   calls: ReadCalls,
 ): Promise<Comparison> {
   const facts = await planRequestOf(context, environment, job, calls);
-  const keptKeys = await keptKeysOf(context, job, facts, calls);
+  const keptKeys = new Map([...renamedKeysOf(facts), ...(await keptKeysOf(context, job, facts, calls))]);
   const request = context.isForced ? facts : { ...facts, keptKeys };
   const overriddenKeys = new Set(context.isForced ? keptKeys.keys() : []);
   const planned = plan(request);

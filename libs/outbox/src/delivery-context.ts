@@ -23,7 +23,9 @@ export function openDeliveryContext(options: OutboxWorkerOptions, mirror: Mirror
     source.deliveryOf(id, other, environment).catch(unavailable);
   const definitionOf: ProviderContext['definitionOf'] = async (other) => {
     const mirrors = await source.mirrors().catch(unavailable);
-    return mirrors.find((each) => each.namespace === namespace && each.definition.name === other)?.definition ?? null;
+    const found = mirrors.find((each) => each.namespace === namespace && each.definition.name === other)?.definition;
+    // The owner may have no right to see a mirror of other environments.
+    return found && (found.prefix.startsWith(definition.prefix) || definition.prefix.startsWith(found.prefix)) ? found : null;
   };
   // Each delivery begins with a snapshot, so the protections need no read of their own.
   let protections: readonly ProtectedScope[] = [];

@@ -3,7 +3,7 @@ import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
 
 import { newForecast } from './forecast.ts';
 import { NotDelivering } from './outbox-worker.ts';
-import { TargetError } from './provider.ts';
+import { type ProviderContext, TargetError } from './provider.ts';
 import type { RunProgress } from './run-progress.ts';
 import { StopSignal } from './stop-signal.ts';
 import { Harness, type Process } from './testing/worker-harness.ts';
@@ -164,6 +164,23 @@ test('a worker does not serve the outbox rows of a newer definition with its old
   harness.cluster.define(1, { prefix: 'b', onLeave: 'leave' });
   await harness.settled();
   expect(Object.keys(harness.cloud.values())).toHaveLength(3);
+});
+
+test('a mirror learns nothing about a mirror of other environments through its name', async () => {
+  const found: (string | undefined)[] = [];
+  const other = new Harness();
+  other.cluster.define(1, { name: 'workloads', prefix: 'blog/', paused: true });
+  other.cluster.define(2, { name: 'own', prefix: 'blog/prod', paused: true });
+  other.cluster.define(3, { name: 'hidden', prefix: 'hr/', paused: true });
+  let definitionOf: ProviderContext['definitionOf'];
+  other.open = (definition, context) => {
+    if (definition.name === 'workloads') ({ definitionOf } = context);
+    return other.cloud.open(definition, context);
+  };
+  const { worker } = await other.startLeader();
+  for (const name of ['own', 'hidden']) found.push((await definitionOf!(name))?.name);
+  await Promise.all([worker.stop(0), other.host.advance(0)]);
+  expect(found).toEqual(['own', undefined]);
 });
 
 describe('forecasts', () => {

@@ -1,4 +1,4 @@
-import { disabledRules, undoRules } from '@env-cli/provider-common/testing';
+import { disabledRules, disabledVariableRules, undoRules } from '@env-cli/provider-common/testing';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 
 import { AzureFake } from '../../../../test/support/azure/azure-fake.ts';
@@ -12,7 +12,7 @@ beforeAll(async () => {
 afterAll(() => fake.close());
 
 describe.each(['per-variable', 'blob'] as const)('Key Vault in the layout %s', (layout) => {
-  test.each([...undoRules, ...disabledRules])('$title', async ({ run }) => {
+  test.each([...undoRules, ...disabledRules, ...(layout === 'blob' ? [] : disabledVariableRules)])('$title', async ({ run }) => {
     const target = vaultUnderTest(layout, fake, null);
     const { host, names } = keyVaultTargetOf(target.definition);
     const disable = async () => fake.vault(host.split('.')[0]!).disable(names.key('shop', 'PORT'));

@@ -1,4 +1,4 @@
-import { disabledRules, StoreHarness, undoRules } from '@env-cli/provider-common/testing';
+import { disabledRules, disabledVariableRules, StoreHarness, undoRules } from '@env-cli/provider-common/testing';
 import { status } from '@grpc/grpc-js';
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
 
@@ -51,7 +51,7 @@ describe.each([
   ['Secret Manager', () => secrets('per-variable')],
   ['Secret Manager with JSON', () => secrets('blob')],
   ['Parameter Manager', parameters],
-])('%s', (_store, open) => {
+])('%s', (name, open) => {
   let store: Awaited<ReturnType<typeof open>>;
   beforeEach(async () => void (store = await open()));
   afterEach(() => store.fake.stop());
@@ -62,7 +62,8 @@ describe.each([
     };
   }
 
-  test.each([...undoRules, ...disabledRules])('$title', ({ run }) => expect(run(store)).resolves.toBeUndefined());
+  const rules = [...undoRules, ...disabledRules, ...(name === 'Secret Manager' ? disabledVariableRules : [])];
+  test.each(rules)('$title', ({ run }) => expect(run(store)).resolves.toBeUndefined());
 
   describe('one object', () => {
     let harness: StoreHarness;

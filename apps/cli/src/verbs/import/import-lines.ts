@@ -76,10 +76,10 @@ export async function importLines(invocation: Invocation, file: string, prefix: 
         let variables = flags.secret === false ? declaredPlain(environment.variables) : environment.variables;
         const name = folderOfPrefix(prefix) + environment.name;
         if (rotated?.has(name)) {
-          const kept = (await rotated.get(name)!()).filter((each) => flags.replace === true || Object.hasOwn(variables, each));
+          const { names: kept, states } = await rotated.get(name)!({ variables, replace: flags.replace === true });
           variables = { ...variables, ...Object.fromEntries(kept.map((each) => [each, { keepValue: true } as const])) };
           writer.skipped += kept.length;
-          if (kept.length > 0) note(formatKeptRotated(name, kept));
+          if (kept.length > 0) note(formatKeptRotated(name, kept, states));
         }
         hints.add(invocation, { environment: name, variables });
         for (const [variable, value] of flags.skipEmpty === true ? [] : placeholdersOf(variables)) {

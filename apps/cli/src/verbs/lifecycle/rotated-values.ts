@@ -9,8 +9,9 @@ export interface RotatedFlags {
 
 const pageSize = 200;
 
-export function formatKeptRotated(environment: string, names: readonly string[]): string {
-  return `Not changed in ${environment}, because a rotation writes them: ${listNames(names)}. To change them too, add --include-rotated.`;
+export function formatKeptRotated(environment: string, names: readonly string[], states: readonly string[] = []): string {
+  const state = states.length === 0 ? '' : ` Its state is in ${listNames(states)}.`;
+  return `Not changed in ${environment}, because a rotation writes them: ${listNames(names)}.${state} To change them too, add --include-rotated.`;
 }
 
 /** The variables that a rollback to `revision` must not restore. */

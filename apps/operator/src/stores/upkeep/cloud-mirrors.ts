@@ -41,14 +41,16 @@ async function keepMirror(
   // Without these two fields, the mirror keeps its settings. A reset would write secrets to a store that must not have them.
   const choices = { ...(variables && { variables }), ...(scanInterval && { scanIntervalMs: scanIntervalMsOf(scanInterval) }) };
   const definition = { name, selector: `mirror/${name}`, target: { ...options, provider: providers[name] }, ...choices };
-  const isOwn = existing?.selector === definition.selector;
+  // A maintainer can choose this name and selector too, but only with the prefix of a team.
+  const isKnown = existing?.prefix === '' || Boolean(record.get(recordKey(name)));
+  const isOwn = isKnown && existing?.selector === definition.selector;
   if (!enabled) {
     // Workloads can still read the values in the cloud, so they stay.
     if (isOwn) await leader.mirrors.delete(name, { abandon: true });
     await record.write({ [recordKey(name)]: null });
     return null;
   }
-  if (existing && !isOwn) return `the mirror ${name} exists with another selector. Delete it, or disable this cloud`;
+  if (existing && !isOwn) return `the mirror ${name} exists with another selector or prefix. Delete it, or disable this cloud`;
   // The cluster adds defaults to a definition, so it cannot be compared. The revision shows changes by others and by a restore.
   const hashAt = ({ modifyRevision }: Mirror): string => hashOf([definition, modifyRevision]);
   if (existing && record.get(recordKey(name)) === hashAt(existing)) return null;

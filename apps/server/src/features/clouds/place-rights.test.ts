@@ -1,15 +1,19 @@
 import assert from 'node:assert/strict';
 
 import type { DescMethod } from '@bufbuild/protobuf';
+import { readMirror } from '@env-cli/mirroring';
 import { Clouds, Environments, Mirrors } from '@env-cli/wire';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 
 import type { FaultSink } from '../../calls/errors/faults.ts';
 import { Refused } from '../../calls/errors/refusal.ts';
+import type { Snapshot } from '../../calls/reads/snapshot.ts';
+import { AccessControl } from '../../calls/rights/access-control.ts';
 import { grantOf, switchAccessOn } from '../../testing/access-rules.ts';
 import { FakeMember } from '../../testing/fake-member.ts';
 import { InProcessApi } from '../../testing/in-process-calls.ts';
 import { setOperation } from '../../testing/operations.ts';
+import { requireOwners } from './place.ts';
 
 const faults: string[] = [];
 const sink: FaultSink = {
@@ -94,4 +98,28 @@ test('the usage of a mirror and its place do not show whether a hidden mirror ex
     );
   }
   expect(await resultOf('mia', Clouds.method.usage, { mirror: 'm' })).toBe('ok');
+});
+
+test.each([
+  ['a workload with its own stamp', 'aws-lambda', 'default/m', ['shop/a'], 'ok'],
+  ['a workload that it shares with another team', 'aws-lambda', 'default/m', ['other/a', 'shop/a'], 'place-mirrored'],
+  ['an object of its own whose stamp names no mirror', 'file', '', ['shop/a'], 'ok'],
+  ['an object of another team whose stamp names no mirror', 'file', '', ['other/a'], 'place-mirrored'],
+])('a team that has a mirror at a place reads %s', async (_, provider, mirror, environments, expected) => {
+  const need = { freshness: { kind: 'any' }, appliedIndex: 0, deadline: Infinity } as const;
+  const { definition } = (await member.read(need, (tables) => readMirror(tables, 'default', 'm')))!;
+  const reader = {
+    namespace: 'default',
+    definition: { ...definition, provider },
+    clusterId: 'c',
+    rights: api.modules.get(AccessControl).rightsOf({ principal: 'mia', groups: [] }),
+    read: (work: (snapshot: Snapshot) => void) => member.read(need, (tables) => work({ tables } as Snapshot)),
+  };
+  const stamps = environments.map((environment) => ({ clusterId: mirror && 'c', mirror, environment, epoch: 1, revision: 1, valueHash: '0' }));
+  const object = { key: 'k', environment: 'shop/a', changedMs: null, secret: true, variables: null, stamps: async () => stamps };
+  const result = await requireOwners(reader, { objects: [object] }).then(
+    () => 'ok',
+    (error: Refused) => error.refusal.code,
+  );
+  expect(result).toBe(expected);
 });

@@ -176,3 +176,17 @@ export const disabledRules = [
     }),
   ),
 ];
+
+/** Further rules for such stores with one object for each variable. */
+export const disabledVariableRules = [
+  rule('a disabled value stays unreadable under a new name, until the variable gets a new value', async (shop) => {
+    await shop.start('created', { onDrift: 'overwrite' });
+    await shop.target.disable!();
+    const { PORT, ...others } = existing;
+    equal(await shop.deliver({ ...others, LISTEN: PORT }), 'UNSYNCED');
+    await shop.advance(scanMs);
+    deepEqual(await shop.values(), others);
+    equal(await shop.deliver({ ...others, LISTEN: '1' }), 'SYNCED');
+    deepEqual(await shop.values(), { ...others, LISTEN: '1' });
+  }),
+];

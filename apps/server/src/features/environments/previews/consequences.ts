@@ -3,6 +3,7 @@ import { readMirrors } from '@env-cli/mirroring';
 import type { ConsequencesSchema } from '@env-cli/wire';
 
 import type { Snapshot } from '../../../calls/reads/snapshot.ts';
+import { warningsOfDisabledValues } from './disabled-warnings.ts';
 import { warningsOfLinks } from './link-warnings.ts';
 import { compareMove, movesIn } from './move-comparison.ts';
 import { NameUsers, type Surroundings } from './name-users.ts';
@@ -62,6 +63,7 @@ export function consequencesOf(
         ...warningsOfLinks(each),
       ]),
     ...temporary.flatMap((each, at) => warningsOfReturns(each, at < forecastsMax, surroundings.federation)),
+    ...warningsOfDisabledValues(snapshot, named, users),
     ...warningsOfNames(snapshot, users, write, moves),
     ...write.changes.filter(({ name }) => canRead(name)).flatMap((change) => warningsOfTargets(change, users, sight)),
     ...warningsOf('INCOMPLETE', '', mayMoveUnseen ? ['Variables of further environments can move between mirrors too.'] : []),

@@ -17,6 +17,7 @@ import { decodeUtf8 } from '@env-cli/support';
 
 import type { Snapshot } from '../../../calls/reads/snapshot.ts';
 import { plaintextOf } from '../../../calls/secrets/secrets.ts';
+import { hasAuthority } from './state-authority.ts';
 
 /** What the consequences of a write depend on, besides its snapshot. */
 export interface Surroundings {
@@ -126,16 +127,24 @@ export class NameUsers {
   }
 
   notesOfRotations(name: string, advice: string): string[] {
-    const { states, isComplete } = (this.#rotations ??= this.#readRotations());
+    const { isComplete } = (this.#rotations ??= this.#readRotations());
     return [
-      ...notesOfRotations(states, name, advice),
+      ...notesOfRotations(this.statesOf(name), name, advice),
       ...(isComplete ? [] : [`Not checked, because the namespace is too large: whether a rotation writes to ${name}.`]),
     ];
   }
 
   rotatedVariables(name: string): string[] {
+    return this.statesOf(name).flatMap((each) => stateIn(each)!.variables ?? []);
+  }
+
+  /** The states of the rotations that write an environment. */
+  statesOf(name: string): Rotations['states'] {
     const { states } = (this.#rotations ??= this.#readRotations());
-    return states.map(stateIn).flatMap((state) => (state?.environment === name ? (state.variables ?? []) : []));
+    return states.filter((each) => {
+      const state = stateIn(each);
+      return state?.environment === name && hasAuthority(this.#snapshot, this.#namespace, each.name, state);
+    });
   }
 
   #readRotations(): Rotations {

@@ -2,9 +2,10 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { type Client, connect, type MirrorDefinition, type MirrorForecast } from '@env-cli/client';
+import { encodeState, stateLabel } from '@env-cli/editing';
 import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
 
-import { attempt, cluster, folder, output, secret, useApprovalCluster } from './approval-cluster.ts';
+import { attempt, cluster, folder, output, secret, useApprovalCluster, valueOf } from './approval-cluster.ts';
 
 jest.setTimeout(120_000);
 useApprovalCluster(1);
@@ -100,4 +101,62 @@ test.each([
   await clients.get('lea')!.mirrors.create(definitionOf(name, former, 'hr/', omitted));
   await output('lea', `mirror wait ${name}`);
   expect(await output('lea', `cloud get hr/prod --mirror ${name} --reveal`)).toContain(secret);
+});
+
+/** Writes a state that names KEY of an environment. After 100 changes, the history of that environment cannot show that no rotation writes it. */
+async function writeState(user: string, name: string, environment: string): Promise<void> {
+  const { environments } = clients.get('lea')!;
+  for (let count = 0; count <= 100; count++)
+    await environments.write({ operations: [{ kind: 'set', environment, variables: { COUNT: String(count) } }] });
+  const progress = {
+    phase: 'idle',
+    generation: 1,
+    user: 'a',
+    mode: 'scheduled',
+    isRepair: false,
+    digest: '',
+    stop: null,
+  } as const;
+  const STATE = encodeState({
+    environment,
+    variables: ['USER', 'KEY'],
+    received: [],
+    sinceMs: 0,
+    everyMs: 1,
+    drainMs: 1,
+    ...progress,
+  });
+  const line = JSON.stringify({ name, variables: { STATE }, labels: { [stateLabel]: 'true' } });
+  await output(user, 'import - --format jsonl --create --no-secret', { stdin: line });
+}
+
+const importLine = (name: string, KEY: string): Promise<string> =>
+  output('root', 'import - --format jsonl', { stdin: JSON.stringify({ name, variables: { KEY } }) });
+
+test('the state of a rotation does not stop an import if its author cannot write the environment', async () => {
+  await output('root', 'create hr/api --secret KEY=old');
+  await writeState('leo', 'blog/state', 'hr/api');
+  await output('root', 'set blog/state NOTE=seen');
+  await importLine('hr/api', 'line');
+  const afterLine = await valueOf('hr/api', 'KEY');
+  await output('root', 'import - hr/api', { stdin: 'KEY=file' });
+  expect([afterLine, await valueOf('hr/api', 'KEY')]).toEqual(['line', 'file']);
+});
+
+test('the state of a rotation stops an import if its author can write the environment, and the message names the state', async () => {
+  await output('root', 'create hr/db --secret KEY=old');
+  await writeState('lea', 'hr/state', 'hr/db');
+  expect(await importLine('hr/db', 'line')).toMatch(/Not changed in hr\/db.*hr\/state/);
+  expect(await output('root', 'import - hr/db', { stdin: 'KEY=file' })).toContain('Not changed in hr/db');
+  expect(await valueOf('hr/db', 'KEY')).toBe('old');
+});
+
+test('the state of a rotation counts without a direct grant if its author has written the variable', async () => {
+  await output('root', 'access grant robot editor hr/');
+  await output('robot', 'create hr/queue --secret KEY=old');
+  await writeState('robot', 'hr/queue-state', 'hr/queue');
+  await output('root', 'access revoke robot editor hr/');
+  await importLine('hr/queue', 'line');
+  await output('root', 'import - hr/queue', { stdin: 'KEY=file' });
+  expect(await valueOf('hr/queue', 'KEY')).toBe('old');
 });
