@@ -115,7 +115,14 @@ test.each([
     rights: api.modules.get(AccessControl).rightsOf({ principal: 'mia', groups: [] }),
     read: (work: (snapshot: Snapshot) => void) => member.read(need, (tables) => work({ tables } as Snapshot)),
   };
-  const stamps = environments.map((environment) => ({ clusterId: mirror && 'c', mirror, environment, epoch: 1, revision: 1, valueHash: '0' }));
+  const stamps = environments.map((environment) => ({
+    clusterId: mirror && 'c',
+    mirror,
+    environment,
+    epoch: 1,
+    revision: 1,
+    valueHash: '0',
+  }));
   const object = { key: 'k', environment: 'shop/a', changedMs: null, secret: true, variables: null, stamps: async () => stamps };
   const result = await requireOwners(reader, { objects: [object] }).then(
     () => 'ok',
