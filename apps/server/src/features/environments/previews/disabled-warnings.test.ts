@@ -26,7 +26,7 @@ beforeAll(async () => {
   } as const;
   const rules = { labels: [], onLeave: 'delete', onDrift: 'overwrite', deleteShareMaxPercent: 50, paused: false } as const;
   const definition = { name: 'm', prefix: 'app/p', ...target, ...rules };
-  const { state, reason } = disabledByOthers({ clusterId: 'c', epoch: 1, mirror: 'default/m', environment: prod, revision });
+  const { state, reason } = disabledByOthers({ mirror: 'default/m', environment: prod });
   const detail = encodeStatus({ state, reason, variables: [{ variable: 'KEY', state, reason }], others: synced.others });
   const report = { mirror: 1, environment: prod, revision, enqueuedIndex: 0, term: member.view().term, status: state, detail };
   for (const body of [
