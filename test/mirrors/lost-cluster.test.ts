@@ -59,6 +59,7 @@ const ministack = emulatorOrSkip('ministack');
         'create shop/app --secret KEY=old',
         'create shop/hooks WEBHOOK=old',
         'create shop/prod DB_HOST=db1 GONE=old',
+        'set shop/prod --secret REGION=eu',
         'create shop/leak --secret LEAKED=revoked OTHER=fine',
         'create net/prod --secret ConnectionStrings__Default=old Jwt__Key=same',
         'create web/child --parents base/all',
@@ -72,6 +73,7 @@ const ministack = emulatorOrSkip('ministack');
         'set shop/app --secret KEY=new',
         'set shop/hooks --secret WEBHOOK=new',
         'set shop/prod --no-secret DB_HOST=db2 FEATURE=on',
+        'mark shop/prod REGION --no-secret --yes',
         'unset shop/prod GONE',
         'unset shop/leak LEAKED',
         'set net/prod --secret ConnectionStrings__Default=new api.key=only-copy',
@@ -139,7 +141,7 @@ const ministack = emulatorOrSkip('ministack');
         });
 
         test('a value that a mirror has as a plain one returns as one, and the pull names each mark that it adds', async () => {
-          expect(await variablesOf('shop/prod')).toBe('DB_HOST=db2 FEATURE=on GONE=old');
+          expect(await variablesOf('shop/prod')).toBe('DB_HOST=db2 FEATURE=on GONE=old REGION=eu');
           expect(await variablesOf('web/prod')).toBe('LEVEL=debug* REMOVED=old');
           expect(output).toContain('env-cli mark web/prod LEVEL --no-secret');
         });

@@ -1,4 +1,3 @@
-import assert from 'node:assert/strict';
 import { hash } from 'node:crypto';
 
 import type { Operation } from '@env-cli/environments';
@@ -13,6 +12,7 @@ import { type OpenEnvironment, planImport, type PlannedImport } from '../../../a
 import { contentOf } from '../../../apps/server/src/features/clouds/stored-content.ts';
 import type { Cluster } from '../../../libs/simulation/src/regions/cluster.ts';
 import { namespace, setOf } from '../../../libs/simulation/src/regions/commands.ts';
+import { liveIn } from '../../../libs/simulation/src/regions/write-record.ts';
 import { keyedHashOf } from '../sequences/leader.ts';
 import type { Variable } from './model.ts';
 import type { Target, TargetName } from './target.ts';
@@ -70,10 +70,9 @@ function commit(cluster: Cluster, environment: string, { operations, reason }: W
   const written = operations.flatMap(({ action }) =>
     action.case === 'set' || action.case === 'create' ? (action.value.variables ?? []) : [],
   );
-  // All imports of these sequences bring lost values back, and so declare each mark.
-  const sets = written.map(({ name, value, secret }) =>
-    setVariableOf(environment, name, { value, secret: secret ?? assert.fail(name) }),
-  );
+  const secrets = new Set<string>();
+  for (const cursor = liveIn(cluster, environment)?.variables(); cursor?.next();) if (cursor.secret) secrets.add(cursor.name);
+  const sets = written.map(({ name, value, secret = secrets.has(name) }) => setVariableOf(environment, name, { value, secret }));
   const variables = sets.flatMap((operation) => (operation.kind === 'set' ? operation.variables : []));
   cluster.commit(
     { kind: 'write', conditions: [], operations: [{ kind: 'set', environment, createIfAbsent: true, variables }] },

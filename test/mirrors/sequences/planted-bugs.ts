@@ -64,7 +64,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   },
   {
     name: 'an import takes the name that a store has changed',
-    rule: 'no other variable exists',
+    rule: 'a second run changes nothing',
     edit: { library: server, function: 'spellerOf', find: 'byKey.get(key)', replace: 'undefined' },
     isOfRestores: true,
   },
