@@ -34,7 +34,7 @@ test.each(['{alnum:16}', '{hex:16}', '{upper:20}', '{lower:16}', '{base64:12}', 
   },
 );
 
-test.each(['first-steps', 'first-cluster', 'import', 'import-formats', 'moving', 'inheritance'])(
+test.each(['first-steps', 'first-cluster', 'import', 'import-formats', 'moving', 'inheritance', 'cli'])(
   'each import that the page %s proposes detects secrets',
   (page) => {
     const commands = readFileSync(`docs/${page}.md`, 'utf8').match(/env-cli import [^\s`]+ [^`\n]+/g)!;

@@ -53,13 +53,13 @@ export function addImportVerb(program: Command, state: ProgramState): void {
     addDryRunOption(addIncludeRotatedOption(importVerb)),
     [
       'env-cli import .env payments/dev --create --detect-secrets',
-      'env-cli import prod.json payments/prod --secret-names API_KEY,DB_PASSWORD',
-      'env-cli import - payments/dev < .env',
-      'env-cli import appsettings.json payments/dev --nested flatten',
-      'env-cli import compose.yaml payments/dev --select api',
-      'env-cli import ./envs payments/ --create      # ./envs/eu/prod.env becomes payments/eu/prod',
-      'env-cli import ./web shop/web/ --create       # ./web/.env.production becomes shop/web/production',
-      'env-cli import all.jsonl --create             # one environment per line',
+      'env-cli import prod.json payments/prod --detect-secrets --secret-names API_KEY,DB_PASSWORD',
+      'env-cli import - payments/dev --detect-secrets < .env',
+      'env-cli import appsettings.json payments/dev --detect-secrets --nested flatten',
+      'env-cli import compose.yaml payments/dev --detect-secrets --select api',
+      'env-cli import ./envs payments/ --create --detect-secrets   # ./envs/eu/prod.env becomes payments/eu/prod',
+      'env-cli import ./web shop/web/ --create --detect-secrets    # ./web/.env.production becomes shop/web/production',
+      'env-cli import all.jsonl --create   # one environment per line, with its own marks',
     ],
     `Each file of a directory becomes an environment; .properties files need --format properties. The prefix / stands for no prefix.
 Without a known extension, JSON, manifests and Compose files are recognized, and any other file is dotenv.
