@@ -31,8 +31,8 @@ const innerSettings = [
   /"(?:name|key)": ?"([^"]{1,128})",\s{0,64}"value": ?"([^"]{1,256})/gi,
 ];
 
-/** A user with a password, under a name that says only the first: `DB_LOGIN=shop:otter`. */
-const userName = /(?:login|users?|account|user.?info)$/i;
+/** A user with a password, under a name that says only the first: `DB_LOGIN=shop:otter`. Bundler names the host. */
+const userName = /(?:login|users?|account|user.?info)$|^BUNDLE_\w+__[A-Z]+$/i;
 const userWithPassword = /^(?!arn:|system:)[\w.@-]+:(?!\/\/|\d+$)\S+$|^(?:Basic|Bearer) \S+$/;
 
 /** Only this start of a value is searched, in characters. */

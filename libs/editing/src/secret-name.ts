@@ -19,7 +19,8 @@ const lastWord = (list: string): RegExp => new RegExp(`_${words(list)}_$`);
 /** A word can have a prefix without a separator, as in `PGPASSWORD` and `ENCRYPTIONKEY`. */
 const secretWord = anyWord(`
   [A-Z]*(?:PASSWORD|PASSWD|PASSPHRASE|PASSCODE|SECRET|TOKEN|CREDENTIAL|PWD)S? [A-Z]*(?<!BY|COM|SUR|PROXY_|FIRST_|MULTI_?)PASS
-  [A-Z]*(?<!MON|DON|TUR|HOC|JOC|WHIS|HOT|VAL)KEYS? CREDS? SALT PEPPER PSK PSWD? (?:ERLANG|RELEASE|NODE|CLUSTER)_?COOKIE`);
+  [A-Z]*(?<!MON|DON|TUR|HOC|JOC|WHIS|HOT|VAL)KEYS? CREDS? SALT PEPPER PSK PSWD? (?:ERLANG|RELEASE|NODE|CLUSTER)_?COOKIE
+  PASSWORT KENNWORT MOT_DE_PASSE CONTRASENA SENHA WACHTWOORD`);
 
 const doubtfulWord = anyWord('DSN PIN (?:DB|ROOT|BIND|ADMIN|USER)?PW MNEMONIC [A-Z]*PHRASE SEED_WORDS CVV HMAC BEARER');
 
@@ -40,7 +41,7 @@ const otherMeaning = new RegExp(
   `_${words(`
     (?:PUBLIC|PUB|PUBLISHABLE|SITE|AUTHORIZED|CACHE|SORT|PARTITION|PRIMARY|FOREIGN|ROUTING|TOPOLOGY|PROJECT|LABEL|TAG|OBJECT|IDEMPOTENCY)_?KEYS?
     (?:MAX|MIN|NUM)(?:_[A-Z]+)?_(?:TOKENS?|KEYS) PULL_SECRETS? EXISTING_(?:[A-Z]+_)?SECRET(?:_[A-Z]+)* KEY_(?:VAULT|STORE|RING|SPACE)
-    (?:SESSION|AUTH|CSRF)_COOKIE`)}(?=_)|^_(?:OLD)?PWD(?=_$)`,
+    (?:SESSION|AUTH|CSRF)_COOKIE`)}(?=_)`,
   'g',
 );
 
@@ -71,7 +72,11 @@ const identifier = lastWord(`
 const privateId = anyWord('SESSION ROLE_ID (?:WEB)?HOOK');
 
 export function kindOfName(name: string): NameKind {
+  // A shell keeps its folder in these variables.
+  if (/^(?:OLD)?PWD$/i.test(name)) return 'other';
   const all = wordsOf(name);
+  // The password of Vault's AppRole has this name. Elsewhere, such an id only names a secret.
+  if (/_(?:VAULT|(?:APP)?ROLE)_(?:[A-Z]+_)*SECRET_ID_$/.test(all) && !/_KEY_?VAULT_/.test(all)) return 'secret';
   // The levels of a nested name, without the positions in lists.
   const levels = name.split(/__|[.:]/).flatMap((level) => (/[a-z]/i.test(level) ? wordsOf(level) : []));
   const hasOwnName = levels.length < 2 || levels.at(-1)!.replace(variant, '_') !== '_';

@@ -52,7 +52,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   },
   {
     name: 'a pull imports the objects that the restored cluster has written, as in 0.7.0',
-    rule: 'a variable has the newest surviving value',
+    rule: 'a second run changes nothing',
     edit: { library: server, function: 'withoutOutdated', find: 'isOutdated(name)', replace: 'false' },
     isOfRestores: true,
   },
