@@ -41,6 +41,7 @@ export { mirrorRowAfterRestore } from './restored-mirror.ts';
 export { renewingIntervalMsOf, scanIntervalMsOf, validityMsOf } from './scan-interval.ts';
 export { adoptionLabelOf, hasAdoptedStore, otherEnvironmentReason, soleEnvironmentOf } from './adopted-selection.ts';
 export { selects, selectsVariable } from './selection.ts';
+export { leadingSlashLevel, slashTemplateOf } from './leading-slash.ts';
 export { mirrorsCollide, sharePlace } from './shared-places.ts';
 export { clusterSpellingOf, StoredNames, unnamedEnvironment } from './stored-names.ts';
 export type { Manager, ObservedKey, ObservedTarget, StoredForm } from './observed.ts';

@@ -1,5 +1,6 @@
 import type { MirrorDefinition } from './definition.ts';
 import { targetsOverlap } from './definition-codec.ts';
+import { leadingSlashLevel, slashTemplateOf } from './leading-slash.ts';
 
 /** From this level on, the targets of mirrors can overlap if their objects cannot. */
 const sharedPlacesLevel = 7;
@@ -11,11 +12,28 @@ type Target = Pick<MirrorDefinition, 'provider' | 'targetKey' | 'layout' | 'opti
 
 /** Whether the cluster refuses to have both mirrors, because they could claim the same object. */
 export function mirrorsCollide(a: Target, b: Target, featureLevel: number): boolean {
-  return targetsOverlap(a.targetKey, b.targetKey) && (featureLevel < sharedPlacesLevel || !sharePlace(a, b));
+  if (!targetsOverlap(a.targetKey, b.targetKey)) return false;
+  if (featureLevel >= leadingSlashLevel) return !sharePlace(a, b);
+  return featureLevel < sharedPlacesLevel || !areStacked(a, b);
 }
 
-/** For overlapping targets: whether one mirror has only the objects directly in a folder, and the other one only those in folders below it. */
+/** For overlapping targets: whether no name fits both mirrors. */
 export function sharePlace(a: Target, b: Target): boolean {
+  const [first, second] = [inSlashFolder(a), inSlashFolder(b)];
+  if (first === null && second === null) return areStacked(a, b);
+  return first === null || second === null || !targetsOverlap(first.targetKey, second.targetKey) || areStacked(first, second);
+}
+
+/** A mirror whose names start with `/`, as if the folders of its template were its prefix. Null for other mirrors. */
+function inSlashFolder(target: Target): Target | null {
+  const template = slashTemplateOf(target);
+  if (template === null) return null;
+  const targetKey = `${target.targetKey}${template.folder.slice(0, -1)}`;
+  return { ...target, targetKey, options: [{ key: 'name_template', value: template.rest }] };
+}
+
+/** Whether one mirror has only the objects directly in a folder, and the other one only those in folders below it. */
+function areStacked(a: Target, b: Target): boolean {
   return isAbove(a, b) || isAbove(b, a);
 }
 

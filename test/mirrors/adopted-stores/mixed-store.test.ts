@@ -52,6 +52,14 @@ function commandsIn(output: string): readonly string[] {
     return stdout + stderr;
   }
 
+  const below = (line: string): Promise<string> => command(`${line} -n below`);
+
+  /** Also runs the commands that the output proposes. Returns the number of commands. */
+  async function follow(line: string): Promise<number> {
+    const [next] = commandsIn(await command(line));
+    return 1 + (next === undefined ? 0 : await follow(next));
+  }
+
   beforeAll(async () => {
     clouds = await startClouds(moto!, 1);
     clouds.aws.proxy.policy = manualPolicy({ 'eu-west-1': '*', 'env-cli/*': '*' });
@@ -65,10 +73,10 @@ function commandsIn(output: string): readonly string[] {
     const before = await store.inspect();
     const first = `cloud adopt all ${store.flags} --target-prefix /`;
     const plan = await command(first);
-    for (const line of [`${first} --yes`, ...commandsIn(plan)]) await command(line);
+    await follow(`${first} --yes`);
 
     const stamped = await stampedIn(store);
-    expect([stamped.length, unmanaged.length, Object.keys(before).length]).toEqual([54, 57, 65]);
+    expect([stamped.length, unmanaged.length, Object.keys(before).length]).toEqual([55, 57, 65]);
     expect(plan).toMatch(/--layout blob fits \d+ objects/);
     expect(commandsIn(await command(`${first} --dry-run`))).toEqual([]);
     await command('cloud sync push --overwrite --timeout 2m');
@@ -78,8 +86,59 @@ function commandsIn(output: string): readonly string[] {
     expect(await stampedIn(store)).toEqual(stamped.filter((key) => key.includes('/')));
     await command('set prod/shop api-key=new --wait mirrored');
     await command('mirror delete all');
+    await command('mirror delete all-flat-slash');
     const changed = (key: string) => ({ [key]: { ...before[key], value: 'new', versions: expect.anything() } });
     expect(await store.inspect()).toEqual({ ...before, ...changed('github-token'), ...changed('prod/shop/api-key') });
+  });
+
+  test('secrets whose names start with / are adopted from the whole store, after the advice for the default prefix', async () => {
+    const store = clouds.open['Secrets Manager']('us-west-1');
+    const keys = ['/TOKEN', '/prod/shop/API_KEY', '/staging/shop/API_KEY'];
+    for (const key of keys) await store.add(key, '1');
+    const adopt = `cloud adopt whole ${store.flags} -n whole --yes`;
+    expect((await cli(clouds.cluster, adopt, 3)).stderr).toContain('or / for the whole store');
+    expect(await follow(`${adopt} --target-prefix /`)).toBe(2);
+    expect(await stampedIn(store)).toEqual(keys);
+    await command('set prod/shop API_KEY=2 NEW=3 -n whole --wait mirrored');
+    expect([await store.read('/prod/shop/API_KEY'), await store.read('/prod/shop/NEW')]).toEqual(['2', '3']);
+  });
+
+  test('the command for names that start with / keeps their environment apart from one with the same name', async () => {
+    const store = clouds.open['Secrets Manager']('us-east-2');
+    const keys = ['/prod/shop/A', 'prod/shop/B'];
+    for (const key of keys) await store.add(key, '1');
+    expect(await follow(`cloud adopt both ${store.flags} --target-prefix / -n both --yes`)).toBe(2);
+    await command('set both-slash/prod/shop A=2 -n both --wait mirrored');
+    expect([await stampedIn(store), await store.read('/prod/shop/A')]).toEqual([keys, '2']);
+  });
+
+  test('a prefix that starts with / adopts the secrets below it, beside other mirrors and again after an interruption', async () => {
+    const store = clouds.open['Secrets Manager']('us-west-2');
+    const adopt = (name: string, prefix: string): string => `cloud adopt ${name} ${store.flags} --target-prefix ${prefix} --yes`;
+    for (const key of ['/prod/shop/API_KEY', '/prod/TOKEN', '/test/web/A', 'test/api/B']) await store.add(key, '1');
+    await store.add('/staging/db', json);
+    await below(`mirror create usual ${store.flags} --prefix other/`);
+
+    expect(await follow(`${adopt('prod', '/prod/')} -n below`)).toBe(2);
+    await store.add('/prod/shop/LATER', '1');
+    expect(await below(adopt('prod', '/prod/'))).toContain('has adopted 2 objects');
+    await below(adopt('staging', '/staging'));
+    // The prefix keeps the meaning that it has for other commands, if the store has such names.
+    expect((await below(adopt('test', '/test/'))).replaceAll(/\s+/g, ' ')).toContain('Other secrets start with /test/');
+    expect(await stampedIn(store)).not.toContain('/test/web/A');
+    await below(adopt('test2', '/test/'));
+    expect(await stampedIn(store)).toEqual(Object.keys(await store.inspect()));
+
+    await below('set shop API_KEY=2 --wait mirrored');
+    await below('set db host=new --wait mirrored');
+    await below('cloud sync check');
+    await below('unset prod-flat TOKEN --wait mirrored');
+    expect([await store.read('/prod/shop/API_KEY'), await store.read('/staging/db')]).toEqual(['2', json.replace('db', 'new')]);
+    expect(await stampedIn(store)).not.toContain('/prod/TOKEN');
+    const create = `mirror create late ${store.flags} --target-prefix / --layout per-variable -n below --name-template`;
+    expect((await cli(clouds.cluster, `${create} /prod/x/{environment}/{variable}`, 4)).stderr).toContain('would overlap');
+    expect((await cli(clouds.cluster, `${adopt('late', '/prod/')} -n below`, 4)).stderr).toContain('overlap with mirror prod');
+    expect((await cli(clouds.cluster, `${create} /free/{variable}`, 1)).stderr).toContain('adoption');
   });
 
   test('the plan proposes the tags and the KMS key that all secrets have, and a new secret then gets them', async () => {

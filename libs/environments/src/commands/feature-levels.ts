@@ -1,5 +1,12 @@
 import type { AccessEdit } from '@env-cli/access';
-import { adoptionLevel, choicesLevel, type MirrorDefinition, type MirrorOption } from '@env-cli/mirroring';
+import {
+  adoptionLevel,
+  choicesLevel,
+  leadingSlashLevel,
+  type MirrorDefinition,
+  type MirrorOption,
+  slashTemplateOf,
+} from '@env-cli/mirroring';
 import { containsFailover } from '@env-cli/regions';
 
 import type { AlarmKind } from '../integrity/integrity-row.ts';
@@ -139,6 +146,7 @@ export const tagsLevel = 7;
 
 /** A member at a lower level cannot list a mirror with an unknown file format or location, and would ignore the locations of replicas. */
 function levelOfMirror({ provider, options, regions, adoption, scanIntervalMs, variables }: MirrorDefinition): number {
+  if (slashTemplateOf({ provider, options })?.rest === '{variable}') return leadingSlashLevel;
   if (options.some(({ key }) => key === 'tags')) return tagsLevel;
   if (scanIntervalMs !== undefined || variables !== undefined) return choicesLevel;
   if (adoption !== undefined || options.some(isOfLevel6)) return adoptionLevel;

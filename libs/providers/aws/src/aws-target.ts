@@ -1,4 +1,4 @@
-import type { MirrorDefinition, MirrorLayout } from '@env-cli/mirroring';
+import { type MirrorDefinition, type MirrorLayout, slashTemplateOf } from '@env-cli/mirroring';
 import { TargetError } from '@env-cli/outbox';
 import {
   defaultTemplates,
@@ -95,12 +95,13 @@ export function awsTargetOf({ provider, options, layout }: Pick<MirrorDefinition
   if (!isAwsStore(provider)) throw refused(`${provider} is not an AWS provider`);
   const optionValues = optionValuesOf(provider, targetOptions[provider], options);
   const template = optionValues['name_template'] === '' ? defaultTemplates[layout] : optionValues['name_template']!;
-  const prefix = optionValues['prefix']!;
+  const { folder, rest } = slashTemplateOf({ provider, options }) ?? { folder: optionValues['prefix']!, rest: template };
   return {
     ...accessOf(optionValues),
-    prefix,
+    // A list of the whole store also shows the secrets that the mirror leaves alone.
+    prefix: folder === '/' ? optionValues['prefix']! : folder,
     ...objectPoliciesOf(layout, optionValues),
-    names: new NameTemplate(prefix, template, layout),
+    names: new NameTemplate(folder, rest, layout),
     kmsKeyId: optionValues['kms_key_id']!,
     optionValues,
   };

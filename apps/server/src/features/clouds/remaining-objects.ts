@@ -1,33 +1,33 @@
-import { type MirrorDefinition, soleEnvironmentOf } from '@env-cli/mirroring';
+import { type MirrorDefinition, slashTemplateOf, soleEnvironmentOf } from '@env-cli/mirroring';
 import { optionOf } from '@env-cli/provider-common';
 import { candidatesOf, targetWordsOf } from '@env-cli/provider-registry';
 import { shellWord } from '@env-cli/support';
 
 import type { OtherMirrors, ProposedMirror } from '../mirrors/proposed-mirror.ts';
-import { fittingSample, isAdoptable, withLayout, type WithStore } from './store-layout.ts';
+import { forWholeStore, slashFolderOf } from '../mirrors/whole-store.ts';
+import { findingOf, layoutsOf, withBestLayout, type WithStore } from './store-layout.ts';
 
-/** Maximum number of environments in which an object for a second mirror is sought. */
-const environmentsMax = 20;
 /** A label has the name of the mirror, which must stay valid with a suffix. */
 const stemLengthMax = 46;
 
-/** The command for a second mirror, which adopts the objects whose names do not fit the `surveyed` one. Empty if it would adopt nothing. */
+/**
+ * The command for a second mirror, which adopts objects whose names do not fit the `surveyed` one. Empty if it would adopt nothing.
+ * Its own plan has the command for a third one.
+ */
 export async function commandForRest(
   { namespace, definition: requested }: ProposedMirror,
   { surveyed, into }: { readonly surveyed: MirrorDefinition; readonly into: string },
   otherMirrors: OtherMirrors,
   withStore: WithStore,
 ): Promise<string> {
-  const isFlat = optionOf(surveyed)('name_template') === '{variable}';
-  const { adoption: _adoption, ...plain } = requested;
-  const second = withLayout(plain, { layout: 'per-variable', template: isFlat ? '{environment}/{variable}' : '{variable}' });
-  if (requested.prefix !== '' || otherMirrors.collide(surveyed, second) || otherMirrors.overlapOf(second) !== null) return '';
+  const second = requested.prefix === '' ? await secondMirrorOf(requested, surveyed, otherMirrors, withStore) : null;
+  if (second === null) return '';
   const { managed = false, omittedPrefix = '' } = surveyed.adoption ?? {};
-  const name = candidatesOf(`${surveyed.name.slice(0, stemLengthMax)}-${isFlat ? 'folders' : 'flat'}`).find(
-    otherMirrors.isNameFree,
-  );
-  if (name === undefined || !(await adoptsAny(second, managed, withStore))) return '';
-  const folder = soleEnvironmentOf(surveyed) === null ? omittedPrefix : into;
+  const stem = surveyed.name.slice(0, stemLengthMax);
+  const name = candidatesOf(`${stem}-${suffixOf(second, surveyed)}`).find(otherMirrors.isNameFree);
+  if (name === undefined) return '';
+  const outer = soleEnvironmentOf(surveyed) === null ? omittedPrefix : into;
+  const folder = (await sharesEnvironment(second, withStore)) ? `${outer.replace(/[^/]$/, '$&/')}${name}/` : outer;
   return [
     ['env-cli', 'cloud', 'adopt', name],
     targetWordsOf(second),
@@ -41,15 +41,51 @@ export async function commandForRest(
     .join(' ');
 }
 
-function adoptsAny(definition: MirrorDefinition, adoptsManaged: boolean, withStore: WithStore): Promise<boolean> {
-  return withStore(definition, async (objects, { provider }) => {
-    const environments = new Set<string>();
-    for await (const { environment } of objects(null, false)) {
-      if (environment === null || environments.has(environment)) continue;
-      for (const object of (await fittingSample(objects(environment, true), provider)).fitting)
-        if (await isAdoptable(object, adoptsManaged)) return true;
-      if (environments.add(environment).size === environmentsMax) break;
+async function secondMirrorOf(
+  { adoption: _adoption, options, ...requested }: MirrorDefinition,
+  surveyed: MirrorDefinition,
+  { collide, overlapOf }: OtherMirrors,
+  withStore: WithStore,
+): Promise<MirrorDefinition | null> {
+  const plain = { ...requested, options: options.filter(({ key }) => key !== 'name_template') };
+  const own = slashTemplateOf(surveyed)?.folder ?? '';
+  const base = own === '' ? plain : forWholeStore(plain, own);
+  const isWholeStore = slashFolderOf(base) === '/' && ['', '/'].includes(own);
+  const adoptsManaged = surveyed.adoption?.managed ?? false;
+  const isFree = (each: MirrorDefinition): boolean => !collide(surveyed, each) && overlapOf(each) === null;
+  for (const folder of isWholeStore ? [own, own === '' ? '/' : ''] : [own]) {
+    const free = layoutsOf(base, folder).filter(isFree);
+    // Only a sample shows whether JSON objects prevail. It can miss the names that are sought, so the other layouts follow.
+    const best = free.some(({ layout }) => layout === 'blob')
+      ? [
+          (await withBestLayout(base, { keepsLayout: false, adoptsManaged, folder }, { collide, overlapOf }, withStore))
+            .definition,
+        ]
+      : [];
+    for (const each of [...best, ...free.filter(({ layout }) => layout !== 'blob')])
+      if (isFree(each) && (await findingOf(each, adoptsManaged, withStore)) === 'adoptable') return each;
+  }
+  return null;
+}
+
+/** Whether an environment of a mirror also has secrets whose names differ in the `/` at their start. Two mirrors would write each other's. */
+async function sharesEnvironment(definition: MirrorDefinition, withStore: WithStore): Promise<boolean> {
+  const isSlashed = slashTemplateOf(definition)?.folder === '/';
+  if (!isSlashed && slashFolderOf(definition) !== '/') return false;
+  return await withStore(definition, async (objects) => {
+    const [own, others] = [new Set<string | null>(), new Set<string>()];
+    for await (const { key, environment } of objects(null, false)) {
+      const name = key.replace(/^\//, '');
+      if (key.startsWith('/') === isSlashed) own.add(environment);
+      else others.add(name).add(name.replace(/\/[^/]*$/, ''));
     }
-    return false;
+    return [...others].some((name) => own.has(name));
   });
+}
+
+function suffixOf(second: MirrorDefinition, surveyed: MirrorDefinition): string {
+  const slash = slashTemplateOf(second);
+  if (slash !== null && slashTemplateOf(surveyed) === null) return 'slash';
+  if (second.layout === 'blob') return 'json';
+  return (slash?.rest ?? optionOf(second)('name_template')) === '{variable}' ? 'flat' : 'folders';
 }

@@ -11,6 +11,8 @@ import { unfitReasonOf } from './stored-content.ts';
 const sampleObjectsMax = 200;
 /** A sample ends earlier if its values reach this size, because a request can read only 8 MiB. */
 const sampleBytesMax = 4 * 1024 * 1024;
+/** Maximum number of environments in which an adoptable object is sought. */
+const environmentsMax = 20;
 
 interface Candidate {
   readonly layout: MirrorLayout;
@@ -48,36 +50,52 @@ interface Sample {
   readonly isPartial: boolean;
 }
 
+export interface LayoutChoices {
+  readonly keepsLayout: boolean;
+  readonly adoptsManaged: boolean;
+  /** The start of each name template. Defaults to none. */
+  readonly folder?: string;
+}
+
+export interface LaidOut {
+  readonly definition: MirrorDefinition;
+  readonly notes: readonly string[];
+}
+
 /** Chooses the layout that adopts the most objects, alone or beside a second mirror. The notes name the others that fit. */
 export async function withBestLayout(
   requested: MirrorDefinition,
-  { keepsLayout, adoptsManaged }: { readonly keepsLayout: boolean; readonly adoptsManaged: boolean },
-  { collide, overlapOf }: OtherMirrors,
+  { keepsLayout, adoptsManaged, folder = '' }: LayoutChoices,
+  { collide, overlapOf }: Pick<OtherMirrors, 'collide' | 'overlapOf'>,
   withStore: WithStore,
-): Promise<{ readonly definition: MirrorDefinition; readonly notes: readonly string[] }> {
-  const candidates = (candidatesOf[requested.provider] ?? []).filter(({ layout }) => !keepsLayout || layout === requested.layout);
-  if (candidates.length < 2 || optionOf(requested)('name_template') !== '') return { definition: requested, notes: [] };
-  const free = candidates.filter((candidate) => overlapOf(withLayout(requested, candidate)) === null);
-  const samples = await samplesOf(requested, free, adoptsManaged, withStore);
+): Promise<LaidOut> {
+  const candidates = (candidatesOf[requested.provider] ?? [])
+    .filter(({ layout }) => !keepsLayout || layout === requested.layout)
+    .map((candidate) => ({ candidate, definition: withLayout(requested, candidate, folder) }));
+  if (optionOf(requested)('name_template') !== '') return { definition: requested, notes: [] };
+  if (candidates.length < 2) return { definition: folder === '' ? requested : candidates[0]!.definition, notes: [] };
+  const free = candidates.filter(({ definition }) => overlapOf(definition) === null);
+  const samples = await samplesOf(free, adoptsManaged, withStore);
   // A prefix selects the environments of only one mirror.
   const partnerOf = ({ definition }: Sample) =>
     samples.find((each) => requested.prefix === '' && !collide(each.definition, definition));
   const totalOf = (sample: Sample): number => sample.count + (partnerOf(sample)?.count ?? 0);
   const [best, ...others] = samples.toSorted((a, b) => totalOf(b) - totalOf(a) || b.count - a.count);
-  if (best === undefined)
-    return {
-      definition: withLayout(
-        requested,
-        candidates.find((each) => each !== blobs)!,
-      ),
-      notes: [],
-    };
+  if (best === undefined) return { definition: candidates.find(({ candidate }) => candidate !== blobs)!.definition, notes: [] };
   return { definition: best.definition, notes: others.filter((each) => each.count > 0 && each !== partnerOf(best)).map(noteOf) };
 }
 
-export function withLayout(definition: MirrorDefinition, { layout, template, isDefault }: Candidate): MirrorDefinition {
+/** The definition with each common layout of its store. `folder` is the start of each name template, and can be empty. */
+export function layoutsOf(definition: MirrorDefinition, folder: string): readonly MirrorDefinition[] {
+  // The command for a second mirror names its template, because it would otherwise choose a layout again.
+  return (candidatesOf[definition.provider] ?? []).map(({ layout, template }) =>
+    withLayout(definition, { layout, template }, folder),
+  );
+}
+
+function withLayout(definition: MirrorDefinition, { layout, template, isDefault }: Candidate, folder: string): MirrorDefinition {
   const others = definition.options.filter(({ key }) => key !== 'name_template');
-  const options = isDefault ? others : [...others, { key: 'name_template', value: template }];
+  const options = isDefault && folder === '' ? others : [...others, { key: 'name_template', value: `${folder}${template}` }];
   return { ...definition, layout, options: options.toSorted((a, b) => (a.key < b.key ? -1 : 1)) };
 }
 
@@ -90,16 +108,14 @@ function noteOf({ candidate, count, isPartial }: Sample): string {
 
 /** Leaves out the layouts that fit no object. */
 async function samplesOf(
-  requested: MirrorDefinition,
-  candidates: readonly Candidate[],
+  candidates: readonly Pick<Sample, 'candidate' | 'definition'>[],
   adoptsManaged: boolean,
   withStore: WithStore,
 ): Promise<readonly Sample[]> {
   const samples: Sample[] = [];
   // Each check can cost a call.
   const adoptable = new Map<string, boolean>();
-  for (const candidate of candidates) {
-    const definition = withLayout(requested, candidate);
+  for (const { candidate, definition } of candidates) {
     await withStore(definition, async (objects, { provider }) => {
       const { fitting, isPartial } = await fittingSample(objects(null, true), provider);
       await forEachConcurrently(fitting, async (object) => {
@@ -112,13 +128,36 @@ async function samplesOf(
   return samples;
 }
 
+/** What a mirror finds in its first environments: an object that it can adopt, only others with fitting names, or nothing. */
+export function findingOf(
+  definition: MirrorDefinition,
+  adoptsManaged: boolean,
+  withStore: WithStore,
+): Promise<'adoptable' | 'obstacles' | 'nothing'> {
+  return withStore(definition, async (objects, { provider }) => {
+    const environments = new Set<string>();
+    for await (const { environment } of objects(null, false)) {
+      if (!isEnvironment(environment) || environments.has(environment)) continue;
+      for (const object of (await fittingSample(objects(environment, true), provider)).fitting)
+        if (await isAdoptable(object, adoptsManaged)) return 'adoptable';
+      if (environments.add(environment).size === environmentsMax) break;
+    }
+    return environments.size > 0 ? 'obstacles' : 'nothing';
+  });
+}
+
+/** The `/` at the start of a name belongs to the name template of another mirror. */
+function isEnvironment(name: string | null): name is string {
+  return name !== null && !name.startsWith('/');
+}
+
 export async function isAdoptable(object: StoredObject, adoptsManaged: boolean): Promise<boolean> {
   const obstacle = (await object.obstacle?.()) ?? null;
   return obstacle === null || (adoptsManaged && 'manager' in obstacle);
 }
 
 /** Those of the first objects that a mirror would write back. */
-export async function fittingSample(
+async function fittingSample(
   objects: AsyncIterable<StoredObject>,
   provider: CloudProvider,
 ): Promise<{ readonly fitting: readonly StoredObject[]; readonly isPartial: boolean }> {
@@ -127,7 +166,7 @@ export async function fittingSample(
   let [seen, valueBytes] = [0, 0];
   for await (const object of objects) {
     const environment = isUnnamed ? unnamedEnvironment : object.environment;
-    if (environment !== null && misfitOf(provider, environment, object) === null) fitting.push(object);
+    if (isEnvironment(environment) && misfitOf(provider, environment, object) === null) fitting.push(object);
     for (const { value } of object.variables ?? []) valueBytes += value.length;
     if (++seen === sampleObjectsMax || valueBytes >= sampleBytesMax) return { fitting, isPartial: true };
   }

@@ -8,6 +8,7 @@ import {
   unnamedEnvironment,
 } from '@env-cli/mirroring';
 import { isProbeEnvironment, omitsEnvironments } from '@env-cli/outbox';
+import type { CloudsSurveyRequest } from '@env-cli/wire';
 
 import { invalid } from '../../calls/errors/refusal.ts';
 import { selectorOf } from '../../calls/requests/selector.ts';
@@ -15,7 +16,8 @@ import { isSpelling } from '../mirrors/adoption.ts';
 import { type OtherMirrors, type ProposedMirror, requireNoOverlap } from '../mirrors/proposed-mirror.ts';
 import { terraformNotesOf } from './adoption-notes.ts';
 import { settingsNotesOf } from './common-settings.ts';
-import { withBestLayout, type WithStore } from './store-layout.ts';
+import { withBestNames } from './slash-names.ts';
+import type { WithStore } from './store-layout.ts';
 import type { SkippedObject } from './stored-content.ts';
 
 /** Maximum size of the names and reasons of a survey, so that its response fits into a message. */
@@ -33,7 +35,7 @@ export interface Survey {
 /** Lists a store, and proposes the definition of a mirror that keeps its names. */
 export async function surveyStore(
   { definition: requested, current }: ProposedMirror,
-  { into, keepLayout, level }: { readonly into: string; readonly keepLayout: boolean; readonly level: number },
+  { mirror, into, keepLayout, level }: CloudsSurveyRequest & { readonly level: number },
   otherMirrors: OtherMirrors,
   withStore: WithStore,
 ): Promise<Survey> {
@@ -44,7 +46,7 @@ export async function surveyStore(
   const managed = given.managed || requested.adoption?.managed === true;
   const { definition: laidOut, notes } =
     current === null
-      ? await withBestLayout(plain, { keepsLayout: keepLayout, adoptsManaged: managed }, otherMirrors, withStore)
+      ? await withBestNames(plain, { mirror, keepsLayout: keepLayout, adoptsManaged: managed }, otherMirrors, withStore)
       : { definition: plain, notes: [] };
   requireNoOverlap(otherMirrors, laidOut);
   const { keysByName, skipped, isUnnamed, hasPlain } = await listNames(laidOut, withStore);
@@ -149,6 +151,7 @@ function nameProblemOf(
   prefix: string,
 ): string | null {
   if (isProbeEnvironment(name)) return 'is the probe of an interrupted test';
+  if (name.startsWith('/')) return 'starts with /, and the names of this mirror do not';
   if (!isSpelling(name) || validateEnvironmentName(environment, defaultLimits) !== null)
     return 'has no valid name for an environment';
   if (!environment.startsWith(prefix)) return `is outside of the prefix ${prefix}`;

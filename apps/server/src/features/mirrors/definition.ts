@@ -1,6 +1,6 @@
 import { readMirrorOwner } from '@env-cli/access';
 import { deliveryFactsOf } from '@env-cli/environments';
-import { custodyOf, isStandby, type MirrorDefinition, type MirrorRow, mirrorVerdict } from '@env-cli/mirroring';
+import { custodyOf, isStandby, type MirrorDefinition, type MirrorRow, mirrorVerdict, slashTemplateOf } from '@env-cli/mirroring';
 import { formatLabelSelector } from '@env-cli/mirroring';
 import { optionOf, type TargetDefinition } from '@env-cli/provider-common';
 import type { ProviderSettings } from '@env-cli/provider-registry';
@@ -179,7 +179,8 @@ function withUnchangedNames(target: TargetDefinition, current: TargetDefinition 
 /** In a store with folders, only an adoption says which environment a template without one holds. */
 function requireEnvironmentInNames(target: TargetDefinition): void {
   const { provider } = target;
-  if (templateOf(target) !== '{variable}' || !['aws-ssm', 'aws-secrets-manager', 'consul-kv'].includes(provider)) return;
+  const template = slashTemplateOf(target)?.rest ?? templateOf(target);
+  if (template !== '{variable}' || !['aws-ssm', 'aws-secrets-manager', 'consul-kv'].includes(provider)) return;
   throw invalid(
     `mirror.target.${provider.replaceAll('-', '_')}`,
     'is not a valid target: the name template {variable} is not valid without an adoption. Use {environment}/{variable}',

@@ -1,16 +1,27 @@
 import { validateMirrorName } from '@env-cli/environments';
 import { readClusterIdentity } from '@env-cli/keyspace';
-import { type MirrorDefinition, type MirrorRow, mirrorsCollide, readMirror, readMirrors } from '@env-cli/mirroring';
+import {
+  type MirrorDefinition,
+  type MirrorRow,
+  mirrorsCollide,
+  readMirror,
+  readMirrors,
+  slashTemplateOf,
+  targetsOverlap,
+} from '@env-cli/mirroring';
 import type { ProviderSettings } from '@env-cli/provider-registry';
 import type { Mirror } from '@env-cli/wire';
 
 import { invalid, Refused } from '../../calls/errors/refusal.ts';
 import type { Snapshot } from '../../calls/reads/snapshot.ts';
 import { namePrefix, namespaceOf } from '../../calls/requests/requested-names.ts';
+import { forAll, forSome } from '../../calls/rights/demand.ts';
+import { selectionOf } from '../../calls/rights/mirror-selections.ts';
 import { unsurveyedDefinitionOf } from './definition.ts';
 import { canSee, requireControl, requireDefinition, requirePlace } from './mirror-rights.ts';
 import { requireFollowedPlacement } from './region-policy.ts';
 import { targetAdapters } from './target-adapters.ts';
+import { forWholeStore, slashFolderOf } from './whole-store.ts';
 
 /** A mirror that is to adopt a store. */
 export interface ProposedMirror {
@@ -27,7 +38,13 @@ export function requestedMirrorOf(snapshot: Snapshot, mirror: Mirror | undefined
   const violation = validateMirrorName(name);
   if (violation?.kind === 'invalid') throw invalid('mirror.name', violation.problem);
   namePrefix(mirror.prefix, 'mirror.prefix');
-  const definition = unsurveyedDefinitionOf(mirror, null, settings);
+  const written = unsurveyedDefinitionOf(mirror, null, settings);
+  const current = readMirror(snapshot.tables, namespace, name);
+  const folder = slashFolderOf(written);
+  // The first adoption with this prefix has found names that start with `/`.
+  const isRepeated =
+    current !== null && canSee(snapshot.rights, current) && slashTemplateOf(current.definition)?.folder === folder;
+  const definition = isRepeated && folder !== null ? forWholeStore(written, folder) : written;
   const { provider, targetKey } = definition;
   if (targetAdapters.hasWorkloads(definition) || provider === 'file')
     throw invalid(
@@ -35,7 +52,6 @@ export function requestedMirrorOf(snapshot: Snapshot, mirror: Mirror | undefined
       `is no store (${provider}): import its values, and then create a mirror, which keeps what exists`,
     );
   requirePlace(snapshot, namespace, definition);
-  const current = readMirror(snapshot.tables, namespace, name);
   if (current !== null) {
     requireControl(snapshot.rights, current);
     if (current.deleting || current.definition.targetKey !== targetKey)
@@ -51,12 +67,15 @@ export interface OtherMirrors {
   readonly overlapOf: (definition: MirrorDefinition) => Refused | null;
   /** Whether the caller sees no mirror with this name in the namespace. */
   readonly isNameFree: (name: string) => boolean;
+  /** For Secrets Manager: whether the caller could also read the secrets outside of the requested prefix. */
+  readonly mayReadWholeStore: boolean;
 }
 
 export function otherMirrorsOf(
-  { tables, rights }: Snapshot,
-  { namespace, current }: Omit<ProposedMirror, 'definition'>,
+  snapshot: Snapshot,
+  { namespace, current, definition: requested }: Omit<ProposedMirror, 'definition'> & Partial<ProposedMirror>,
 ): OtherMirrors {
+  const { tables, rights } = snapshot;
   const { featureLevel } = readClusterIdentity(tables)!;
   const others = readMirrors(tables, null).filter(({ id }) => id !== current?.id);
   const visible = others.filter((each) => canSee(rights, each));
@@ -71,7 +90,18 @@ export function otherMirrorsOf(
       return new Refused({ code: 'target-overlap', ...shown, asked: { mirror: asked.name, targetKey: asked.targetKey } });
     },
     isNameFree: (name) => !visible.some((each) => each.namespace === namespace && each.definition.name === name),
+    mayReadWholeStore:
+      requested?.provider === 'aws-secrets-manager' && mayRead(snapshot, namespace, forWholeStore(requested, '/')),
   };
+}
+
+/** As {@link requirePlace}, but records no denial, because the caller has not asked for this place. */
+function mayRead({ tables, rights }: Snapshot, namespace: string, { targetKey }: MirrorDefinition): boolean {
+  const overlapping = readMirrors(tables, null).filter(({ definition }) => targetsOverlap(definition.targetKey, targetKey));
+  return rights.allowsAll(() => [
+    { ...forSome('mirror', namespace, ''), target: targetKey },
+    ...overlapping.map(selectionOf).map((each) => forAll('reveal', each.namespace, each.name)),
+  ]);
 }
 
 export function requireNoOverlap({ overlapOf }: OtherMirrors, definition: MirrorDefinition): void {
