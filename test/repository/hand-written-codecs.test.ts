@@ -188,6 +188,7 @@ function messagesOfStreams(member: FakeMember): [DescMessage, Message][] {
     appliedIndex: 1,
     mirrorsBehind: ['m'],
     mirrorsStuck: [{}],
+    heldVariables: [{ mirror: 'm', environment: 'e', name: 'A', reason: 'r' }],
     dependents: { changed: 1, frozen: 1, pending: true },
   };
   const others = (['get', 'batch_get', 'error'] as const).map((kind) => ({

@@ -1,7 +1,7 @@
 import { readClusterIdentity, type ReadTables } from '@env-cli/keyspace';
 import { type Federation, isExact, isInEffect, type Placed, placedAt } from '@env-cli/regions';
 
-import { readDelivery } from './delivery-rows.ts';
+import { type Failed, readDelivery } from './delivery-rows.ts';
 import { custodyOf, type MirrorRow } from './mirror-row.ts';
 import { readOutboxRow } from './outbox-rows.ts';
 import { followedHome, isResponsible, isStandby } from './region-scope.ts';
@@ -47,8 +47,17 @@ export function isSettled(verdict: DeliveryVerdict): verdict is 'delivered' | 'u
   return verdict === 'delivered' || verdict === 'unselected';
 }
 
+/** Whether the failure of a delivery concerns none of the changes that a caller asks about. */
+export type Spares = (mirror: MirrorRow, environment: string, failed: Failed) => boolean;
+
 /** Decides whether an environment has reached the target of a mirror, with all changes up to a revision of this region. */
-export function deliveryVerdict(facts: DeliveryFacts, mirror: MirrorRow, environment: string, revision: number): DeliveryVerdict {
+export function deliveryVerdict(
+  facts: DeliveryFacts,
+  mirror: MirrorRow,
+  environment: string,
+  revision: number,
+  spares?: Spares,
+): DeliveryVerdict {
   const { tables, federation } = facts;
   const { id, namespace, definition } = mirror;
   const [due, row] = [readOutboxRow(tables, id, environment), readDelivery(tables, id, environment)];
@@ -64,7 +73,7 @@ export function deliveryVerdict(facts: DeliveryFacts, mirror: MirrorRow, environ
   // The first row of an environment does not show how long the environment has existed.
   if (due !== null && (due.firstRevision <= revision || held === 0)) return waiting;
   // A failure includes earlier revisions. A failure of the delivered revision is a difference that a scan found.
-  if (row?.failed && (held < revision || row.failed.revision <= held))
+  if (row?.failed && (held < revision || row.failed.revision <= held) && !spares?.(mirror, environment, row.failed))
     return due === null && !mirror.phases.includes('retry') ? 'dead-letter' : waiting;
   const placed = federation && placedAt(federation, namespace, environment);
   if (placed !== null && lacksChanges(federation!, mirror, placed)) return 'pending';

@@ -29,6 +29,7 @@ export {
   isFenced,
   isSettled,
   type Obstacle,
+  type Spares,
 } from './delivery-verdict.ts';
 export { firstWithVerdict, mirrorVerdict } from './mirror-verdict.ts';
 export { type OutboxChange, MirrorState, type MirrorChangeResult, type Report } from './mirror-state.ts';
@@ -80,5 +81,6 @@ export {
   statusOfAll,
   synced,
   type VariableStatus,
+  namelessVariable,
 } from './status.ts';
 export type { Source, VariableRefusal, WantedContent, WantedKey } from './wanted.ts';

@@ -35,6 +35,9 @@ export interface VariableStatus extends StateWithReason {
   readonly variable: string;
 }
 
+/** In a status, stands for a key that stays at the target, and whose variable the cluster does not know. */
+export const namelessVariable = '';
+
 /** The status of one environment at a target. */
 export interface DeliveryStatus extends StateWithReason {
   /** Variables whose state differs from `others`, sorted by name. */

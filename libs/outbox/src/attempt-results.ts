@@ -71,6 +71,7 @@ export class AttemptResults {
   }
 
   async handle(environment: string, done: FinishedAttempt): Promise<void> {
+    const earlier = this.#failures.get(environment);
     this.#observe(environment, done);
     const { mirror, observer, reports, hash } = this.#options;
     const { job, attempted, attempts } = done;
@@ -94,7 +95,14 @@ export class AttemptResults {
         // continue.
         if (attempted.isBraked && job.kind === 'withdraw') return this.#pauseWithdrawals(outcome.status);
         // A leftover that needs a person gets a row, so that the status and `doctor` name it.
-        if ((job.cause === 'leftover' && !attempted.needsPerson) || (job.cause === 'compare' && job.failedBefore)) return;
+        if (job.cause === 'leftover' && !attempted.needsPerson) return;
+        // Beside a kept key, waits take each variable that the report does not name for delivered.
+        if (
+          job.cause === 'compare' &&
+          job.failedBefore &&
+          (!attempted.needsPerson || namesOf(earlier) === namesOf(outcome.status))
+        )
+          return;
         break;
       case 'stop':
         if (this.#stopped === null) void this.#recordFence(outcome.epoch);
@@ -162,6 +170,10 @@ export class AttemptResults {
       schedule();
     });
   }
+}
+
+function namesOf(status: DeliveryStatus | undefined): string | undefined {
+  return status?.variables.map(({ variable }) => variable).join();
 }
 
 function eventOf(outcome: Outcome, job: JobSummary): AttemptEvent['outcome'] {

@@ -13,6 +13,7 @@ import {
   type Step,
   type StepResult,
   synced,
+  type VariableStatus,
 } from '@env-cli/mirroring';
 
 import { compareWithTarget } from './comparison.ts';
@@ -24,6 +25,7 @@ import { restampingSteps } from './lost-stamps.ts';
 import type { Drift } from './ports.ts';
 import { countWrites, rateLimitedOutcome, rateLimitedPlan } from './rate-limited-plan.ts';
 import { type CloudProvider, TargetError, type WriteCalls } from './provider.ts';
+import { stayingVariablesOf, withStaying } from './staying-keys.ts';
 
 const stampMissing = {
   class: 'conflict',
@@ -94,6 +96,7 @@ export async function attemptDelivery(
   let items: readonly PlanItem[];
   let drift: readonly Drift[];
   let restamping: readonly Step[];
+  let staying: readonly VariableStatus[];
   let isBraked = false;
   try {
     const comparison = await compareWithTarget(context, environment, job, calls);
@@ -126,6 +129,7 @@ export async function attemptDelivery(
       isBraked = deletesOf(items) === 0;
     }
     restamping = restampingSteps(items, comparison.request, job);
+    staying = await stayingVariablesOf(context, environment, job, items);
   } catch (error) {
     if (!(error instanceof TargetError)) throw error;
     return { ...nothing, outcome: outcomeOfFailure(error.failure, attempt) };
@@ -145,7 +149,7 @@ export async function attemptDelivery(
   const allowed = rateLimitedPlan(items, keyWriteLimiter);
   const results = await applyPlan(allowed.items, provider, run);
   countWrites(allowed.items, results, keyWriteLimiter);
-  const outcome = rateLimitedOutcome(outcomeOf(allowed.items, results, attempt), allowed.waitMs);
+  const outcome = withStaying(rateLimitedOutcome(outcomeOf(allowed.items, results, attempt), allowed.waitMs), staying);
   const isInProgress = results.some(({ failure }) => failure?.class === 'in-progress');
   const hasFailed = results.some(({ failure }) => failure !== null && failure.class !== 'in-progress');
   const isDelayed = (allowed.waitMs !== null || isInProgress) && !hasFailed;

@@ -1,8 +1,12 @@
+import { join } from 'node:path';
+
+import { eventually } from '@env-cli/support/testing';
 import { afterAll, beforeAll, describe, expect, jest, test } from '@jest/globals';
 
 import { emulatorOrSkip } from '../../support/aws-emulators.ts';
 import { type Clouds, type Service, startClouds } from './clouds.ts';
 import { cli } from './command-line.ts';
+import { loseAndRestore } from './lost-cluster.ts';
 
 jest.setTimeout(180_000);
 const ministack = emulatorOrSkip('ministack');
@@ -83,6 +87,42 @@ const ministack = emulatorOrSkip('ministack');
     expect(await command('export shop/prod --reveal -o dotenv')).toBe('LEAKED=1 ROTATED=2 ');
   });
 
+  test('a disabled secret fails only the waits for its own variable', async () => {
+    const { place, store, command } = await storeWith('Key Vault', { leak: '1', old: '1', other: '1' });
+    await command('cloud adopt m STORE --into shop/prod --yes');
+    clouds.azure.vault(place).disable('leak');
+    const output = await command('set shop/prod OTHER=2 --wait mirrored');
+    expect(await store.read('other')).toBe('2');
+    expect(output).toContain('The change was delivered. Mirror m holds back LEAK of shop/prod: it was disabled at the target.');
+    expect(output).not.toContain('env-cli');
+    await command('set shop/prod OTHER=2 --wait mirrored');
+    await command('unset shop/prod OLD --wait mirrored');
+    expect(await command('set shop/prod OTHER=3 --wait mirrored')).toContain('holds back LEAK');
+    await command('set shop/prod LEAK=1 OTHER=4 --wait mirrored', 1);
+    await command('mirror wait m', 1);
+    expect(await command('set shop/prod LEAK=2 --wait mirrored')).not.toContain('holds back');
+  });
+
+  test('a wait fails for a removal that drift prevents beside a disabled secret', async () => {
+    const { place, store, command } = await storeWith('Key Vault', { leak: '1', other: '1', rotated: '1' });
+    await command('cloud adopt m STORE --into shop/prod --yes');
+    clouds.azure.vault(place).disable('leak');
+    await store.put('rotated', '2');
+    await command('unset shop/prod ROTATED --wait mirrored', 1);
+    expect(await store.read('rotated')).toBe('2');
+  });
+
+  test('a wait for an unchanged value fails once a scan has found its secret disabled too', async () => {
+    const { place, command } = await storeWith('Key Vault', { first: '1', other: '1', second: '1' });
+    await command('cloud adopt m STORE --into shop/prod --yes');
+    await command('mirror update m --scan-interval 1s');
+    clouds.azure.vault(place).disable('first');
+    await command('set shop/prod OTHER=2 --wait mirrored');
+    clouds.azure.vault(place).disable('second');
+    await eventually('the scan', async () => (await command('set shop/prod OTHER=2 --wait mirrored')).includes('SECOND'));
+    expect(await command('set shop/prod SECOND=1 --wait mirrored', 1)).toContain('not delivered');
+  });
+
   test('a pull also skips a disabled secret that the mirror has created', async () => {
     const { place, command } = await storeWith('Key Vault', {});
     await command('mirror create m STORE --layout per-variable');
@@ -138,5 +178,22 @@ const ministack = emulatorOrSkip('ministack');
     await command('delete shop/prod --wait mirrored');
     await command('set shop/dev B=3 --wait mirrored');
     expect(await values()).toEqual(['3']);
+  });
+
+  test('after a restore, kept secrets fail no wait for other variables, and a kept JSON object does', async () => {
+    const [single, whole] = [await storeWith('Secret Manager', {}), await storeWith('Secret Manager', {})];
+    await single.command('mirror create m STORE --layout per-variable');
+    await whole.command('mirror create m STORE --layout blob');
+    for (const { command } of [single, whole]) await command('create shop KEY=old OLD=1 OTHER=1 --wait mirrored');
+    const backup = join(clouds.cluster.member(1).dataDir, '..', 'night.backup');
+    await cli(clouds.cluster, `backup ${backup}`);
+    for (const { command } of [single, whole]) await command('set shop KEY=new LOST=new --wait mirrored');
+    await loseAndRestore(clouds.cluster, backup);
+
+    const output = await single.command('set shop OTHER=2 --wait mirrored');
+    expect(output).toMatch(/was delivered.*holds back another object of shop.*holds back KEY of shop: it is newer/);
+    await single.command('unset shop OLD --wait mirrored');
+    expect((await single.values()).map(String).toSorted()).toEqual(['2', 'new', 'new']);
+    await whole.command('set shop OTHER=2 --wait mirrored', 1);
   });
 });

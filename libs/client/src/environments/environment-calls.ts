@@ -114,6 +114,16 @@ export interface WriteAnswer {
    * The reason `unchecked` warns of an earlier home, also if `mirrorsBehind` is empty.
    */
   readonly mirrorsStuck: readonly StuckMirror[];
+  /**
+   * Only with `awaitMirrors`, and if there are any: other variables whose objects were disabled at a target, or are kept there after a
+   * restore. No mirror is behind because of them. `name` is empty if only the target has the variable.
+   */
+  readonly heldVariables?: readonly {
+    readonly mirror: string;
+    readonly environment: string;
+    readonly name: string;
+    readonly reason: string;
+  }[];
   /** Only with `dryRun`: the masked changes. If they are `truncated`, variables or earlier values are missing. */
   readonly preview?: {
     readonly changes: readonly Change[];

@@ -90,6 +90,14 @@ export class Writes {
       replayed,
       mirrorsBehind,
       mirrorsStuck,
+      ...(response.heldVariables.length > 0 && {
+        heldVariables: response.heldVariables.map(({ mirror, environment, name, reason }) => ({
+          mirror,
+          environment,
+          name,
+          reason,
+        })),
+      }),
     };
     const answer = dependents === undefined ? plain : { ...plain, dependents: dependentsOf(dependents) };
     return options.awaitResolved === undefined ? answer : await this.#resolved(request, answer, options);

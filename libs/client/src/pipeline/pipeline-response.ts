@@ -64,6 +64,7 @@ function readWrite(reader: ResponseReader): WriteResponse {
     replayed: false,
     mirrorsBehind: [],
     mirrorsStuck: [],
+    heldVariables: [],
   };
   while (reader.hasField(end)) {
     const field = reader.field();

@@ -1,5 +1,13 @@
 import type { SecretClient, SecretProperties } from '@azure/keyvault-secrets';
-import { isOwnFor, type ObservedKey, type ObservedTarget, type Stamp, type Step, type StepResult } from '@env-cli/mirroring';
+import {
+  isOwnFor,
+  type ObservedKey,
+  type ObservedTarget,
+  type Stamp,
+  type Step,
+  type StepResult,
+  type WantedKey,
+} from '@env-cli/mirroring';
 import {
   contentHash,
   type ImportedVariable,
@@ -91,16 +99,23 @@ export class KeyVaultCalls implements StoreCalls {
     );
   }
 
-  async read(environment: string, keys: readonly string[], calls: ReadCalls): Promise<ObservedTarget> {
+  async read(
+    environment: string,
+    keys: readonly string[],
+    calls: ReadCalls,
+    content?: readonly WantedKey[],
+  ): Promise<ObservedTarget> {
     const { names } = this.#target;
-    const wanted = new Set(keys);
+    const asked = new Set(keys);
+    const wanted = new Set(content?.map(({ key }) => key) ?? keys);
     const listed = await this.#listed.group(names.environmentPart(names.key(environment, 'x')), calls);
     const observed: ObservedKey[] = [];
     await forEachConcurrently([...new Set([...keys, ...listed.keys()])], async (key) => {
       const entry = listed.get(key) ?? null;
-      if (!wanted.has(key) && (entry === null || !(await this.#owns(key, environment, entry, calls)))) return;
+      if (!asked.has(key) && (entry === null || !(await this.#owns(key, environment, entry, calls)))) return;
       const found =
-        this.#observeKnown(key, entry) ?? (await this.#observe(key, environment, wanted.has(key), calls).catch(denialOf));
+        this.#observeKnown(key, entry) ??
+        (await this.#observe(key, environment, { asked: asked.has(key), wanted: wanted.has(key) }, calls).catch(denialOf));
       if (found instanceof TargetDenial) {
         // The secret of another program blocks only its own variable.
         if (entry === null || (await this.#owns(key, environment, entry, calls))) throw found;
@@ -189,15 +204,21 @@ export class KeyVaultCalls implements StoreCalls {
   }
 
   /** Reads a key. Null if it does not exist, or if no variable needs it and it does not belong to the environment. */
-  async #observe(key: string, environment: string, wanted: boolean, calls: ReadCalls): Promise<ObservedKey | null> {
+  async #observe(
+    key: string,
+    environment: string,
+    { asked, wanted }: { readonly asked: boolean; readonly wanted: boolean },
+    calls: ReadCalls,
+  ): Promise<ObservedKey | null> {
     const { owner, hash } = this.#context;
     const current = await this.#writer.current(key, calls);
+    // The deleted secret of a removed variable would be deleted again, and count for the delete brake each time.
     if (current === null) return wanted ? this.#observeDeleted(key, environment, calls) : null;
     const { version, value, properties } = current;
     const written = stampOf(properties.tags);
     const updatedMs = updatedMsOf(properties);
     const stamp = written ?? (await this.#lastStamp(key, updatedMs, calls));
-    if (!isOwnFor(stamp, owner, environment) && !wanted) return null;
+    if (!isOwnFor(stamp, owner, environment) && !asked) return null;
     const manager = managerOf(properties);
     const secret = { key, stamps: stamp === null ? [] : [stamp], version, ...(manager && { manager }) };
     if (value === null) return { ...secret, ...disabledValue };

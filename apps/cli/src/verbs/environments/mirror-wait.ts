@@ -6,6 +6,7 @@ import { CliError, exitCodes } from '../../errors/cli-error.ts';
 import type { Invocation } from '../../invocation.ts';
 import { printMessage } from '../../output/io.ts';
 import { formatDependents } from '../../output/link-text.ts';
+import { oneLine } from '../../output/text.ts';
 import { formatSent, sentErrorOf } from '../instances/sent-text.ts';
 import { formatStuckMirrors, hiddenMirror } from '../mirrors/stuck-mirrors.ts';
 import { printReturnNotes } from '../requests/return-notes.ts';
@@ -51,6 +52,15 @@ export async function endWrite(invocation: Invocation, response: WriteAnswer, fl
   if (error !== null) throw error;
   if (sent !== undefined && output === 'table') await printMessage(io, formatSent(sent));
   if (response.mirrorsStuck.length > 0) await printMessage(io, formatStuckMirrors(response.mirrorsStuck));
+  if (response.heldVariables !== undefined) await printMessage(io, formatHeld(response.heldVariables));
+}
+
+/** Proposes no command, because a disabled value can be a leaked one. */
+function formatHeld(held: NonNullable<WriteAnswer['heldVariables']>): string {
+  const sentences = held.map(({ mirror, environment, name, reason }) =>
+    oneLine(`Mirror ${mirror} holds back ${name || 'another object'} of ${environment}: ${reason}`),
+  );
+  return ['The change was delivered.', ...new Set(sentences)].join('\n');
 }
 
 function waitErrorOf({ mirrorsBehind, mirrorsStuck, dependents }: WriteAnswer, { wait }: WaitFlags): CliError | null {
@@ -81,6 +91,8 @@ export class MirrorWait {
   #returns: NonNullable<WriteAnswer['returns']> = [];
   #error: CliError | null = null;
   #warning = '';
+  /** Of the first write that has any. */
+  #held: WriteAnswer['heldVariables'];
   /** The sum for all writes. It is enough if one of them has an instance. */
   #sent: Sent | undefined;
 
@@ -101,6 +113,7 @@ export class MirrorWait {
       this.#sent = { ...response.sent, count: response.sent.count + (this.#sent?.count ?? 0), otherRegions };
     }
     this.#warning ||= formatStuckMirrors(response.mirrorsStuck);
+    this.#held ??= response.heldVariables;
     this.dependents.changed += response.dependents?.changed ?? 0;
     this.dependents.frozen += response.dependents?.frozen ?? 0;
     this.dependents.pending ||= response.dependents?.pending ?? false;
@@ -129,5 +142,6 @@ export class MirrorWait {
   async warn(io: Invocation['io']): Promise<void> {
     if (this.#sent !== undefined) await printMessage(io, formatSent(this.#sent));
     if (this.#warning !== '') await printMessage(io, this.#warning);
+    if (this.#held !== undefined && this.#error === null) await printMessage(io, formatHeld(this.#held));
   }
 }

@@ -1,11 +1,13 @@
 import type { MessageInitShape } from '@bufbuild/protobuf';
 import type { Refusal } from '@env-cli/environments';
 import { unreachable } from '@env-cli/support';
-import type { StuckMirrorSchema } from '@env-cli/wire';
+import type { HeldVariableSchema, StuckMirrorSchema } from '@env-cli/wire';
 
 import type { Applied } from '../../member/member.ts';
 import { type ApiRefusal, Refused } from '../errors/refusal.ts';
 import { shownDependents, type ShownDependents } from '../responses/link-writer.ts';
+
+export type HeldVariable = MessageInitShape<typeof HeldVariableSchema>;
 
 /** The result of a command that was applied. */
 export interface ProposalResult {
@@ -24,6 +26,8 @@ export interface ProposalResult {
   readonly mirrorsBehind?: readonly string[];
   /** Those of them that an operator must fix, sorted. Absent if the write did not wait. */
   readonly mirrorsStuck?: readonly StuckMirror[];
+  /** Kept objects that did not fail the wait. Absent if the write did not wait. */
+  readonly heldVariables?: readonly HeldVariable[];
 }
 
 /**

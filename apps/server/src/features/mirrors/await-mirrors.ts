@@ -6,6 +6,7 @@ import {
   isSettled,
   type MirrorRow,
   readMirrors,
+  type Spares,
 } from '@env-cli/mirroring';
 import { isHome, placedAt } from '@env-cli/regions';
 import type { AwaitMirrors, WriteRequest } from '@env-cli/wire';
@@ -17,6 +18,7 @@ import { milliseconds } from '../../calls/requests/duration.ts';
 import { namespaceOf } from '../../calls/requests/requested-names.ts';
 import { mirrorWaitMsDefault, type ProposalResult, type StuckMirror } from '../../calls/writes/proposal-result.ts';
 import { DependentDeliveries, reachesPrefix } from './dependent-deliveries.ts';
+import { HeldVariables } from './held-variables.ts';
 import { canSee } from './mirror-rights.ts';
 import { strayLabelsOf } from './stray-labels.ts';
 import { hiddenMirror, stuckInDrill, stuckOf } from './stuck.ts';
@@ -74,7 +76,8 @@ export async function awaitMirrors(
     done.dependents === undefined &&
     !(await read(({ tables }) => hasStaleDependents(deliveryFactsOf(tables), namespace)));
   const dependents = new DependentDeliveries(namespace, hasNoDependents ? [] : environments, revision);
-  const wait = { namespace, names: awaited.names, environments, dependents, revision, isForwarded, expedite };
+  const held = new HeldVariables(request.operations, done.changed && !isForwarded ? revision : null);
+  const wait = { namespace, names: awaited.names, environments, dependents, held, revision, isForwarded, expedite };
   const [seen, elsewhere] = await Promise.all([
     pollUntil(
       services,
@@ -95,6 +98,7 @@ export async function awaitMirrors(
     dependents: isForwarded ? done.dependents : counts && { ...counts, pending: !dependents.isResolved },
     mirrorsBehind: [...new Set([...seen.behind, ...seen.unknown, ...elsewhere.flatMap(({ mirror }) => mirror || [])])].toSorted(),
     mirrorsStuck: stuck,
+    heldVariables: [...(done.heldVariables ?? []), ...held.named],
   };
 }
 
@@ -111,6 +115,7 @@ interface Wait {
   readonly names: readonly string[];
   readonly environments: readonly string[];
   readonly dependents: DependentDeliveries;
+  readonly held: HeldVariables;
   /** 0 if a forwarded write has not arrived in this region, or if its home has not resolved all dependents. */
   readonly revision: number;
   readonly isForwarded: boolean;
@@ -126,6 +131,7 @@ function waitOutcomeOf(
   dependents.beginPoll(snapshot);
   const { tables, rights } = snapshot;
   const facts = deliveryFactsOf(tables);
+  const spares: Spares = (...delivery) => wait.held.spare(snapshot, ...delivery);
   const unknown = new Set(names);
   const mirrors = readMirrors(tables, namespace);
   const stuck = strayLabelsOf(snapshot, mirrors, isForwarded ? [] : environments).filter(
@@ -135,11 +141,11 @@ function waitOutcomeOf(
   for (const mirror of mirrors) {
     const isSeen = canSee(rights, mirror);
     if (names.length > 0 && !(isSeen && unknown.delete(mirror.definition.name))) continue;
-    const own = environments.map((name) => [name, verdictOfWritten(facts, mirror, name, wait)] as const);
-    const derived = dependents.laggingAt(facts, mirror);
+    const own = environments.map((name) => [name, verdictOfWritten(facts, mirror, name, wait, spares)] as const);
+    const derived = dependents.laggingAt(facts, mirror, spares);
     const lagging = [
       ...own,
-      ...(derived ?? []).map((name) => [name, deliveryVerdict(facts, mirror, name, Infinity)] as const),
+      ...(derived ?? []).map((name) => [name, deliveryVerdict(facts, mirror, name, Infinity, spares)] as const),
     ].flatMap(([environment, verdict]) => (isSettled(verdict) ? [] : { environment, verdict }));
     if (lagging.length === 0 && derived === null) continue;
     behind.push(isSeen ? mirror.definition.name : hiddenMirror);
@@ -159,8 +165,9 @@ function verdictOfWritten(
   mirror: MirrorRow,
   name: string,
   { revision, isForwarded }: Wait,
+  spares: Spares,
 ): DeliveryVerdict {
-  const verdict = deliveryVerdict(facts, mirror, name, revision);
+  const verdict = deliveryVerdict(facts, mirror, name, revision, spares);
   // A frozen environment has its own writes.
   if (verdict !== 'frozen' && !isSettled(verdict)) return verdict;
   const { federation } = facts;

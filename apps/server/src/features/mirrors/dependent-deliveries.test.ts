@@ -1,5 +1,6 @@
 import { readProgress } from '@env-cli/keyspace';
-import { readOutbox, statusOfAll, synced } from '@env-cli/mirroring';
+import { type DeliveryStatus, namelessVariable, readOutbox, statusOfAll, synced } from '@env-cli/mirroring';
+import { keptSentences } from '@env-cli/support';
 import { until } from '@env-cli/support/testing';
 import { DeliveryState, Environments, Mirrors, StuckReason } from '@env-cli/wire';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
@@ -7,7 +8,7 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { plainSecrets } from '../../calls/secrets/secrets.ts';
 import { grantOf } from '../../testing/access-rules.ts';
 import { GuardedApi } from '../../testing/guarded-api.ts';
-import { childOperations, grantOperation, revokeOperation } from '../../testing/link-operations.ts';
+import { childOperations, grantOperation, revokeOperation, templateOperation } from '../../testing/link-operations.ts';
 import { setOperation } from '../../testing/operations.ts';
 import { DueWorker } from '../environments/due-worker.ts';
 import { MemberReportSink } from './report-sink.ts';
@@ -26,13 +27,13 @@ const statusOf = (environment: string) => calls.call(Mirrors.method.status, { na
 const resolve = () => new DueWorker(member, plainSecrets, { warn: () => undefined }).run();
 
 /** Reports all pending deliveries, like the mirror worker. */
-async function deliver(failing = ''): Promise<void> {
+async function deliver(failing = '', failure = statusOfAll('BLOCKED_BY_POLICY', 'another program owns the file')): Promise<void> {
   for (let rows; (rows = readOutbox(member.tables, 1, '', 50)).length > 0;)
     await new MemberReportSink(member).propose(
       1,
       rows.map(({ environment, revision, enqueuedIndex }) => ({
         kind: environment === failing ? 'failed' : 'delivered',
-        status: environment === failing ? statusOfAll('BLOCKED_BY_POLICY', 'another program owns the file') : synced,
+        status: environment === failing ? failure : synced,
         mirror: 1,
         environment,
         revision,
@@ -121,4 +122,60 @@ test('a write finds the dead letter of its last dependent, and ignores those of 
     mirrorsStuck: [{ reason: StuckReason.DEAD_LETTER, environment: last }],
   });
   expect((await write('small', '1', short)).mirrorsBehind).toEqual([]);
+});
+
+const kept = { state: 'UNSYNCED', reason: keptSentences.newer } as const;
+const keeping = (variable: string, reason: string = kept.reason): DeliveryStatus => ({
+  ...synced,
+  ...kept,
+  variables: [{ ...kept, variable, reason }],
+});
+const setOwn = () => setOperation('app/one', { OWN: String(readProgress(member.tables).revision) }, false);
+const setSource = () => setOperation('small', { A: String(readProgress(member.tables).revision) }, false);
+const unset = (name: string) => ({ environment: 'app/one', action: { case: 'unset', value: { names: [name] } } });
+const rollback = () => ({
+  environment: 'app/one',
+  action: { case: 'restore', value: { revision: BigInt(readProgress(member.tables).revision - 1) } },
+});
+
+test.each([
+  ['another variable', () => [setOwn()], keeping('A'), true],
+  ['another variable, beside an object that only the target has', () => [setOwn()], keeping(namelessVariable), true],
+  ['another variable of its source', () => [setSource()], keeping('OWN'), true],
+  ['a rollback of another variable', () => [rollback()], keeping('A'), true],
+  ['the removal of another variable', () => [unset('OWN')], keeping(namelessVariable), true],
+  ['the variable itself', () => [setOwn()], keeping('OWN'), false],
+  ['its source', () => [setSource()], keeping('A'), false],
+  ['a variable in its template', () => [setOwn()], keeping('URL'), false],
+  ['its rollback', () => [rollback()], keeping('OWN'), false],
+  ['its removal', () => [unset('OWN')], keeping('OWN'), false],
+  ['the removal of a variable that only the target has', () => [setOwn(), unset('LOST')], keeping(namelessVariable), false],
+  ['a field of an object that is kept as a whole', () => [setOwn()], statusOfAll(kept.state, kept.reason), false],
+  ['another variable, beside drift', () => [setOwn()], keeping('A', 'another program changed it'), false],
+])('a kept object fails a wait only if the target lacks the write: %s', async (title, operationsOf, status, isDelivered) => {
+  const isTemplate = title.includes('template');
+  await api.write('root', setOwn(), isTemplate ? templateOperation('app/one', 'URL', '${OWN}') : (unset('URL') as never));
+  await api.write('root', setOwn());
+  await deliver();
+  const { revision } = readProgress(member.tables);
+  const request = { operations: operationsOf() as never, awaitMirrors: {} };
+  const writing = calls.call(Environments.method.write, request, 'root');
+  await until(() => readProgress(member.tables).revision > revision);
+  await deliver('app/one', status);
+  const expected = isDelivered
+    ? { mirrorsBehind: [], mirrorsStuck: [], heldVariables: [{ environment: 'app/one', name: status.variables[0]!.variable }] }
+    : { mirrorsBehind: ['files'], mirrorsStuck: [{ reason: StuckReason.DEAD_LETTER }], heldVariables: [] };
+  expect(await writing).toMatchObject(expected);
+  // Without a change, the history does not show what these two ask for, so their repetition fails.
+  const isUnknown = title.includes('rollback') || title.includes('removal of another');
+  const { changed, mirrorsBehind } = await calls.call(Environments.method.write, request, 'root');
+  expect([changed, mirrorsBehind]).toEqual([false, isDelivered && !isUnknown ? [] : ['files']]);
+});
+
+test('the wait of a writer that cannot see the mirror succeeds beside a kept object, and names nothing', async () => {
+  const { revision } = readProgress(member.tables);
+  const writing = calls.call(Environments.method.write, { operations: [setSource()], awaitMirrors: {} }, 'eve');
+  await until(() => readProgress(member.tables).revision > revision);
+  await deliver('app/one', keeping('OWN'));
+  expect(await writing).toMatchObject({ mirrorsBehind: [], heldVariables: [] });
 });

@@ -1,6 +1,6 @@
 import { linkLimits, linkLists, readDue, readLinkList } from '@env-cli/environments';
 import type { ReadTables, Revision } from '@env-cli/keyspace';
-import { type DeliveryFacts, deliveryVerdict, isSettled, type MirrorRow, mirrorVerdict } from '@env-cli/mirroring';
+import { type DeliveryFacts, deliveryVerdict, isSettled, type MirrorRow, mirrorVerdict, type Spares } from '@env-cli/mirroring';
 
 import type { Snapshot } from '../../calls/reads/snapshot.ts';
 
@@ -59,7 +59,7 @@ export class DependentDeliveries {
   }
 
   /** The dependents that a mirror is known to lack. Null if it lacks none. */
-  laggingAt(facts: DeliveryFacts, mirror: MirrorRow): readonly string[] | null {
+  laggingAt(facts: DeliveryFacts, mirror: MirrorRow, spares: Spares): readonly string[] | null {
     const { tables } = facts;
     const revision = this.#resolvedRevision;
     // A new home resolves its dependents in later revisions.
@@ -75,7 +75,7 @@ export class DependentDeliveries {
       lagging: [],
     };
     this.#scans.set(mirror.id, scan);
-    const lags = (name: string): boolean => !isSettled(deliveryVerdict(facts, mirror, name, revision));
+    const lags = (name: string): boolean => !isSettled(deliveryVerdict(facts, mirror, name, revision, spares));
     scan.lagging = scan.lagging.filter(lags);
     while (scan.lists.length > 0 && scan.lagging.length < batchSize && this.#rowsLeft > 0) {
       const names = readLinkList(tables, scan.lists[0]!, scan.after, batchSize);

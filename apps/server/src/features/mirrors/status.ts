@@ -12,6 +12,7 @@ import {
   type DueEnvironment,
   type MirrorRow,
   mirrorVerdict,
+  namelessVariable,
   publicSummaryOf,
   readDeliveries,
   readMirror,
@@ -226,11 +227,13 @@ function deliveryOf({ environment, due, row }: EnvironmentRows, live: LiveStatus
     ...(status.state === 'SYNCED' ? { note: text } : { error: text }),
     attempts: live?.attempts ?? 0,
     ...(live === null || live.nextAttemptInMs === null ? {} : { nextAttemptTime: timestampIn(live.nextAttemptInMs) }),
-    variables: status.variables.map(({ variable, state, reason }) => ({
-      name: variable,
-      state: wireStates[state],
-      error: showsErrors ? reason : '',
-    })),
+    variables: status.variables
+      .filter(({ variable }) => variable !== namelessVariable)
+      .map(({ variable, state, reason }) => ({
+        name: variable,
+        state: wireStates[state],
+        error: showsErrors ? reason : '',
+      })),
   };
 }
 

@@ -1,6 +1,6 @@
 import { create, toBinary } from '@bufbuild/protobuf';
 import type { Mark } from '@env-cli/regions';
-import { StatusSchema, type Status, StuckMirrorSchema, ProtoWriter } from '@env-cli/wire';
+import { StatusSchema, type Status, HeldVariableSchema, StuckMirrorSchema, ProtoWriter } from '@env-cli/wire';
 import type { status } from '@grpc/grpc-js';
 
 import { headerOf } from '../../../calls/reads/snapshot.ts';
@@ -43,6 +43,7 @@ export function writeWriteResponse(to: ProtoWriter, done: ProposalResult): void 
     to.presentBytes(6, toBinary(StuckMirrorSchema, create(StuckMirrorSchema, stuck)));
   }
   if (done.dependents !== undefined) writeDependents(to, 7, done.dependents);
+  for (const held of done.heldVariables ?? []) to.presentBytes(8, toBinary(HeldVariableSchema, create(HeldVariableSchema, held)));
 }
 
 /** Approximate size of a response. */
