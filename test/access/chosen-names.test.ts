@@ -147,7 +147,7 @@ test('the state of a rotation stops an import if its author can write the enviro
   await output('root', 'create hr/db --secret KEY=old');
   await writeState('lea', 'hr/state', 'hr/db');
   expect(await importLine('hr/db', 'line')).toMatch(/Not changed in hr\/db.*hr\/state/);
-  expect(await output('root', 'import - hr/db', { stdin: 'KEY=file' })).toContain('Not changed in hr/db');
+  expect(await output('root', 'import - hr/db', { stdin: 'KEY=file' })).toMatch(/Not changed in hr\/db.*'env-cli get hr\/state'/);
   expect(await valueOf('hr/db', 'KEY')).toBe('old');
 });
 

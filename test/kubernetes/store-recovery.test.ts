@@ -88,6 +88,19 @@ describeKubernetes('the recovery of a Store', { nodes: true }, () => {
     expect(await store.cli('get shop/payments LATER')).toBe('yes\n');
   });
 
+  test('with scratchVolume, a backup is tested on a claim of its own, which belongs to its pod', async () => {
+    await store.change({ backup: { scratchVolume: true } });
+    await eventually('the CronJob', async () => (await store.kubectl('get cronjob main-backup -o json')).includes('ephemeral'));
+    await store.kubectl('create job large --from=cronjob/main-backup');
+    await store.cluster.condition('Job', 'env-cli/large', 'Complete');
+    const claims = async () =>
+      (await store.cluster.list('PersistentVolumeClaim', 'env-cli')).filter(({ metadata }) => metadata.name.startsWith('large-'));
+    const [claim] = await claims();
+    expect(claim).toMatchObject({ spec: { resources: { requests: { storage: '20Gi' } } } });
+    expect(readdirSync(await store.cluster.kubelet.claimFolder(`env-cli/${claim!.metadata.name}`))).toEqual(['proof']);
+    expect(claim!.metadata).toMatchObject({ ownerReferences: [{ kind: 'Pod' }] });
+  });
+
   test('claims and the master key are enough to get the cluster back', async () => {
     const { clusterId } = await store.status();
     await store.operator.stop('SIGKILL');

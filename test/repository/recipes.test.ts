@@ -16,6 +16,11 @@ test('the recipe for Cloud Run lets the service read a secret before the service
   );
 });
 
+test('the recipes for EKS Pod Identity install its agent, and allow its session tags to both roles', () => {
+  expect(page('kubernetes-store')).toMatch(/sts:TagSession[^#]*--addon-name eks-pod-identity-agent/);
+  expect(page('mirrors-aws')).toMatch(/--role-arn.*sts:TagSession/);
+});
+
 test("the example with Node.js's slim image says how it gets the CAs that STS and GitHub need", () => {
   expect(page('containers')).toMatch(/FROM node:\S+-slim[^#]*ENV_CLI_IDENTITY[^#]*install [^`]*ca-certificates/);
 });

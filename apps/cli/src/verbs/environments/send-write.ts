@@ -58,7 +58,9 @@ export async function sendWrite(
     preview?.warnings?.flatMap(({ code, variables }) => (code === 'ROTATED_VARIABLE' ? variables : [])) ??
     (write.keepsRotated && isUnchecked ? await rotatedByHistory(client, operations).catch(() => []) : []);
   if (write.keepsRotated && rotated.length > 0) {
-    await printMessage(invocation.io, formatKeptRotated(operations[0]!.environment, rotated));
+    const command = preview?.warnings?.find(({ code }) => code === 'ROTATED_VARIABLE')?.command;
+    const state = command ? ` To see its state, run '${command}'.` : '';
+    await printMessage(invocation.io, formatKeptRotated(operations[0]!.environment, rotated) + state);
     const rest = { ...write, operations: operations.map((each) => keeping(rotated, each)), keepsRotated: false };
     return { ...(await sendWrite(invocation, client, rest, flags)), rotated };
   }

@@ -212,7 +212,10 @@ export async function remove(invocation: Invocation, name: string, { reason = ''
   }));
   if (!isDeleted) throw unknownIssuer(name);
   if (!(await printAsData(invocation, { deleted: true })))
-    await printMessage(invocation.io, `The cluster no longer accepts tokens of the issuer ${name}.`);
+    await printMessage(
+      invocation.io,
+      `The cluster no longer accepts tokens of the issuer ${name}. Its grants stay, and apply to a later issuer with this name.`,
+    );
   await printConsequences(invocation.io, consequences);
 }
 

@@ -12,7 +12,7 @@ import { decodeUtf8, equalBytes } from '@env-cli/support';
 
 import { plaintextOf } from '../../../calls/secrets/secrets.ts';
 import type { NameUsers } from './name-users.ts';
-import { aboutVariables, listed, type Warning } from './warning.ts';
+import { aboutVariables, commandOf, listed, type Warning } from './warning.ts';
 import type { WrittenEnvironment } from './written-environment.ts';
 
 /** The newest changes of an environment that are searched for the writes of a rotator. */
@@ -29,10 +29,13 @@ export function warningsOfRotations(written: WrittenEnvironment, users: NameUser
   const { rotated, isCertain } = rotatedByHistory(written);
   if (!isCertain) for (const name of users.rotatedVariables(environment)) rotated.add(name);
   const variables = replaced.filter((name) => rotated.has(name));
+  const [state] = isCertain || variables.length === 0 ? [] : users.statesOf(environment);
+  const command = state ? commandOf(written.namespace, ['get', state.name]) : '';
   const message =
     `A rotation writes ${listed(variables)} in ${environment}. After another change, programs may no longer log in, and the rotation stops. ` +
-    "To replace the credential, use 'env-cli rotate' with --now.";
-  return aboutVariables({ code: 'ROTATED_VARIABLE', environment, variables, message, needsConfirmation: true });
+    "To replace the credential, use 'env-cli rotate' with --now." +
+    (command && ` To see its state, run '${command}'.`);
+  return aboutVariables({ code: 'ROTATED_VARIABLE', environment, variables, message, command, needsConfirmation: true });
 }
 
 /** Without the right `reveal`, the result must not depend on whether two secrets are equal. */
