@@ -5,6 +5,7 @@ import { type Client, connect, type MirrorDefinition, type MirrorForecast } from
 import { encodeState, stateLabel } from '@env-cli/editing';
 import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
 
+import { environmentYaml } from '../gitops/manifests.ts';
 import { attempt, cluster, folder, output, secret, useApprovalCluster, valueOf } from './approval-cluster.ts';
 
 jest.setTimeout(120_000);
@@ -159,4 +160,35 @@ test('the state of a rotation counts without a direct grant if its author has wr
   await importLine('hr/queue', 'line');
   await output('root', 'import - hr/queue', { stdin: 'KEY=file' });
   expect(await valueOf('hr/queue', 'KEY')).toBe('old');
+});
+
+test('prune leaves out and names an environment that another team has put into its set', async () => {
+  const [kept = '', ...others] = ['a', 'b', 'c'].map((name) => environmentYaml(`hr/set/${name}`, {}));
+  const prune = '-f - --set hr --prune';
+  await output('lea', `apply ${prune}`, { stdin: kept + others.join('') });
+  await output('root', 'access grant lea viewer blog/labelled/');
+  await output('root', 'access grant dev viewer hr/set/');
+  for (const name of ['a', 'b']) await output('leo', `create blog/labelled/${name} --label apply/set=hr`);
+  // A reviewer can delete nothing, and must see what the pipeline would delete.
+  expect((await attempt('dev', `diff ${prune}`, { stdin: kept })).stdout).toMatch(/hr\/set\/b +delete/);
+  expect((await attempt('lea', `apply ${prune}`, { stdin: kept })).stderr).toContain('2 of 3 environments');
+  const stdin = kept + others[0];
+  expect(await output('lea', `apply ${prune}`, { stdin })).toMatch(/blog\/labelled\/a is not pruned[^]*Applied/);
+  expect(await output('lea', `diff ${prune}`, { stdin })).toContain('already matches');
+  expect(await output('root', 'list --selector apply/set=hr --names')).toBe(
+    'blog/labelled/a\nblog/labelled/b\nhr/set/a\nhr/set/b\n',
+  );
+});
+
+test('delete --expired leaves out and names the environments of another team', async () => {
+  await output('root', 'access grant lea viewer blog/timed/');
+  await output('lea', 'create hr/timed --label expiry/time=20200101T000000Z');
+  await output('leo', 'create blog/timed/past --label expiry/time=20200101T000000Z');
+  await output('leo', 'create blog/timed/wrong --label expiry/time=soon');
+  const stays = 'stays: you have no right to delete it';
+  expect(await output('lea', 'delete --expired / --yes')).toContain(
+    `blog/timed/past ${stays}\nblog/timed/wrong ${stays}\nhr/timed was deleted\n`,
+  );
+  // A job that can delete nothing below its prefix has the wrong rights.
+  expect((await attempt('lea', 'delete --expired blog/timed/ --yes')).exitCode).toBe(1);
 });

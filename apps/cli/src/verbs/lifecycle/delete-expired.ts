@@ -109,6 +109,7 @@ async function findExpired(
   report: (environment: string, state: Outcome['state'], problem: string) => Promise<void>,
 ): Promise<ReadonlyMap<string, Expired>> {
   const expired = new Map<string, Expired>();
+  let ownsPart: boolean | undefined;
   for await (const page of client.environments.list({ prefix, selector: expiryLabel, namesOnly: true, pageSize }).pages()) {
     if (page.absentPrefixes !== undefined && page.nextPageToken === '')
       await printMessage(io, `Not checked, because this region has no copy: ${oneLine(page.absentPrefixes.join(', '))}.`);
@@ -117,9 +118,16 @@ async function findExpired(
       // In a list that spans regions, the header has the home `*`, and each environment has its own.
       const home = environment.home ?? (page.header.home !== '*' && (page.header.home ?? false));
       const time = expiryOf(labels);
-      if (time === 'invalid')
+      if (time === null || (time !== 'invalid' && time > io.now())) continue;
+      ownsPart ??= await deletesInPartOf(client, prefix);
+      if (ownsPart && !(await client.access.canI('delete', { environment: name })).allowed) {
+        await report(name, 'kept', 'you have no right to delete it');
+        continue;
+      }
+      if (time === 'invalid') {
         await report(name, 'failed', `its label ${expiryLabel} is no time. Correct it with set --delete-after`);
-      if (!(time instanceof Date) || time > io.now()) continue;
+        continue;
+      }
       const obstacle = await expiryObstacle(client, name);
       if (obstacle !== null) await report(name, 'kept', obstacle);
       else
@@ -135,6 +143,20 @@ async function findExpired(
     }
   }
   return expired;
+}
+
+/**
+ * Whether a grant lets the caller delete in a part of the prefix. The labels of other teams must not fail such a job. A job that can delete
+ * nothing there has the wrong rights, and fails.
+ */
+async function deletesInPartOf({ access }: Client, prefix: string): Promise<boolean> {
+  const { grants, mode } = await access.whoAmI();
+  if (mode !== 'on') return false;
+  for (const environment of new Set(grants.map(({ environments }) => environments))) {
+    if (environment === prefix || !environment.startsWith(prefix)) continue;
+    if ((await access.canI('delete', { environment })).allowed) return true;
+  }
+  return false;
 }
 
 /** The cluster does not refuse a deletion for a frozen dependent. A source with more than a page of dependents stays until a later run. */

@@ -8,7 +8,7 @@ import { locatedError, locatedSchemaError } from './located-error.ts';
 import { type EnvironmentManifest, type Manifest, type MirrorManifest } from './manifest.ts';
 import { mirrorStepOf } from './mirror-step.ts';
 import type { Doubt, MirrorStep, Plan, PlanFlags, SchemaStep } from './plan.ts';
-import { brakeOf, deletionOf } from './prune.ts';
+import { brakeOf, deletionOf, foreignNamesOf } from './prune.ts';
 import { ifPermitted } from './rights.ts';
 import { schemaStepOf } from './schema-step.ts';
 import { inLinkOrder } from './step-order.ts';
@@ -76,7 +76,14 @@ async function planEnvironments(
   if (flags.prune !== true || flags.set === undefined)
     return { environments: inLinkOrder(steps, manifests, found), doubts, warnings, keptCount, brake: loss };
 
-  const owned = await environmentsOfSet(client, flags.set);
+  const labelled = await environmentsOfSet(client, flags.set);
+  const undeclared = labelled.map(({ name }) => name).filter((name) => !names.has(name));
+  const foreign = await foreignNamesOf(client, { surplus: undeclared, declared: names });
+  for (const name of foreign)
+    warnings.push(
+      `Warning: ${name} is not pruned, because you have no right to delete it. Ask its editors to remove the label ${setLabel}.`,
+    );
+  const owned = labelled.filter(({ name }) => !foreign.has(name)).map(requireHeld);
   const surplus = owned.filter(({ name }) => !names.has(name));
   // A list of names does not show the sources of templates.
   const deleted =
@@ -119,7 +126,7 @@ async function withTemplates(client: Client, manifest: EnvironmentManifest, mask
 async function environmentsOfSet({ environments }: Client, set: string): Promise<readonly Environment[]> {
   const owned: Environment[] = [];
   for await (const environment of environments.list({ ...strong, selector: `${setLabel}=${set}`, namesOnly: true })) {
-    if (!isDeclaredByOperator(environment)) owned.push(requireHeld(environment));
+    if (!isDeclaredByOperator(environment)) owned.push(environment);
   }
   return owned;
 }

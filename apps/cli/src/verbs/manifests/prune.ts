@@ -1,9 +1,28 @@
-import type { Environment } from '@env-cli/client';
+import type { Client, Environment } from '@env-cli/client';
 
 import type { EnvironmentStep } from './plan.ts';
 
 /** The same share as for mirrors. */
 const brakePercentDefault = 50;
+
+/**
+ * The names in `surplus` that the caller cannot delete. Any editor can put an environment into a set, and that must not stop its owner.
+ * Empty for a reviewer, who cannot delete the `declared` ones either, and must see all that a pipeline could delete.
+ */
+export async function foreignNamesOf(
+  { access }: Client,
+  { surplus, declared }: { readonly surplus: readonly string[]; readonly declared: Iterable<string> },
+): Promise<ReadonlySet<string>> {
+  const foreign = new Set<string>();
+  for (const environment of surplus) {
+    const { allowed, mode } = await access.canI('delete', { environment });
+    if (mode !== 'on') break;
+    if (!allowed) foreign.add(environment);
+  }
+  if (foreign.size === 0) return foreign;
+  for (const environment of declared) if ((await access.canI('delete', { environment })).allowed) return foreign;
+  return new Set();
+}
 
 export function deletionOf({ name, modifyRevision }: Environment): EnvironmentStep {
   return {
