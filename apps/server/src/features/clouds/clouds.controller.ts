@@ -62,10 +62,10 @@ import { comparableContentOf } from './comparable-content.ts';
 import { clusterEnvironmentOf, differencesOf } from './differences.ts';
 import { FailedTargets } from './failed-targets.ts';
 import { spellerOf, variableNamesOf, withOwnNames } from './own-names.ts';
-import { definitionOfPlace, requireOwners, federationIdOfPlace, stampNamesOf, storedName } from './place.ts';
+import { type AllowedPlace, allowedPlaceOf, requireOwners, federationIdOfPlace, stampNamesOf, storedName } from './place.ts';
 import { readKeyOf, RecentReads } from './recent-reads.ts';
 import { type ImportPorts, type OpenEnvironment, planImport } from './store-import.ts';
-import { type ReadObjects, withStore } from './store-session.ts';
+import { type ReadObjects, withPlace, withStore } from './store-session.ts';
 import { type ChangeableStore, createStored, deleteStored, updateStored, versionOf } from './stored-change.ts';
 import { type StoredContent, storedContentOf } from './stored-content.ts';
 import { storedPageOf, wireEnvironmentOf } from './stored-environments.ts';
@@ -114,12 +114,12 @@ export class CloudsController {
     const place = request.place === undefined ? '' : hexOf(toBinary(CloudPlaceSchema, request.place));
     const scope: PageScope = { method: 'Clouds.List', request: [namespaceOf(request), place] };
     const after = request.pageToken === '' ? '' : decodePageToken(issuer, scope, request.pageToken).after;
-    const { definition, clusterId, snapshot } = await this.#placeOf(context, request);
+    const { definition, isShared, clusterId, snapshot } = await this.#placeOf(context, request, 'read');
     const { result, ageMs } = await this.#recentReads.read(
-      readKeyOf(this.member.view(), definition, ['list', after, size]),
+      readKeyOf(this.member.view(), definition, ['list', after, size, String(isShared)]),
       acceptedAgeMs(request),
       () =>
-        withStore(this.mirrorWorker, context, definition, (objects, { provider }) =>
+        withPlace(this.mirrorWorker, context, { definition, isShared }, (objects, { provider }) =>
           storedPageOf(withSoleEnvironment(objects(null, false), definition, provider), { after, size, clusterId }),
         ),
     );
@@ -140,8 +140,8 @@ export class CloudsController {
     if (passedOn !== null) return passedOn;
     if (view === 'full') this.revocationLag.require();
     const name = storedName(request.name, 'name');
-    const { definition, clusterId, snapshot } = await this.#placeOf(context, request);
-    return withStore(this.mirrorWorker, context, definition, async (objects, store) => {
+    const { definition, isShared, clusterId, snapshot } = await this.#placeOf(context, request, 'read');
+    return withPlace(this.mirrorWorker, context, { definition, isShared }, async (objects, store) => {
       const content = await this.#contentOf(context, { namespace: namespaceOf(request), definition, clusterId }, name, objects);
       const changes = content.objects.flatMap(({ changedMs }) => changedMs ?? []);
       const changedMs = changes.length === 0 ? null : Math.max(...changes);
@@ -166,7 +166,7 @@ export class CloudsController {
     if (passedOn !== null) return passedOn;
     const environment = environmentName(request.environment || request.name, 'environment');
     const name = storedName(request.name, 'name');
-    const { definition, clusterId } = await this.#placeOf(context, request);
+    const { definition, isShared, clusterId } = await this.#placeOf(context, request, 'read');
     const { result, ageMs } = await this.#recentReads.read(
       // The read checks the rights of its caller for the objects.
       readKeyOf(this.member.view(), definition, [
@@ -178,7 +178,7 @@ export class CloudsController {
       ]),
       acceptedAgeMs(request),
       () =>
-        withStore(this.mirrorWorker, context, definition, async (objects, store) => {
+        withPlace(this.mirrorWorker, context, { definition, isShared }, async (objects, store) => {
           // An environment without a selected variable has no object.
           const mayBeEmpty = definition.variables !== undefined;
           const read = await this.#contentOf(context, { namespace: namespaceOf(request), definition, clusterId }, name, objects, {
@@ -212,15 +212,15 @@ export class CloudsController {
     if (passedOn !== null) return passedOn;
     const isMirror = request.place?.place.case === 'mirror';
     if (request.onlyLost && !isMirror) throw invalid('only_lost', 'needs a mirror as the place');
-    const place = await this.#placeOf(context, request);
+    const place = await this.#placeOf(context, request, 'read');
     let { header } = place.snapshot;
     // The place can have objects of other programs, whose names are none of an environment.
     if (request.onlyLost && validateEnvironmentName(request.name, defaultLimits) !== null)
       return responseOf(CloudsImportResponseSchema, header, {});
     const environment = environmentName(request.environment || request.name, 'environment');
     const [namespace, stored] = [namespaceOf(request), storedName(request.name, 'name')];
-    const open = <T>(at: Place, mayBeEmpty: boolean, work: (opened: OpenEnvironment) => Promise<T>): Promise<T> =>
-      withStore(this.mirrorWorker, context, at.definition, async (objects, store) =>
+    const open = <T>(at: Place & AllowedPlace, mayBeEmpty: boolean, work: (opened: OpenEnvironment) => Promise<T>): Promise<T> =>
+      withPlace(this.mirrorWorker, context, at, async (objects, store) =>
         work({ ...store, clusterId: at.clusterId, content: await this.#contentOf(context, at, stored, objects, { mayBeEmpty }) }),
       );
     const ports: ImportPorts = {
@@ -233,7 +233,7 @@ export class CloudsController {
       openOther: (mirror, work) =>
         this.#failedTargets.attempt(mirror.id, async () => {
           const named = create(CloudPlaceSchema, { place: { case: 'mirror', value: mirror.definition.name } });
-          return open(await this.#placeOf(context, { namespace, place: named }), true, work);
+          return open(await this.#placeOf(context, { namespace, place: named }, 'read'), true, work);
         }),
     };
     // A mirror leaves a disabled object as it is, so that object must not stop the import of the others.
@@ -302,7 +302,7 @@ export class CloudsController {
     work: (store: ChangeableStore, objects: ReadObjects) => Promise<void>,
   ): Promise<Encoded> {
     const environment = storedName(request.name, 'name');
-    const { definition, snapshot, mirrors } = await this.#placeOf(context, request);
+    const { definition, snapshot, mirrors } = await this.#placeOf(context, request, 'change');
     if (targetAdapters.hasWorkloads(definition)) {
       const next = 'create a mirror to them, and change the environment in the cluster';
       throw invalid(
@@ -340,15 +340,19 @@ export class CloudsController {
   #placeOf(
     context: CallContext,
     request: { readonly namespace: string; readonly place?: CloudPlace | undefined },
-  ): Promise<Place & { readonly mirrors: ReadonlySet<string>; readonly snapshot: Pick<Snapshot, 'header' | 'progress'> }> {
+    use: 'read' | 'change',
+  ): Promise<
+    Place & AllowedPlace & { readonly mirrors: ReadonlySet<string>; readonly snapshot: Pick<Snapshot, 'header' | 'progress'> }
+  > {
     // Without a leader, people can still look at a store.
     const freshness = { kind: this.member.view().leaderId === null ? 'any' : 'strong' } as const;
     return this.reads.readLocal(context, { freshness, appliedIndex: 0 }, (snapshot) => {
-      const definition = definitionOfPlace(snapshot, request, this.providerSettings);
+      const { definition, isShared } = allowedPlaceOf(snapshot, request, this.providerSettings, use);
       const clusterId = federationIdOfPlace(snapshot, definition) ?? hexOf(this.member.identity.clusterId);
       return {
         namespace: namespaceOf(request),
         definition,
+        isShared,
         clusterId,
         mirrors: stampNamesOf(snapshot),
         snapshot: { header: snapshot.header, progress: snapshot.progress },

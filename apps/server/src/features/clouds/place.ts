@@ -12,7 +12,7 @@ import { namespaceOf } from '../../calls/requests/requested-names.ts';
 import type { CallerRights } from '../../calls/rights/caller-rights.ts';
 import { forAll, forOne } from '../../calls/rights/demand.ts';
 import { isStoredName, storedNameRule } from '../mirrors/adoption.ts';
-import { requireForPlace, requirePlace } from '../mirrors/mirror-rights.ts';
+import { closedMirrorsBeside, requireForPlace, requirePlace, revealsAll } from '../mirrors/mirror-rights.ts';
 import { withheldStampsOf } from '../mirrors/stamp-authority.ts';
 import { mirrorOf } from '../mirrors/status.ts';
 import { targetAdapters } from '../mirrors/target-adapters.ts';
@@ -27,9 +27,27 @@ interface PlaceRequest {
 
 /** The definition of a mirror to the place of a request, if the caller may use it. The cluster does not have to have such a mirror. */
 export function definitionOfPlace(snapshot: Snapshot, request: PlaceRequest, settings: ProviderSettings): MirrorDefinition {
+  return allowedPlaceOf(snapshot, request, settings, 'change').definition;
+}
+
+/** A place that a caller may use. */
+export interface AllowedPlace {
+  readonly definition: MirrorDefinition;
+  /** The place also has objects of a mirror that is closed to the caller. Only the names that fit the definition may be shown. */
+  readonly isShared: boolean;
+}
+
+/** As {@link definitionOfPlace}, but a read through a mirror needs no right for the mirrors that only share its place. */
+export function allowedPlaceOf(
+  snapshot: Snapshot,
+  request: PlaceRequest,
+  settings: ProviderSettings,
+  use: 'read' | 'change',
+): AllowedPlace {
   const definition = requestedDefinition(snapshot, request, settings);
-  requirePlace(snapshot, namespaceOf(request), definition);
-  return definition;
+  const closed = use === 'read' && request.place?.place.case === 'mirror' ? closedMirrorsBeside(snapshot, definition) : [];
+  requirePlace(snapshot, namespaceOf(request), definition, closed);
+  return { definition, isShared: closed.length > 0 };
 }
 
 /** The id of the federation, if the place is the target of a mirror that follows a home. Otherwise null. */
@@ -77,8 +95,7 @@ export async function requireOwners(reader: PlaceReader, { objects }: Pick<Store
     if (!definition.adoption?.omittedPrefix) return;
     const stored = mirrors.find((each) => stampNameOf(each) === stampNameOf({ namespace, definition }));
     const mirror = stored ?? { id: 0, namespace, definition, createRevision: toRevision(Number.MAX_SAFE_INTEGER) };
-    // {@link definitionOfPlace} has checked the other mirrors at this place.
-    const others = new Set(mirrors.filter((each) => each !== stored).map(stampNameOf));
+    const others = new Set(mirrors.filter((each) => each !== stored && revealsAll(rights, each)).map(stampNameOf));
     const doubtful = known.filter((stamp) => !others.has(stamp.mirror));
     if (withheldStampsOf(tables, { mirror, rights }, doubtful).length > 0)
       requireForPlace(rights, definition, forAll('reveal', everyNamespace, ''));

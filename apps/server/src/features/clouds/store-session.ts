@@ -1,4 +1,4 @@
-import type { MirrorDefinition } from '@env-cli/mirroring';
+import { type MirrorDefinition, slashTemplateOf } from '@env-cli/mirroring';
 import {
   type CloudProvider,
   DeliveryAborted,
@@ -14,6 +14,7 @@ import {
 import type { CallContext } from '../../calls/admission/call-context.ts';
 import { Refused } from '../../calls/errors/refusal.ts';
 import type { OutboxView } from '../mirrors/outbox-view.ts';
+import type { AllowedPlace } from './place.ts';
 
 /** Maximum number of objects that one request reads. A larger place needs a longer prefix. */
 export const objectsMax = 20_000;
@@ -58,6 +59,28 @@ export async function withStore<T>(
     clearTimeout(timer);
     stopListening();
   }
+}
+
+/** As {@link withStore}. At a shared place, it lists only the objects whose names fit the definition, and so no other mirror. */
+export function withPlace<T>(
+  worker: OutboxView,
+  context: CallContext,
+  { definition, isShared }: AllowedPlace,
+  work: (objects: ReadObjects, store: OpenStore) => Promise<T>,
+): Promise<T> {
+  return withStore(worker, context, definition, (objects, store) =>
+    work(isShared ? (...request) => fittingObjectsOf(objects(...request), definition) : objects, store),
+  );
+}
+
+async function* fittingObjectsOf(
+  objects: AsyncIterable<StoredObject>,
+  definition: MirrorDefinition,
+): AsyncGenerator<StoredObject> {
+  // A template for all of Secrets Manager takes a leading `/` for a part of the environment, but its mirror has no such names.
+  const lacksSlash = definition.provider === 'aws-secrets-manager' && slashTemplateOf(definition) === null;
+  for await (const object of objects)
+    if (object.environment !== null && !(lacksSlash && object.key.startsWith('/'))) yield object;
 }
 
 async function* objectsOf(provider: CloudProvider, calls: ReadCalls, request: ObjectsRequest): AsyncGenerator<StoredObject> {

@@ -1,6 +1,6 @@
 import { type AccessEdit, type AccessRules, readMirrorOwner, rulesAfter } from '@env-cli/access';
 import type { ReadTables } from '@env-cli/keyspace';
-import { type MirrorDefinition, type MirrorRow, readMirrors, targetsOverlap } from '@env-cli/mirroring';
+import { type MirrorDefinition, type MirrorRow, readMirrors, sharePlace, targetsOverlap } from '@env-cli/mirroring';
 
 import { Refused } from '../../calls/errors/refusal.ts';
 import type { Snapshot } from '../../calls/reads/snapshot.ts';
@@ -79,19 +79,38 @@ export function mirrorsStoppedBy({ tables, rights }: Snapshot, rules: AccessRule
 
 /**
  * Throws `access-denied` if the caller could not create a mirror to a place, because requests use the credentials of the members there. If
- * the place overlaps the target of a mirror, the caller must also be able to reveal all secrets of that mirror.
+ * the place overlaps the target of a mirror, the caller must also be able to reveal all secrets of that mirror, unless it is one of `ignored`.
  */
-export function requirePlace(snapshot: Snapshot, ofCaller: string, definition: MirrorDefinition): void {
+export function requirePlace(
+  snapshot: Snapshot,
+  ofCaller: string,
+  definition: MirrorDefinition,
+  ignored: readonly MirrorRow[] = [],
+): void {
   snapshot.rights.require(() => [{ ...forSome('mirror', ofCaller, ''), target: definition.targetKey }]);
   // The stamps of objects are not enough: from an enclosing place, they can be invisible, and environments have other names.
   for (const mirror of readMirrors(snapshot.tables, null)) {
-    if (!targetsOverlap(mirror.definition.targetKey, definition.targetKey)) continue;
+    if (!targetsOverlap(mirror.definition.targetKey, definition.targetKey) || ignored.some(({ id }) => id === mirror.id))
+      continue;
     const { namespace, name } = selectionOf(mirror);
     requireForPlace(snapshot.rights, definition, forAll('reveal', namespace, name));
   }
 }
 
-/** Throws {@link Refused} if a new mirror would share its place with one whose secrets the caller cannot reveal. It would lock out that owner. */
+/** Whether the caller can reveal all environments that the mirror can select. Records no denial. */
+export function revealsAll(rights: CallerRights, mirror: Defined): boolean {
+  const { namespace, name } = selectionOf(mirror);
+  return rights.allowsAll(() => [forAll('reveal', namespace, name)]);
+}
+
+/** The mirrors that only share the place of a mirror, and whose secrets the caller cannot reveal. */
+export function closedMirrorsBeside({ tables, rights }: Snapshot, own: MirrorDefinition): MirrorRow[] {
+  return readMirrors(tables, null)
+    .filter(({ definition }) => targetsOverlap(definition.targetKey, own.targetKey) && sharePlace(definition, own))
+    .filter((mirror) => !revealsAll(rights, mirror));
+}
+
+/** Throws {@link Refused} if a new mirror would share its place with one whose secrets the caller cannot reveal. */
 export function requireSharedPlace(rights: CallerRights, mirrors: MirrorSelections, definition: MirrorDefinition): void {
   for (const { namespace, name } of mirrors.sharingPlaceWith(definition))
     requireForPlace(rights, definition, forAll('reveal', namespace, name));
