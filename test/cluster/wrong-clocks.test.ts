@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
@@ -116,6 +116,18 @@ const places: [rule: string, expected: unknown, scenario: (jump: Jump) => Promis
       } as const;
       let outcome = '';
       await jump(async () => (outcome = await outcomeOf(calls.call(Access.method.change, { edits: [{ edit: give }] }, 'root'))));
+      return outcome;
+    },
+  ],
+  [
+    'a new token has not got a grant that seemed to have ended',
+    'token-exceeds',
+    async (jump) => {
+      const { calls, member } = app.api;
+      const grant = { ...grantOf('service:default/app/y', 'consumer', 'hr/prod'), untilMs: Date.now() + hourMs / 2 };
+      await changeAccess(member, [{ kind: 'give', grant }]);
+      let outcome = '';
+      await jump(async () => (outcome = await outcomeOf(calls.call(Access.method.createToken, { service: 'app/y' }, 'max'))));
       return outcome;
     },
   ],
@@ -276,6 +288,20 @@ describe.each([
   test.each(places)('%s', async (_rule, expected, scenario) => {
     expect(await scenario(jump)).toEqual(expected);
   });
+});
+
+test('access apply --prune removes a grant that has ended by the clock of the member', async () => {
+  await using stack = new AsyncDisposableStack();
+  const member = FakeMember.alone();
+  const { cli } = await serve(stack, member);
+  await changeAccess(member, [{ kind: 'give', grant: grantOf('ann', 'viewer', 'hr/prod') }]);
+  const file = join(folder, 'rules.yaml');
+  writeFileSync(file, await cli('access export'));
+  await changeAccess(member, [
+    { kind: 'give', grant: { ...grantOf('bob', 'consumer', 'hr/prod'), untilMs: Date.now() - hourMs } },
+  ]);
+  await cli(`access apply ${file} --prune`);
+  expect(readAccessRules(member.tables, 0).grants.map(({ subject }) => subject)).toEqual(['ann']);
 });
 
 test.each(['revoke bob consumer hr/prod', 'revoke bob', 'revoke bob --and-made --yes', 'remove bob --yes'])(

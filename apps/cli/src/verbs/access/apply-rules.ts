@@ -11,7 +11,8 @@ import { formatCount, oneLine } from '../../output/text.ts';
 import { printWarnings } from '../../output/warnings.ts';
 import { protectionWarnings } from '../requests/protection-problems.ts';
 import { changeInSteps } from './change-in-steps.ts';
-import { currentRules } from './current-rules.ts';
+import { currentRules, revocableRules } from './current-rules.ts';
+import { lasts } from './made-grants.ts';
 import { parseRules, rulesDocument } from './rules-file.ts';
 import { formatGrant } from './scope.ts';
 import { formatStoppedMirror } from './stopped-mirror.ts';
@@ -43,8 +44,10 @@ export async function applyRules(invocation: Invocation, file: string, flags: Ap
   const lasting = wanted.filter(({ expireTime = null }) => expireTime === null || expireTime > now);
   invocation.attempt = { checkCommand: `env-cli access apply ${shellWord(file)} --dry-run` };
   const { edits, warnings } = await withClient(invocation, async (client) => {
-    const { grants, version } = await currentRules(client);
-    const changes = changesBetween(grants, lasting, prune);
+    const { grants, version } = await revocableRules(client);
+    // An ended grant that the file lacks is revoked, because it applies again if the clock of the member was ahead.
+    const current = grants.filter((grant) => lasts(grant, now) || !wanted.some((each) => keyOf(each) === keyOf(grant)));
+    const changes = changesBetween(current, lasting, prune);
     const stopped = dryRun ? [] : await changeInSteps(invocation, client, changes, { reason, version, extendTokens });
     const problems = !dryRun && changes.some((edit) => 'revoke' in edit) ? await protectionWarnings(client) : [];
     return { edits: changes, warnings: [...stopped.map(formatStoppedMirror), ...problems] };

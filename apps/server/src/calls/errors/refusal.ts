@@ -218,7 +218,7 @@ export type ApiOnlyRefusal =
   /** The caller gives a right that it does not have. */
   | { readonly code: 'grant-exceeds'; readonly role: string; readonly verb: Verb; readonly scope: string }
   /** The service of a new token has a grant that the caller lacks. `grant` is empty if the caller cannot see it. */
-  | { readonly code: 'token-exceeds'; readonly service: string; readonly grant: string }
+  | { readonly code: 'token-exceeds'; readonly service: string; readonly grant: string; readonly isEnded?: true }
   /** A grant would give a token a right that its creator lacks. `token` is null if the caller cannot see it. */
   | {
       readonly code: 'token-extended';

@@ -415,8 +415,9 @@ export const refusalRows: Rows = {
   },
   'token-exceeds': {
     reason: 'TOKEN_EXCEEDS',
-    problem: ({ service, grant }) =>
-      `a token has all rights of ${service}, which has ${grant === '' ? 'a grant' : `the role ${grant}`} that you do not have until the token ends`,
+    problem: ({ service, grant, isEnded }) =>
+      `a token has all rights of ${service}, which has ${grant === '' ? 'a grant' : `the role ${grant}`} that you do not have until the token ends` +
+      (isEnded ? '. That grant has ended, but would apply again after a wrong clock, so it must be revoked first' : ''),
     metadata: ({ service }) => ({ service }),
   },
   'token-extended': {

@@ -3,6 +3,7 @@ import {
   type AccessRules,
   type GrantInput,
   type Identity,
+  isEnded,
   isPattern,
   listTokens,
   type Place,
@@ -41,13 +42,15 @@ function covers(rights: Rights, grant: GrantInput, { untilMs }: Pick<ServiceToke
 export function requireRightsOfService(creator: CallerRights, token: Pick<ServiceToken, 'service' | 'untilMs'>): void {
   if (!creator.isLimited) return;
   const { principal } = identityOf(token);
-  const grant = creator.of(principal).granted.grants.find((each) => !covers(creator.granted, each, token));
+  // An ended grant counts too, because it applies again if this clock is ahead.
+  const grant = creator.rules.rightsOf(identityOf(token), 0).grants.find((each) => !covers(creator.granted, each, token));
   if (grant === undefined) return;
   const isVisible = creator.granted.allowsCluster('audit') || creator.granted.allowsScope('grant', grant);
   throw new Refused({
     code: 'token-exceeds',
     service: principal,
     grant: isVisible ? `${grant.role} for ${scopeText(grant)}` : '',
+    ...(isEnded(grant, Date.now()) && { isEnded: true }),
   });
 }
 
