@@ -5,6 +5,7 @@ import { connect } from '@env-cli/client';
 import { eventually } from '@env-cli/support/testing';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 
+import { sdkClientsOf } from '../../libs/providers/aws/src/testing/sdk-clients.ts';
 import { emulatorOrSkip } from '../support/aws-emulators.ts';
 import { type Clouds, startClouds } from './adopted-stores/clouds.ts';
 import { cli } from './adopted-stores/command-line.ts';
@@ -53,11 +54,15 @@ const ministack = emulatorOrSkip('ministack');
         `mirror create vault ${clouds.open['Key Vault']('lost-cluster').flags} --prefix net/`,
         `mirror create files --file ${path('files')} --prefix web/ --withdrawal leave`,
         `mirror create paused --file ${path('paused')} --prefix shop/hooks`,
+        `mirror create late --file ${path('late')} --prefix shop/late`,
         `mirror create refilled --file ${path('refilled')} --prefix shop/app`,
         'create base/all SHARED=old',
         'link grant base/all web/',
         'create shop/app --secret KEY=old',
         'create shop/hooks WEBHOOK=old',
+        'create shop/late V=old',
+        'create shop/gone --secret V=old',
+        'create shop/marked PASS=old MARKED=same',
         'create shop/prod DB_HOST=db1 GONE=old',
         'set shop/prod --secret REGION=eu',
         'create shop/leak --secret LEAKED=revoked OTHER=fine',
@@ -81,6 +86,12 @@ const ministack = emulatorOrSkip('ministack');
         'set web/prod LEVEL=debug',
         'unset web/prod REMOVED',
         'create shop/discarded V=wrong',
+        'set shop/marked --secret PASS=new',
+        'mark shop/marked MARKED --secret',
+        'delete shop/gone --yes',
+        'set shop/late --secret TEMP=revoked --wait mirrored',
+        'mirror pause late',
+        'unset shop/late TEMP',
         'mirror wait aws params vault files refilled',
       );
       await secrets().add('acme/shop/foreign/TOKEN', 'of-another-program');
@@ -104,8 +115,15 @@ const ministack = emulatorOrSkip('ministack');
 
       test('a removed variable stays unreadable at its targets, and doctor names it', async () => {
         const found = await findings();
-        for (const words of ['shop/leak LEAKED', 'shop/prod GONE', 'web/prod REMOVED'])
-          expect(found).toContain(`env-cli unset ${words}`);
+        for (const text of [
+          'env-cli unset shop/leak LEAKED',
+          'env-cli delete shop/gone',
+          'GONE of shop/prod',
+          'REMOVED of web/prod',
+        ])
+          expect(found).toContain(text);
+        // Another target has a newer value, which a removal would discard.
+        expect(found).not.toContain('unset shop/marked');
         expect((await secrets().inspect())['acme/shop/leak/LEAKED']?.value ?? null).toBeNull();
         expect(Object.keys(await parameters().inspect())).not.toContain('/acme/plain/shop/prod/GONE');
         expect(await command('mirror status aws')).toContain('LEAKED');
@@ -144,12 +162,24 @@ const ministack = emulatorOrSkip('ministack');
           expect(await variablesOf('shop/prod')).toBe('DB_HOST=db2 FEATURE=on GONE=old REGION=eu');
           expect(await variablesOf('web/prod')).toBe('LEVEL=debug* REMOVED=old');
           expect(output).toContain('env-cli mark web/prod LEVEL --no-secret');
+          expect(output).toContain('env-cli mark shop/prod REGION --secret');
+        });
+
+        test('a paused mirror does not bring back a secret that another target shows as removed', async () => {
+          expect(await variablesOf('shop/late')).toBe('V=old');
+          expect(output.replaceAll(/\s+/g, ' ')).toContain('has TEMP, which was later removed from the target of aws');
+        });
+
+        test('a later deletion by another program is repaired, although the mirror keeps a removal beside it', async () => {
+          await sdkClientsOf(clouds.aws).ssm.deleteParameter({ Name: '/acme/plain/shop/prod/DB_HOST' });
+          await command('cloud sync push shop/prod --mirrors params', 1);
+          expect(await parameters().read('/acme/plain/shop/prod/DB_HOST')).toBe('db2');
         });
 
         test('the pull names the removals, and a rescue of other variables does not undo them', async () => {
           for (const words of ['shop/leak LEAKED', 'shop/prod GONE', 'web/prod REMOVED'])
             expect(output).toContain(`env-cli unset ${words}`);
-          expect(output).toContain('env-cli mark shop/prod GONE --secret');
+          expect(output).toContain('\n  env-cli mark shop/marked MARKED --secret\n');
           expect(readFileSync(path('files/web/prod.env'), 'utf8')).not.toContain('REMOVED');
         });
 
@@ -159,7 +189,7 @@ const ministack = emulatorOrSkip('ministack');
             expect(text).toContain('env-cli cloud get web/child --mirror files --reveal');
             expect(text).toContain('env-cli set base/all SHARED');
           }
-          expect(found).not.toContain('cloud sync pull');
+          expect(found).not.toMatch(/cloud sync pull [^"]*web\/child/);
         });
 
         test('a second run changes nothing, and neither does the command of 0.7.0', async () => {
@@ -174,6 +204,12 @@ const ministack = emulatorOrSkip('ministack');
             'unset shop/prod GONE',
             'cloud sync push web/prod --mirrors files --overwrite',
             'set base/all SHARED=new',
+            'delete shop/gone --yes',
+            // An environment without variables has no object.
+            'unset shop/leak OTHER',
+            'mark shop/marked MARKED --secret',
+            'mirror resume late',
+            'cloud sync push shop/late --mirrors late --overwrite',
             'mirror resume paused',
             'mirror resume refilled',
             'mirror wait',

@@ -58,7 +58,7 @@ export { planWrite } from './planned-write.ts';
 export { promotedFrom, promotedState, promotionRecord } from './promotion-record.ts';
 export { promotionWrite } from './promotion-write.ts';
 export { planPromotion, planSelection, type PromotionStep } from './promotion.ts';
-export { type LostChanges, lostChangesIn, removalAdviceOf } from './kept-objects.ts';
+export { type LostChanges, lostChangesIn, removalAdviceOf, type RestoredMirror } from './kept-objects.ts';
 export { parseReason } from './reason.ts';
 export { rowsOfCheck, showsAllMirrors } from './report-pages.ts';
 export {

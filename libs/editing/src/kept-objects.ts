@@ -14,6 +14,8 @@ export interface LostChanges {
   readonly isNewer: boolean;
   /** The variables that the target lacks, and the restored cluster has. */
   readonly removed: readonly string[];
+  /** Whether these are all variables of the environment. Absent if that is unknown. */
+  readonly isDeleted?: boolean;
   /** Inherited variables and templates, with the advice of the member. */
   readonly derived: Delivery['variables'];
 }
@@ -26,23 +28,72 @@ export function lostChangesIn({ environment, error, variables }: Delivery): Lost
   return isNewer || removed.length + derived.length > 0 ? { environment, isNewer, removed, derived } : null;
 }
 
-/** `namespaceFlag` is empty, or starts with a space. `next` is the command that repeats the removal. */
-export function removalAdviceOf(
-  { name, choice = 'all' }: { readonly name: string; readonly choice?: string | undefined },
-  { environment, removed }: LostChanges,
-  namespaceFlag: string,
-): { readonly message: string; readonly next: string } {
-  const words = `${[environment, ...removed].map(shellWord).join(' ')}${namespaceFlag}`;
-  const push = `env-cli cloud sync push ${shellWord(environment)} --mirrors ${shellWord(name)}${namespaceFlag} --overwrite`;
-  // Another mark also removes a variable from the target of such a mirror.
-  const mark =
-    choice === 'all'
-      ? ''
-      : ` If only the mark had changed, run \`env-cli mark ${words} ${choice === 'plain' ? '--secret' : '--no-secret'}\`.`;
-  return {
-    message:
-      `The restore has brought back ${removed.join(', ')} in ${environment}, which the target of ${name} no longer had. ` +
-      `The mirror keeps that removal. To undo it, run \`${push}\`.${mark}`,
-    next: `env-cli unset ${words}`,
-  };
+/** A mirror of one namespace. `choice` is `secret` or `plain` if it delivers only these. */
+export interface RestoredMirror {
+  readonly name: string;
+  readonly choice?: string | undefined;
+  readonly lostChanges?: readonly LostChanges[];
+}
+
+export interface RemovalAdvice {
+  readonly environment: string;
+  readonly message: string;
+  /** The safest command that ends the difference. */
+  readonly next: string;
+}
+
+/** What to do about the variables that targets lack. It needs all mirrors, because one of them can explain what another one lacks. */
+export function removalAdviceOf(mirrors: readonly RestoredMirror[], namespaceFlag: string): RemovalAdvice[] {
+  const byEnvironment = new Map<string, (LostChanges & RestoredMirror)[]>();
+  for (const mirror of mirrors)
+    for (const changes of mirror.lostChanges ?? [])
+      byEnvironment.set(changes.environment, [...(byEnvironment.get(changes.environment) ?? []), { ...mirror, ...changes }]);
+  return [...byEnvironment].flatMap(([environment, all]) => {
+    const command = (verb: string, names: readonly string[], flags = ''): string =>
+      `env-cli ${verb} ${[environment, ...names].map(shellWord).join(' ')}${flags}${namespaceFlag}`;
+    const sync = (strategy: string, some: readonly RestoredMirror[]): string =>
+      command(`cloud sync ${strategy}`, [], ` --mirrors ${some.map(({ name }) => shellWord(name)).join(',')} --overwrite`);
+    const newer = all.filter(({ isNewer }) => isNewer);
+    const advice = (names: readonly string[], cause: string, step: string, next: string): RemovalAdvice[] => {
+      const lacking = all.filter(({ removed }) => names.some((name) => removed.includes(name)));
+      if (lacking.length === 0) return [];
+      const found = `After the backup, ${names.join(', ')} of ${environment} left the target of ${lacking.map(({ name }) => name).join(', ')}.`;
+      // A removal in the cluster would also discard a newer value of the variable.
+      if (newer.length > 0)
+        return [
+          {
+            environment,
+            message: `${found} Before you decide, bring the newer values back.`,
+            next: `${sync('pull', newer)} --yes`,
+          },
+        ];
+      return [
+        { environment, message: `${found} ${cause}To write it there again, run \`${sync('push', lacking)}\`. ${step}`, next },
+      ];
+    };
+    const removedAt = (choice: string): string[] => [
+      ...new Set(all.filter((each) => (each.choice ?? 'all') === choice).flatMap(({ removed }) => removed)),
+    ];
+    const certain = removedAt('all');
+    const [secrets, plain] = [removedAt('secret'), removedAt('plain')].map((names) =>
+      names.filter((name) => !certain.includes(name)),
+    ) as [string[], string[]];
+    const repeat = 'Otherwise remove it from the cluster too.';
+    const isDeleted = all.some((each) => each.isDeleted && (each.choice ?? 'all') === 'all');
+    return [
+      ...advice(certain, '', repeat, isDeleted ? command('delete', []) : command('unset', certain)),
+      ...advice(
+        secrets,
+        `If it had become a plain value, run \`${command('mark', secrets, ' --no-secret')}\`. `,
+        repeat,
+        command('unset', secrets),
+      ),
+      ...advice(
+        plain,
+        `If it was removed, run \`${command('unset', plain)}\`. `,
+        'If it had become a secret instead, mark it as one.',
+        command('mark', plain, ' --secret'),
+      ),
+    ];
+  });
 }

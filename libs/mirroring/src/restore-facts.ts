@@ -23,8 +23,8 @@ export interface RestoreFacts extends LostHistory {
   readonly unchanged: ReadonlySet<string>;
   /** The variables that the target had, according to the backup. */
   readonly delivered: ReadonlySet<string>;
-  /** The variables that the last failed delivery has left as the target had them. */
-  readonly kept: ReadonlySet<string>;
+  /** The variables that the last comparison has left as the target had them. Null if none since the restore has reported such a result. */
+  readonly kept: ReadonlySet<string> | null;
   /** An object with a later revision in its stamp was written after the last report that the backup has. */
   readonly reportedRevision: number;
   /** The environment that defines each inherited variable. For a template, the entry is null. */

@@ -52,7 +52,8 @@ export async function lostChangesOf(
     const stamp = stamps.findLast((each) => each.valueHash === valueHash) ?? stamps.at(-1);
     if (valueHash === null && !isDisabled) {
       if (found.landed || stamp === undefined || stamp.epoch >= restore.epoch || wanted?.content.kind !== 'value') continue;
-      const isUnreported = stamp.revision > restore.reportedRevision;
+      const isImported = isLostStamp(stamp, restore) && wanted.variables.some((name) => restore.replaced.has(name));
+      const isUnreported = isImported || stamp.revision > restore.reportedRevision;
       hold(key, [], isUnreported ? wanted.variables : wanted.variables.filter((name) => restore.delivered.has(name)));
       continue;
     }
@@ -73,9 +74,11 @@ export async function lostChangesOf(
   );
   // A deployment by another program also removes the variables of a workload.
   if (absent.length === 0 || context.provider.limits.platform !== undefined) return holds;
-  const isWhole = hasEarlierObject(observed.keys, writer, restore) || (await hasSurvived(context, writer, restore, calls));
-  // Later changes can replace the last object from before the restore, and a removal must outlast that.
-  const isRemoved = (name: string): boolean => restore.delivered.has(name) && (isWhole || restore.kept.has(name));
+  // Only the first comparison finds removals. A later deletion is drift, and later changes can replace the last object from before the restore.
+  const { kept } = restore;
+  if (kept === null && !hasEarlierObject(observed.keys, writer, restore) && !(await hasSurvived(context, writer, restore, calls)))
+    return holds;
+  const isRemoved = (name: string): boolean => restore.delivered.has(name) && (kept?.has(name) ?? true);
   for (const { key, variables } of absent) hold(key, [], variables.filter(isRemoved));
   return holds;
 }

@@ -182,8 +182,10 @@ export class OutboxWorker {
     definition: MirrorDefinition,
     stopSignal: StopSignal,
     work: (provider: CloudProvider, calls: WriteCalls, context: UserContext) => Promise<T>,
+    /** Only a reader that acts as the mirror sees the objects that the mirror has deleted. */
+    owner: StampOwner = { clusterId: this.#options.cluster.clusterId, mirror: userOwner },
   ): Promise<T> {
-    return this.#withTargetAs({ clusterId: this.#options.cluster.clusterId, mirror: userOwner }, definition, stopSignal, work);
+    return this.#withTargetAs(owner, definition, stopSignal, work);
   }
 
   /**

@@ -12,6 +12,8 @@ export interface Expected {
   readonly value: string;
   /** Null: no target shows the mark, so the variable must be a secret, and a note must say so. */
   readonly secret: boolean | null;
+  /** Set if the backup lacks the variable, and a lost revision has removed it. The pull may then skip it, if it says so. */
+  readonly wasRemoved?: boolean;
 }
 
 /** All states of a cluster, and the variables that must exist after its restore. It knows nothing of stamps or of the order of imports. */
@@ -43,9 +45,19 @@ export class Model {
       const secret = shown?.secret ?? (old?.value === value || old?.secret ? old.secret : null);
       const [environment, name] = id.split(' ') as [string, string];
       const isSpelled = old !== undefined || all.some(({ kind }) => kind.folds !== 'untagged');
-      expected.set(isSpelled ? id : `${environment} ${usualNameOf(name)}`, { value, secret });
+      expected.set(isSpelled ? id : `${environment} ${usualNameOf(name)}`, {
+        value,
+        secret,
+        wasRemoved: old === undefined && this.#wasRemoved(id, backupRevision),
+      });
     }
     return expected;
+  }
+
+  #wasRemoved(id: string, afterRevision: number): boolean {
+    return [...this.#states].some(
+      ([revision, state]) => revision > afterRevision && !state.has(id) && this.#at(revision - 1).has(id),
+    );
   }
 
   #at(revision: number): Variables {

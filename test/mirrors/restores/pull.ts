@@ -38,7 +38,13 @@ export async function pull(
   for (const environment of new Set(listed.map((object) => object.environment).toSorted())) {
     const opened = async ({ definition }: MirrorRow): Promise<OpenEnvironment> => {
       const target = targets.get(definition.name as TargetName)!;
-      return { clusterId, context, provider: target.open(context.hash), content: contentOf(await target.stored(environment)) };
+      return {
+        clusterId,
+        context,
+        calls: { read: (call) => call(new AbortController().signal) },
+        provider: target.open(context.hash),
+        content: contentOf(await target.stored(environment)),
+      };
     };
     const planned = await planImport(
       {

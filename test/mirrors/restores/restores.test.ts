@@ -10,6 +10,7 @@ const situations = [
   ...Object.keys(targetKinds).map((name) => `import from ${name}`),
   'import during deliveries',
   'a removal is lost',
+  'a removed variable stays away',
 ];
 
 test('in random sequences, the printed command gives each variable its newest surviving value, its name and its mark', async () => {

@@ -159,7 +159,7 @@ export class RestoreWorld extends World {
       name,
       onlyLost,
     })) {
-      this.#notes.push(...notes);
+      this.#notes.push(...notes, ...unfitObjects.map(({ reason }) => reason));
       said.push(...unfitObjects.map(({ reason }) => `${name} ${environment} ${reason}`));
       if (write === null) continue;
       this.scheduler.count(`import from ${name}`);
@@ -191,8 +191,16 @@ export class RestoreWorld extends World {
   #checkVariables(expected: ReadonlyMap<string, Expected>, wasDown: boolean): void {
     const variables = this.#variables();
     for (const id of variables.keys()) this.#check(expected.has(id), 'no other variable exists', id);
-    for (const [id, { value, secret }] of expected) {
+    for (const [id, { value, secret, wasRemoved }] of expected) {
       const [environment, name] = id.split(' ') as [string, string];
+      if (
+        wasRemoved &&
+        !variables.has(id) &&
+        this.#notes.some((note) => note.startsWith(`has ${name}, which was later removed`))
+      ) {
+        this.scheduler.count('a removed variable stays away');
+        continue;
+      }
       this.#check(variables.get(id)?.value === value, 'a variable has the newest surviving value', id);
       if (wasDown) continue;
       this.#check(variables.get(id)!.secret === (secret ?? true), 'a variable has its own mark', id);

@@ -25,6 +25,11 @@ export function* mirrors(facts: Facts): Check {
       `${formatMembers(idle)}: A leader with mirrors.enabled = false delivers nothing. Remove that option if this cluster should overwrite the targets.`,
       'env-cli cluster apply FOLDER',
     );
+  for (const namespace of new Set(facts.mirrors.items.map((mirror) => mirror.namespace))) {
+    const own = facts.mirrors.items.filter((mirror) => mirror.namespace === namespace);
+    for (const { environment, message, next } of removalAdviceOf(own, namespaceFlag(facts, namespace)))
+      yield { ...problem('mirror-removed', message, next), about: environment };
+  }
   for (const mirror of facts.mirrors.items)
     for (const finding of ofMirror(facts, mirror)) yield { ...finding, about: mirror.name };
   const pending = facts.mirrors.items.reduce((sum, { pendingCount }) => sum + pendingCount, 0);
@@ -42,20 +47,20 @@ function* ofMirror(facts: Facts, mirror: MirrorFacts): Generator<Finding> {
   if (newer.length > 0)
     yield problem(
       'mirror-newer',
-      `The target of ${name} has values of ${formatCount(newer.length, 'environment')} that the restored backup lacks. Bring them back, or discard them with \`env-cli cloud sync push ${newerWords}\`.`,
+      `The target of ${name} has values of ${formatCount(newer.length, 'environment')} that the restored backup lacks. Bring them back, or discard them with \`env-cli cloud sync push ${newerWords}\`. If the import skips a value, it says what to do.`,
       `env-cli cloud sync pull ${newerWords} --yes`,
     );
-  for (const changes of lostChanges) {
-    const { environment, removed, derived } = changes;
-    const flag = namespaceFlag(facts, namespace);
-    const { message, next } = removalAdviceOf(mirror, changes, flag);
-    if (removed.length > 0) yield problem('mirror-removed', message, next);
+  for (const { environment, derived } of lostChanges) {
     const read = `env-cli cloud get ${shellWord(environment)} --mirror ${words} --reveal`;
     for (const { name: variable, error } of derived)
       yield problem('mirror-newer-source', `${variable} of ${environment}: ${error}.`, read);
   }
   if (failedCount > lostChanges.length)
-    yield problem('mirror-failed', `${name} could not deliver ${formatCount(failedCount, 'environment')}.`, status);
+    yield problem(
+      'mirror-failed',
+      `${name} could not deliver ${formatCount(failedCount - lostChanges.length, 'environment')}.`,
+      status,
+    );
   if (mirror.retryError) yield warning('mirror-retrying', `${name} repeats a delivery: ${mirror.retryError}`, status);
   if (abandonedCount)
     yield problem('mirror-abandoned', `${name} no longer updates ${formatCount(abandonedCount, 'environment')}.`, status);

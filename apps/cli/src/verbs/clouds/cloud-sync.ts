@@ -149,6 +149,8 @@ function summaryOf(items: readonly CloudSyncItem[], flags: SyncFlags, strategy: 
   if (strategy === 'push') return `The mirrors have delivered all environments (${all}). ${formatRepairs(items)}`;
   const imported = items.filter(({ outcome }) => outcome === 'imported').length;
   const rest = items.some(({ error }) => error.includes('skipped: ')) ? ', except for the skipped ones' : '';
+  if (isConfirmed(flags) && flags.lost)
+    return `Brought lost values back in ${formatCount(imported, 'import')}${rest === '' ? '' : ', and skipped some objects'}.`;
   if (isConfirmed(flags)) return `Imported ${imported} of ${all}. The others already have all values${rest}.`;
   const different = items.filter(({ outcome }) => outcome === 'different');
   const isOverwritten = different.some(({ variables }) => variables.some(({ difference }) => difference === 'changed'));

@@ -1,12 +1,13 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 
 import type { CallOptions, Client } from '@env-cli/client';
-import { lostChangesIn, removalAdviceOf } from '@env-cli/editing';
+import { removalAdviceOf, type RestoredMirror } from '@env-cli/editing';
 import { shellWord } from '@env-cli/support';
 
 import type { Invocation } from '../../invocation.ts';
 import { oneLine } from '../../output/text.ts';
 import { readForWarning } from '../../output/warnings.ts';
+import { lostChangesOf } from '../mirrors/lost-changes.ts';
 
 /** Maximum time for which a pull waits for the mirrors to compare their targets, and the pause between two looks, in milliseconds. */
 const waitMsMax = 20_000;
@@ -26,20 +27,14 @@ export async function removalNotesOf(invocation: Invocation, client: Client, pul
   const namespaceFlag = namespace === 'default' ? '' : ` -n ${shellWord(namespace)}`;
   const untilMs = performance.now() + waitMsMax;
   const look = async (options: CallOptions) => {
-    const mirrors = (await client.mirrors.list(options)).mirrors.filter(({ name }) => pull.mirrors.includes(name));
-    const found: string[] = [];
-    for (const mirror of mirrors.filter(({ failedCount }) => failedCount > 0))
-      for await (const delivery of client.mirrors.status(mirror.name, {
-        ...options,
-        states: ['unsynced', 'blocked-by-policy'],
-      })) {
-        const changes = lostChangesIn(delivery);
-        if (!changes?.removed.length || (pull.environments.length > 0 && !pull.environments.includes(changes.environment)))
-          continue;
-        const { message, next } = removalAdviceOf({ name: mirror.name, choice: mirror.variables }, changes, namespaceFlag);
-        found.push(oneLine(`${message} To repeat it in the cluster, run \`${next}\`.`));
-      }
-    return { found, behind: mirrors.filter(({ pendingCount }) => pendingCount > 0) };
+    const { mirrors } = await client.mirrors.list(options);
+    const restored: RestoredMirror[] = [];
+    for (const mirror of mirrors)
+      restored.push({ name: mirror.name, choice: mirror.variables, lostChanges: await lostChangesOf(client, mirror, options) });
+    const found = removalAdviceOf(restored, namespaceFlag)
+      .filter(({ environment }) => pull.environments.length === 0 || pull.environments.includes(environment))
+      .map(({ message, next }) => `${oneLine(message)}\n  ${next}`);
+    return { found, behind: mirrors.filter(({ name, pendingCount }) => pendingCount > 0 && pull.mirrors.includes(name)) };
   };
   for (;;) {
     const { found = [], behind = [] } = (await readForWarning(invocation, 'whether a restore has undone removals', look)) ?? {};

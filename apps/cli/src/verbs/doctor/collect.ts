@@ -1,13 +1,5 @@
 import { type CallOptions, type Client, type Credentials, EnvCliError, type Mirror } from '@env-cli/client';
-import {
-  findChangeSinceRun,
-  type Gap,
-  type LostChanges,
-  lostChangesIn,
-  type Scan,
-  type Seen,
-  stateLabel,
-} from '@env-cli/editing';
+import { findChangeSinceRun, type Gap, type Scan, type Seen, stateLabel } from '@env-cli/editing';
 
 import { exitCodes } from '../../errors/cli-error.ts';
 import { failureOf } from '../../errors/failure.ts';
@@ -18,6 +10,7 @@ import { connectionFlagsOf } from '../../settings/connection-flags.ts';
 import { noteIgnoredToken, readyCredentialsOf } from '../../settings/credentials.ts';
 import { requireContextFiles, type Settings } from '../../settings/settings.ts';
 import { certificatesIn } from '../identities/invitation.ts';
+import { lostChangesOf } from '../mirrors/lost-changes.ts';
 import type { ClusterFacts, Facts } from './facts.ts';
 
 /** The time for all calls without `--timeout`. It covers an election, and the wait of a member for a silent one. */
@@ -191,23 +184,6 @@ async function retryErrorOf(
   for await (const { error, attempts, nextAttemptTime } of client.mirrors.status(name, { ...call, namespace, states }))
     if (error !== '' && (attempts > 0 || nextAttemptTime !== null)) return error;
   return '';
-}
-
-/** The findings name this many environments of a mirror. The next run names further ones. */
-const lostChangesMax = 200;
-
-async function lostChangesOf(
-  client: Client,
-  { name, namespace, failedCount }: Mirror,
-  call: CallOptions,
-): Promise<LostChanges[]> {
-  const found: LostChanges[] = [];
-  if (failedCount === 0) return found;
-  for await (const delivery of client.mirrors.status(name, { ...call, namespace, states: ['unsynced', 'blocked-by-policy'] })) {
-    const changes = lostChangesIn(delivery);
-    if (changes !== null && found.push(changes) === lostChangesMax) break;
-  }
-  return found;
 }
 
 async function see<T>(work: () => Promise<T>): Promise<Seen<T>> {

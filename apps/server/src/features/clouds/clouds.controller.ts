@@ -1,4 +1,4 @@
-import { hasAdoptedStore, type MirrorDefinition } from '@env-cli/mirroring';
+import { hasAdoptedStore, type MirrorDefinition, type StampOwner } from '@env-cli/mirroring';
 import type { PlainVariable } from '@env-cli/outbox';
 import type { ProviderSettings } from '@env-cli/provider-registry';
 import { decodeUtf8, encodeUtf8, hexOf } from '@env-cli/support';
@@ -179,15 +179,15 @@ export class CloudsController {
       acceptedAgeMs(request),
       () =>
         withPlace(this.mirrorWorker, context, { definition, isShared }, async (objects, store) => {
-          // An environment without a selected variable has no object.
-          const mayBeEmpty = definition.variables !== undefined;
-          const read = await this.#contentOf(context, { namespace: namespaceOf(request), definition, clusterId }, name, objects, {
-            mayBeEmpty,
-          });
           const { names, adopted } = await this.#strongly(context, (snapshot) => ({
             names: variableNamesOf(snapshot, namespaceOf(request), environment),
             adopted: hasAdoptedStore(definition) ? adoptedStateOf(snapshot, namespaceOf(request), definition, environment) : null,
           }));
+          // An environment without a selected variable has no object.
+          const mayBeEmpty = definition.variables !== undefined || (names.length === 0 && request.place?.place.case === 'mirror');
+          const read = await this.#contentOf(context, { namespace: namespaceOf(request), definition, clusterId }, name, objects, {
+            mayBeEmpty,
+          });
           const all = withOwnNames(read, spellerOf(definition, store.provider, name, names));
           const content = adopted === null ? all : (await adoptedContentOf(all, adopted, 'comparison')).content;
           return comparableContentOf(content, store.context);
@@ -219,7 +219,11 @@ export class CloudsController {
       return responseOf(CloudsImportResponseSchema, header, {});
     const environment = environmentName(request.environment || request.name, 'environment');
     const [namespace, stored] = [namespaceOf(request), storedName(request.name, 'name')];
-    const open = <T>(at: Place & AllowedPlace, mayBeEmpty: boolean, work: (opened: OpenEnvironment) => Promise<T>): Promise<T> =>
+    const open = <T>(
+      at: Place & AllowedPlace & { readonly owner?: StampOwner },
+      mayBeEmpty: boolean,
+      work: (opened: OpenEnvironment) => Promise<T>,
+    ): Promise<T> =>
       withPlace(this.mirrorWorker, context, at, async (objects, store) =>
         work({ ...store, clusterId: at.clusterId, content: await this.#contentOf(context, at, stored, objects, { mayBeEmpty }) }),
       );
@@ -233,7 +237,9 @@ export class CloudsController {
       openOther: (mirror, work) =>
         this.#failedTargets.attempt(mirror.id, async () => {
           const named = create(CloudPlaceSchema, { place: { case: 'mirror', value: mirror.definition.name } });
-          return open(await this.#placeOf(context, { namespace, place: named }, 'read'), true, work);
+          const other = await this.#placeOf(context, { namespace, place: named }, 'read');
+          const owner = { clusterId: other.clusterId, mirror: `${namespace}/${mirror.definition.name}` };
+          return open({ ...other, owner }, true, work);
         }),
     };
     // A mirror leaves a disabled object as it is, so that object must not stop the import of the others.

@@ -4,7 +4,7 @@ import { equalBytes, shellWord } from '@env-cli/support';
 
 import { spellerOf } from './own-names.ts';
 import type { SkippedObject, StoredVariable } from './stored-content.ts';
-import type { TargetTraces } from './target-traces.ts';
+import type { LostValue, TargetTraces } from './target-traces.ts';
 
 /** An import from the target of a mirror that has objects of lost revisions. */
 export interface Rescue {
@@ -43,10 +43,10 @@ export function rescuedContentOf(rescue: Rescue): RescuedContent {
     ({ name }) => name,
   );
   const [changed, equal, skipped]: [StoredVariable[], StoredVariable[], SkippedObject[]] = [[], [], []];
-  const [marked, doubtful, revisions]: [string[], string[], number[]] = [[], [], []];
+  const [marked, unmarked, doubtful, revisions]: [string[], string[], string[], number[]] = [[], [], [], []];
   const discard = `To discard it, run \`${syncCommand('push', place)}\``;
 
-  for (const found of own.lost) {
+  for (const [at, found] of own.lost.entries()) {
     const { name, key, value } = found;
     if (isReplaced(name, found, restore)) continue;
     const current = present.get(name);
@@ -70,6 +70,16 @@ export function rescuedContentOf(rescue: Rescue): RescuedContent {
         skipped.push({ key, reason: `has an older value for ${name} than the mirror ${newest.mirror}${next}` });
       continue;
     }
+    const remover =
+      current === undefined
+        ? others.find((other) => showsRemoval(other, found, rescue.own.lost[at]!.name, newest.revision))
+        : undefined;
+    if (remover !== undefined) {
+      const read = commandOfMirror(place, `cloud get ${shellWord(place.environment)} --mirror ${own.definition.name} --reveal`);
+      const cause = `has ${name}, which was later removed from the target of ${remover.definition.name}`;
+      skipped.push({ key, reason: `${cause}. If you need the value, read it with \`${read}\`, and set it. ${discard}` });
+      continue;
+    }
     const same = byName.get(name)!.filter((each) => equalBytes(each.value, value));
     const shown =
       restore.marked.has(name) && current !== undefined ? current.secret : same.find((each) => each.secret !== null)?.secret;
@@ -87,6 +97,7 @@ export function rescuedContentOf(rescue: Rescue): RescuedContent {
     changed.push({ name, key, value, secret });
     revisions.push(newest.revision);
     if (secret && (current === undefined ? shown === undefined : !current.secret)) marked.push(name);
+    if (!secret && current?.secret !== false) unmarked.push(name);
     if (current === undefined && others.some((other) => lacksSince(other, name, newest.revision))) doubtful.push(name);
   }
 
@@ -98,6 +109,10 @@ export function rescuedContentOf(rescue: Rescue): RescuedContent {
     marked.length > 0 &&
       `The import marks ${marked.join(', ')} as secret, because no target has the value as a plain one. ` +
         `For those that are no secrets, run \`${command('mark', marked)} --no-secret\``,
+    // A mirror that was paused can have missed a later mark.
+    unmarked.length > 0 &&
+      `The import leaves ${unmarked.join(', ')} without a secret mark, because a target has the value as a plain one. ` +
+        `For those that are secrets, run \`${command('mark', unmarked)} --secret\``,
     doubtful.length > 0 &&
       `Another target is newer and lacks ${doubtful.join(', ')}. If that was a removal, repeat it with \`${command('unset', doubtful)}\``,
   ].filter((note) => note !== false);
@@ -123,6 +138,18 @@ function withCommonNames({ place, present, own, others }: Rescue): TargetTraces[
     );
     return { ...target, lost };
   });
+}
+
+/**
+ * Whether a target shows that a variable was removed after a revision. `stored` is its name in the store of the import.
+ * A missing object can also be a delivery that has not ended.
+ */
+function showsRemoval(other: TargetTraces, { name }: LostValue, stored: string, revision: number): boolean {
+  if (other.definition.layout === 'blob' && lacksSince(other, name, revision)) return true;
+  const isLater = other.lost.some((each) => each.revision > revision);
+  return (other.deleted ?? []).some(
+    (each) => each.name === stored && (isLater || each.hadSameValue || each.revision >= revision),
+  );
 }
 
 /** Whether a target that gets all variables has a later revision of the environment, but not the variable. */

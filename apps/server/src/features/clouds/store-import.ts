@@ -9,7 +9,7 @@ import {
   readMirror,
   readMirrors,
 } from '@env-cli/mirroring';
-import type { PlainVariable } from '@env-cli/outbox';
+import type { PlainVariable, ReadCalls } from '@env-cli/outbox';
 import { FederationReader } from '@env-cli/regions';
 import { CloudDifference, type CloudsImportRequest, type WriteRequest } from '@env-cli/wire';
 
@@ -34,11 +34,12 @@ import {
   withoutReferences,
   withoutUnfit,
 } from './stored-content.ts';
-import { type TargetTraces, tracesOf } from './target-traces.ts';
+import { deletedAmong, type TargetTraces, tracesOf } from './target-traces.ts';
 import { selectedDifferences, withoutUnselected } from './unselected-variables.ts';
 
 /** An environment of a store while it is open. */
 export interface OpenEnvironment extends Pick<OpenStore, 'provider' | 'context'> {
+  readonly calls: ReadCalls;
   readonly content: StoredContent;
   /** The id in the stamps that the mirrors of this cluster write there. */
   readonly clusterId: string;
@@ -50,7 +51,7 @@ export interface ImportPorts {
   read<T>(work: (state: OpenState) => T): Promise<T>;
   /** Reads the environment at the place of the request. */
   open<T>(work: (environment: OpenEnvironment) => Promise<T>): Promise<T>;
-  /** Reads it at the target of another mirror. Null if the caller may not, or if the target fails. */
+  /** Reads it at the target of another mirror, as that mirror. Null if the caller may not, or if the target fails. */
   openOther<T>(mirror: MirrorRow, work: (environment: OpenEnvironment) => Promise<T>): Promise<T | null>;
 }
 
@@ -210,11 +211,13 @@ async function rescuedFrom(
   const { namespace, environment, definition } = request;
   const { restore, present, names } = before;
   if (restore === null || own.lost.every((found) => isReplaced(found.name, found, restore))) return nothingRescued;
+  const added = own.lost.filter(({ name }) => !present.has(name));
   const others = await Promise.all(
     before.others.map(({ mirror, history }) =>
-      ports.openOther(mirror, (opened) => {
+      ports.openOther(mirror, async (opened) => {
         const { objects } = withOwnNames(opened.content, spellerOf(mirror.definition, opened.provider, environment, names));
-        return tracesOf(objects, opened, { definition: mirror.definition, environment, clusterId: opened.clusterId, history });
+        const place = { definition: mirror.definition, environment, clusterId: opened.clusterId, history };
+        return { ...(await tracesOf(objects, opened, place)), deleted: await deletedAmong(added, opened, place) };
       }),
     ),
   );

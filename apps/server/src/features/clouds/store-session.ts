@@ -1,4 +1,4 @@
-import { type MirrorDefinition, slashTemplateOf } from '@env-cli/mirroring';
+import { type MirrorDefinition, slashTemplateOf, type StampOwner } from '@env-cli/mirroring';
 import {
   type CloudProvider,
   DeliveryAborted,
@@ -41,17 +41,22 @@ export async function withStore<T>(
   context: CallContext,
   definition: MirrorDefinition,
   work: (objects: ReadObjects, store: OpenStore) => Promise<T>,
+  owner?: StampOwner,
 ): Promise<T> {
   const stopSignal = new StopSignal();
   const timer = setTimeout(() => stopSignal.stop(), Math.max(0, context.deadline - performance.now()));
   const stopListening = context.onCancelled(() => stopSignal.stop());
   try {
-    return await worker.withTarget(definition, stopSignal, (provider, calls, userContext) =>
-      work((environment, withValues, keys) => objectsOf(provider, calls, { environment, withValues, ...(keys && { keys }) }), {
-        provider,
-        calls,
-        context: userContext,
-      }),
+    return await worker.withTarget(
+      definition,
+      stopSignal,
+      (provider, calls, userContext) =>
+        work((environment, withValues, keys) => objectsOf(provider, calls, { environment, withValues, ...(keys && { keys }) }), {
+          provider,
+          calls,
+          context: userContext,
+        }),
+      owner,
     );
   } catch (error) {
     throw refusalOf(error, definition.provider);
@@ -65,11 +70,15 @@ export async function withStore<T>(
 export function withPlace<T>(
   worker: OutboxView,
   context: CallContext,
-  { definition, isShared }: AllowedPlace,
+  { definition, isShared, owner }: AllowedPlace & { readonly owner?: StampOwner },
   work: (objects: ReadObjects, store: OpenStore) => Promise<T>,
 ): Promise<T> {
-  return withStore(worker, context, definition, (objects, store) =>
-    work(isShared ? (...request) => fittingObjectsOf(objects(...request), definition) : objects, store),
+  return withStore(
+    worker,
+    context,
+    definition,
+    (objects, store) => work(isShared ? (...request) => fittingObjectsOf(objects(...request), definition) : objects, store),
+    owner,
   );
 }
 

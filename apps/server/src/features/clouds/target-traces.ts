@@ -1,5 +1,5 @@
 import { isLostStamp, type LostHistory, type MirrorDefinition, type Stamp } from '@env-cli/mirroring';
-import { type CloudProvider, contentHash, type StoredObject } from '@env-cli/outbox';
+import { type CloudProvider, contentHash, type ReadCalls, type StoredObject } from '@env-cli/outbox';
 import { forEachConcurrently } from '@env-cli/provider-common';
 
 import type { OpenStore } from './store-session.ts';
@@ -33,6 +33,16 @@ export interface TargetTraces {
   readonly provider: Pick<CloudProvider, 'render'>;
   readonly objects: readonly TracedObject[];
   readonly lost: readonly LostValue[];
+  /** The lost values of another target whose objects the mirror has deleted here. Absent if that was not examined. */
+  readonly deleted?: readonly DeletedValue[];
+}
+
+/** A deleted object that still has the stamp of its last write. */
+export interface DeletedValue {
+  /** The name of the variable at the other target. */
+  readonly name: string;
+  readonly revision: number;
+  readonly hadSameValue: boolean;
 }
 
 interface TracedPlace {
@@ -84,4 +94,29 @@ export async function tracesOf(
     return { object, stamp, isIntact: matching !== undefined, isLost };
   });
   return { definition, provider, objects: traced, lost };
+}
+
+/** Finds the values that a lost revision has written to this target and a later one has removed. Not all stores keep such a trace. */
+export async function deletedAmong(
+  values: readonly LostValue[],
+  { provider, context, calls }: Pick<OpenStore, 'provider' | 'context'> & { readonly calls: ReadCalls },
+  { definition, environment, history }: TracedPlace,
+): Promise<DeletedValue[]> {
+  // Another mark deletes an object of such a mirror too.
+  if (history === null || definition.variables !== undefined || provider.limits.platform !== undefined) return [];
+  const rendered = values.flatMap(({ name, value }) =>
+    provider.render(environment, [{ name, value, secret: true }]).flatMap(({ key, content }) => {
+      if (content.kind !== 'value') return [];
+      return { key, name, hash: contentHash(context.hash, content.bytes, content.attributes ?? '') };
+    }),
+  );
+  if (rendered.length === 0) return [];
+  const { keys } = await provider.read(environment, [...new Set(rendered.map(({ key }) => key))], calls);
+  const stamps = new Map(
+    keys.flatMap((found) => (found.valueHash === null && !found.landed ? [[found.key, found.stamps.at(-1)] as const] : [])),
+  );
+  return rendered.flatMap(({ key, name, hash }) => {
+    const stamp = stamps.get(key);
+    return stamp && isLostStamp(stamp, history) ? { name, revision: stamp.revision, hadSameValue: stamp.valueHash === hash } : [];
+  });
 }

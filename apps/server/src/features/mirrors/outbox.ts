@@ -134,8 +134,7 @@ export class MemberOutbox implements OutboxView {
 
   readonly lastDriftMs: OutboxView['lastDriftMs'] = (mirror) => this.#drift.history.lastMs(mirror);
 
-  readonly withTarget: OutboxWorker['withTarget'] = (definition, stopSignal, work) =>
-    this.#worker.withTarget(definition, stopSignal, work);
+  readonly withTarget: OutboxWorker['withTarget'] = (...request) => this.#worker.withTarget(...request);
 
   readonly probe: OutboxWorker['probe'] = (request) => this.#worker.probe(request);
 

@@ -14,6 +14,7 @@ import {
   type ChangedVariable,
   decodeStatus,
   deliveredVariablesOf,
+  type DeliveryStatus,
   followedHome,
   type LostHistory,
   type MirrorRow,
@@ -84,15 +85,26 @@ export function restoreFactsOf(
     present.push({ name: cursor.name, secret: cursor.secret, changedRevision: cursor.changedRevision });
     if (cursor.origin !== '') sources.set(cursor.name, cursor.isTemplate ? null : cursor.origin);
   }
-  const failures = failed?.detail.length ? decodeStatus(failed.detail).variables : [];
   return {
     ...history,
     ...clientChangesAfter(state, mirror, name, Math.min(history.gaps[0]!.below, backupRevision)),
     ...backedUpReportOf(tables, mirror, environment, present),
     sources,
-    kept: new Set(failures.flatMap((each) => (each.state === 'UNSYNCED' ? each.variable : []))),
+    kept: failed && isAfterRestore(tables, failed) ? keptIn(decodeStatus(failed.detail), present) : null,
     unchanged: new Set(present.flatMap((each) => (each.changedRevision <= backupRevision ? each.name : []))),
   };
+}
+
+/** A repeated delivery has the same revision, so only its time tells a report from the one in the backup. */
+function isAfterRestore(tables: ReadTables, { timeMs }: { readonly timeMs: number }): boolean {
+  return timeMs >= restoreMsOf(readClusterIdentity(tables)!.epoch);
+}
+
+/** Null if the delivery has failed before it had compared the target. */
+function keptIn({ state, variables, others }: DeliveryStatus, present: readonly ChangedVariable[]): Set<string> | null {
+  const states = new Map(variables.map((each) => [each.variable, each.state]));
+  const kept = present.flatMap(({ name }) => ((states.get(name) ?? others.state) === 'UNSYNCED' ? name : []));
+  return kept.length > 0 || state === 'UNSYNCED' || state === 'BLOCKED_BY_POLICY' ? new Set(kept) : null;
 }
 
 /** What the backup says about the target. It says nothing once the restored cluster has completed a delivery. */
@@ -112,8 +124,7 @@ function backedUpReportOf(
     const isSteady = Math.max(mirror.modifyRevision, selectedRevision) <= backupRevision;
     return { ...nothing, reportedRevision: isSteady ? environment.createRevision - 1 : backupRevision };
   }
-  // A repeated delivery has the same revision, so only its time tells it from the one in the backup.
-  if (row.isAbandoned || row.delivered.timeMs >= restoreMsOf(readClusterIdentity(tables)!.epoch)) return nothing;
+  if (row.isAbandoned || isAfterRestore(tables, row.delivered)) return nothing;
   // The history adds the variables that have changed since the report, unless it is compacted.
   const reported: ChangedVariable[] = [];
   for (const cursor = stateAt(tables, mirror, environment.name, row.delivered.revision)?.variables(); cursor?.next();)

@@ -128,8 +128,8 @@ function aboutTargets(mirrors: readonly MirrorRow[]): string {
       },
     ),
     "Without --yes, it lists the changes. 'env-cli doctor' names the environments, and the command that discards their newer values.",
-    'Variables that were removed after the backup exist again in the cluster. The mirrors keep them removed, and the command names them.',
-    'An empty target, and a workload without its variables, get all of them again. Remove them again if no other target shows the removal.',
+    'Variables that were removed after the backup exist again in the cluster. If a target shows the removal, its mirror keeps it, and the command names it.',
+    'Remove the others again yourself. For example, an empty target gets all variables of the backup, and --withdrawal leave hides a deleted environment.',
     'For a test, do not start it. Delete the data directory, and restore with --drill.\n',
   ].join('\n');
 }
