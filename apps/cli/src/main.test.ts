@@ -1,5 +1,8 @@
 import { fork, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 
@@ -46,7 +49,7 @@ function start(...args: string[]): ChildProcess & { stdout: NodeJS.ReadableStrea
 
 function startWithChannel(...args: string[]): { ran: ChildProcess; messages: unknown[] } {
   const env = { ...process.env, ENV_CLI_ENDPOINT: fakeMember.address };
-  const ran = fork(main, args, { env, execArgv: ['--conditions=@env-cli/source'], stdio: 'ignore' });
+  const ran = fork(main, args, { env, execArgv: ['--conditions=@env-cli/source'], silent: true });
   const messages: unknown[] = [];
   children.push(ran.on('message', (message) => messages.push(message)));
   return { ran, messages };
@@ -168,6 +171,27 @@ describe('run', () => {
     },
   );
 
+  test('run keeps the channel of its parent from a command that is not Node.js, and says so', async () => {
+    const script = '(echo text >&3) 2>/dev/null; echo "channel ${NODE_CHANNEL_FD:-none}"';
+    const { ran } = startWithChannel('run', 'e', '--', 'sh', '-c', script);
+    expect(await ended(ran as ReturnType<typeof start>)).toEqual({
+      code: 0,
+      stdout: 'channel none\n',
+      stderr: expect.stringMatching(/^env-cli: the IPC channel .* 'sh' is not Node\.js\. .*env-cli-run\n$/),
+    });
+  });
+
+  test('run gives the channel of its parent to a script whose first line names Node.js', async () => {
+    const folder = mkdtempSync(join(tmpdir(), 'env-cli-script-'));
+    try {
+      writeFileSync(join(folder, 'serve'), "#!/usr/bin/env node\nprocess.send('ready')", { mode: 0o700 });
+      const { ran, messages } = startWithChannel('run', 'e', '--', join(folder, 'serve'));
+      expect([await ended(ran as ReturnType<typeof start>), messages]).toEqual([{ code: 0, stdout: '', stderr: '' }, ['ready']]);
+    } finally {
+      rmSync(folder, { recursive: true });
+    }
+  });
+
   test('the command of run notices when the parent closes its channel', async () => {
     const script = "process.on('disconnect', () => process.exit(4)); process.send('ready')";
     const { ran } = startWithChannel('run', 'e', '--', process.execPath, '-e', script);
@@ -255,6 +279,14 @@ describe('run --watch', () => {
     await once(ran, 'message');
     ran.send(6);
     expect([(await once(ran, 'exit'))[0], messages]).toEqual([6, ['1', '2']]);
+  });
+
+  test('run --watch says only once that a command gets no channel', async () => {
+    const { ran } = startWithChannel('run', 'e', '--watch', '--', 'sh', '-c', 'echo $V; [ $V = 2 ] || exec sleep 600');
+    const stderr = read(ran.stderr!);
+    await Promise.all([once(ran.stdout!, 'data'), watchStarted]);
+    change('2');
+    expect((await stderr).match(/IPC channel|restarting/g)).toEqual(['IPC channel', 'restarting']);
   });
 
   test('run without --watch makes one call', async () => {

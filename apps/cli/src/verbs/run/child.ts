@@ -8,6 +8,7 @@ import { getSystemErrorMap } from 'node:util';
 import { CliError } from '../../errors/cli-error.ts';
 import type { ParentChannel } from '../../output/io.ts';
 import { relayMessages } from './message-relay.ts';
+import { isNodeProgram } from './node-program.ts';
 import { ProcessTree } from './process-tree.ts';
 import { programProblem, windowsProgram } from './program-path.ts';
 import { killTreeOnWindows, spawnOnWindows } from './windows-process.ts';
@@ -30,7 +31,7 @@ export interface ChildOptions {
   readonly isRestartable: boolean;
   /** Starts the command with other output streams than those of this process. */
   readonly output?: { spawn(start: (stdio: StdioOptions) => ChildProcess): ChildProcess } | undefined;
-  /** The command exchanges messages with this parent. */
+  /** A command that is Node.js exchanges messages with this parent. */
   readonly parent?: ParentChannel | undefined;
 }
 
@@ -60,17 +61,14 @@ export class Child {
   /** Starts a command. Throws {@link CliError} with the exit code of a shell if the system does not start it. */
   static async start([file = '', ...args]: readonly string[], env: ProcessEnv, options: ChildOptions): Promise<Child> {
     const id = options.isRestartable ? randomUUID() : null;
+    // Another program could write text to the channel, or pass on NODE_CHANNEL_FD without it, which aborts Node.js.
+    const parent = options.parent && isNodeProgram(file, env) ? options.parent : undefined;
     try {
       // Node reports some system errors with an event, and throws the others.
       const start = (stdio: StdioOptions): ChildProcess =>
-        spawnCommand(
-          file,
-          args,
-          { ...env, ...(id === null ? {} : { [markVariable]: id }) },
-          options.parent ? withChannel(stdio) : stdio,
-        );
+        spawnCommand(file, args, { ...env, ...(id === null ? {} : { [markVariable]: id }) }, parent ? withChannel(stdio) : stdio);
       const command = options.output?.spawn(start) ?? start('inherit');
-      const child = new Child(command, id === null ? null : `${markVariable}=${id}`, options);
+      const child = new Child(command, id === null ? null : `${markVariable}=${id}`, { ...options, parent });
       await once(command, 'spawn');
       return child;
     } catch (error) {

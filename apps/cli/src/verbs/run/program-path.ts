@@ -15,9 +15,17 @@ export function programProblem(file: string, env: Io['env']): 'EACCES' | 'ENOENT
     if (windowsProgram(file, env) !== null) return null;
     return existsSync(file) ? 'EACCES' : 'ENOENT';
   }
-  const paths = file.includes('/') ? [file] : (env['PATH'] ?? defaultPath).split(delimiter).map((folder) => join(folder, file));
-  if (paths.some(isExecutable)) return null;
-  return paths.some((path) => existsSync(path)) ? 'EACCES' : 'ENOENT';
+  if (posixProgram(file, env) !== null) return null;
+  return searchedPaths(file, env).some((path) => existsSync(path)) ? 'EACCES' : 'ENOENT';
+}
+
+/** Finds a program in the order of a shell. Returns its path, or null. */
+export function posixProgram(file: string, env: Io['env']): string | null {
+  return searchedPaths(file, env).find(isExecutable) ?? null;
+}
+
+function searchedPaths(file: string, env: Io['env']): string[] {
+  return file.includes('/') ? [file] : (env['PATH'] ?? defaultPath).split(delimiter).map((folder) => join(folder, file));
 }
 
 /** Finds a program or batch file in the order of cmd.exe. Returns its absolute path, or null. */

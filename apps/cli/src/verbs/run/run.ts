@@ -10,6 +10,7 @@ import { withCachedSources } from './cached-sources.ts';
 import { Child, type ChildOptions } from './child.ts';
 import { readSources, withLiveSources } from './cluster-sources.ts';
 import { commandEnvOf, type CommandEnv, type CommandEnvFlags } from './command-env.ts';
+import { isNodeProgram } from './node-program.ts';
 import { SecretFiles, type SecretFileFlags } from './secret-files.ts';
 import { SignalForwarder } from './signal-forwarder.ts';
 import { signalNamed } from './signal-name.ts';
@@ -48,7 +49,7 @@ export async function run(
   const secretFiles = new SecretFiles(flags, io.env);
   const output = flags.mask === true ? new (await import('./mask/masked-output.ts')).MaskedOutput(invocation) : undefined;
   const combine = (sources: readonly SourceState[]): CommandEnv => {
-    const next = commandEnvOf(io.env, sources, flags, secretFiles.files);
+    const next = withChannelWarning(commandEnvOf(io.env, sources, flags, secretFiles.files), io, command[0]!);
     return output?.add(sources, next) ?? next;
   };
   const startOnce = (sources: readonly SourceState[]): Promise<number> =>
@@ -64,6 +65,12 @@ export async function run(
   // Signals are no longer forwarded, so they can end the wait for a reader that has stopped.
   await output?.end(exitCode);
   return exitCode;
+}
+
+function withChannelWarning(next: CommandEnv, { parent }: Io, file: string): CommandEnv {
+  if (parent === undefined || isNodeProgram(file, next.env)) return next;
+  const warning = `the IPC channel of the parent ends with env-cli run, because '${file}' is not Node.js. If the command needs it, start node directly, or use env-cli-run`;
+  return { ...next, warnings: [...next.warnings, warning] };
 }
 
 function namesOf(list: string): readonly string[] {
