@@ -104,6 +104,24 @@ test.each([
   expect(await output('lea', `cloud get hr/prod --mirror ${name} --reveal`)).toContain(secret);
 });
 
+test('a revision that has changed the environments of two teams gives neither the objects of the other', async () => {
+  await output('root', 'create shared/base REGION=eu');
+  await output('root', 'link grant shared/base hr/');
+  await output('root', 'link grant shared/base blog/');
+  await output('root', `create hr/both/web --parents shared/base --secret KEY=${secret}`);
+  await output('root', 'create blog/both/web --parents shared/base');
+  await clients.get('lea')!.mirrors.create(definitionOf('both', 'both', 'hr/both/', 'hr/both/'));
+  await output('root', 'set shared/base REGION=us --atomic');
+  await output('lea', 'mirror wait both');
+  await remove('lea', 'both', '--abandon');
+
+  await clients.get('leo')!.mirrors.create(definitionOf('both', 'both', 'blog/both/', 'blog/both/'));
+  expect((await attempt('leo', 'mirror wait both')).exitCode).toBe(1);
+  await expectHidden('cloud get blog/both/web --mirror both');
+  await remove('leo', 'both', '--release');
+  expect(readFileSync(join(targets, 'both/web.env'), 'utf8')).toContain(secret);
+});
+
 /** Writes a state that names KEY of an environment. After 100 changes, the history of that environment cannot show that no rotation writes it. */
 async function writeState(user: string, name: string, environment: string): Promise<void> {
   const { environments } = clients.get('lea')!;

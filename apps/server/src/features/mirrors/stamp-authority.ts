@@ -1,6 +1,6 @@
 /** Any maintainer can choose the name of a mirror and the folder that it omits, so the names in a stamp give no right to its object. */
-import { getEnvironment } from '@env-cli/environments';
-import { readProgress, type ReadTables, toRevision } from '@env-cli/keyspace';
+import type { Place } from '@env-cli/access';
+import { readChangesAfter, readProgress, type ReadTables, toRevision } from '@env-cli/keyspace';
 import { type MirrorRow, readDelivery, readOutboxRow, type Stamp, StoredNames } from '@env-cli/mirroring';
 
 import type { CallerRights } from '../../calls/rights/caller-rights.ts';
@@ -40,9 +40,7 @@ function mayClaim(tables: ReadTables, claimant: Claimant, stamps: readonly Stamp
   const isOwnName = writer === `${namespace}/${name}`;
   if (isOwnName && readDelivery(tables, mirror.id, environment)?.delivered != null) return true;
   const earlier = isOwnName ? stamps.filter(({ revision }) => revision <= mirror.createRevision) : stamps;
-  return (
-    earlier.length === 0 || hasChangedAtOneOf(tables, namespace, environment, new Set(earlier.map(({ revision }) => revision)))
-  );
+  return earlier.length === 0 || hasOwnRevision(tables, rights, { namespace, name: environment }, earlier);
 }
 
 function reveals(rights: Claimant['rights'], namespace: string, name: string): boolean {
@@ -52,19 +50,22 @@ function reveals(rights: Claimant['rights'], namespace: string, name: string): b
 /** Number of revisions that are looked up in the history. */
 const lookupsMax = 16;
 
-/** No client can give an environment a change at a past revision. Its variables keep their revisions after a compaction. */
-function hasChangedAtOneOf(tables: ReadTables, namespace: string, name: string, revisions: ReadonlySet<number>): boolean {
-  const newest = getEnvironment(tables, { namespace, name, revision: null });
-  if (newest.kind === 'found') {
-    const cursor = newest.environment.variables();
-    while (cursor.next()) if (cursor.origin === '' && revisions.has(cursor.changedRevision)) return true;
-  }
-  const { floor } = readProgress(tables);
-  return [...revisions]
+/**
+ * No client can give an environment a change at a past revision. But one revision can change the environments of several teams, for example
+ * through a common parent, and then proves nothing. A compacted revision cannot show that.
+ */
+function hasOwnRevision(tables: ReadTables, rights: Claimant['rights'], place: Place, stamps: readonly Stamp[]): boolean {
+  const { floor, revision: newest } = readProgress(tables);
+  return [...new Set(stamps.map(({ revision }) => revision))]
+    .filter((revision) => revision > floor && revision <= newest)
     .toSorted((a, b) => b - a)
     .slice(0, lookupsMax)
     .some((revision) => {
-      const past = getEnvironment(tables, { namespace, name, revision: toRevision(Math.max(revision, floor)) });
-      return past.kind === 'found' && past.environment.modifyRevision === revision;
+      const { changes } = readChangesAfter(tables, toRevision(revision - 1), newest, { rowsMax: 1, bytesMax: 1 });
+      const changed = changes.filter((change) => change.revision === revision && change.namespace === place.namespace);
+      return (
+        changed.some(({ name }) => name === place.name) &&
+        changed.every(({ name }) => name === place.name || reveals(rights, place.namespace, name))
+      );
     });
 }
