@@ -29,6 +29,8 @@ const events = (): Promise<string> => cli('audit search --who service:default/vi
 
 const whole = (...lines: string[]): string => environment('moves/a', ...lines);
 const part = (...lines: string[]): string => variables('${envcli_environment.a.name}', ...lines);
+const taker = (input: string, values = 'terraform_data.x.output'): string =>
+  `resource "terraform_data" "x" { input = { ${input} } }\n${variables('hidden/a', `values = ${values}`)}`;
 const giver = (...lines: string[]): string => resource('variables', 'old', 'environment = "hidden/a"', ...lines);
 
 export function rareCases(): void {
@@ -79,25 +81,32 @@ export function rareCases(): void {
       expect(await workspace.run('tofu plan', 1)).toMatch(refusal);
     }
     workspace.write(original);
-    expect(await workspace.run('tofu taint envcli_variables.it; tofu plan', 1)).toContain("'untaint'");
+    const tainted = await workspace.run('tofu taint envcli_variables.it; tofu plan', 1);
+    expect(tainted).toMatch(/'untaint'.*moved block.*import it/);
+    expect(tainted).not.toContain('state rm');
     await workspace.run('tofu untaint envcli_variables.it; tofu apply -auto-approve -replace envcli_grant.it');
     const block = 'moved {\nfrom = envcli_variables.it\nto = envcli_variables.next\n}\n';
     await workspace.apply(original.replace('"envcli_variables" "it"', '"envcli_variables" "next"') + block);
     expect(await revisionOf('moves/a')).toBe(revision);
   });
 
-  test('a move that only the apply can see removes no variable', async () => {
+  test('a removal beside a map with unknown names needs two steps, and no hidden move removes a variable', async () => {
     const workspace = await machine.workspace('hidden', 'editor');
     await cli('create hidden/a');
-    await workspace.apply(giver('values = { A = "1" }'));
-    workspace.write(
-      'resource "terraform_data" "x" { input = { A = "1" } }\n' +
-        giver() +
-        variables('hidden/a', 'values = terraform_data.x.output'),
-    );
+    await workspace.apply(giver('values = { A = "1", B = "1", C = "1" }') + taker('Q = "1"'));
+    await workspace.apply(giver('values = { A = "1", B = "1" }') + taker('Q = "2"', '{ Q = terraform_data.x.output.Q }'));
+    for (const rest of [giver('values = { B = "1" }'), giver('depends_on = [envcli_variables.it]'), '']) {
+      workspace.write(rest + taker('Q = "2", A = "1"'));
+      expect(await workspace.run('tofu plan', 1)).toMatch(/NAMES_UNKNOWN.*hidden\/a.*: A\b.*-target/);
+    }
+    await workspace.refused(giver('values = { A = "1" }') + taker('Q = "3"'));
+    await workspace.run('tofu apply -auto-approve -target terraform_data.x; tofu apply -auto-approve');
+    expect(await valuesOf('hidden/a')).toEqual({ A: '1', Q: '3' });
+
+    workspace.write(giver('values = { for name, value in terraform_data.x.output : name => value if false }') + taker('A = "1"'));
     // The order of the two writes decides whether the apply succeeds.
     await workspace.shell('tofu apply -auto-approve');
-    expect(await valuesOf('hidden/a')).toEqual({ A: '1' });
+    expect(await valuesOf('hidden/a')).toMatchObject({ A: '1' });
   });
 
   test('the plan of a viewer records no denial, unlike its apply', async () => {

@@ -211,13 +211,22 @@ func NotFound(key Key) error {
 
 // EnvironmentExists is the refusal for a new resource whose environment exists.
 func EnvironmentExists(name string) error {
-	return Refuse("ENVIRONMENT_EXISTS", "%s exists. Nothing was written. To manage it, import it with the id %q.", name, name)
+	return Refuse("ENVIRONMENT_EXISTS", "%s exists. Nothing was written. %s", name, StepsForNewResource(name))
 }
 
 // VariableExists is the refusal for an added variable that exists. The resource needs an import of all these names.
-func VariableExists(environment, name string, imported []string) error {
-	return Refuse("VARIABLE_EXISTS", "%s exists in %s. Nothing was written. To manage it, import it with the id %q.",
-		name, environment, environment+":"+strings.Join(imported, ","))
+func VariableExists(environment, name string, imported []string, isNewResource bool) error {
+	id := environment + ":" + strings.Join(imported, ",")
+	steps := fmt.Sprintf("To manage it, remove the resource with 'state rm', and import it with the id %q.", id)
+	if isNewResource {
+		steps = StepsForNewResource(id)
+	}
+	return Refuse("VARIABLE_EXISTS", "%s exists in %s. Nothing was written. %s", name, environment, steps)
+}
+
+// StepsForNewResource says what to do if the object of a new resource exists. A tainted or renamed resource looks like a new one.
+func StepsForNewResource(id string) string {
+	return fmt.Sprintf("If the resource is tainted, use 'untaint'. If it was renamed, add a moved block. Otherwise import it with the id %q.", id)
 }
 
 // Changed is the refusal for an object that differs from the state on which the plan is based.

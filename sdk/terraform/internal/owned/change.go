@@ -63,7 +63,7 @@ func (c Change) conflict(name string, live api.Environment) error {
 	known, isOwned := c.From[name]
 	switch variable := live.Own(name); {
 	case !isOwned && variable != nil:
-		return api.VariableExists(live.Name, name, []string{name})
+		return api.VariableExists(live.Name, name, []string{name}, len(c.From) == 0)
 	case isOwned && (variable == nil || !known.isCurrent(variable)):
 		return api.Changed(name + " in " + live.Name)
 	}

@@ -12,22 +12,16 @@ import (
 	envcli "env-cli.invalid/sdk/go"
 )
 
-const (
-	moveHint = "To move a variable between two resources, remove both with 'tofu state rm ADDRESS' or 'terraform state rm ADDRESS'. " +
-		"Then import each one that the configuration has, with the id ENVIRONMENT:NAME,NAME for its new list of variables. "
-	renameHint = "For a renamed resource, add a moved block. For a tainted one, use 'untaint', and then plan with -replace."
-)
-
 // hints add the next step in Terraform to refusals of the cluster.
 var hints = map[string]string{
-	"SCHEMA_VIOLATION":   "Required variables belong in envcli_environment, which creates and deletes them together with the environment.",
-	"OUTCOME_UNKNOWN":    "Plan again. If a new object exists now, import it.",
-	"SOURCE_IN_USE":      "To rename a parent, set create_before_destroy = true in its lifecycle block.",
-	"VARIABLE_EXISTS":    moveHint + renameHint,
-	"VARIABLE_MOVED":     moveHint + renameHint,
-	"ENVIRONMENT_EXISTS": renameHint,
-	"GRANT_EXISTS":       renameHint,
-	"NOT_HOME":           "Give the provider the addresses of the home region.",
+	"SCHEMA_VIOLATION": "Required variables belong in envcli_environment, which creates and deletes them together with the environment.",
+	"OUTCOME_UNKNOWN":  "Plan again. If a new object exists now, import it.",
+	"SOURCE_IN_USE":    "To rename a parent, set create_before_destroy = true in its lifecycle block.",
+	"NOT_HOME":         "Give the provider the addresses of the home region.",
+	"VARIABLE_MOVED": "For a renamed resource, add a moved block. Otherwise remove both with 'tofu state rm ADDRESS' or 'terraform state rm ADDRESS', " +
+		"and import each one that the configuration has, with the id ENVIRONMENT:NAME,NAME for its new variables.",
+	"NAMES_UNKNOWN": "Apply in two steps: first with -target for the resource from which the map comes, and then without it. " +
+		"Or write the names into the map, so that only its values are unknown.",
 }
 
 // failed reports an error, if there is one. It names no attribute, because Terraform would print the source of that attribute.

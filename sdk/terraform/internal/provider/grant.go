@@ -39,7 +39,7 @@ func (m grantModel) id() string {
 }
 
 func (m grantModel) exists() error {
-	return api.Refuse("GRANT_EXISTS", "%s has this grant. Nothing was written. To manage it, import it with the id %q.", m.Subject, m.id())
+	return api.Refuse("GRANT_EXISTS", "%s has this grant. Nothing was written. %s", m.Subject, api.StepsForNewResource(m.id()))
 }
 
 func (m grantModel) hasEnded() bool {

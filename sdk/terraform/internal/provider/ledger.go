@@ -1,6 +1,7 @@
 package provider
 
 import (
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -14,6 +15,8 @@ type ledger struct {
 	sync.Mutex
 	// declared has the variables that a resource will own, and removed those that a resource has yet to remove.
 	declared, removed map[string]bool
+	// hasUnknownNames is true if the plan does not know all names that a resource will own.
+	hasUnknownNames bool
 	// The old object of a replacement leaves these to the new one.
 	keptVariables   owned.Set
 	keptEnvironment *environmentModel
@@ -35,6 +38,16 @@ func (l *ledger) refuseMoves(key api.Key, names []string) error {
 	}
 	return api.Refuse("VARIABLE_MOVED", "One resource would remove variables from %s that another one declares: %s. Nothing was written.",
 		key.Name, shortList(moved))
+}
+
+// refuseHiddenMoves refuses all removals if another resource can turn out to declare the same names.
+func (l *ledger) refuseHiddenMoves(key api.Key) error {
+	if !l.hasUnknownNames || len(l.removed) == 0 {
+		return nil
+	}
+	return api.Refuse("NAMES_UNKNOWN",
+		"One resource would remove variables from %s, and the plan does not know whether the map of another one has them: %s. Nothing was written.",
+		key.Name, shortList(slices.Sorted(maps.Keys(l.removed))))
 }
 
 // namesShownMax limits the variables that one message lists.

@@ -1,6 +1,7 @@
 package provider
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -74,7 +75,7 @@ func (o owner) planRemoval(key api.Key, names []string) error {
 	for _, name := range names {
 		l.removed[name] = true
 	}
-	return l.refuseMoves(key, names)
+	return cmp.Or(l.refuseMoves(key, names), l.refuseHiddenMoves(key))
 }
 
 func (o owner) planOwnership(ctx context.Context, before, after holding, checksCluster bool) error {
@@ -83,6 +84,10 @@ func (o owner) planOwnership(ctx context.Context, before, after holding, checksC
 		l.declared[name] = true
 	}
 	err := l.refuseMoves(after.Key, after.Names)
+	if after.isPartial {
+		l.hasUnknownNames = true
+		err = cmp.Or(err, l.refuseHiddenMoves(after.Key))
+	}
 	added := slices.DeleteFunc(after.without(before), func(name string) bool { return l.keptVariables[name].Kind != 0 })
 	isReplacement := o.ownsEnvironment() && l.keptEnvironment != nil
 	l.Unlock()
@@ -97,7 +102,7 @@ func (o owner) planOwnership(ctx context.Context, before, after holding, checksC
 	}
 	isAbsent := func(name string) bool { return live.Own(name) == nil }
 	if added = slices.DeleteFunc(added, isAbsent); len(added) > 0 {
-		return api.VariableExists(after.Key.Name, added[0], slices.DeleteFunc(after.Names, isAbsent))
+		return api.VariableExists(after.Key.Name, added[0], slices.DeleteFunc(after.Names, isAbsent), before.Key.Name == "")
 	}
 	return nil
 }
