@@ -5,6 +5,7 @@ import {
   lstatSync,
   mkdtempSync,
   readdirSync,
+  readFileSync,
   renameSync,
   rmSync,
   writeFileSync,
@@ -14,8 +15,19 @@ import { basename, dirname, join } from 'node:path';
 /** Begins like `.env`, so that a pattern such as `.env*` in a `.dockerignore` covers the copies too. */
 const prefixOf = (path: string): string => `.${basename(path).replace(/^\./, '')}.before-env-cli-`;
 
-export function countCopies(path: string): number {
-  return readdirSync(dirname(path)).filter((name) => name.startsWith(prefixOf(path))).length;
+/** The folders with the copies of a file. Empty if its directory cannot be read. */
+export function copyFoldersOf(path: string): string[] {
+  let names: string[] = [];
+  succeeds(() => (names = readdirSync(dirname(path))));
+  return names.filter((name) => name.startsWith(prefixOf(path))).map((name) => join(dirname(path), name));
+}
+
+/** The pattern for the copies, if a `.dockerignore` beside the file seems to lack it. Only patterns that end with `*` are recognized. */
+export function missingDockerPattern(path: string): string | null {
+  let text = '';
+  if (!succeeds(() => (text = readFileSync(join(dirname(path), '.dockerignore'), 'utf8')))) return null;
+  const starts = Array.from(text.matchAll(/^(?:\*\*\/|\/)?(.*)\*\s*$/gm), (match) => match[1]!);
+  return starts.some((start) => prefixOf(path).startsWith(start)) ? null : `${prefixOf(path)}*`;
 }
 
 /**

@@ -18,7 +18,7 @@ import { afterEach, beforeEach, expect, test } from '@jest/globals';
 
 import { describeWhere, rootMissing } from '../../../../../test/support/capability.ts';
 import { type FileOptions, fileOptionsOf } from './file-options.ts';
-import { OutputFile } from './output-file.ts';
+import { describeRemoval, OutputFile } from './output-file.ts';
 
 let folder: string;
 let path: string;
@@ -106,6 +106,32 @@ test('the agent keeps each file of a user in a new private folder that Git ignor
   expect([path, ...copies].map((each) => readFileSync(each, 'utf8'))).toEqual(['A=1\n', 'MINE=first\n', 'MINE=second\n']);
   expect([copies[0]!, dirname(copies[0]!)].map((each) => statSync(each).mode & 0o777)).toEqual([0o400, 0o700]);
   expect(execFileSync('git', ['status', '--porcelain', '-uall'], { cwd: folder, encoding: 'utf8' })).toBe('');
+});
+
+test('the message for a removed file names the copies that remain', async () => {
+  const file = await prepared();
+  await file.replace('A=1\n');
+  expect(describeRemoval(file.options, 'removed')).toBe(`${path}: removed`);
+  writeFileSync(path, 'A=1\nMINE=1\n');
+  const copy = copyIn(await file.replace('A=1\n'))!;
+  expect(await file.remove()).toBe('removed');
+  expect(describeRemoval(file.options, 'removed')).toBe(
+    `${path}: removed. Copies of it remain, and can contain secrets. Remove ${dirname(copy)}`,
+  );
+});
+
+test.each([
+  [null, false],
+  ['.env\n', true],
+  ['dist\r\n.env*\r\n', false],
+  ['**/.env.*\n', false],
+  ['.env\n.env.before-env-cli-*\n', false],
+])('with the .dockerignore %j, the notice of a copy asks for another line: %s', async (patterns, asks) => {
+  path = join(folder, '.env');
+  writeFileSync(path, 'MINE=1\n');
+  if (patterns !== null) writeFileSync(join(folder, '.dockerignore'), patterns);
+  const [notice] = await (await prepared()).replace('A=1\n');
+  expect(notice!.endsWith('add the line .env.before-env-cli-* to .dockerignore')).toBe(asks);
 });
 
 test('the agent keeps an edit of its file that has the same size, but no more than 20 edits', async () => {

@@ -6,7 +6,7 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { renameOver } from '@env-cli/system';
 
 import { CliError, refusedError } from '../../errors/cli-error.ts';
-import { countCopies, discardCopy, keepCopy } from '../../settings/kept-copy.ts';
+import { copyFoldersOf, discardCopy, keepCopy, missingDockerPattern } from '../../settings/kept-copy.ts';
 import type { CodeVariableRule } from '../run/code-variables.ts';
 import { contentOf, type FileContent, type FileValues, isVariableGone } from './file-content.ts';
 import type { FileOptions } from './file-options.ts';
@@ -20,8 +20,16 @@ const copiesMax = 20;
 export type Removal = 'removed' | 'absent' | 'kept';
 
 export function describeRemoval({ path, environment }: FileOptions, removal: Exclude<Removal, 'absent'>): string {
-  if (removal === 'removed') return `${path}: removed`;
+  if (removal === 'removed') return `${path}: removed${remainingCopies(path)}`;
   return `${path}: not removed, because nothing shows that an agent wrote it for ${environment}. Remove it if it contains values of that environment`;
+}
+
+/** Continues the message for a removed file. The copy of an edited file contains the values of the cluster too. */
+function remainingCopies(path: string): string {
+  const folders = copyFoldersOf(path);
+  if (folders.length === 0) return '';
+  const more = folders.length > copiesMax ? ` and ${folders.length - copiesMax} more` : '';
+  return `. Copies of it remain, and can contain secrets. Remove ${folders.slice(0, copiesMax).join(', ')}${more}`;
 }
 
 /** Where the values of an environment in these files came from. The files must be prepared. */
@@ -72,7 +80,10 @@ export class OutputFile {
       return await contentOf(this.options, values, rule);
     } catch (error) {
       if (!isVariableGone(this.options, error) || (await this.remove()) !== 'removed') throw error;
-      throw new CliError(error.exitCode, `${error.message}. ${this.options.path} was removed`);
+      throw new CliError(
+        error.exitCode,
+        `${error.message}. ${this.options.path} was removed${remainingCopies(this.options.path)}`,
+      );
     }
   }
 
@@ -165,7 +176,7 @@ export class OutputFile {
     )
       return await replace().then(() => null);
     const isEdited = (await this.#record.writerOf(stats)) !== 'unknown';
-    if (isEdited && countCopies(path) >= copiesMax) {
+    if (isEdited && copyFoldersOf(path).length >= copiesMax) {
       await replace();
       return `it was changed again, and no copy was kept, because ${copiesMax} exist. Stop the program that changes it, and remove the copies`;
     }
@@ -175,7 +186,9 @@ export class OutputFile {
       throw error;
     });
     const cause = isEdited ? 'it was changed after an agent wrote it' : 'nothing shows that an agent wrote it';
-    return `${cause}, so its earlier content is kept in ${copy}. Take what you need from it, and remove that folder`;
+    const pattern = missingDockerPattern(path);
+    const forDocker = pattern === null ? '' : `. To keep copies out of images, add the line ${pattern} to .dockerignore`;
+    return `${cause}, so its earlier content is kept in ${copy}. Take what you need from it, and remove that folder${forDocker}`;
   }
 
   /** Returns a warning if the file does not get the owner of the previous one. */
