@@ -217,6 +217,13 @@ describe('grant', () => {
 });
 
 describe('revoke', () => {
+  test('the message for a revoked grant does not name its end, which would read as the end of the revocation', async () => {
+    rules = { ...rules, grants: [{ ...editor, expireTime: { seconds: 4_000_000_000n } }, admin] };
+    expect((await cli('revoke alice')).stderr).toContain(
+      'alice no longer has the role editor for payments/ in namespace prod.\n',
+    );
+  });
+
   test('all grants of a subject are revoked without a role, and one with a role', async () => {
     const other = { ...editor, role: 'viewer', environments: '' };
     rules = { ...rules, grants: [editor, other, admin] };

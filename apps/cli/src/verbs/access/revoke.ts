@@ -158,8 +158,12 @@ interface Revoked {
 async function printRevoked(invocation: Invocation, result: Revoked): Promise<void> {
   const { revoked, stoppedMirrors, deletedTokens = [] } = result;
   if (await printAsData(invocation, result)) return;
+  // The end of a grant would read as the end of its revocation.
   for (const grant of revoked)
-    await printMessage(invocation.io, `${oneLine(grant.subject)} no longer has the role ${formatGrant(grant)}.`);
+    await printMessage(
+      invocation.io,
+      `${oneLine(grant.subject)} no longer has the role ${formatGrant({ ...grant, expireTime: null })}.`,
+    );
   for (const token of deletedTokens) await printMessage(invocation.io, `The ${formatToken(token)} was deleted.`);
   await printLinkGrants(invocation, result.linkGrants);
   for (const mirror of stoppedMirrors) await printMessage(invocation.io, formatStoppedMirror(mirror));

@@ -474,7 +474,7 @@ export const refusalRows: Rows = {
     problem: ({ stateBytes, quotaBytes, principal, withServices, addedBytes }) =>
       `the state uses ${formatSize(stateBytes)} of its quota of ${formatSize(quotaBytes)}. The last tenth is kept for other callers, because ` +
       (withServices
-        ? `${principal === '' ? 'services whose creator is unknown' : `${principal} and the services that it has created`} have lately added ${formatSize(addedBytes)}. Check whether they write in a loop. `
+        ? `${principal === '' ? 'services whose creator is unknown' : `${principal} and the services that ${principal} has created`} have lately added ${formatSize(addedBytes)}. Check whether they write in a loop. `
         : `${principal} has lately added ${formatSize(addedBytes)}. Check whether it writes in a loop. `) +
       "An administrator can compact the history ('env-cli cluster compact --older-than AGE'), or raise the quota ('env-cli cluster quota SIZE')",
     namesNextStep: true,

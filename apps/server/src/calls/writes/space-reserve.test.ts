@@ -156,7 +156,7 @@ describe('the services and requests of one person', () => {
       refusal = await untilRefused(() => writeAs(token));
     }
     expect([refusal!.code, usedPercent()]).toEqual(['space-reserved', 91]);
-    expect(rpcStatusOf(refusal!).message).toMatch(/because (loop and the services that it has created|services whose creator)/);
+    expect(rpcStatusOf(refusal!).message).toMatch(/because (loop and the services that loop has created|services whose creator)/);
     expect(await write('shop')).toMatchObject({ changed: true });
   });
 
