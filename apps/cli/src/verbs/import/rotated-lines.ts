@@ -70,7 +70,7 @@ async function authorsOf(client: Client, environment: string, names: readonly st
   const authors: string[] = [];
   for (const { name, origin, template, modifyRevision: revision } of present?.variables ?? []) {
     if (!names.includes(name) || origin !== undefined || template !== undefined) continue;
-    const pages = client.environments.history(environment, { revision, pageSize: 1 }).pages();
+    const pages = client.environments.history(environment, { revision, home: present!.home ?? false, pageSize: 1 }).pages();
     const change = (await pages.next().catch(() => null))?.value?.items[0];
     if (change?.revision === revision) authors.push(change.principal);
   }
