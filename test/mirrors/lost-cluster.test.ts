@@ -194,7 +194,8 @@ const ministack = emulatorOrSkip('ministack');
 
         test('a second run changes nothing, and neither does the command of 0.7.0', async () => {
           const before = await revision();
-          await run(printedPull, 'cloud sync pull --mirrors files,paused,refilled,vault,params --overwrite --yes');
+          expect(await command(printedPull)).toContain('Nothing was imported.');
+          await run('cloud sync pull --mirrors files,paused,refilled,vault,params --overwrite --yes');
           expect(await revision()).toBe(before);
         });
 

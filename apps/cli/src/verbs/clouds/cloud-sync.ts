@@ -143,12 +143,14 @@ function failureOf(strategy: CloudSyncStrategy, items: readonly CloudSyncItem[])
 
 function summaryOf(items: readonly CloudSyncItem[], flags: SyncFlags, strategy: CloudSyncStrategy): string {
   const all = formatCount(items.length, 'environment');
-  if (items.length === 0 && flags.lost) return 'The targets have no value that the restore has lost.';
+  if (items.length === 0 && flags.lost) return 'There is no lost value to import.';
   if (items.length === 0) return 'There is no environment to synchronise.';
   if (strategy === 'check') return `All environments are equal (${all}).`;
   if (strategy === 'push') return `The mirrors have delivered all environments (${all}). ${formatRepairs(items)}`;
   const imported = items.filter(({ outcome }) => outcome === 'imported').length;
   const rest = items.some(({ error }) => error.includes('skipped: ')) ? ', except for the skipped ones' : '';
+  if (isConfirmed(flags) && flags.lost && imported === 0)
+    return 'Nothing was imported. The notes above name the skipped objects.';
   if (isConfirmed(flags) && flags.lost)
     return `Brought lost values back in ${formatCount(imported, 'import')}${rest === '' ? '' : ', and skipped some objects'}.`;
   if (isConfirmed(flags)) return `Imported ${imported} of ${all}. The others already have all values${rest}.`;
