@@ -11,6 +11,7 @@ const options = {
   minutes: { type: 'string' },
   'minutes-max': { type: 'string' },
   continue: { type: 'boolean' },
+  'record-costs': { type: 'boolean' },
 } as const;
 const { values, tokens } = parseArgs({ args, options, strict: false, tokens: true });
 const ownIndexes = tokens.flatMap((token) =>
@@ -27,6 +28,7 @@ export const testOptions = {
   minutesMax: Number(values['minutes-max'] ?? 24 * 60),
   /** A turn also runs the suites that have passed before. */
   continues: values.continue === true && values.turn === undefined,
+  recordsCosts: values['record-costs'] === true,
   jestArgs: args.filter((_, index) => !ownIndexes.includes(index)),
 };
 

@@ -5,6 +5,7 @@ import { relative } from 'node:path';
 import type { SerializableError, Test, TestResult } from '@jest/test-result';
 
 import { tierOf } from '../../test/support/tiers.ts';
+import { recordCost } from './costs.ts';
 import { testOptions } from './options.ts';
 import { Schedule } from './schedule.ts';
 import { WorkerProcess } from './worker-process.ts';
@@ -58,6 +59,8 @@ export default class Runner {
       if (!hasFailed) {
         schedule.passed(suite, result.numPendingTests > 0);
         worker.passedSuites.push(suite);
+        if (testOptions.recordsCosts && result.numPendingTests === 0)
+          recordCost(suite, { processor: response.processorSeconds, duration: runtime / 1_000 });
       } else if (worker.passedSuites.length > 0) {
         result.failureMessage += `\n  Earlier suites in this process: ${worker.passedSuites.join(' ')}\n`;
       }

@@ -1,4 +1,5 @@
 /** A process that runs one suite after another with jest-circus. Node.js loads their modules, so it loads each of them only once. */
+import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import timers from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
@@ -16,7 +17,7 @@ export interface SuiteRequest {
 }
 
 export type SuiteResponse =
-  | { readonly kind: 'suite-result'; readonly result: TestResult; readonly isReusable: boolean }
+  | { readonly kind: 'suite-result'; readonly result: TestResult; readonly isReusable: boolean; readonly processorSeconds: number }
   | { readonly kind: 'suite-error'; readonly stack: string };
 
 /** A worker with a larger heap gets no further suite. */
@@ -30,6 +31,7 @@ const ownHandlerCount = handlers.length;
 /** Fake timers do not replace this copy. */
 const nextTurn = timers.setImmediate;
 let suiteCount = 0;
+let reportedSeconds = 0;
 
 /** The part of Jest's module loader that jest-circus calls. */
 const runtime = {
@@ -60,6 +62,16 @@ function processState(): string {
   return JSON.stringify([process.cwd(), process.env, running]);
 }
 
+/** The processor time since the last call, of this process and of its descendants that have ended. Zero outside Linux. */
+function takeProcessorSeconds(): number {
+  if (process.platform !== 'linux') return 0;
+  // proc(5): utime, stime, cutime and cstime, in ticks of 10 ms.
+  const ticks = readFileSync('/proc/self/stat', 'utf8').split(') ').at(-1)!.split(' ').slice(11, 15);
+  const seconds = ticks.reduce((sum, each) => sum + Number(each), 0) / 100 - reportedSeconds;
+  reportedSeconds += seconds;
+  return seconds;
+}
+
 const initialState = processState();
 
 async function run({ path, globalConfig, config }: SuiteRequest): Promise<SuiteResponse> {
@@ -74,7 +86,7 @@ async function run({ path, globalConfig, config }: SuiteRequest): Promise<SuiteR
     // The details can contain cycles and big integers, which a message cannot. The reporters use only the failure messages.
     for (const each of result.testResults) each.failureDetails = [];
     const isReusable = processState() === initialState && process.memoryUsage().heapUsed < heapBytesMax;
-    return { kind: 'suite-result', result, isReusable };
+    return { kind: 'suite-result', result, isReusable, processorSeconds: takeProcessorSeconds() };
   } catch (error) {
     return { kind: 'suite-error', stack: (error instanceof Error && error.stack) || String(error) };
   } finally {
