@@ -5,7 +5,7 @@ import { text } from 'node:stream/consumers';
 
 /**
  * A contract fake, not AWS: the Extensions API of Lambda, `GetParameter` of Parameter Store and `GetWebIdentityToken` of STS.
- * lambda-emulator.test.ts checks the first two against programs of others.
+ * lambda-emulator.long.test.ts checks the first two against programs of others.
  */
 export class FakeLambda {
   readonly parameters = new Map<string, string>();

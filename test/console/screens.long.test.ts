@@ -6,7 +6,7 @@ import { failureJourneys } from './failure-journeys.ts';
 import { screenJourneys } from './screen-journeys.ts';
 import { Stage } from './stage.ts';
 
-// This suite repeats the journeys of console.test.ts, to check their screens in the dark theme and on a phone too.
+// This suite repeats the journeys of console.system.test.ts, to check their screens in the dark theme and on a phone too.
 describeWhere('the screens of the console', chromiumMissing, () => {
   const stage = new Stage();
   screenJourneys(stage);

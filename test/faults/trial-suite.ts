@@ -27,7 +27,7 @@ const smallMiB = 48;
 /** Pause between two operations of a client. It leaves processor time to start members. */
 const pauseMs = 40;
 
-/** The faults of faults.test.ts. further-faults.long.test.ts has the others. */
+/** The faults of faults.system.test.ts. further-faults.long.test.ts has the others. */
 export const mainFaults: readonly FaultKind[] = ['kill all', 'sync fails', 'isolate the leader', 'one-way partition'];
 
 export let disk: SmallDisk;

@@ -17,6 +17,6 @@ test('every path of the repository that a page about the design names exists', (
     })),
   );
   expect(named.length).toBeGreaterThan(0);
-  // A page can name a test file without its extension.
-  expect(named.filter(({ path }) => !existsSync(path) && !existsSync(`${path}.test.ts`))).toEqual([]);
+  // A page can name a test file without its tier and extension.
+  expect(named.filter(({ path }) => !existsSync(path) && globSync(`${path}{,.*}.test.ts`).length === 0)).toEqual([]);
 });

@@ -1,7 +1,7 @@
 /** The options of `npm test` that Jest does not have. CONTRIBUTING.md describes them. */
 import { parseArgs } from 'node:util';
 
-import { type Tier, tierNames } from '../../test/support/tiers.ts';
+import { type Tier, tierNames } from './tier.ts';
 
 const args = process.argv.slice(2);
 const options = {

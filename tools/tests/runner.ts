@@ -4,10 +4,10 @@ import { relative } from 'node:path';
 
 import type { SerializableError, Test, TestResult } from '@jest/test-result';
 
-import { tierOf } from '../../test/support/tiers.ts';
 import { recordCost } from './costs.ts';
 import { testOptions } from './options.ts';
 import { Schedule } from './schedule.ts';
+import { tierOf } from './tier.ts';
 import { WorkerProcess } from './worker-process.ts';
 
 /** Code that changes the clock, the variables, the signals or a built-in object for the whole process. */

@@ -51,7 +51,7 @@ export function looksLikeSecret(name: string, value: string, siblings: Siblings 
 
 /**
  * The mark that an import proposes. It includes all that {@link looksLikeSecret} finds, and errs on the side of a secret: a value is plain only if
- * both its name and its form are ordinary. test/import/detection.test.ts measures it.
+ * both its name and its form are ordinary. test/import/detection.system.test.ts measures it.
  */
 export function proposesSecret(name: string, value: string, siblings: Siblings = noSiblings): boolean {
   if (value.length > searchedCharactersMax || looksLikeSecret(name, value, siblings)) return true;

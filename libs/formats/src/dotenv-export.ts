@@ -5,7 +5,7 @@ import { quotedDotenvAssignment } from './dotenv.ts';
 import { isShellName } from './shell-assignment.ts';
 import { hasNoncharacter } from './systemd-export.ts';
 
-/** The readers for which {@link misreadersOf} knows the result. test/agent/export-readers.test.ts compares it with the real programs. */
+/** The readers for which {@link misreadersOf} knows the result. test/agent/export-readers.long.test.ts compares it with the real programs. */
 export const dotenvReaders = ['Node.js', 'dotenv of npm', 'Next.js', 'Vite', 'python-dotenv', 'sh', 'systemd'] as const;
 export type DotenvReader = (typeof dotenvReaders)[number];
 

@@ -3,7 +3,7 @@ import { assert } from '@env-cli/support';
 import { binaryString, bytesOfBinaryString } from './binary-string.ts';
 import { type Row, type RowRange, type TableName, tableNames, type Tables } from './tables.ts';
 
-/** The limits of the store on disk. The contract in libs/simulation/src/state-store.test.ts tests both implementations. */
+/** The limits of the store on disk. The contract in libs/simulation/src/state-store.system.test.ts tests both implementations. */
 const keyBytesMax = 1_024;
 const valueBytesMax = 2 ** 24 - 1;
 

@@ -3,7 +3,7 @@ import { buildEnvCliRun } from '../../support/env-cli-run.ts';
 
 /**
  * Gives the engine an image that has only `/usr/local/bin/env-cli-run`, because a build of deploy/Containerfile takes minutes.
- * container.test.ts checks that the real image has the same file. Needs Go.
+ * container.long.test.ts checks that the real image has the same file. Needs Go.
  */
 export async function importStandIn(engine: DockerEngine, tag = 'env-cli'): Promise<void> {
   await engine.sh(

@@ -104,7 +104,7 @@ export class MeshLab extends DeliverySetup {
     return join(this.kube.server.folder, name);
   }
 
-  /** A type without a schema. test/deploy/meshes.test.ts checks the routes against the real ones. */
+  /** A type without a schema. test/deploy/meshes.platforms.test.ts checks the routes against the real ones. */
   async #define(group: string, kind: string): Promise<void> {
     const plural = `${kind.toLowerCase()}s`;
     const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } };

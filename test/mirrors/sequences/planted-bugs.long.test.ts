@@ -5,5 +5,5 @@ import { plantedBugs } from './planted-bugs.ts';
 
 jest.setTimeout(1_800_000);
 
-// sequences.test.ts plants the first one.
+// sequences.platforms.test.ts plants the first one.
 plantedBugTests(plantedBugs.slice(1));

@@ -17,7 +17,7 @@ test('every dependency of the package is bundled, because a global installation 
   expect(bundleDependencies).toEqual(Object.keys(dependencies!));
 });
 
-// git-url.test.ts installs the real repository, which takes minutes.
+// git-url.long.test.ts installs the real repository, which takes minutes.
 describeWhere('the script prepare with a build of one file', missingOf('git'), () => {
   let folder: string;
   let clone: string;

@@ -10,7 +10,7 @@ import { describeWhere, missingOf } from '../support/capability.ts';
 import { buildEnvCliRun, programBytesMax, releasePlatforms } from '../support/env-cli-run.ts';
 import { go, goMissing } from '../support/go-checks.ts';
 
-/** A real build would pull its base images from a registry. container.test.ts builds the image on substitutes. */
+/** A real build would pull its base images from a registry. container.long.test.ts builds the image on substitutes. */
 const fakeDocker = `#!/bin/sh
 case "$1" in
   build) test -f "$3" && echo "$5" >"$0.built" ;;

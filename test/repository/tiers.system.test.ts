@@ -4,13 +4,12 @@ import { relative } from 'node:path';
 
 import { expect, test } from '@jest/globals';
 
-import { tierOf, unusedPatterns } from '../support/tiers.ts';
+import { tierOf } from '../../tools/tests/tier.ts';
 
 const files = globSync('{apps,deploy,libs,test,tools}/**/*.test.{ts,js,mjs,cjs}', {
   exclude: ['**/node_modules/**', '**/dist/**'],
 }).toSorted();
-const tiers = new Map(files.map((file) => [file, tierOf(file)]));
-const filesOf = (tier: string | null): string[] => files.filter((file) => tiers.get(file) === tier);
+const filesOf = (tier: string): string[] => files.filter((file) => tierOf(file) === tier);
 
 /** The files that `npm test` would run with these arguments. */
 function listed(...args: readonly string[]): string[] {
@@ -18,18 +17,17 @@ function listed(...args: readonly string[]): string[] {
   return (stdout.match(/.+/g) ?? []).map((path) => relative('.', path)).toSorted();
 }
 
-test('every test file belongs to a tier of test/support/tiers.ts, and Jest finds it', () => {
-  expect(filesOf(null)).toEqual([]);
+test('Jest finds every test file', () => {
   expect(listed('--tier=all')).toEqual(files);
 });
 
-test('every pattern of a tier matches a test file', () => {
-  expect(unusedPatterns(files)).toEqual([]);
+test('the name of a test file has at most one tier, at its end', () => {
+  expect(files.filter((file) => !/\/[\w-]+(\.fuzz)?(\.(system|platforms|long))?\.test\.ts$/.test(file))).toEqual([]);
 });
 
 test('npm test runs the tier quick, or the given files of any tier', () => {
   expect(listed()).toEqual(filesOf('quick'));
-  expect(listed('test/audit/collector')).toEqual(['test/audit/collector.test.ts']);
+  expect(listed('test/audit/collector')).toEqual(['test/audit/collector.long.test.ts']);
 });
 
 test('the parts of the nightly run together contain each suite once', () => {
@@ -38,6 +36,5 @@ test('the parts of the nightly run together contain each suite once', () => {
 
 test('no suite of the tier quick can be skipped or names a program that a machine may lack', () => {
   const requirement = /(describe|test)\.skip|OrSkip\(|describeWhere\(|'openssl'|TestAuthority|selfSigned\(/;
-  const others = filesOf('quick').filter((file) => file !== 'test/repository/tiers.test.ts');
-  expect(others.filter((file) => requirement.test(readFileSync(file, 'utf8')))).toEqual([]);
+  expect(filesOf('quick').filter((file) => requirement.test(readFileSync(file, 'utf8')))).toEqual([]);
 });

@@ -63,6 +63,6 @@ test('no shared module registers a test or a hook when it is loaded, because onl
   const files = globSync('{apps,libs,test}/**/*.ts', { exclude: (path) => /\b(node_modules|dist)$/.test(path) });
   const registration = /^((before|after)(All|Each)|describe\w*|test|jest)[.(]/m;
   const registering = files.filter((file) => registration.test(readFileSync(file, 'utf8')));
-  expect(registering).toContain('test/repository/runner.test.ts');
+  expect(registering).toContain('test/repository/runner.system.test.ts');
   expect(registering.filter((file) => !file.endsWith('.test.ts'))).toEqual([]);
 });

@@ -1,4 +1,4 @@
-/** The Terraform provider reads its files with the SDK for Go. test/sdks/bad-input.test.ts covers that SDK, and Python. */
+/** The Terraform provider reads its files with the SDK for Go. test/sdks/bad-input.long.test.ts covers that SDK, and Python. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -58,9 +58,9 @@ test('after a change of only Markdown, a run repeats the suites that read, copy 
 });
 
 test.each([
-  ['test/rotation/page', true],
-  ['test/deploy/git-url', true],
-  ['test/machines/renew', true],
+  ['test/rotation/page.long', true],
+  ['test/deploy/git-url.long', true],
+  ['test/machines/renew.long', true],
   ['libs/raft/src/writes', false],
   ['test/cluster/leader-loss', false],
   ['libs/simulation/src/standard-seeds.long', false],

@@ -1,0 +1,9 @@
+/** CONTRIBUTING.md describes what each tier may need. */
+export const tierNames = ['quick', 'system', 'platforms', 'long'] as const;
+
+export type Tier = (typeof tierNames)[number];
+
+/** The name of a test file says its tier, as in `restore.system.test.ts`. A name without a tier means `quick`. */
+export function tierOf(path: string): Tier {
+  return tierNames.find((tier) => path.endsWith(`.${tier}.test.ts`)) ?? 'quick';
+}
