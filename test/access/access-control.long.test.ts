@@ -57,7 +57,7 @@ beforeAll(async () => {
     const tls = { caFile: join(folder, 'ca.pem'), certFile, keyFile };
     clients.set(user, await connect(cluster.addresses, { tls, timeoutMs: 30_000 }));
   }
-}, 120_000);
+});
 afterAll(async () => {
   await Promise.all([...clients.values()].map((client) => client.close()));
   await cluster?.close();
@@ -90,7 +90,7 @@ test('an administrator switches access control on after a dry run, and a client 
   expect(await cli('alice', 'can-i', 'reveal', 'shop/web')).toContain('no\n');
   expect(await cli('root', 'can-i', 'write', 'shop/web', '--as', 'alice')).toContain('Grant to alice: editor for shop/');
   expect(await cli('root', 'revoke', 'root')).toContain('no permanent admin with a client certificate would remain');
-}, 120_000);
+});
 
 /** Makes a unary call with the certificate of a user. Returns the headers and trailers, which contain the status and its details. */
 async function unaryCall(
@@ -167,7 +167,7 @@ test('a file restores the rules', async () => {
   apply.child.stdin!.end(stdout);
   expect((await apply).stdout).toContain('+ ci: consumer for all environments in all namespaces until');
   expect(await reasonOf(clients.get('ci')!.environments.get('shop/web'))).toBe('the call succeeded');
-}, 60_000);
+});
 
 test('a live environment is reported as deleted without the right to read it, and returns with the right', async () => {
   const root = clients.get('root')!;
@@ -187,7 +187,7 @@ test('a live environment is reported as deleted without the right to read it, an
   await root.access.change([{ give: given }]);
   expect((await values).value).toMatchObject({ kind: 'values', values: { A: '2' } });
   await ci.close();
-}, 60_000);
+});
 
 test('a list with secrets fails if the caller can read more environments than it can reveal', async () => {
   const given = { subject: 'ci', namespace: 'default' } as const;
@@ -199,4 +199,4 @@ test('a list with secrets fails if the caller can read more environments than it
   const output = await cli('ci', 'list', '--reveal', '-o', 'jsonl');
   expect(output).toMatch(/^\{.*"name":"live\/app".*\}\nenv-cli: the output is incomplete: 1 environment .*: shop\/web\. /);
   expect(await cli('ci', 'list', 'live/', '--reveal', '-o', 'jsonl')).toMatch(/^\{.*\}\n$/);
-}, 60_000);
+});

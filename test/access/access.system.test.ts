@@ -79,7 +79,7 @@ beforeAll(async () => {
   cluster = await LocalCluster.start({ memberFlags: tlsFlags });
   await write('root', 1, 'payments/prod', '0');
   await write('root', 1, 'payroll/prod', '0');
-}, 120_000);
+});
 afterAll(async () => {
   for (const client of clients.values()) client.close();
   await cluster?.close();
@@ -97,7 +97,7 @@ test('all clients can do everything until an administrator switches access contr
     expect(await codeOf(call('mallory', id, Cluster.method.status, {}))).toBe(status.PERMISSION_DENIED);
     expect(await codeOf(call('root', id, Environments.method.get, read))).toBe(status.OK);
   }
-}, 60_000);
+});
 
 test('strong reads on all members see a grant and a revocation at once', async () => {
   for (let round = 0; round < 20; round++) {
@@ -110,7 +110,7 @@ test('strong reads on all members see a grant and a revocation at once', async (
     await call('root', at, Access.method.change, { edits: [revoke('eve', 'viewer', 'payments/')] });
     expect(new Set(await everywhere('payments/prod'))).toEqual(new Set([status.PERMISSION_DENIED]));
   }
-}, 120_000);
+});
 
 test('no write succeeds after the revocation of its right, and other writers continue', async () => {
   await call('root', 1, Access.method.change, { edits: [give('eve', 'editor', 'payments/')] });
@@ -140,7 +140,7 @@ test('no write succeeds after the revocation of its right, and other writers con
   const counts = await Promise.all(writers);
   expect(late).toEqual([]);
   expect(Math.min(...counts)).toBeGreaterThan(0);
-}, 60_000);
+});
 
 test('a user of the machine of a member can become an administrator, which raises an alarm', async () => {
   const { dataDir } = cluster.member(3);
@@ -152,7 +152,7 @@ test('a user of the machine of a member can become an administrator, which raise
   expect(alarms.map(({ kind, memberId }) => [kind, memberId])).toEqual([[AlarmKind.EMERGENCY_ACCESS, 3n]]);
   const { grants } = await call('mallory', 1, Access.method.whoAmI, {});
   expect(grants).toMatchObject([{ subject: 'mallory', role: 'admin', givenBy: 'member 3', reason: 'emergency access' }]);
-}, 60_000);
+});
 
 test('a new cluster with a first administrator serves no other client', async () => {
   const closed = await LocalCluster.start({ memberCount: 1, memberFlags: (id) => [...tlsFlags(id), '--first-admin=root'] });
@@ -164,4 +164,4 @@ test('a new cluster with a first administrator serves no other client', async ()
   } finally {
     await closed.close();
   }
-}, 60_000);
+});

@@ -79,7 +79,7 @@ export function useApprovalCluster(memberCount: number, optionsOf: () => Cluster
       'access on --force',
     ])
       await output('root', command);
-  }, 120_000);
+  });
 
   afterAll(async () => {
     await cluster?.close();

@@ -117,7 +117,7 @@ test('each verb that writes submits a request, changes nothing before its approv
     });
     expect(await output('lea', `request approve ${number} --yes`)).toContain(`was applied at revision ${before + 1}.`);
   }
-}, 120_000);
+});
 
 test('an own, an outdated and a closed request cannot be approved, and `request wait` ends with their result', async () => {
   const own = await submit(`set payments/prod TOKEN=${secret} --request`);
@@ -237,4 +237,4 @@ test('a schedule and the end of a temporary value happen once, although the lead
     [`request ${number}`],
     1,
   ]);
-}, 120_000);
+});

@@ -3,12 +3,11 @@ import { join } from 'node:path';
 
 import { type Client, connect, type MirrorDefinition, type MirrorForecast } from '@env-cli/client';
 import { encodeState, stateLabel } from '@env-cli/editing';
-import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
+import { afterAll, beforeAll, expect, test } from '@jest/globals';
 
 import { environmentYaml } from '../gitops/manifests.ts';
 import { attempt, cluster, folder, output, secret, useApprovalCluster, valueOf } from './approval-cluster.ts';
 
-jest.setTimeout(120_000);
 useApprovalCluster(1);
 
 /** Lea maintains `hr/`, and Leo `blog/`. Both can use all folders below this one. */

@@ -1,11 +1,10 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { beforeAll, expect, jest, test } from '@jest/globals';
+import { beforeAll, expect, test } from '@jest/globals';
 
 import { attempt, file, folder, output, useApprovalCluster } from './approval-cluster.ts';
 
-jest.setTimeout(120_000);
 useApprovalCluster(1);
 
 const further = 'Variables of further environments can move between mirrors too.';

@@ -37,7 +37,7 @@ beforeAll(async () => {
     ],
   });
   writeFileSync(join(folder, 'env-cli'), `#!/bin/sh\nexec "${process.execPath}" "${program}" "$@"\n`, { mode: 0o755 });
-}, 120_000);
+});
 afterAll(async () => {
   await cluster?.close();
   rmSync(folder, { recursive: true, force: true });

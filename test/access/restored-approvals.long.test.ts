@@ -34,7 +34,7 @@ test('a request stays outdated if the leader changes between the cause and its r
     expect((await attempt('dev', `request wait ${number}`, { env })).exitCode).toBe(4);
   }
   await output('dev', `request close ${number}`);
-}, 120_000);
+});
 
 test('a restored cluster has the protections and ends temporary values, but has no requests', async () => {
   await output('root', 'protect payments/prod --approvers lea,leo --authors dev');
@@ -50,7 +50,7 @@ test('a restored cluster has the protections and ends temporary values, but has 
   expect(await output('lea', `request approve ${await submit('set payments/prod A=1 --request')} --yes`)).toContain(
     'was applied',
   );
-}, 120_000);
+});
 
 test('a restore lists the requests that it drops, and repeats no number, also if it takes the same backup again', async () => {
   const backup = join(folder, 'later-backup');
@@ -89,4 +89,4 @@ test('a restore lists who has access again, and its command finds each undone wi
   const found = execSync(search, { encoding: 'utf8' }).match(/(?<="object":")[^"]+/g)!;
   expect(found.slice(-4)).toEqual([`delete token ${id}`, 'revoke consumer bob', 'block bob', 'redact KEY']);
   for (const line of withdrawals) await output('root', line);
-}, 120_000);
+});

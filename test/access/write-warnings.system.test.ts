@@ -2,12 +2,11 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { encodeState, stateLabel } from '@env-cli/editing';
-import { expect, jest, test } from '@jest/globals';
+import { expect, test } from '@jest/globals';
 
 import type { RunOptions } from '../../apps/cli/src/testing/run-program.ts';
 import { attempt, file, folder, output, secret, useApprovalCluster, valueOf } from './approval-cluster.ts';
 
-jest.setTimeout(120_000);
 useApprovalCluster(1);
 
 const application = `NODE_ENV=production\nWORKERS=2\nSIGNUP=true\nPAYMENT_SECRET_KEY=${secret}\nDATABASE_URL=postgres://shop:${secret}@db.example/shop\n`;

@@ -4,13 +4,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { connect } from '@env-cli/client';
-import { afterEach, beforeEach, expect, jest, test } from '@jest/globals';
+import { afterEach, beforeEach, expect, test } from '@jest/globals';
 
 import { PolledEnvironment, readersOf } from '../../apps/cli/src/lambda/polled-environment.ts';
 import { run, type RunResult } from '../../apps/cli/src/testing/run-program.ts';
 import { FakeHistoryMember, historyName } from '../../libs/client/src/testing/fake-history-member.ts';
 
-jest.setTimeout(120_000);
 const lagMs = 600_000;
 let folder: string;
 let member: FakeHistoryMember;

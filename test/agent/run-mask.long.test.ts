@@ -5,13 +5,11 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 
 import { until } from '@env-cli/support/testing';
-import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
+import { afterAll, beforeAll, expect, test } from '@jest/globals';
 
 import { run } from '../../apps/cli/src/testing/run-program.ts';
 import { describeWhere, linuxMissing } from '../support/capability.ts';
 import { LocalCluster } from '../support/cluster.ts';
-
-jest.setTimeout(120_000);
 
 let cluster: LocalCluster;
 

@@ -70,7 +70,7 @@ test('after kill -9, the records of all earlier seconds are there, and the chain
   expect(revealed()).toEqual(['a', 'b']);
   expect(firstGap()).toBeUndefined();
   for (const name of fileNames()) expect(contentOf(name).includes('hunter2')).toBe(false);
-}, 120_000);
+});
 
 describeWhere('a full disk', smallDiskMissing(), () => {
   test('the member is not ready and reveals no secrets until there is free space, and loses no record', async () => {
@@ -95,5 +95,5 @@ describeWhere('a full disk', smallDiskMissing(), () => {
       await cluster.end(1);
       disk.unmount();
     }
-  }, 120_000);
+  });
 });

@@ -28,5 +28,5 @@ describeWhere('backups of a member with a small disk', smallDiskMissing(), () =>
       disk.unmount();
       rmSync(root, { recursive: true });
     }
-  }, 120_000);
+  });
 });

@@ -31,4 +31,4 @@ test('on Node.js 20, the command line sends the token of a service account to Cl
   const url = `gs://backups/prod?endpoint=https://127.0.0.1:${(server.address() as AddressInfo).port}`;
   await onOldestNode(['backup', 'list', url], { NODE_EXTRA_CA_CERTS: caFile, GOOGLE_APPLICATION_CREDENTIALS: accountFile });
   expect(claims[0]).toContain(`"iss":"${email}"`);
-}, 120_000);
+});

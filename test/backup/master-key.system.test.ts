@@ -46,7 +46,7 @@ beforeAll(async () => {
   await client.cluster.members();
   newId = (await client.cluster.rotateMasterKey()).masterKey;
   await run(['backup', path('new.backup'), '-e', apiAddress]);
-}, 300_000);
+});
 afterAll(async () => {
   await client?.close();
   await cluster?.close();

@@ -28,7 +28,7 @@ export async function describeObjectStore(Kind: typeof Seaweed | typeof Azurite 
       writeFileSync(small, 'small');
       writeFileSync(large, randomBytes(10 * 2 ** 20 + 1));
       server = await Kind.start();
-    }, 120_000);
+    });
     afterEach(() => opened.splice(0).forEach((one) => one.close()));
     afterAll(() => rmSync(folder, { recursive: true }));
     afterAll(() => server.stop());
@@ -82,7 +82,7 @@ export async function describeObjectStore(Kind: typeof Seaweed | typeof Azurite 
       await open(server.url('oldest')).add(name, large, signal);
       expect(await onOldestNode(['backup', 'list', server.url('oldest')], server.env)).toContain(name);
       await expect(onOldestNode(['backup', 'verify', server.url('oldest')], server.env)).rejects.toThrow('not a backup');
-    }, 120_000);
+    });
 
     test('a prefix selects its newest backup, but never chooses between clusters', async () => {
       const store = open(server.url('newest'));

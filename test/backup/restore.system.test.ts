@@ -30,7 +30,7 @@ beforeAll(async () => {
   backup = join(folder, 'a.backup');
   cluster = await LocalCluster.start();
   client = await connect(cluster.addresses);
-}, 90_000);
+});
 afterAll(async () => {
   await client.close();
   await cluster.close();
@@ -235,5 +235,5 @@ describe('a backup with encrypted secrets', () => {
       await one?.close();
       await restored.close();
     }
-  }, 120_000);
+  });
 });

@@ -50,7 +50,7 @@ for (const Kind of [Seaweed, Azurite, FakeGcs]) {
         memberFlags: () => [`--backup-url=${server.url('prod', port)}`, `--backup-dir=${path('local')}`],
       });
       for (const name of ['tmp', 'volume']) mkdirSync(path(name));
-    }, 2 * waitMsMax);
+    });
     afterAll(async () => {
       await cluster?.close();
       await server.stop();

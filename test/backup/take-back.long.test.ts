@@ -13,7 +13,7 @@ let cluster: LocalCluster;
 
 beforeAll(async () => {
   cluster = await LocalCluster.start({ memberCount: 1 });
-}, 90_000);
+});
 afterAll(() => cluster.close());
 
 async function cli(...args: readonly string[]): Promise<string> {

@@ -45,7 +45,7 @@ beforeAll(async () => {
   writeFileSync(join(home, 'env-cli.key'), randomBytes(32), { mode: 0o600 });
   mkdirSync(folder, { recursive: true });
   for (const { path, code } of examples) writeFileSync(path, code.replace(/connect\('[^']*'/, `connect('${cluster.addresses}'`));
-}, 90_000);
+});
 afterAll(async () => {
   rmSync(folder, { recursive: true, force: true });
   rmSync(home, { recursive: true, force: true });
@@ -72,14 +72,10 @@ test('the SDK pages contain examples', () => {
   expect(examples.filter(({ output }) => output === '')).toEqual([]);
 });
 
-test.each(examples)(
-  'the example "$title" prints the documented output',
-  async ({ path, output }) => {
-    printed = await run(path);
-    expect(printed).toMatch(pattern(output));
-  },
-  60_000,
-);
+test.each(examples)('the example "$title" prints the documented output', async ({ path, output }) => {
+  printed = await run(path);
+  expect(printed).toMatch(pattern(output));
+});
 
 test('the examples pass the type check', () => {
   const config = join(folder, 'tsconfig.json');
@@ -88,10 +84,10 @@ test('the examples pass the type check', () => {
   writeFileSync(config, JSON.stringify(base));
   const { stdout } = spawnSync(process.execPath, ['node_modules/typescript/bin/tsc', '-p', config], { encoding: 'utf8' });
   expect(stdout).toBe('');
-}, 60_000);
+});
 
 test('the example with a cache starts again without the cluster, and reports that', async () => {
   const example = examples.find(({ code }) => code.includes('cache: {'))!;
   await cluster.end(1);
   expect(await run(example.path)).toMatch(/^from the cache, away\ndb\.internal info 9 7\n$/);
-}, 60_000);
+});

@@ -28,4 +28,4 @@ test('a member with history_keep_time frees a full quota', async () => {
     await client.close();
     await cluster.close();
   }
-}, 120_000);
+});

@@ -18,7 +18,7 @@ beforeAll(async () => {
   folder = mkdtempSync(join(tmpdir(), 'env-cli-live-'));
   cluster = await LocalCluster.start();
   client = await connect(cluster.addresses, { timeoutMs: 30_000 });
-}, 90_000);
+});
 afterAll(async () => {
   await client.close();
   await cluster.close();
@@ -47,7 +47,7 @@ test('an environment whose last change was compacted can be followed', async () 
     expect(live.status).toMatchObject({ state: 'following', source: 'cluster' });
     await live.close();
   }
-}, 60_000);
+});
 
 test('a live environment receives every change while each member in turn is killed and restarted', async () => {
   await client.environments.create('live/through', { variables: { N: '0' } });
@@ -76,7 +76,7 @@ test('a thousand live environments can run at the same time', async () => {
   await Promise.all(liveEnvironments.map((live) => comesTo(live, { A: '2' })));
   expect(new Set(liveEnvironments.map((live) => live.status.state))).toEqual(new Set(['following']));
   await Promise.all(liveEnvironments.map((live) => live.close()));
-}, 60_000);
+});
 
 test('without the cluster, a program starts from its cache, which contains no readable secret', async () => {
   const secrets = Array.from({ length: 200 }, (_, i) => [`S${i}`, `sk_planted_${i}_${randomBytes(12).toString('hex')}`] as const);
@@ -105,4 +105,4 @@ test('without the cluster, a program starts from its cache, which contains no re
   for (const { id } of cluster.members) cluster.startMember(id);
   expect(await confirmed).toBe('cluster');
   await second.close();
-}, 120_000);
+});

@@ -48,7 +48,7 @@ beforeAll(async () => {
   folder = mkdtempSync(join(tmpdir(), 'env-cli-package-'));
   tarball = await packedFile('client');
   install('user');
-}, 180_000);
+});
 afterAll(() => {
   rmSync(folder, { recursive: true, force: true });
 });
@@ -131,34 +131,30 @@ describe('a program that uses the package', () => {
     expect({ status, stdout }).toEqual({ status: 0, stdout: '' });
   });
 
-  test.each(programs)(
-    'a program runs on %s with a real cluster, including a failure of the cluster',
-    async (_name, program) => {
-      const cluster = await LocalCluster.start({ memberCount: 1 });
-      try {
-        expect(await output(program, cluster)).toEqual({
-          lines: [
-            'API_KEY=(secret) PORT=8080',
-            'ENVIRONMENT_EXISTS',
-            'CANCELLED',
-            '8081',
-            '8081',
-            '8081',
-            '1000',
-            'ready',
-            'cluster 8081 true',
-            'DEADLINE_EXCEEDED',
-            'CLIENT_CLOSED CLIENT_CLOSED',
-          ],
-          errors: '',
-          code: 0,
-        });
-      } finally {
-        await cluster.close();
-      }
-    },
-    120_000,
-  );
+  test.each(programs)('a program runs on %s with a real cluster, including a failure of the cluster', async (_name, program) => {
+    const cluster = await LocalCluster.start({ memberCount: 1 });
+    try {
+      expect(await output(program, cluster)).toEqual({
+        lines: [
+          'API_KEY=(secret) PORT=8080',
+          'ENVIRONMENT_EXISTS',
+          'CANCELLED',
+          '8081',
+          '8081',
+          '8081',
+          '1000',
+          'ready',
+          'cluster 8081 true',
+          'DEADLINE_EXCEEDED',
+          'CLIENT_CLOSED CLIENT_CLOSED',
+        ],
+        errors: '',
+        code: 0,
+      });
+    } finally {
+      await cluster.close();
+    }
+  });
 });
 
 describe('the ways to load the package', () => {
@@ -201,7 +197,7 @@ describe('the ways to load the package', () => {
       status: 0,
       stdout: expect.stringContaining('true ENVIRONMENT_NOT_FOUND'),
     });
-  }, 120_000);
+  });
 
   test.each([
     ['esm', 'both-forms.cjs', 'bundle.mjs'],
@@ -246,7 +242,6 @@ describe('the ways to load the package', () => {
       writeFileSync(join(user, 'tsconfig.json'), JSON.stringify({ compilerOptions, files: ['required.cts', 'imported.mts'] }));
       expect(run(process.execPath, user, tsc)).toEqual({ status: 0, stdout: '', stderr: '' });
     },
-    120_000,
   );
 });
 

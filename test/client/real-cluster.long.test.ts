@@ -19,7 +19,7 @@ beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'env-cli-real-'));
   cluster = await LocalCluster.start();
   client = await connect(cluster.addresses, { timeoutMs: 30_000 });
-}, 90_000);
+});
 afterAll(async () => {
   await client.close();
   await cluster.close();
@@ -122,7 +122,7 @@ describe('the SDK with a real cluster', () => {
     expect(new Set(responses.map(({ revision }) => revision)).size).toBe(10_000);
     const { environments } = await client.environments.batchGet(Array.from({ length: 100 }, (_, i) => `many/${i}`));
     expect(environments.every(({ variables, version }) => variables.length === 100 && version === 100)).toBe(true);
-  }, 60_000);
+  });
 
   test('after a failure of the connected member, no write is lost or duplicated, and no change is missed', async () => {
     const { memberId } = (await client.environments.get('sdk/a')).header;
@@ -150,7 +150,7 @@ describe('the SDK with a real cluster', () => {
     expect(seen.map(({ revision }) => revision)).toEqual([first.revision, ...written].toSorted((a, b) => a - b));
     cluster.startMember(memberId);
     await cluster.ready();
-  }, 60_000);
+  });
 });
 
 interface Ran {
@@ -189,7 +189,7 @@ describe('the CLI with a real cluster', () => {
     await writeFile(shell, `${(await cli('export', 'cli/env', '--reveal', '-o', 'shell')).stdout}printf %s "$D"`);
     expect((await cli('run', 'cli/env', '--', 'sh', shell)).stdout).toBe('it\'s $5 \\ "x"');
     expect(await readFile(path, 'utf8')).toContain('# a file');
-  }, 30_000);
+  });
 
   test('a conflict names the principal, the time and the next command', async () => {
     await cli('create', 'cli/c', 'A=1');
@@ -208,7 +208,7 @@ describe('the CLI with a real cluster', () => {
       stderr: expect.stringMatching(/^env-cli: '9': must start with a letter/),
     });
     expect(await cli('get', 'cli/none')).toMatchObject({ code: 3 });
-  }, 30_000);
+  });
 
   test('a test of a paused mirror runs on the leader, through every member', async () => {
     const target = { provider: 'file', directory: join(folder, 'probed'), format: 'json' } as const;
@@ -228,7 +228,7 @@ describe('the CLI with a real cluster', () => {
     }
     expect(testers.size).toBe(1);
     await client.mirrors.delete('probed', { abandon: true });
-  }, 60_000);
+  });
 
   test('a mirror can be created, awaited and inspected', async () => {
     const directory = join(folder, 'mirrored');
@@ -259,7 +259,7 @@ describe('the CLI with a real cluster', () => {
     expect(await cli('mirror', 'retry', 'real', 'mirrored/b')).toMatchObject({ code: 0 });
     expect(await cli('mirror', 'wait', 'real', '--timeout', '20s')).toMatchObject({ code: 0 });
     expect(await cli('mirror', 'delete', 'real')).toMatchObject({ code: 0 });
-  }, 60_000);
+  });
 
   test('the status lists every member, including members that do not respond', async () => {
     const leader = (await client.cluster.status()).leaderId;
@@ -270,7 +270,7 @@ describe('the CLI with a real cluster', () => {
     expect(stdout).toMatch(/unreached.*connection refused/);
     cluster.startMember(other);
     await cluster.ready();
-  }, 60_000);
+  });
 
   test('the status shows the member behind a forwarded port, whose own address cannot be reached', async () => {
     const [unused] = await freePorts(1);
@@ -281,7 +281,7 @@ describe('the CLI with a real cluster', () => {
     } finally {
       await hidden.close();
     }
-  }, 60_000);
+  });
 
   test('the highest member id remains after its member was removed', async () => {
     await until(async () => (await client.cluster.members()).members.every(({ connected }) => connected), 30_000);
@@ -289,5 +289,5 @@ describe('the CLI with a real cluster', () => {
     await cluster.end(3);
     await until(async () => (await client.cluster.members()).members.length === 2, 30_000);
     expect(JSON.parse((await cli('member', 'list', '-o', 'json')).stdout)).toMatchObject({ highestMemberId: 3 });
-  }, 90_000);
+  });
 });

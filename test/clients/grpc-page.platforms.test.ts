@@ -131,13 +131,13 @@ class Terminal {
 describeWhere('docs/grpc.md', tool === null ? 'it needs grpcurl' : missingOf('jq'), () => {
   describe('one member without TLS', () => {
     let terminal: Terminal;
-    beforeAll(() => (terminal = new Terminal()).start({ tls: false }), 240_000);
+    beforeAll(() => (terminal = new Terminal()).start({ tls: false }));
     afterAll(() => terminal.close());
 
     test('each grpcurl command prints what the page shows', async () => {
       expect(steps).toHaveLength(page.match(/^\$ /gm)!.length);
       expect(await terminal.replay(steps.filter((step) => !needsTls(step)))).toEqual([]);
-    }, 120_000);
+    });
 
     test('a member accepts frequent pings on a connection without calls', async () => {
       const session = connect(`http://${terminal.cluster.member(1).apiAddress}`);
@@ -153,12 +153,12 @@ describeWhere('docs/grpc.md', tool === null ? 'it needs grpcurl' : missingOf('jq
 
   describe('three members with TLS and access control', () => {
     let terminal: Terminal;
-    beforeAll(() => (terminal = new Terminal()).start({ tls: true }), 240_000);
+    beforeAll(() => (terminal = new Terminal()).start({ tls: true }));
     afterAll(() => terminal.close());
 
     test('each grpcurl command prints the same with TLS and a token for one folder', async () => {
       expect(await terminal.replay(steps)).toEqual([]);
-    }, 120_000);
+    });
 
     test('a viewer is refused the full view: a read fails, and a watch gets `ended`', async () => {
       const env = { ENV_CLI_TOKEN: await terminal.tokenOf('shop/reports', 'viewer') };
@@ -168,23 +168,19 @@ describeWhere('docs/grpc.md', tool === null ? 'it needs grpcurl' : missingOf('jq
       // grpcurl exits with 64 plus the status.
       expect(await run('"options": {"view": "VIEW_FULL"}')).toEqual({ code: 71, output: refusal });
       expect(await run('"startRevision": 3')).toEqual({ code: 0, output: refusal });
-    }, 60_000);
+    });
 
-    test.each(['grant', 'revoke'])(
-      'the page says to start over after the reason with which a %s ends a watch',
-      async (verb) => {
-        const service = `shop/${verb}`;
-        const env = { ENV_CLI_TOKEN: await terminal.tokenOf(service, 'viewer') };
-        const right = verb === 'grant' ? 'viewer billing/' : 'viewer shop/';
-        const watch = `grpcurl -plaintext -d '{"watchId": 1, "start": {"prefix": ""}}' localhost:7371 envcli.v1.Environments/Watch`;
-        // The first line of the output shows that the watch has started.
-        const command = `${watch} | { read -r _ && env -u ENV_CLI_TOKEN ${admin} access ${verb} service:default/${service} ${right} && cat; }`;
-        const { output, code } = await terminal.run({ command, shown: '' }, env);
-        expect({ output, code }).toEqual({ code: 0, output: expect.stringContaining('"reason": "RIGHTS_CHANGED"') });
-        expect(page).toMatch(/^\| `RIGHTS_CHANGED` .+\| start over +\|$/m);
-      },
-      60_000,
-    );
+    test.each(['grant', 'revoke'])('the page says to start over after the reason with which a %s ends a watch', async (verb) => {
+      const service = `shop/${verb}`;
+      const env = { ENV_CLI_TOKEN: await terminal.tokenOf(service, 'viewer') };
+      const right = verb === 'grant' ? 'viewer billing/' : 'viewer shop/';
+      const watch = `grpcurl -plaintext -d '{"watchId": 1, "start": {"prefix": ""}}' localhost:7371 envcli.v1.Environments/Watch`;
+      // The first line of the output shows that the watch has started.
+      const command = `${watch} | { read -r _ && env -u ENV_CLI_TOKEN ${admin} access ${verb} service:default/${service} ${right} && cat; }`;
+      const { output, code } = await terminal.run({ command, shown: '' }, env);
+      expect({ output, code }).toEqual({ code: 0, output: expect.stringContaining('"reason": "RIGHTS_CHANGED"') });
+      expect(page).toMatch(/^\| `RIGHTS_CHANGED` .+\| start over +\|$/m);
+    });
   });
 
   test.each([

@@ -11,7 +11,7 @@ const tool = pathOf(grpcurl());
   let cluster: LocalCluster;
   beforeAll(async () => {
     cluster = await LocalCluster.start({ memberCount: 1 });
-  }, 120_000);
+  });
   afterAll(() => cluster.close());
 
   function run(args: readonly string[], request?: object) {

@@ -8,7 +8,7 @@ import { LocalCluster } from '../support/cluster.ts';
 let cluster: LocalCluster;
 beforeAll(async () => {
   cluster = await LocalCluster.start({ memberCount: 1 });
-}, 120_000);
+});
 afterAll(() => cluster.close());
 
 test('a program can write and read with the published proto files, which it loads at run time', () => {

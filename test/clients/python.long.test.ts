@@ -17,7 +17,7 @@ const tool = pathOf(python());
     generated = newProject();
     await shell(commandsBelow('Python'), generated, envWith(dirname(tool!)));
     cluster = await LocalCluster.start({ memberCount: 1 });
-  }, 120_000);
+  });
   afterAll(async () => {
     rmSync(generated, { recursive: true, force: true });
     await cluster.close();

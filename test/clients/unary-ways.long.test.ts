@@ -38,7 +38,7 @@ beforeAll(async () => {
   await client.environments.create('existing');
   await client.close();
   relay = await startEncodingRelay(cluster.member(1).apiAddress);
-}, 120_000);
+});
 afterAll(async () => {
   relay.close();
   await cluster.close();

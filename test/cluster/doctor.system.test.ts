@@ -15,8 +15,6 @@ import { locatedVoters } from '../../apps/server/src/testing/located-voters.ts';
 import { TestRegions } from '../../apps/server/src/testing/test-regions.ts';
 import { examine, parseProposal } from './examine.ts';
 
-jest.setTimeout(60_000);
-
 let sites = 'a b c';
 let regions: TestRegions;
 let env: Record<string, string>;

@@ -3,7 +3,7 @@ import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSy
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 
-import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
+import { afterAll, beforeAll, expect, test } from '@jest/globals';
 
 import { commandsOf } from '../../apps/cli/src/testing/command-tree.ts';
 import { run, type RunResult } from '../../apps/cli/src/testing/run-program.ts';
@@ -11,7 +11,6 @@ import { freePorts } from '../../apps/server/src/testing/free-ports.ts';
 import { Program } from '../../apps/server/src/testing/program.ts';
 import { asking, beyondTrial, endless, exampleFiles, exitCodes, preparations, commonLines } from './help-scenes.ts';
 
-jest.setTimeout(120_000);
 const repository = process.cwd();
 const root = mkdtempSync(join(tmpdir(), 'env-cli-examples-'));
 const project = join(root, 'project');

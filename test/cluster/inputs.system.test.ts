@@ -15,7 +15,7 @@ let client: Client;
 beforeAll(async () => {
   cluster = await LocalCluster.start({ memberCount: 1 });
   client = await connect(cluster.addresses);
-}, 120_000);
+});
 afterAll(async () => {
   await client.close();
   await cluster.close();

@@ -12,8 +12,6 @@ import { Mirrors } from '../../libs/client/src/mirrors/mirrors.ts';
 import { environmentYaml } from '../gitops/manifests.ts';
 import { LocalCluster } from '../support/cluster.ts';
 
-jest.setTimeout(120_000);
-
 const folder = mkdtempSync(join(tmpdir(), 'env-cli-lifecycle-'));
 const certs = join(folder, 'certs');
 const inTwoDays = { now: () => new Date(Date.now() + 2 * 86_400_000) };

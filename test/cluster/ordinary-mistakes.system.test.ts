@@ -47,7 +47,7 @@ beforeAll(async () => {
   await world.start();
   await given(...['eve', 'ada'].map((name) => `certs user ${name} --directory ${world.folder}`));
   await given('access grant eve editor shop/', 'access grant ada auditor');
-}, 120_000);
+});
 afterAll(() => world.close());
 
 describe('times', () => {

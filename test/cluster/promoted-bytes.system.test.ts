@@ -53,7 +53,7 @@ describeWhere('the API thread of a member', linuxMissing, () => {
     [grpc, http] = sessions as [ClientHttp2Session, ClientHttp2Session];
     // The HTTP listener closes a connection that has had no request.
     await readOverHttp();
-  }, 120_000);
+  });
 
   afterAll(async () => {
     for (const session of sessions) session.destroy();
@@ -94,16 +94,12 @@ describeWhere('the API thread of a member', linuxMissing, () => {
   test.each([
     { api: 'HTTP', read: readOverHttp, bytesMax: 3500 },
     { api: 'gRPC', read: readOverGrpc, bytesMax: 1800 },
-  ])(
-    'a strong read over $api moves at most $bytesMax bytes to the old generation',
-    async ({ read, bytesMax }) => {
-      const count = 4096;
-      const bytesPerRead = (await promotedBytesOf(count, read)) / count;
-      expect(bytesPerRead).toBeGreaterThan(0);
-      expect(bytesPerRead).toBeLessThan(bytesMax);
-    },
-    120_000,
-  );
+  ])('a strong read over $api moves at most $bytesMax bytes to the old generation', async ({ read, bytesMax }) => {
+    const count = 4096;
+    const bytesPerRead = (await promotedBytesOf(count, read)) / count;
+    expect(bytesPerRead).toBeGreaterThan(0);
+    expect(bytesPerRead).toBeLessThan(bytesMax);
+  });
 });
 
 /** Rejects unless the response has the values. */

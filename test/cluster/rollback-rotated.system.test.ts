@@ -5,7 +5,6 @@ import { Environments } from '../../libs/client/src/environments/environments.ts
 import { admin, cli, create, revision, serviceEnv, started, useRotationCluster } from '../rotation/rotation-cluster.ts';
 import type { Rotation } from '../rotation/rotation.ts';
 
-jest.setTimeout(120_000);
 useRotationCluster();
 
 interface Scene {

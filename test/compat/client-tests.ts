@@ -214,5 +214,5 @@ export function clientTests(build: string, released: 'clients' | 'member'): void
       { code: 3, stdout: '' },
       { code: 4, stdout: '' },
     ]);
-  }, 120_000);
+  });
 }

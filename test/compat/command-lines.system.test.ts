@@ -4,22 +4,18 @@ import { expect, test } from '@jest/globals';
 
 import { parseLine } from '../../apps/cli/src/testing/command-tree.ts';
 
-test.each(['0.4.0', '0.5.0', '0.6.0', '0.7.0'])(
-  'each verb, flag and choice of version %s still parses',
-  (version) => {
-    const lines = readFileSync(new URL(`./command-lines-${version}.txt`, import.meta.url), 'utf8').match(/^[^#\s].*/gm)!;
-    const refusals = lines.flatMap((line) => {
-      try {
-        parseLine(line);
-        return [];
-      } catch (error) {
-        return [`${line}: ${String(error)}`];
-      }
-    });
-    expect(refusals).toEqual([]);
-  },
-  60_000,
-);
+test.each(['0.4.0', '0.5.0', '0.6.0', '0.7.0'])('each verb, flag and choice of version %s still parses', (version) => {
+  const lines = readFileSync(new URL(`./command-lines-${version}.txt`, import.meta.url), 'utf8').match(/^[^#\s].*/gm)!;
+  const refusals = lines.flatMap((line) => {
+    try {
+      parseLine(line);
+      return [];
+    } catch (error) {
+      return [`${line}: ${String(error)}`];
+    }
+  });
+  expect(refusals).toEqual([]);
+});
 
 test.each(['gett a', 'cluster wrong', 'get a --wrong', 'get a -o wrong', 'delete a b'])(
   'the check of command lines refuses %s',

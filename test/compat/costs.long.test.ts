@@ -44,7 +44,7 @@ const itemsOf = ({ mirrors }: Costs) =>
       'mirror wait --timeout 2m',
     ])
       await member.present(line);
-  }, testMs);
+  });
   afterAll(async () => {
     await member.close();
     google.stop();

@@ -19,7 +19,7 @@ describeWhere('released SDKs for Python and Go', sdksMissing, () => {
   beforeAll(async () => {
     cluster = new SecuredCluster(mkdtempSync(join(tmpdir(), 'env-cli-compat-')));
     await cluster.start();
-  }, 300_000);
+  });
   afterAll(async () => {
     await cluster.close();
     rmSync(cluster.directory, { recursive: true, force: true });

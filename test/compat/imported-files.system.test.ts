@@ -24,7 +24,7 @@ let client: Client;
 beforeAll(async () => {
   cluster = await LocalCluster.start({ memberCount: 1, program: () => serverOf(build) });
   client = await connect(cluster.addresses, { timeoutMs: 60_000 });
-}, 120_000);
+});
 afterAll(async () => {
   await client?.close();
   await cluster?.close();

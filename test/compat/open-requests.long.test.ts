@@ -122,7 +122,7 @@ beforeAll(async () => {
   program = bundledMember;
   cluster.startMember(1);
   await cluster.ready();
-}, waitMs);
+});
 
 afterAll(async () => {
   await cluster?.close();

@@ -34,7 +34,7 @@ beforeAll(async () => {
     regions: ['eu', 'us'],
     cluster: (name) => ({ program: () => (name === 'us' ? programOfUs : bundledMember), flags: ['--level-raise-after=1d'] }),
   });
-}, 180_000);
+});
 afterAll(async () => {
   await federation?.close();
   rmSync(folder, { recursive: true, force: true });

@@ -23,7 +23,7 @@ beforeAll(async () => {
   const { token } = await admin.identities.createToken('other');
   other = await clientWith(token);
   service = await clientWith((await admin.identities.createToken('shop')).token);
-}, 240_000);
+});
 afterAll(async () => {
   await Promise.all([service?.close(), other?.close()]);
   await shared?.[Symbol.asyncDispose]();

@@ -49,5 +49,5 @@ describeWhere('IPv6 addresses in brackets', missing, () => {
       await cluster.close();
       rmSync(folder, { recursive: true });
     }
-  }, 90_000);
+  });
 });

@@ -59,7 +59,7 @@ describeWhere('members with few files', process.platform === 'linux' ? null : 'o
     };
     service = await newCaller(leaderId);
     await service.environments.watch({ name: 'app', onInterrupted: (error) => interruptions.push(error) }).started;
-  }, 300_000);
+  });
 
   afterEach(async () => {
     for (const socket of sockets.splice(0)) socket.destroy();

@@ -37,7 +37,7 @@ beforeAll(async () => {
   const client = await connect(cluster.addresses);
   await loadExample(client, { mirrorDirectory: join(cluster.directory, 'example') });
   await client.close();
-}, 120_000);
+});
 afterAll(() => cluster.close());
 
 /** The places at which a value has another form than its schema, or has no schema. */

@@ -34,7 +34,7 @@ beforeAll(async () => {
   // These calls open the streams and the session.
   await client.environments.create('large');
   await client.environments.get('large');
-}, 90_000);
+});
 afterAll(async () => {
   await client.close();
   await Promise.all(proxies.map((each) => each.close()));

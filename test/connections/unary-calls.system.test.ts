@@ -17,7 +17,7 @@ beforeAll(async () => {
   session = connect(`http://${cluster.member(1).apiAddress}`);
   await once(session, 'remoteSettings');
   await call({ path: write, parts: [framed(toBinary(WriteRequestSchema, created))] });
-}, 120_000);
+});
 afterAll(async () => {
   session.destroy();
   await cluster.close();

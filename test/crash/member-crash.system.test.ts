@@ -19,5 +19,5 @@ describeRecorded('log, state and checkpoint after a power loss at any moment', (
   test('control: the test detects a state in LMDB that is synced only from time to time', async () => {
     const { problems } = await crashAndRestart({ mode: 'plain-sync', seed: 12, images: 60, again: 0 });
     expect(problems.length).toBeGreaterThan(5);
-  }, 120_000);
+  });
 });

@@ -9,5 +9,5 @@ describeRecorded('a state without checkpoints after a power loss at any moment',
   test('control: a state in LMDB with a sync after each commit survives a power loss', async () => {
     const { problems } = await crashAndRestart({ mode: 'full-sync', seed: 11, images: 60, again: 0 });
     expect(problems).toEqual([]);
-  }, 120_000);
+  });
 });

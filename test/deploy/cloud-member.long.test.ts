@@ -83,7 +83,7 @@ const email = 'env-cli@test-project.iam.gserviceaccount.com';
       });
       await member.ready();
       client = await connect(`127.0.0.1:${ports[0]}`, { timeoutMs: 60_000 });
-    }, 120_000);
+    });
 
     afterAll(async () => {
       await member.stop('SIGKILL');
@@ -117,7 +117,7 @@ const email = 'env-cli@test-project.iam.gserviceaccount.com';
       expect(request.parent).toContain('projects/test-project/');
       expect(Buffer.from(String(metadata.get('authorization')[0]).split('.')[1]!, 'base64url').toString()).toContain(email);
       expect(await cli(`cloud list --account ${aws.account}`)).toMatch(/shop .*mirror default\/default/);
-    }, 120_000);
+    });
 
     test('[distributed] and [autoscaling] set the election timeout, and the advice on voters and readers', async () => {
       await member.waitForOutput('the election timeout is 9s');
@@ -125,7 +125,7 @@ const email = 'env-cli@test-project.iam.gserviceaccount.com';
       const status = await cli('cluster status');
       expect(status).toContain('distributed.replication_factor asks for 2 more voters');
       expect(status).toContain('The cluster has 0 readers, and autoscaling recommends 2.');
-    }, 60_000);
+    });
 
     test('[observability] serves metrics, sends traces in the format of Jaeger, and sets the level of the log', async () => {
       const metrics = await (await fetch(`http://127.0.0.1:${ports[2]}/metrics`)).text();
@@ -138,7 +138,7 @@ const email = 'env-cli@test-project.iam.gserviceaccount.com';
       expect(jaeger.requests[0]).toMatchObject({ path: '/api/traces', headers: { 'content-type': 'application/x-thrift' } });
       expect(member.output).toContain('"level":"info"');
       expect(member.output).not.toContain('"level":"debug"');
-    }, 60_000);
+    });
   },
 );
 

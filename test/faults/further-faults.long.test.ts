@@ -11,7 +11,6 @@ describeTrial(500, () => {
       await fillDisk(trial, small, disk, by);
       expect(trial.running).toEqual(trial.ids);
     },
-    120_000,
   );
 
   // Network namespaces cannot delay packets, and the failpoint tests already kill members. A greedy client could fill the small disk.
@@ -22,7 +21,7 @@ describeTrial(500, () => {
   test('a member rejects an empty data directory, and accepts its old data directory again', async () => {
     await wipe(trial, 'put back');
     expect(trial.running).toEqual(trial.ids);
-  }, 120_000);
+  });
 
   failpointTest({
     'log append': 'kill after',

@@ -30,13 +30,13 @@ describeWhere('a member with a hanging disk', faultyMissing(), () => {
     disks = await createWithHangingDisks();
     for (const { id } of disks.cluster.members) disks.cluster.startMember(id);
     await disks.cluster.ready();
-  }, 240_000);
+  });
   afterEach(async () => {
     for (const { id } of disks.cluster.members) disks.release(id);
     await Promise.all(clients.map((client) => client.close()));
     clients = [];
   });
-  afterAll(() => disks?.cluster.close(), 60_000);
+  afterAll(() => disks?.cluster.close());
 
   test.each([
     ['whole disk', 'leader'],

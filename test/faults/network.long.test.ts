@@ -90,7 +90,7 @@ function testNetwork(make: () => FaultyNetwork, delays: boolean): void {
       send(from, to, `hello-${to}`);
       await at(from).waitForOutput(`answered hello-${to}`);
     }
-  }, 60_000);
+  });
   afterAll(async () => {
     await Promise.all([...places.values()].map((place) => place.stop()));
     await network.close();
@@ -107,7 +107,7 @@ function testNetwork(make: () => FaultyNetwork, delays: boolean): void {
     await network.set([]);
     await at(1).waitForOutput('answered a');
     await at(2).waitForOutput('answered b');
-  }, 60_000);
+  });
 
   test('a link can be cut in one direction', async () => {
     await network.set([{ kind: 'cut', links: [link(2, 1)] }]);
@@ -117,7 +117,7 @@ function testNetwork(make: () => FaultyNetwork, delays: boolean): void {
     expect(at(1).output).not.toContain('answered e');
     await network.set([]);
     await at(1).waitForOutput('answered e');
-  }, 60_000);
+  });
 
   test('all data arrives in order when a third of the packets is lost', async () => {
     await network.set([{ kind: 'loss', links: allLinks(ids), lossPercent: 33 }]);
@@ -126,7 +126,7 @@ function testNetwork(make: () => FaultyNetwork, delays: boolean): void {
     await at(1).waitForOutput('answered g19');
     expect(at(3).output.filter((line) => line.startsWith('heard g'))).toEqual(messages.map((text) => `heard ${text}`));
     await network.set([]);
-  }, 60_000);
+  });
 
   if (!delays) return;
   test('a delay affects both directions until it is removed', async () => {

@@ -40,11 +40,11 @@ describeWhere('a leader that stays slow', faultyMissing(), () => {
     for (const { id } of cluster.members) cluster.startMember(id);
     await cluster.ready();
     client = await connect(cluster.addresses);
-  }, 120_000);
+  });
   afterAll(async () => {
     await client?.close();
     await cluster?.close();
-  }, 60_000);
+  });
 
   test('a leader with a thread that is blocked repeatedly transfers leadership', async () => {
     const late = /has had a slow thread for \d+ ms.*It transfers leadership/;
@@ -55,7 +55,7 @@ describeWhere('a leader that stays slow', faultyMissing(), () => {
     const former = memberThatLogged(late)!;
     await client.environments.set('a', { V: '1' }, { createIfAbsent: true, timeoutMs: waitMsMax });
     expect(await leaderId()).not.toBe(former);
-  }, 120_000);
+  });
 
   test('a leader with a slow disk transfers leadership, and no acknowledged write is lost', async () => {
     const slow = /has had a slow log disk for \d+ ms.*It transfers leadership/;
@@ -74,5 +74,5 @@ describeWhere('a leader that stays slow', faultyMissing(), () => {
     expect((await client.environments.get('b')).environment.variables.find(({ name }) => name === 'V')?.value).toBe(
       String(writes),
     );
-  }, 120_000);
+  });
 });

@@ -42,8 +42,8 @@ describeWhere('the replacement of all five members under load', typeof porcupine
   let swap: Swap;
   beforeAll(async () => {
     swap = await Swap.start({ seed: 1, pauseMs });
-  }, 120_000);
-  afterAll(() => swap?.close(), 60_000);
+  });
+  afterAll(() => swap?.close());
 
   test('two members at a time can be replaced until all five are new, and the old members learn that they were removed', async () => {
     const removed = await swap.swapAll(2);
@@ -66,5 +66,5 @@ describeWhere('the replacement of all five members under load', typeof porcupine
       ...Array.from({ length: 10 }, (_, at) => `member ${at + 1}`),
     ];
     for (const reader of readers) expect(successful.filter((one) => one.reader === reader).length).toBeGreaterThan(10);
-  }, 120_000);
+  });
 });

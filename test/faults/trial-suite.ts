@@ -51,7 +51,7 @@ export function describeTrial(readsMin: number, tests: () => void): void {
         directory,
         faultyDisks: true,
       });
-    }, 120_000);
+    });
     afterAll(async () => {
       try {
         await trial?.close();
@@ -59,7 +59,7 @@ export function describeTrial(readsMin: number, tests: () => void): void {
         disk?.unmount();
         rmSync(directory, { recursive: true, force: true });
       }
-    }, 60_000);
+    });
 
     tests();
 
@@ -78,15 +78,11 @@ export function describeTrial(readsMin: number, tests: () => void): void {
 }
 
 export function recoveryTests(kinds: readonly FaultKind[]): void {
-  test.each(kinds)(
-    'the cluster recovers from the fault: %s',
-    async (kind) => {
-      await makeFault(trial, kind);
-      await trial.repair();
-      expect(trial.running).toEqual(trial.ids);
-    },
-    120_000,
-  );
+  test.each(kinds)('the cluster recovers from the fault: %s', async (kind) => {
+    await makeFault(trial, kind);
+    await trial.repair();
+    expect(trial.running).toEqual(trial.ids);
+  });
 }
 
 /** Failpoints by their names, each either before or after the call. `npm run test:faults` runs all failpoints both ways. */

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 
 import { type Client, connect } from '@env-cli/client';
-import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
+import { afterAll, beforeAll, expect, test } from '@jest/globals';
 
 import { run, type RunResult } from '../../apps/cli/src/testing/run-program.ts';
 import { makePlan } from '../../apps/cli/src/verbs/manifests/make-plan.ts';
@@ -9,8 +9,6 @@ import { parseManifests } from '../../apps/cli/src/verbs/manifests/parse-manifes
 import { writeSteps } from '../../apps/cli/src/verbs/manifests/step-write.ts';
 import { LocalCluster } from '../support/cluster.ts';
 import { environmentYaml, objectYaml } from './manifests.ts';
-
-jest.setTimeout(120_000);
 
 let cluster: LocalCluster;
 let client: Client;

@@ -35,7 +35,7 @@ test('the begin and the end of a lag each end a wait, and only an old state has 
   await api.untilWatches(1);
   api.member.leaderless = false;
   expect((await next).headers).not.toHaveProperty('age');
-}, 60_000);
+});
 
 test('the refusal for a missing environment names the cluster and its epoch', async () => {
   expect(JSON.parse((await read('missing')).text)).toMatchObject({

@@ -38,5 +38,5 @@ describeWhere('the oldest Node.js that members accept', 'missing' in node ? node
     } finally {
       child.kill();
     }
-  }, 60_000);
+  });
 });

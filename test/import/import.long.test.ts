@@ -6,15 +6,13 @@ import { dirname, join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 
 import { type Client, connect } from '@env-cli/client';
-import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
+import { afterAll, beforeAll, expect, test } from '@jest/globals';
 
 import { run, type RunOptions, type RunResult } from '../../apps/cli/src/testing/run-program.ts';
 import { environmentYaml, objectYaml } from '../gitops/manifests.ts';
 import { describeWhere } from '../support/capability.ts';
 import { LocalCluster } from '../support/cluster.ts';
 import { condaPrograms } from '../support/conda-programs.ts';
-
-jest.setTimeout(120_000);
 
 const folder = mkdtempSync(join(tmpdir(), 'env-cli-import-'));
 const secret = 'hunter2-of-the-shop';
@@ -24,7 +22,7 @@ let client: Client;
 beforeAll(async () => {
   cluster = await LocalCluster.start({ memberCount: 1 });
   client = await connect(cluster.addresses, { timeoutMs: 60_000 });
-}, 120_000);
+});
 afterAll(async () => {
   await client?.close();
   await cluster?.close();

@@ -25,7 +25,7 @@ export class MovingPage {
       this.#cluster = await LocalCluster.start({ memberCount: 1 });
       this.client = await connect(this.#cluster.addresses, { timeoutMs: 60_000 });
       this.program('env-cli', `exec "${process.execPath}" "${resolve('dist/lib/env-cli.js')}" "$@"`);
-    }, 120_000);
+    });
     afterEach(async () => {
       for await (const { name } of this.client.environments.list()) await this.client.environments.delete(name);
     });

@@ -1,9 +1,7 @@
 import { quotedDotenvAssignment } from '@env-cli/formats';
-import { expect, jest, test } from '@jest/globals';
+import { expect, test } from '@jest/globals';
 
 import { MovingPage, secret } from './moving-page.ts';
-
-jest.setTimeout(120_000);
 
 const page = new MovingPage();
 const values = { PORT: '80', API_KEY: secret };

@@ -2,7 +2,7 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { type Client, connect } from '@env-cli/client';
-import { afterAll, beforeAll, beforeEach, describe, expect, jest, test } from '@jest/globals';
+import { afterAll, beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
 
 import type { Invocation } from '../../apps/cli/src/invocation.ts';
 import { writeFileVariables } from '../../apps/cli/src/verbs/import/file-write.ts';
@@ -10,7 +10,6 @@ import { LineWriter } from '../../apps/cli/src/verbs/import/line-writer.ts';
 import { attempt, cluster, file, folder, output, secret, submit, useApprovalCluster } from '../access/approval-cluster.ts';
 import { environmentYaml } from '../gitops/manifests.ts';
 
-jest.setTimeout(120_000);
 useApprovalCluster(1);
 
 type Values = Readonly<Record<string, string>>;

@@ -38,7 +38,7 @@ test('values.schema.json matches the CRD of Store (run `node tools/packages/char
 });
 
 describeKubernetes('the values of the chart', {}, () => {
-  beforeAll(() => void toolPath('helm4'), 300_000);
+  beforeAll(() => void toolPath('helm4'));
 
   test('the example values become a Store whose members use the image of the operator', async () => {
     const store = await storeOf(yamlOf('test/kubernetes/example-values.yaml'));

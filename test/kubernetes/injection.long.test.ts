@@ -21,7 +21,7 @@ describeKubernetes('the files for meshes', {}, () => {
     cluster = await TestCluster.start({ apiFlags });
     await cluster.installDefinitions();
     await cluster.createNamespace('shop');
-  }, 300_000);
+  });
   afterAll(() => cluster?.stop());
 
   /** Returns `envFrom` of three containers, as the API server would store them. */
@@ -48,12 +48,8 @@ describeKubernetes('the files for meshes', {}, () => {
     ['istio', 'sidecar.istio.io/inject'],
     ['linkerd', 'linkerd.io/inject'],
     ['consul', 'consul.hashicorp.com/connect-inject'],
-  ])(
-    'the chart passes on the values for %s',
-    async (mesh, key) => {
-      const values = parse(readFileSync(`deploy/meshes/${mesh}/values.yaml`, 'utf8')) as object;
-      expect(JSON.stringify(await renderChart(values))).toContain(key);
-    },
-    120_000,
-  );
+  ])('the chart passes on the values for %s', async (mesh, key) => {
+    const values = parse(readFileSync(`deploy/meshes/${mesh}/values.yaml`, 'utf8')) as object;
+    expect(JSON.stringify(await renderChart(values))).toContain(key);
+  });
 });

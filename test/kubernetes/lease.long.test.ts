@@ -12,7 +12,7 @@ describeKubernetes('the Lease of the operator', {}, () => {
   beforeAll(async () => {
     cluster = await TestCluster.start();
     await cluster.installDefinitions();
-  }, 300_000);
+  });
   afterAll(() => cluster?.stop());
 
   test('one process leads, another one follows it after kill -9, and a graceful shutdown releases the Lease', async () => {

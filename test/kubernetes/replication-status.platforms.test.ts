@@ -34,4 +34,4 @@ test('the replication status of an environment follows the regions of its placem
   });
   await eventually('a response of the other copy', async () => (await statusOf('bank/a')).state === 'Replicated');
   expect(await statusOf('other')).toEqual({ state: 'Local', voters: 1, regions: [] });
-}, 60_000);
+});

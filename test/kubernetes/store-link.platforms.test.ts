@@ -50,7 +50,7 @@ test('the operator watches only names, and also learns of changes from a release
     await running;
     await client.close();
   }
-}, 120_000);
+});
 
 test('the operator refuses a member from before a restore, also after its own restart, until its backup is restored', async () => {
   await cluster?.close();

@@ -95,7 +95,7 @@ const runtime = /^env_cli_(process|nodejs)_(?!anonymous)/;
       ([, families]) => families.find(({ name }) => name === 'env_cli_raft_is_leader')!.samples[0]!.value === 1,
     )![0];
     await client.close();
-  }, 120_000);
+  });
   afterAll(() => cluster.close());
 
   test('every member exports exactly the metrics of docs/metrics.md, each with HELP and TYPE', () => {

@@ -102,5 +102,5 @@ const blocks = [...readFileSync('docs/adopt.md', 'utf8').matchAll(/```(?:sh|text
     await shell('env-cli create acme/guarded A=1 && env-cli protect acme/guarded --self-approval', 'admin');
     await expect(shell(`${blocks[1]!.trim()} --yes`)).rejects.toThrow(/acme\/guarded: it is protected[^]*Nothing was adopted/);
     expect((await world.admin.mirrors.list()).mirrors).toEqual([]);
-  }, 120_000);
+  });
 });

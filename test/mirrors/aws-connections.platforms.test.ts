@@ -56,18 +56,18 @@ describe('connections to AWS through a proxy', () => {
     expect(await failureAt(`https://${host}:${endpointPort}`, env)).toContain('AccessDenied');
     // A denied read of parameters is repeated once without decryption.
     expect(reached).toEqual([`${host}:${endpointPort}`, `${host}:${endpointPort}`]);
-  }, 60_000);
+  });
 
   test('an untrusted certificate is reported with a solution', async () => {
     const failure = await failureAt(`https://${host}:${endpointPort}`, { HTTPS_PROXY: proxyUrl });
     expect(failure).toContain('the certificate of the server is not trusted');
     expect(failure).toContain('NODE_EXTRA_CA_CERTS');
-  }, 60_000);
+  });
 
   test('HTTP_PROXY is used for endpoints without TLS', async () => {
     expect(await failureAt(`http://${host}`, { HTTP_PROXY: proxyUrl })).toContain('AccessDenied');
     expect(reached).toEqual([`http://${host}/`, `http://${host}/`]);
-  }, 60_000);
+  });
 
   test('the ranges in NO_PROXY are reached without a proxy', async () => {
     const direct = createHttpServer(denying('the endpoint'));
@@ -75,13 +75,13 @@ describe('connections to AWS through a proxy', () => {
     expect(await failureAt(url, { HTTP_PROXY: proxyUrl, NO_PROXY: '<-loopback>,127.0.0.0/8' })).toContain('AccessDenied');
     expect(reached).toEqual([]);
     direct.close();
-  }, 60_000);
+  });
 
   test('a proxy that rejects connections is reported', async () => {
     proxy.removeAllListeners('connect');
     proxy.on('connect', (_, client) => client.end('HTTP/1.1 407 Proxy Authentication Required\r\ncontent-length: 0\r\n\r\n'));
     expect(await failureAt(`https://${host}`, { HTTPS_PROXY: proxyUrl })).toContain('in HTTPS_PROXY does not connect');
-  }, 60_000);
+  });
 });
 
 /** Responds like AWS when a policy forbids a call. */

@@ -25,7 +25,7 @@ const ministack = emulatorOrSkip('ministack');
   beforeAll(async () => {
     aws = await startAccount(ministack!, manualPolicy());
     cluster = await LocalCluster.start({ memberCount: 1, env: aws.memberEnv });
-  }, 120_000);
+  });
   afterAll(async () => {
     await cluster.close();
     await aws.close();
@@ -90,5 +90,5 @@ const ministack = emulatorOrSkip('ministack');
     await succeed('set payments/prod PORT=81 --wait mirrored');
     expect((await cli('cloud list --mirror params')).stderr).toContain('AccessDeniedException');
     expect((await cli('mirror test params')).stdout).toMatch(/list +ok +ssm:GetParametersByPath/);
-  }, 120_000);
+  });
 });

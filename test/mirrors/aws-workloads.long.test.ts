@@ -18,7 +18,7 @@ const ministack = emulatorOrSkip('ministack');
     const flags = ['--aws-region=eu-west-1', `--aws-account-id=${aws.account}`];
     cluster = await LocalCluster.start({ memberCount: 1, env: aws.clientEnv, flags });
     client = await connect(cluster.addresses, { timeoutMs: 30_000 });
-  }, 120_000);
+  });
   afterAll(async () => {
     await client.close();
     await cluster.close();
@@ -44,5 +44,5 @@ const ministack = emulatorOrSkip('ministack');
     expect(notes).toEqual([expect.stringMatching(/^service shop-api runs revision \d+$/)]);
     await functions.close();
     await services.close();
-  }, 120_000);
+  });
 });

@@ -35,7 +35,7 @@ const variables = Object.fromEntries(Array.from({ length: 24 }, (_, i) => [`KEY_
     ];
     cluster = await LocalCluster.start({ env, flags });
     client = await connect(cluster.addresses, { timeoutMs: 30_000 });
-  }, 120_000);
+  });
   afterAll(async () => {
     await client.close();
     await cluster.close();
@@ -67,7 +67,7 @@ const variables = Object.fromEntries(Array.from({ length: 24 }, (_, i) => [`KEY_
     for await (const change of client.environments.history('shop/prod')) reasons.push(change.reason);
     expect(reasons[0]).toBe('imported from the target of mirror params');
     expect((await store.parameters('/env-cli/shop/prod')).get('KEY_1')).toBe('changed by hand');
-  }, 120_000);
+  });
 
   test('a key of another owner causes a dead letter with its name, and a retry delivers it when the key is free', async () => {
     await store.putParameter('/env-cli/shop/test/TAKEN', 'theirs');
@@ -91,5 +91,5 @@ const variables = Object.fromEntries(Array.from({ length: 24 }, (_, i) => [`KEY_
     await client.mirrors.retry('params', { environment: 'shop/test' });
     await until(async () => (await currentDelivery())?.state === 'synced');
     expect((await store.parameters('/env-cli/shop/test')).get('TAKEN')).toBe('ours');
-  }, 120_000);
+  });
 });

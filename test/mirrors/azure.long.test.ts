@@ -22,7 +22,7 @@ describe('mirrors of real members to Azure (our own fake)', () => {
     ];
     cluster = await LocalCluster.start({ env: azure.env, flags });
     client = await connect(cluster.addresses, { timeoutMs: 30_000 });
-  }, 120_000);
+  });
   afterAll(async () => {
     await client.close();
     await cluster.close();
@@ -43,7 +43,7 @@ describe('mirrors of real members to Azure (our own fake)', () => {
     vault.put('shop-prod--port', 'changed by hand');
     await vault.written('shop-prod--port', '1');
     expect(vault.values()).toEqual(wanted);
-  }, 120_000);
+  });
 
   test('after the leader fails during a burst, all values are written exactly once', async () => {
     const vault = azure.vault('payments-prod');
@@ -86,7 +86,7 @@ describe('mirrors of real members to Azure (our own fake)', () => {
     expect(await differences()).toEqual(['equal', 'changed']);
     await client.mirrors.resume('settings');
     await client.mirrors.delete('settings');
-  }, 120_000);
+  });
 
   test('an import reads the numbers of a JSON secret, a change keeps them, and a refusal names its cause', async () => {
     const vault = azure.vault('legacy');
@@ -116,7 +116,7 @@ describe('mirrors of real members to Azure (our own fake)', () => {
     await client.environments.set('reported', { B: '2' });
     expect((await client.mirrors.wait(awaitMirrors)).stuck).toMatchObject([{ reason: 'dead-letter' }]);
     expect(store.values('reported')).toEqual({ B: '2' });
-  }, 120_000);
+  });
 
   test('a function app gets the variables of its environment, and loses them with the mirror', async () => {
     const app = azure.management.app('payments', 'shop-app', { AzureWebJobsStorage: 'x' });
@@ -133,7 +133,7 @@ describe('mirrors of real members to Azure (our own fake)', () => {
     await client.mirrors.delete('apps');
     await app.written('LOG_LEVEL', undefined);
     expect(app.settings()).toEqual({ AzureWebJobsStorage: 'x' });
-  }, 120_000);
+  });
 
   test('the options of a mirror to container groups are stored', async () => {
     const target = {
@@ -165,7 +165,7 @@ describe('mirrors of real members to Azure (our own fake)', () => {
     expect(vault.values()).toEqual({ 'guarded--a': '1' });
     const updated = await client.mirrors.update({ ...mirror, target: { ...target, validityMs: 0 } });
     expect(updated.mirror.target).not.toHaveProperty('validityMs');
-  }, 120_000);
+  });
 
   test('an invalid vault is rejected with an example', async () => {
     const target = { provider: 'azure-key-vault', vault: 'a' } as const;
@@ -177,5 +177,5 @@ describe('mirrors of real members to Azure (our own fake)', () => {
     await client.mirrors.delete('vault');
     for (const name of Object.keys(vault.values())) await vault.written(name, null);
     expect(vault.values()).toEqual({});
-  }, 120_000);
+  });
 });

@@ -33,7 +33,7 @@ const moto = emulatorOrSkip('moto');
     await store.putParameter('/env-cli/Legacy/Prod/API_KEY', 'hunter2');
     await client.mirrors.create({ name: 'params', target: { provider: 'aws-ssm' }, prefix: 'shop/' });
     await client.environments.set('shop/prod', { PORT: '80' }, { createIfAbsent: true, awaitMirrors: { names: ['params'] } });
-  }, 120_000);
+  });
   afterAll(async () => {
     await client.close();
     await cluster.close();

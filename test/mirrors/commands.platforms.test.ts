@@ -6,12 +6,10 @@ import { join } from 'node:path';
 
 import { type Client, connect } from '@env-cli/client';
 import { until } from '@env-cli/support/testing';
-import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
+import { afterAll, beforeAll, expect, test } from '@jest/globals';
 
 import { run } from '../../apps/cli/src/testing/run-program.ts';
 import { LocalCluster } from '../support/cluster.ts';
-
-jest.setTimeout(120_000);
 
 let cluster: LocalCluster;
 let client: Client;

@@ -35,7 +35,7 @@ interface Trial {
   beforeAll(async () => {
     clouds = await startClouds(moto!, 1);
     clouds.aws.proxy.policy = ['acme', 'json/acme'].flatMap((prefix) => manualPolicy({ 'env-cli': prefix, 'eu-west-1': '*' }));
-  }, 120_000);
+  });
   afterAll(async () => {
     const head = [
       '| advice | cost before | promised | `cloud cost` fell by | the bill fell by |',

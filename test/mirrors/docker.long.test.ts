@@ -15,7 +15,7 @@ const root = dockerOrSkip();
     engine = await DockerEngine.start(root!);
     cluster = await LocalCluster.start({ memberCount: 1, env: { DOCKER_HOST: `unix://${engine.socketPath}` } });
     client = await connect(cluster.addresses, { timeoutMs: 30_000 });
-  }, 120_000);
+  });
   afterAll(async () => {
     await client?.close();
     await cluster?.close();
@@ -37,5 +37,5 @@ const root = dockerOrSkip();
     await expect(
       client.mirrors.create({ name: 'other', target: { provider: 'docker-swarm', server: 'unknown' } }),
     ).rejects.toThrow('DOCKER_HOST_UNKNOWN is not set');
-  }, 120_000);
+  });
 });

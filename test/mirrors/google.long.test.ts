@@ -152,7 +152,7 @@ describe('a mirror of a real member to Google Cloud (our fakes)', () => {
     expect(mirrors).toContain('gcp-parameter-manager:test-project/global:env-cli- (blob)');
     expect(cluster!.members[0]!.log).not.toContain('postgres://prod');
     expect(cluster!.members[0]!.log).not.toContain(Buffer.from('postgres://prod').toString('base64'));
-  }, 60_000);
+  });
 
   test('the tags of a mirror survive an update by 0.6.0, and an empty option removes them', async () => {
     await start(serviceAccountKey);
@@ -164,7 +164,7 @@ describe('a mirror of a real member to Google Cloud (our fakes)', () => {
     await cli('mirror', 'update', 'tagged', '--tag', '');
     // A client sends back what it has read, and a member of 0.6.0 would refuse even an empty field.
     expect(await tags()).toBeUndefined();
-  }, 120_000);
+  });
 
   test('a service of Cloud Run starts a new revision with the variables, and refers to the secrets of another mirror', async () => {
     await start(serviceAccountKey);
@@ -200,7 +200,7 @@ describe('a mirror of a real member to Google Cloud (our fakes)', () => {
     expect(await cli('mirror', 'list')).toContain('gcp-cloud-run:test-project/europe-west1:{environment}');
     expect(await cli('mirror', 'status', 'run')).toContain('service shop-prod runs revision');
     expect(cluster!.members[0]!.log).not.toContain('s3cret');
-  }, 60_000);
+  });
 
   test('a mirror uses workload identity federation, and impersonates its own service account', async () => {
     writeFileSync(join(folder, 'subject-token'), 'expired');
@@ -219,5 +219,5 @@ describe('a mirror of a real member to Google Cloud (our fakes)', () => {
     await cli('mirror', 'wait');
     expect(writeOf('own-shop--A')[0]).toBe('Bearer federated');
     expect(writeOf('other-shop--A')[0]).toBe(`Bearer impersonated /v1/projects/-/serviceAccounts/${email}:generateAccessToken`);
-  }, 60_000);
+  });
 });

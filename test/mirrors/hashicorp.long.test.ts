@@ -29,7 +29,7 @@ const isMissing = Object.values(bins).includes(null);
     };
     cluster = await LocalCluster.start({ memberCount: 1, env });
     client = await connect(cluster.addresses, { timeoutMs: 30_000 });
-  }, 120_000);
+  });
   afterAll(async () => {
     await client?.close();
     await cluster?.close();
@@ -51,7 +51,7 @@ const isMissing = Object.values(bins).includes(null);
     expect(variable.Items).toMatchObject({ DB_URL: 'postgres://db', EMPTY: '' });
     const { mirrors } = await client.mirrors.list();
     expect(mirrors.map(({ target }) => target.provider).toSorted()).toEqual(['consul-kv', 'nomad-variables']);
-  }, 120_000);
+  });
 
   test('a write waits for a mirror as long as requested, also if the client hears nothing meanwhile', async () => {
     await client.mirrors.create({
@@ -66,7 +66,7 @@ const isMissing = Object.values(bins).includes(null);
     );
     expect([mirrorsBehind, mirrorsStuck]).toEqual([['dead'], []]);
     await client.mirrors.delete('dead');
-  }, 60_000);
+  });
 
   test('a token without permissions fails the delivery, and the status says what to do', async () => {
     await client.mirrors.create({
@@ -85,7 +85,7 @@ const isMissing = Object.values(bins).includes(null);
     );
     expect(mirrorsStuck).toMatchObject([{ mirror: 'denied', reason: 'dead-letter', state: 'target-error' }]);
     expect(mirrorsStuck[0]?.error).toMatch(/the token (has no permission|is missing)/);
-  }, 120_000);
+  });
 
   const call = (key: string, init: RequestInit = {}): Promise<string> =>
     fetch(`${consul.address}/v1/kv/${key}?raw`, { ...init, headers: { 'X-Consul-Token': managementToken } }).then((response) =>
@@ -102,5 +102,5 @@ const isMissing = Object.values(bins).includes(null);
     const values: string[] = [];
     for (const key of keys) values.push(await call(key));
     expect(values).toEqual(due.values.with(42, 'foreign'));
-  }, 120_000);
+  });
 });

@@ -52,32 +52,24 @@ async function pendingReason(): Promise<string> {
 
 const count = isFullRun ? 10_000 : 1_000;
 
-test(
-  'a thousand or more deliveries wait for their target at the same time, and all arrive',
-  async () => {
-    const due = new DueEnvironments(count);
-    await startDeliveries(due, { files: Math.min(3 * count, 20_000), calls: count });
-    expect(await finishDeliveries(due)).toEqual(due.values);
-    expect(consul.inFlightMax).toBe(count);
-    // Each delivery lists its keys. It shares the check of the permission, its read and its write.
-    expect(consul.requests).toBeLessThan(2 * count);
-    expect(cluster.member(1).log).not.toMatch(/open files|a delivery failed/);
-  },
-  testMsMax,
-);
+test('a thousand or more deliveries wait for their target at the same time, and all arrive', async () => {
+  const due = new DueEnvironments(count);
+  await startDeliveries(due, { files: Math.min(3 * count, 20_000), calls: count });
+  expect(await finishDeliveries(due)).toEqual(due.values);
+  expect(consul.inFlightMax).toBe(count);
+  // Each delivery lists its keys. It shares the check of the permission, its read and its write.
+  expect(consul.requests).toBeLessThan(2 * count);
+  expect(cluster.member(1).log).not.toMatch(/open files|a delivery failed/);
+});
 
-test(
-  'a low limit on open files delays deliveries without a failure, and the status and the log name the remedy',
-  async () => {
-    const due = new DueEnvironments(600);
-    await startDeliveries(due, { files: 400, calls: 200 });
-    const remedy = 'raise the limit of the members to 20000 (ulimit -n)';
-    expect(await pendingReason()).toContain(remedy);
-    expect(await finishDeliveries(due)).toEqual(due.values);
-    expect(consul.inFlightMax).toBe(200);
-    await until(() => cluster.member(1).log.includes(remedy));
-    expect(cluster.member(1).log.split(remedy)).toHaveLength(2);
-    expect(cluster.member(1).log).not.toContain('a delivery failed');
-  },
-  testMsMax,
-);
+test('a low limit on open files delays deliveries without a failure, and the status and the log name the remedy', async () => {
+  const due = new DueEnvironments(600);
+  await startDeliveries(due, { files: 400, calls: 200 });
+  const remedy = 'raise the limit of the members to 20000 (ulimit -n)';
+  expect(await pendingReason()).toContain(remedy);
+  expect(await finishDeliveries(due)).toEqual(due.values);
+  expect(consul.inFlightMax).toBe(200);
+  await until(() => cluster.member(1).log.includes(remedy));
+  expect(cluster.member(1).log.split(remedy)).toHaveLength(2);
+  expect(cluster.member(1).log).not.toContain('a delivery failed');
+});

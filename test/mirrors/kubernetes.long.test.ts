@@ -15,7 +15,7 @@ const programs = kubernetesOrSkip();
     server = await KubernetesServer.start(programs!);
     cluster = await LocalCluster.start({ memberCount: 1, env: { KUBECONFIG: server.kubeconfig('members') } });
     client = await connect(cluster.addresses, { timeoutMs: 30_000 });
-  }, 180_000);
+  });
   afterAll(async () => {
     await client.close();
     await cluster.close();

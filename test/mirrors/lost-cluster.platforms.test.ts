@@ -97,7 +97,7 @@ const ministack = emulatorOrSkip('ministack');
       await secrets().add('acme/shop/foreign/TOKEN', 'of-another-program');
       await run('mirror pause refilled');
       rmSync(path('refilled'), { recursive: true });
-    }, 300_000);
+    });
     afterAll(() => clouds?.close());
 
     test('a healthy mirror to a store that changes names is equal to the cluster', async () => {
@@ -111,7 +111,7 @@ const ministack = emulatorOrSkip('ministack');
         await findings();
         // The mirror then stays behind the import, as a slow store does.
         await run('mirror pause refilled');
-      }, 300_000);
+      });
 
       test('a removed variable stays unreadable at its targets, and doctor names it', async () => {
         const found = await findings();
@@ -143,7 +143,7 @@ const ministack = emulatorOrSkip('ministack');
 
       describe('and the printed command', () => {
         let output: string;
-        beforeAll(async () => void (output = await command(printedPull)), 300_000);
+        beforeAll(async () => void (output = await command(printedPull)));
 
         test('no empty or paused target replaces a rescued value with an old one', async () => {
           expect(await variablesOf('shop/app')).toBe('KEY=new*');

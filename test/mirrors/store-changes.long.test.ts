@@ -88,7 +88,7 @@ const servers: readonly (readonly [title: string, start: () => Promise<Server | 
 
 describe.each(servers)('changes of a user in %s', (_title, start) => {
   let server: Server | null = null;
-  beforeAll(async () => void (server = await start()), 120_000);
+  beforeAll(async () => void (server = await start()));
   afterAll(async () => server?.stop());
 
   async function inStore(
@@ -129,34 +129,26 @@ describe.each(servers)('changes of a user in %s', (_title, start) => {
     }
   }
 
-  test(
-    'an environment of another program keeps its other variables after an update, and disappears after a deletion',
-    () =>
-      inStore(async ({ target, change }) => {
-        await target.changeExternally('shop', { A: '1', B: '2', C: '3' });
-        await target.changeExternally('other', { A: 'stays' });
-        await change('update', { A: 'new', D: '4' }, ['B']);
-        expect(await target.contents(['shop'])).toEqual({ shop: { A: 'new', C: '3', D: '4' } });
-        await expect(change('create', { A: '1' })).rejects.toMatchObject({ refusal: { code: 'stored-environment-exists' } });
-        await change('delete');
-        expect(await target.contents(['shop', 'other'])).toEqual({ other: { A: 'stays' } });
-      }),
-    60_000,
-  );
+  test('an environment of another program keeps its other variables after an update, and disappears after a deletion', () =>
+    inStore(async ({ target, change }) => {
+      await target.changeExternally('shop', { A: '1', B: '2', C: '3' });
+      await target.changeExternally('other', { A: 'stays' });
+      await change('update', { A: 'new', D: '4' }, ['B']);
+      expect(await target.contents(['shop'])).toEqual({ shop: { A: 'new', C: '3', D: '4' } });
+      await expect(change('create', { A: '1' })).rejects.toMatchObject({ refusal: { code: 'stored-environment-exists' } });
+      await change('delete');
+      expect(await target.contents(['shop', 'other'])).toEqual({ other: { A: 'stays' } });
+    }));
 
-  test(
-    'an environment can be created, changed, deleted and created again',
-    () =>
-      inStore(async ({ target, change }) => {
-        await change('create', { A: '1' });
-        await change('update', { A: '2' });
-        expect(await target.contents(['shop'])).toEqual({ shop: { A: '2' } });
-        await change('delete');
-        await change('create', { A: '3' });
-        expect(await target.contents(['shop'])).toEqual({ shop: { A: '3' } });
-      }),
-    60_000,
-  );
+  test('an environment can be created, changed, deleted and created again', () =>
+    inStore(async ({ target, change }) => {
+      await change('create', { A: '1' });
+      await change('update', { A: '2' });
+      expect(await target.contents(['shop'])).toEqual({ shop: { A: '2' } });
+      await change('delete');
+      await change('create', { A: '3' });
+      expect(await target.contents(['shop'])).toEqual({ shop: { A: '3' } });
+    }));
 });
 
 async function listOf(objects: AsyncIterable<StoredObject>): Promise<readonly StoredObject[]> {
@@ -209,35 +201,28 @@ async function inSharedStore(
 test.each([
   ['Key Vault', () => azure(vaultUnderTest, 'per-variable')],
   ['Secret Manager', () => google(true, 'per-variable')],
-] as const)(
-  'without {environment} in the name template, %s changes only objects with a stamp',
-  (_title, start) =>
-    inSharedStore(start, '{variable}', async ({ target, create, update, remove, keys }) => {
-      await target.changeExternally('x', { THEIRS: 'not a variable' });
-      const theirs = await keys();
-      const refused = { refusal: { code: 'stored-environment-unfit' } };
-      await expect(remove('typo')).rejects.toMatchObject(refused);
-      await expect(update('typo')).rejects.toMatchObject(refused);
-      await create('shop');
-      await expect(remove('typo')).rejects.toMatchObject(refused);
-      await remove('shop');
-      expect(await keys()).toEqual(theirs);
-    }),
-  60_000,
+] as const)('without {environment} in the name template, %s changes only objects with a stamp', (_title, start) =>
+  inSharedStore(start, '{variable}', async ({ target, create, update, remove, keys }) => {
+    await target.changeExternally('x', { THEIRS: 'not a variable' });
+    const theirs = await keys();
+    const refused = { refusal: { code: 'stored-environment-unfit' } };
+    await expect(remove('typo')).rejects.toMatchObject(refused);
+    await expect(update('typo')).rejects.toMatchObject(refused);
+    await create('shop');
+    await expect(remove('typo')).rejects.toMatchObject(refused);
+    await remove('shop');
+    expect(await keys()).toEqual(theirs);
+  }),
 );
 
-test(
-  'without {environment} in the name template, Parameter Manager changes only the environment in the stamp',
-  () =>
-    inSharedStore(
-      () => google(false, 'blob'),
-      'settings',
-      async ({ create, remove, keys }) => {
-        await create('shop');
-        await expect(remove('typo')).rejects.toMatchObject({ refusal: { code: 'stored-environment-not-found' } });
-        await remove('shop');
-        expect(await keys()).toEqual([]);
-      },
-    ),
-  60_000,
-);
+test('without {environment} in the name template, Parameter Manager changes only the environment in the stamp', () =>
+  inSharedStore(
+    () => google(false, 'blob'),
+    'settings',
+    async ({ create, remove, keys }) => {
+      await create('shop');
+      await expect(remove('typo')).rejects.toMatchObject({ refusal: { code: 'stored-environment-not-found' } });
+      await remove('shop');
+      expect(await keys()).toEqual([]);
+    },
+  ));

@@ -49,7 +49,7 @@ beforeAll(async () => {
   await client.close();
   metricsBeforeStop = await metrics();
   await cluster.end(1, 'SIGTERM');
-}, 120_000);
+});
 
 afterAll(async () => {
   await cluster.close();

@@ -131,7 +131,7 @@ describeWhere('promtool', promtool.missing, () => {
       );
       expect(problemsOf('test', { rule_files: ['rules.yaml'], tests }, groups)).toBe('');
     }
-  }, 120_000);
+  });
 
   test('recorded series describe the whole cluster, and streams do not count as latency', () => {
     const bucket = 'api_request_duration_seconds_bucket';
@@ -169,12 +169,12 @@ describeWhere('promtool', promtool.missing, () => {
     expect(Object.keys(values)).toEqual(namesIn(rules, /(?<=record: env_cli:)\S+/g));
     const expected = Object.entries(values).map(([name, value]) => [`round(sum(env_cli:${name}{store="main"}), 0.01)`, value]);
     expect(problemsOf('test', { rule_files: [rulesFile], tests: [unitTest(inputs, Object.fromEntries(expected))] })).toBe('');
-  }, 120_000);
+  });
 
   test('each query of the dashboards is valid PromQL', () => {
     const targets = readdirSync(dashboardsFolder).flatMap((file) => panelsOf(file).flatMap((panel) => panel.targets));
     const queries = targets.map(({ expr }, at) => ({ record: `query_${at}`, expr: expanded(expr) }));
     expect(queries.length).toBeGreaterThan(100);
     expect(problemsOf('check', { groups: [{ name: 'panels', rules: queries }] })).toBe('');
-  }, 120_000);
+  });
 });

@@ -101,8 +101,8 @@ describeWhere('traces of three members in Jaeger', 'missing' in found ? found.mi
     leader = cluster.member(leaderId).apiAddress;
     follower = cluster.member((leaderId % 3) + 1).apiAddress;
     client = await connect(leader);
-  }, limitMs);
-  afterAll(() => Promise.all([client?.close(), cluster?.close(), jaeger?.stop()]), limitMs);
+  });
+  afterAll(() => Promise.all([client?.close(), cluster?.close(), jaeger?.stop()]));
 
   test(
     'calls in one message of the SDK continue their own traces, up to the mirror',

@@ -41,7 +41,7 @@ describeWhere('a real server of Nomad', bin === null ? 'Nomad is not available' 
   let server: HashicorpServer;
   beforeAll(async () => {
     server = await HashicorpServer.start('nomad', bin!);
-  }, 90_000);
+  });
   afterAll(() => server?.stop());
 
   test.each([

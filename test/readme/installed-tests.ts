@@ -145,6 +145,6 @@ export function describeInstalledPackage(source: string, node: string, installed
       expect(allocatedBytes(join(user, '.data'))).toBeLessThan(dataBytesMax);
       await cluster!.stop();
       expect(cluster!.output).toContain('all members have stopped');
-    }, 60_000);
+    });
   });
 }

@@ -36,4 +36,4 @@ test('an idle watch over several regions ends with a grant in another region', a
     if (event.case === 'ended') break;
   }
   expect(events.join()).toMatch(/progress.*right/);
-}, 60_000);
+});

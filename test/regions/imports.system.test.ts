@@ -1,11 +1,9 @@
 import { until } from '@env-cli/support/testing';
-import { afterAll, beforeAll, describe, expect, jest, test } from '@jest/globals';
+import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 
 import { run, type RunResult } from '../../apps/cli/src/testing/run-program.ts';
 import { PlacedRegions } from '../../apps/server/src/testing/placed-regions.ts';
 import { OperatedRegions } from './admin/operated-regions.ts';
-
-jest.setTimeout(120_000);
 
 let regions: PlacedRegions;
 let cli: OperatedRegions;

@@ -25,7 +25,7 @@ beforeAll(async () => {
   const { environments } = await us.environments.batchGet(names);
   near = environments.find(({ home }) => home === undefined)!.name;
   far = environments.filter(({ home }) => home === 'eu').map(({ name }) => name);
-}, 120_000);
+});
 afterAll(async () => {
   await Promise.all([eu.close(), us.close()]);
   await regions.close();

@@ -13,7 +13,6 @@ import { run } from '../../apps/cli/src/testing/run-program.ts';
 import { RoutedRegions } from './routed-regions.ts';
 
 const waitMs = 30_000;
-jest.setTimeout(2 * waitMs);
 const world = new RoutedRegions();
 const folder = mkdtempSync(join(tmpdir(), 'env-cli-router-'));
 const key = randomBytes(32);

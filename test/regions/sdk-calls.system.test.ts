@@ -13,7 +13,7 @@ beforeAll(async () => {
   clients = await Promise.all(names.map((name) => connect(regions.all.get(name).server.address, { followLeader: false })));
   us = clients[1]!;
   await regions.place('p/');
-}, 60_000);
+});
 afterEach(() => regions.heal());
 afterAll(async () => {
   await Promise.all(clients.map((client) => client.close()));
@@ -75,7 +75,7 @@ test('conditional increments in all regions neither fail nor get lost while the 
   };
   await Promise.all([...writers, move().finally(() => moved.abort())]);
   expect(await regions.value('ap', 'moving/count')).toBe(String(count));
-}, 60_000);
+});
 
 test('without a copy, the SDK forwards only calls without revisions by itself, and marks the results', async () => {
   await regions.place('far/', { copies: ['eu'] });

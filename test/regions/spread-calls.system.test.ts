@@ -11,7 +11,6 @@ import { OperatedRegions } from './admin/operated-regions.ts';
 import { settledSlots, SpreadLoad } from './spread-load.ts';
 import { write } from './values.ts';
 
-const testMsMax = 120_000;
 const names = Array.from({ length: 20 }, (_, at) => `shops/${at}`).toSorted();
 let regions: PlacedRegions;
 let cli: OperatedRegions;
@@ -34,7 +33,7 @@ beforeAll(async () => {
   await eu.close();
   eu = await connect(regions.all.get('eu').server.address, { followLeader: false });
   far = (await listed({ prefix: 'shops/' })).find(({ home }) => home === 'ap')!.name;
-}, testMsMax);
+});
 afterEach(() => regions.heal());
 afterAll(async () => {
   await Promise.all([eu.close(), us.close()]);
@@ -77,64 +76,52 @@ test('a client that does not ask for other regions gets none of their revisions'
   expect((await regions.call('us', 'list', {})).absentPrefixes).toEqual(['shops/']);
 });
 
-test(
-  'a list and a watch name the region that is missing, and the watch continues when it returns',
-  async () => {
-    const interrupted = Promise.withResolvers<Error>();
-    const watch = us.environments.watch({ onInterrupted: interrupted.resolve });
-    await watch.started;
-    regions.all.cut('ap');
-    await expect(regions.call('us', 'list', { options: { home: '*' } })).rejects.toMatchObject({
-      reason: 'HOME_UNREACHED',
-      facts: { home: 'ap' },
-    });
-    expect((await interrupted.promise).message).toContain('region ap');
-    await regions.set('ap', far, 'cut');
-    await write(us, 'local', 'cut');
-    regions.heal();
-    expect((await changesOf(watch, 2)).map(({ environment, region }) => `${environment} ${region}`).toSorted()).toEqual([
-      'local undefined',
-      `${far} ap`,
-    ]);
-  },
-  testMsMax,
-);
+test('a list and a watch name the region that is missing, and the watch continues when it returns', async () => {
+  const interrupted = Promise.withResolvers<Error>();
+  const watch = us.environments.watch({ onInterrupted: interrupted.resolve });
+  await watch.started;
+  regions.all.cut('ap');
+  await expect(regions.call('us', 'list', { options: { home: '*' } })).rejects.toMatchObject({
+    reason: 'HOME_UNREACHED',
+    facts: { home: 'ap' },
+  });
+  expect((await interrupted.promise).message).toContain('region ap');
+  await regions.set('ap', far, 'cut');
+  await write(us, 'local', 'cut');
+  regions.heal();
+  expect((await changesOf(watch, 2)).map(({ environment, region }) => `${environment} ${region}`).toSorted()).toEqual([
+    'local undefined',
+    `${far} ap`,
+  ]);
+});
 
-test(
-  'a revision and a batch that exceed one message arrive in parts',
-  async () => {
-    const large = Array.from({ length: 20 }, (_, at) => `${far}/large-${at}`).toSorted();
-    for (const name of large) await write(us, name, 'x'.repeat(250_000));
-    expect((await us.environments.batchGet(large)).environments.map(({ name }) => name)).toEqual(large);
-    const watch = us.environments.watch({ prefix: `${far}/` });
-    await watch.started;
-    await us.environments.write({ operations: large.map((environment) => ({ kind: 'delete', environment })) });
-    expect((await changesOf(watch, large.length)).map(({ environment }) => environment).toSorted()).toEqual(large);
-  },
-  testMsMax,
-);
+test('a revision and a batch that exceed one message arrive in parts', async () => {
+  const large = Array.from({ length: 20 }, (_, at) => `${far}/large-${at}`).toSorted();
+  for (const name of large) await write(us, name, 'x'.repeat(250_000));
+  expect((await us.environments.batchGet(large)).environments.map(({ name }) => name)).toEqual(large);
+  const watch = us.environments.watch({ prefix: `${far}/` });
+  await watch.started;
+  await us.environments.write({ operations: large.map((environment) => ({ kind: 'delete', environment })) });
+  expect((await changesOf(watch, large.length)).map(({ environment }) => environment).toSorted()).toEqual(large);
+});
 
-test(
-  'run --watch restarts its command after a change in another region',
-  async () => {
-    const folder = mkdtempSync(join(tmpdir(), 'env-cli-spread-'));
-    try {
-      const running = cli.attempt(
-        'us',
-        `run ${far} --watch -- /bin/sh -c 'test $X = last && exit 7; : > ${folder}/$X; exec /bin/sleep 100'`,
-      );
-      for (const value of ['first', 'second']) {
-        await write(eu, far, value);
-        await until(() => existsSync(join(folder, value)));
-      }
-      await write(eu, far, 'last');
-      expect((await running).exitCode).toBe(7);
-    } finally {
-      rmSync(folder, { recursive: true });
+test('run --watch restarts its command after a change in another region', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'env-cli-spread-'));
+  try {
+    const running = cli.attempt(
+      'us',
+      `run ${far} --watch -- /bin/sh -c 'test $X = last && exit 7; : > ${folder}/$X; exec /bin/sleep 100'`,
+    );
+    for (const value of ['first', 'second']) {
+      await write(eu, far, value);
+      await until(() => existsSync(join(folder, value)));
     }
-  },
-  testMsMax,
-);
+    await write(eu, far, 'last');
+    expect((await running).exitCode).toBe(7);
+  } finally {
+    rmSync(folder, { recursive: true });
+  }
+});
 
 test('the region that reveals a secret to a watch records it', async () => {
   const watches = (['full', 'masked'] as const).map((view) => us.environments.watch({ name: far, view }));
@@ -147,92 +134,74 @@ test('the region that reveals a secret to a watch records it', async () => {
   ]);
 });
 
-test(
-  'calls, watches and live values continue while slots leave a region and change their homes',
-  async () => {
-    await cli.run('us', 'placement set fleet/ --copies 1 --slots 6');
-    const load = await SpreadLoad.start([eu, us], 'fleet/', 30);
-    const followed = Array.from({ length: 6 }, (_, at) => us.live(`fleet/${at}/till`));
-    await Promise.all(followed.map(({ ready }) => ready));
-    await us.regions.setPlacement('fleet/', { hashedHome: true });
-    expect(await settledSlots(us, 'fleet/')).toEqual([2, 2, 2]);
-    await us.regions.setPlacement('fleet/', { copies: ['eu'], copyCount: 1 });
-    expect(await settledSlots(us, 'fleet/')).toEqual([0, 3, 3]);
-    await load.stop();
-    expect(load.problems).toEqual([]);
-    for (const live of followed) {
-      await write(eu, live.name, 'last');
-      await until(() => live.current['X'] === 'last');
-      await live.close();
-    }
-  },
-  testMsMax,
-);
+test('calls, watches and live values continue while slots leave a region and change their homes', async () => {
+  await cli.run('us', 'placement set fleet/ --copies 1 --slots 6');
+  const load = await SpreadLoad.start([eu, us], 'fleet/', 30);
+  const followed = Array.from({ length: 6 }, (_, at) => us.live(`fleet/${at}/till`));
+  await Promise.all(followed.map(({ ready }) => ready));
+  await us.regions.setPlacement('fleet/', { hashedHome: true });
+  expect(await settledSlots(us, 'fleet/')).toEqual([2, 2, 2]);
+  await us.regions.setPlacement('fleet/', { copies: ['eu'], copyCount: 1 });
+  expect(await settledSlots(us, 'fleet/')).toEqual([0, 3, 3]);
+  await load.stop();
+  expect(load.problems).toEqual([]);
+  for (const live of followed) {
+    await write(eu, live.name, 'last');
+    await until(() => live.current['X'] === 'last');
+    await live.close();
+  }
+});
 
-test(
-  'a new placement has the default number of copies, and a region outside of its jurisdiction names the residency',
-  async () => {
-    await write(eu, 'kept/planted', '1');
-    expect(await cli.run('eu', 'placement set kept/ --stay east')).toContain('belongs in 2 of the regions ap, eu');
-    expect((await eu.regions.status({ prefix: 'kept/' })).placements[0]!.placement.spread).toEqual({
-      copyCount: 2,
-      hashedHome: false,
-      slotCount: 1,
-    });
-    for (const call of [
-      () => us.environments.get('kept/planted'),
-      () => listed({ prefix: 'kept/', home: '*' }),
-      () => us.environments.watch({ prefix: 'kept/' }).started,
-    ])
-      await expect(call()).rejects.toThrow('kept/ must stay in the jurisdiction east');
-    expect((await listed({})).map(({ name }) => name)).not.toContain('kept/planted');
-  },
-  testMsMax,
-);
+test('a new placement has the default number of copies, and a region outside of its jurisdiction names the residency', async () => {
+  await write(eu, 'kept/planted', '1');
+  expect(await cli.run('eu', 'placement set kept/ --stay east')).toContain('belongs in 2 of the regions ap, eu');
+  expect((await eu.regions.status({ prefix: 'kept/' })).placements[0]!.placement.spread).toEqual({
+    copyCount: 2,
+    hashedHome: false,
+    slotCount: 1,
+  });
+  for (const call of [
+    () => us.environments.get('kept/planted'),
+    () => listed({ prefix: 'kept/', home: '*' }),
+    () => us.environments.watch({ prefix: 'kept/' }).started,
+  ])
+    await expect(call()).rejects.toThrow('kept/ must stay in the jurisdiction east');
+  expect((await listed({})).map(({ name }) => name)).not.toContain('kept/planted');
+});
 
-test(
-  'a narrower residency stops the calls of other jurisdictions before the slots have moved',
-  async () => {
-    const { name } = (await listed({ prefix: 'shops/' })).find(({ home }) => home === 'ap')!;
-    regions.all.cut('ap');
-    await us.regions.setPlacement('shops/', { stay: ['east'] });
-    await expect(us.environments.get(name)).rejects.toThrow('shops/ must stay in the jurisdiction east');
-    regions.heal();
-    expect(await cli.run('eu', 'placement wait shops/')).toMatch(
-      /has erased its history.*\n.*logs and free pages.*member replace/,
-    );
-    expect((await eu.environments.batchGet(names)).missing).toEqual([]);
-  },
-  testMsMax,
-);
+test('a narrower residency stops the calls of other jurisdictions before the slots have moved', async () => {
+  const { name } = (await listed({ prefix: 'shops/' })).find(({ home }) => home === 'ap')!;
+  regions.all.cut('ap');
+  await us.regions.setPlacement('shops/', { stay: ['east'] });
+  await expect(us.environments.get(name)).rejects.toThrow('shops/ must stay in the jurisdiction east');
+  regions.heal();
+  expect(await cli.run('eu', 'placement wait shops/')).toMatch(/has erased its history.*\n.*logs and free pages.*member replace/);
+  expect((await eu.environments.batchGet(names)).missing).toEqual([]);
+});
 
 // This test is the last one, because a delayed copy refuses strong lists of all names.
 test.each([
   ['a delayed copy', 'delayed/', { delays: [{ region: 'us', ms: 200 }] }],
   ['no copy', 'absent/', { copies: ['eu'] }],
-])(
-  'run --watch reads at the home in a region with %s',
-  async (_, prefix, settings) => {
-    const folder = mkdtempSync(join(tmpdir(), 'env-cli-spread-'));
-    try {
-      await write(eu, `${prefix}a`, 'first');
-      await regions.place(prefix, settings);
-      const running = cli.attempt(
-        'us',
-        `run ${prefix}a --watch --debounce 1ms -- /bin/sh -c 'test $X = last && exit 7; : > ${folder}/$X; exec /bin/sleep 100'`,
-      );
-      for (const [seen, next] of [
-        ['first', 'second'],
-        ['second', 'last'],
-      ] as const) {
-        await until(() => existsSync(join(folder, seen)));
-        await write(eu, `${prefix}a`, next);
-      }
-      const { exitCode, stderr } = await running;
-      expect([exitCode, stderr.includes('updates have stopped')]).toEqual([7, false]);
-    } finally {
-      rmSync(folder, { recursive: true });
+])('run --watch reads at the home in a region with %s', async (_, prefix, settings) => {
+  const folder = mkdtempSync(join(tmpdir(), 'env-cli-spread-'));
+  try {
+    await write(eu, `${prefix}a`, 'first');
+    await regions.place(prefix, settings);
+    const running = cli.attempt(
+      'us',
+      `run ${prefix}a --watch --debounce 1ms -- /bin/sh -c 'test $X = last && exit 7; : > ${folder}/$X; exec /bin/sleep 100'`,
+    );
+    for (const [seen, next] of [
+      ['first', 'second'],
+      ['second', 'last'],
+    ] as const) {
+      await until(() => existsSync(join(folder, seen)));
+      await write(eu, `${prefix}a`, next);
     }
-  },
-  testMsMax,
-);
+    const { exitCode, stderr } = await running;
+    expect([exitCode, stderr.includes('updates have stopped')]).toEqual([7, false]);
+  } finally {
+    rmSync(folder, { recursive: true });
+  }
+});

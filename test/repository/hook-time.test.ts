@@ -9,7 +9,7 @@ beforeAll(async () => {
   await setTimeout(2);
   await setImmediate();
   hasEnded = true;
-}, 1);
+});
 
 test('a hook may take longer than its own time limit, so that a busy machine does not fail it', () => {
   expect(hasEnded).toBe(true);
@@ -17,4 +17,4 @@ test('a hook may take longer than its own time limit, so that a busy machine doe
 
 test('a test may take longer than its own short time limit', async () => {
   await expect(setTimeout(2, 'ended')).resolves.toBe('ended');
-}, 1);
+});

@@ -22,7 +22,7 @@ test('Jest finds every test file', () => {
 });
 
 test('the name of a test file has at most one tier, at its end', () => {
-  expect(files.filter((file) => !/\/[\w-]+(\.fuzz)?(\.(system|platforms|long))?\.test\.ts$/.test(file))).toEqual([]);
+  expect(files.filter((file) => !/\/[\w-]+(\.controller|\.fuzz)?(\.(system|platforms|long))?\.test\.ts$/.test(file))).toEqual([]);
 });
 
 test('npm test runs the tier quick, or the given files of any tier', () => {

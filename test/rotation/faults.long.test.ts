@@ -56,7 +56,7 @@ for (const version of [15, 18] as const)
       await server.start(version);
       cluster = await LocalCluster.start({ flags: ['--reconnect-time=3s'] });
       client = await connect(cluster.addresses, { timeoutMs: waitMs });
-    }, 300_000);
+    });
     afterAll(async () => {
       await client?.close();
       await cluster?.close();

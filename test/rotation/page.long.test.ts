@@ -31,7 +31,7 @@ describeWhere('docs/rotation.md', postgresMissing(15), () => {
     [world, server] = [new GuardedCluster(), new PostgresServer()];
     await world.start();
     await server.start(15);
-  }, 120_000);
+  });
   afterEach(async () => {
     await server.close();
     await world.close();

@@ -18,7 +18,7 @@ export function describePostgres(version: 15 | 18, tests: () => void): void {
       await server.start(version);
       cluster = await LocalCluster.start({ memberCount: 1 });
       client = await connect(cluster.addresses, { timeoutMs: 60_000 });
-    }, 120_000);
+    });
     afterAll(async () => {
       await client?.close();
       await cluster?.close();

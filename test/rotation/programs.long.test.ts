@@ -25,7 +25,7 @@ describeWhere('ordinary programs', postgresMissing(15) ?? pgBouncerMissing(), ()
   beforeAll(async () => {
     await server.start(15);
     await Promise.all([replica.follow(server, lagMs), pooler.start(server, 'auth_user')]);
-  }, waitMs);
+  });
   afterAll(async () => {
     await Promise.all([pooler.close(), replica.close()]);
     await server.close();

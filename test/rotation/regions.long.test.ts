@@ -24,7 +24,7 @@ beforeAll(async () => {
   [eu, us] = [federation.client('eu'), federation.client('us')];
   for (const region of federation.names)
     await cli(region, `context set ${region} --endpoint ${federation.cluster(region).addresses}`);
-}, 180_000);
+});
 afterAll(() => federation.close());
 
 function envOf(region: string): Record<string, string> {

@@ -8,7 +8,7 @@ import { Rotation } from './rotation.ts';
 
 describeWhere('version 0.5.0', postgresMissing(15), () => {
   const [member, server] = [new UpgradedMember('level-5-5b21c1f'), new PostgresServer()];
-  beforeAll(() => Promise.all([member.start(), server.start(15)]), 120_000);
+  beforeAll(() => Promise.all([member.start(), server.start(15)]));
   afterAll(() => Promise.all([member.close(), server.close()]));
 
   test('the rotators of 0.5.0 and of this version continue the rotation of each other, on a member of 0.5.0', async () => {

@@ -16,7 +16,7 @@ describePostgres(15, () =>
     beforeAll(async () => {
       await Promise.all([replica.follow(server, 0), pooler.start(server, 'auth_user'), fixedPooler.start(server, 'auth_file')]);
       await until(async () => (await server.sql('SELECT FROM pg_stat_replication')).length === 1);
-    }, 120_000);
+    });
     afterAll(() => Promise.all([replica.close(), pooler.close(), fixedPooler.close()]));
 
     async function whilePaused(work: () => Promise<void>): Promise<void> {

@@ -6,13 +6,11 @@ import { promisify } from 'node:util';
 
 import { connect } from '@env-cli/client';
 import { parseConnection } from '@env-cli/support';
-import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
+import { afterAll, beforeAll, expect, test } from '@jest/globals';
 
 import { run } from '../../apps/cli/src/testing/run-program.ts';
 import type { Env } from './driver.ts';
 import { cliProgram, SecuredCluster } from './secured-cluster.ts';
-
-jest.setTimeout(120_000);
 
 const folder = mkdtempSync(join(tmpdir(), 'env-cli-connections-'));
 const cluster = new SecuredCluster(folder);

@@ -16,7 +16,7 @@ describeWhere('programs that start a command, at members of 0.5.0', linuxMissing
   beforeAll(async () => {
     cluster = new SecuredCluster(mkdtempSync(join(tmpdir(), 'env-cli-run-')));
     await cluster.start(serverOf('level-5-5b21c1f'));
-  }, 300_000);
+  });
   afterAll(async () => {
     await cluster.close();
     rmSync(cluster.directory, { recursive: true, force: true });

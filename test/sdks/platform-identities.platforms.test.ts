@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 
-import { expect, jest, test } from '@jest/globals';
+import { expect, test } from '@jest/globals';
 
 import { examine } from '../cluster/examine.ts';
 import { describeWhere } from '../support/capability.ts';
@@ -9,8 +9,6 @@ import type { Env } from './driver.ts';
 import { platformScene } from './platform-scene.ts';
 import { cliProgram } from './secured-cluster.ts';
 import { pythonEnv, sdksMissing } from './tools.ts';
-
-jest.setTimeout(120_000);
 
 const { world, platforms, administer, administrator, envOf, resultOf } = platformScene();
 const cli = (words: string, env: Env): Promise<string> =>

@@ -220,7 +220,7 @@ async function createEnvironments(cluster: SecuredCluster, bin: string): Promise
 /** The rules that `env-cli run` and `env-cli-run` share. It creates environments below `app/`, which the service `app` can read. */
 export function starterCases(clusterOf: () => SecuredCluster): void {
   const bin = (): string => join(clusterOf().directory, 'bin');
-  beforeAll(() => createEnvironments(clusterOf(), bin()), 120_000);
+  beforeAll(() => createEnvironments(clusterOf(), bin()));
 
   describe.each(['env-cli run', 'env-cli-run'])('%s', (program) => {
     let starter: Starter;
@@ -242,7 +242,6 @@ export function starterCases(clusterOf: () => SecuredCluster): void {
         const received = variables && Object.keys(variables).map((name) => [name, outcome.variables[name] ?? null]);
         expect(received ?? outcome.stdout).toEqual(variables === undefined ? stdout : Object.entries(variables));
       },
-      120_000,
     );
 
     test('a start reveals each environment once in the audit log', async () => {
@@ -258,12 +257,12 @@ export function starterCases(clusterOf: () => SecuredCluster): void {
         });
         expect(counts).toEqual([['service:default/app', 1]]);
       }
-    }, 120_000);
+    });
 
     test('several environments show one state, although a transaction precedes each request', async () => {
       const { A, B } = await pairThroughRelay(clusterOf(), starter, []);
       expect([A, B]).toEqual([expect.stringMatching(/^\d+$/), A]);
-    }, 120_000);
+    });
   });
 }
 

@@ -89,7 +89,7 @@ describeKms(() => {
     await cluster.ready();
     expect(await storesSecrets()).toBe(true);
     rmSync(folder, { recursive: true });
-  }, 120_000);
+  });
 
   test('secrets stay readable if the member is killed at any step of a rotation, and no master key reaches its disk or log', async () => {
     setKeyFlags(`--master-key-kms=${holder}`);
@@ -113,7 +113,7 @@ describeKms(() => {
       for (const form of [raw, Buffer.from(masterKey), Buffer.from(raw.toString('hex'))])
         expect([...contents, Buffer.from(cluster.member(1).log)].some((bytes) => bytes.includes(form))).toBe(false);
     }
-  }, 120_000);
+  });
 
   test('a recovery key replaces a lost key service', async () => {
     const [lost, next] = [await createKey(), await createKey()];
@@ -131,5 +131,5 @@ describeKms(() => {
     await restart();
     await cluster.ready();
     expect(await storesSecrets()).toBe(true);
-  }, 120_000);
+  });
 });

@@ -17,5 +17,5 @@ describeKms(() => {
     await restart();
     expect(await cluster.exited(1)).toBe(5);
     kms.returnsOtherKey = false;
-  }, 90_000);
+  });
 });

@@ -58,7 +58,7 @@ export function describeKms(tests: () => void): void {
       emulator = await RunningEmulator.start(moto!);
       kms = await KmsProxy.to(emulator.endpoint);
       holder = await createKey();
-    }, 60_000);
+    });
     afterEach(async () => cluster.close());
     afterAll(async () => {
       await kms?.close();

@@ -28,7 +28,7 @@ async function output(commands: string | readonly string[], user?: string): Prom
 beforeAll(async () => {
   await world.start();
   await output([`certs user bob --directory ${world.folder}`, 'access grant bob developer app/']);
-}, 120_000);
+});
 afterAll(() => world.close());
 
 test('`access remove` lists revealed secrets by their values, and counts all as revealed where the history has ended', async () => {

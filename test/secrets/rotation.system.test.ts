@@ -23,7 +23,7 @@ beforeAll(async () => {
   readers = await Promise.all(
     cluster.members.map(({ apiAddress }) => connect(apiAddress, { followLeader: false, timeoutMs: 30_000 })),
   );
-}, 90_000);
+});
 afterAll(async () => {
   await Promise.all([client, ...readers].map((each) => each?.close()));
   await cluster?.close();

@@ -17,7 +17,7 @@ beforeAll(async () => {
   each = await Promise.all(
     cluster.members.map(({ apiAddress }) => connect(apiAddress, { followLeader: false, timeoutMs: 30_000 })),
   );
-}, 90_000);
+});
 afterAll(async () => {
   await Promise.all([client, ...each].map((one) => one?.close()));
   await cluster?.close();
@@ -46,7 +46,7 @@ test('a secret that is written while its variable is marked as secret reaches no
   const { environment } = await client.environments.get('turn', { consistency: 'strong' });
   expect(environment.variables.map(({ secret }) => secret)).toEqual(planted.values.map(() => true));
   expect(filesWith(planted)).toEqual([]);
-}, 60_000);
+});
 
 test('a secret that is written through one member and marked through another keeps its type and reaches no disk in plain text', async () => {
   const planted = new PlantedSecrets('member', rounds);
@@ -61,7 +61,7 @@ test('a secret that is written through one member and marked through another kee
     environment.variables.map(({ value, type }) => ({ value, type })).toSorted((a, b) => (a.value! < b.value! ? -1 : 1)),
   ).toEqual(planted.values.map((value) => ({ value, type: 'string' })));
   expect(filesWith(planted)).toEqual([]);
-}, 60_000);
+});
 
 test('a condition never writes the value of a secret to a disk, even while its variable is marked as secret', async () => {
   const planted = new PlantedSecrets('condition', rounds);
@@ -78,10 +78,10 @@ test('a condition never writes the value of a secret to a disk, even while its v
     ]);
   }
   expect(filesWith(planted)).toEqual([]);
-}, 60_000);
+});
 
 test('the search finds a value that is declared as not secret', async () => {
   const planted = new PlantedSecrets('declared', 1);
   await client.environments.create('declared', { variables: { PLAIN: { value: planted.values[0]!, secret: false } } });
   expect(filesWith(planted)).not.toEqual([]);
-}, 60_000);
+});

@@ -36,5 +36,5 @@ function commandLines(): readonly string[] {
     expect(readFileSync('/proc/mounts', 'utf8')).not.toContain(folder);
     const hierarchies = ['.', ...readdirSync('/sys/fs/cgroup')];
     expect(hierarchies.filter((name) => existsSync(join('/sys/fs/cgroup', name, basename(folder))))).toEqual([]);
-  }, 120_000);
+  });
 });

@@ -70,7 +70,7 @@ beforeAll(async () => {
   admin = await clientOf(people, 'alice', 'URI:env-cli://principal/alice');
   await until(async () => (await admin.cluster.status()).featureLevel >= 3, 60_000);
   for (const name of ['shop/prod', 'bank/prod']) await admin.environments.set(name, { PORT: '80' }, { createIfAbsent: true });
-}, 240_000);
+});
 afterAll(async () => {
   for (const client of clients) await client.close();
   await cluster?.close();

@@ -84,7 +84,7 @@ beforeAll(async () => {
   await until(async () => (await admin.cluster.status()).featureLevel >= 3, 60_000);
   await admin.environments.set('shop/prod', { PORT: '80' }, { createIfAbsent: true });
   await admin.environments.set('bank/prod', { PORT: '81' }, { createIfAbsent: true });
-}, 240_000);
+});
 afterAll(async () => {
   for (const client of clients) await client.close();
   await cluster?.close();

@@ -15,8 +15,6 @@ import { issue } from '../../libs/certificates/src/index.ts';
 import { LocalCluster } from '../support/cluster.ts';
 import { OidcIssuer } from '../support/oidc-issuer.ts';
 
-jest.setTimeout(120_000);
-
 const folder = mkdtempSync(join(tmpdir(), 'env-cli-login-'));
 const certs = join(folder, 'certs');
 const caFile = join(certs, 'ca.pem');
@@ -103,7 +101,7 @@ beforeAll(async () => {
   });
   await until(async () => (await admin('grant group:corp/payments developer payments/')).exitCode === 0, 60_000);
   await admin('set payments/prod A=first --create');
-}, 240_000);
+});
 afterAll(async () => {
   await cluster?.close();
   issuer?.close();

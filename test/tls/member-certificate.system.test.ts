@@ -38,5 +38,4 @@ test.each([
     expect([exitCode, stderr]).toEqual([1, expect.stringMatching(expected)]);
     expect(stderr).not.toContain('client certificate');
   },
-  60_000,
 );

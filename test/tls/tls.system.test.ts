@@ -103,7 +103,7 @@ beforeAll(async () => {
     ],
   });
   client = await connect(cluster.addresses, { tls: tlsOf('alice'), timeoutMs: 30_000 });
-}, 120_000);
+});
 afterAll(async () => {
   await client?.close();
   await cluster?.close();
@@ -123,7 +123,7 @@ describe('client certificates', () => {
     const principals = new Set<string>();
     for await (const { principal } of client.environments.history('a')) principals.add(principal);
     expect([...principals]).toEqual(['alice']);
-  }, 60_000);
+  });
 
   test('a user can ask for the name and the end of the certificate', async () => {
     const { principal, expireTime } = await client.access.whoAmI();
@@ -151,7 +151,7 @@ describe('client certificates', () => {
     await carol.environments.set('c', { X: '1' }, { createIfAbsent: true });
     for await (const { principal } of carol.environments.history('c')) expect(principal).toBe('carol');
     await carol.close();
-  }, 60_000);
+  });
 
   test('a certificate cannot contain the name that mirror workers have in the history', async () => {
     openssl(
@@ -172,7 +172,7 @@ describe('client certificates', () => {
     const fake = await connect(cluster.addresses, { tls: tlsOf('fake') });
     await expect(fake.environments.get('a')).rejects.toMatchObject({ code: 'UNAUTHENTICATED' });
     await fake.close();
-  }, 60_000);
+  });
 
   test('a client without a certificate is rejected immediately, with the reason', async () => {
     const refusal = await refusalOf({ caFile: join(certs, 'ca.pem') });
@@ -237,7 +237,7 @@ describe('client certificates', () => {
     };
     const { stdout } = await run(process.execPath, ['dist/lib/env-cli.js', 'get', 'a', 'X'], { env });
     expect(stdout).toContain('127.0.0.1');
-  }, 60_000);
+  });
 
   test.each(['token create shop/api', 'issuer create corp --url https://127.0.0.1:1 --audience a'])(
     '"%s" says that no client can use a token while the members require certificates',
@@ -256,7 +256,6 @@ describe('client certificates', () => {
       );
       expect(stderr).toContain('Start them with --client-certificates optional.');
     },
-    60_000,
   );
 });
 
@@ -315,7 +314,7 @@ describe('certificates of members', () => {
     cluster.startMember(2);
     await cluster.ready();
     expect((await client.cluster.members()).members.map(({ connected }) => connected)).toEqual([true, true, true]);
-  }, 120_000);
+  });
 
   test('a member keeps its certificate if the new file is invalid, and logs the problem', async () => {
     const shown = await shownBy(3);
@@ -330,7 +329,7 @@ describe('certificates of members', () => {
     expect(await shownBy(3)).toBe(shown);
     cpSync(`${path}.kept`, path);
     expect(cluster.member(3).log).toContain('The member continues with the previous certificate');
-  }, 90_000);
+  });
 
   test('a member does not start with the certificate of another member', async () => {
     await cluster.end(3, 'SIGTERM');
@@ -345,7 +344,7 @@ describe('certificates of members', () => {
     for (const part of ['', '-key']) cpSync(join(certs, `kept${part}.pem`), join(certs, `member-3${part}.pem`));
     cluster.startMember(3);
     await cluster.ready();
-  }, 90_000);
+  });
 });
 
 describe('open connections', () => {
@@ -399,5 +398,5 @@ describe('open connections', () => {
     } finally {
       await Promise.all([bob, mallory].map((each) => each!.close()));
     }
-  }, 120_000);
+  });
 });

@@ -53,7 +53,7 @@ test('npm start runs three members, prints their addresses and stops them on Ctr
   expect((await client.call(Environments, 'get', { name: 'a' })).environment?.variables[0]?.value).toBe('1');
   client.close();
   expect(await second.stop('SIGTERM')).toBe(0);
-}, 90_000);
+});
 
 test('npm start --example serves and mirrors the examples, and does not bring back a deleted one', async () => {
   const dataDir = join(folder, 'example');
@@ -76,7 +76,7 @@ test('npm start --example serves and mirrors the examples, and does not bring ba
     client.close();
     await program.stop();
   }
-}, 90_000);
+});
 
 test('npm start logs no warning while its members start, and none if it is stopped during deliveries', async () => {
   const dataDir = join(folder, 'deliveries');
@@ -94,7 +94,7 @@ test('npm start logs no warning while its members start, and none if it is stopp
   expect(await program.stop('SIGINT')).toBe(0);
   expect(deliveries()).toBeLessThan(names.length);
   expect(program.output).not.toMatch(/^member \d \|/m);
-}, 90_000);
+});
 
 /** Reads the process ids of the members from the welcome message. */
 function pidsOf(program: Program): number[] {
@@ -137,7 +137,7 @@ test('npm start continues without one of its members, reports which one ended an
   expect(program.output).toMatch(/member 2 has ended \(exit code 1\)\. .*CHECKPOINT.*\n.*not a majority/);
   for (const client of clients) client.close();
   rmSync(folder, { recursive: true });
-}, 120_000);
+});
 
 test('npm start names a port that is in use and leaves no process behind', async () => {
   const taken: Server = createServer().listen(bases[0]! + 2, '127.0.0.1');
@@ -149,7 +149,7 @@ test('npm start names a port that is in use and leaves no process behind', async
   );
   expect(program.output).toContain('env-cli: choose other ports with --api-port, --peer-port, --http-port and --metrics-port');
   taken.close();
-}, 60_000);
+});
 
 test.each([
   ['an unknown flag', '--port=1', "Unknown option '--port'"],

@@ -60,7 +60,7 @@ beforeAll(async () => {
   folder = mkdtempSync(join(tmpdir(), 'env-cli-older-'));
   ports = await freePorts(9);
   await Promise.all(ids.map((id) => start(id).ready()));
-}, 60_000);
+});
 afterAll(async () => {
   await Promise.all(ids.map(stop));
   rmSync(folder, { recursive: true, force: true });
@@ -88,4 +88,4 @@ test('a member that starts with an older copy of its data directory ends with th
   rmSync(directoryOf(3), { recursive: true });
   renameSync(join(folder, 'newer'), directoryOf(3));
   await start(3).ready();
-}, 60_000);
+});

@@ -17,7 +17,7 @@ test('a renewed CA and its predecessor accept the certificates of each other', a
     const authority = new X509Certificate(trusted.certificate);
     expect([certificate.checkIssued(authority), certificate.verify(authority.publicKey)]).toEqual([true, true]);
   }
-}, 30_000);
+});
 
 test('a certificate needs a renewal after two thirds of its lifetime, or if it is damaged', async () => {
   const { certificate } = await issue(await createAuthority(), { memberId: 1, hosts: [] }, 90);
@@ -28,4 +28,4 @@ test('a certificate needs a renewal after two thirds of its lifetime, or if it i
     true,
   ]);
   expect(needsRenewal(certificate.slice(0, 100), Date.now())).toBe(true);
-}, 30_000);
+});

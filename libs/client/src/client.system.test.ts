@@ -14,11 +14,11 @@ describe('the client causes no unhandled rejections', () => {
     expect(stderr).toBe('');
     expect(status).toBe(0);
     expect(stdout.trim().split('\n')).toHaveLength(7);
-  }, 90_000);
+  });
 
   test('the test detects an unhandled rejection', () => {
     const { status, stderr } = run('control');
     expect(status).not.toBe(0);
     expect(stderr).toContain('an unhandled rejection');
-  }, 90_000);
+  });
 });

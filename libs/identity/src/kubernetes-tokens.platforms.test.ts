@@ -17,7 +17,7 @@ const issuerUrl = 'https://kubernetes.default.svc';
     server = await KubernetesServer.start(programs!);
     await server.call('POST', '/api/v1/namespaces', { metadata: { name: 'shop' } });
     await server.call('POST', '/api/v1/namespaces/shop/serviceaccounts', { metadata: { name: 'web' } });
-  }, 120_000);
+  });
   afterAll(async () => {
     for (const verifier of verifiers) verifier.stop();
     await server.stop();

@@ -689,7 +689,7 @@ describe('limits of the worker', () => {
       callsHanging: 0,
       givesWay: false,
     });
-  }, 20_000);
+  });
 
   test('the deliveries of a burst share reads of the state and proposals', async () => {
     const harness = newHarness();

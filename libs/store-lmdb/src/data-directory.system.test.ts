@@ -105,7 +105,7 @@ describe('only one user of a data directory at a time', () => {
     const second = new ChildProgram(locker, [path]);
     expect(await second.line()).toBe('directory-locked');
     await second.kill();
-  }, 20_000);
+  });
 
   test('a second opening in the same process is refused, also from another thread', async () => {
     const path = claimed();
@@ -115,7 +115,7 @@ describe('only one user of a data directory at a time', () => {
     expect(await once(worker, 'message')).toEqual(['directory-locked']);
     directory.close();
     open(path);
-  }, 20_000);
+  });
 });
 
 describe('the owner of a data directory', () => {

@@ -159,7 +159,6 @@ describe('a damaged snapshot is refused, and the old state stays valid', () => {
       target = await openTestState(follower);
       expect(target.snapshot((tables) => differenceAfter(tables, 20))).toBeNull();
     },
-    20_000,
   );
 
   test('a snapshot with a missing row is refused, even if all blocks are intact', async () => {

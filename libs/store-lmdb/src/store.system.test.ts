@@ -120,7 +120,7 @@ describe('a state opens at its newest checkpoint', () => {
     expect([store.recovered, store.opened.appliedIndex]).toEqual([true, index]);
     expect(difference(store, index)).toBeNull();
     await store.abandon();
-  }, 20_000);
+  });
 
   test.each([0, 10, 8_272, 100_000])(
     "the content of LMDB's lock file after a crash is irrelevant: %d arbitrary bytes",

@@ -8,15 +8,13 @@ import { join } from 'node:path';
 import { create, type DescMethod, toBinary } from '@bufbuild/protobuf';
 import { type Client, connect } from '@env-cli/client';
 import { WatchRequestSchema } from '@env-cli/wire';
-import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
+import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { parse } from 'yaml';
 
 import { apiServices } from '../../../apps/server/src/calls/rights/rules.ts';
 import { freePorts } from '../../../apps/server/src/testing/free-ports.ts';
 import { framed } from '../../http/requests.ts';
 import { LocalCluster } from '../../support/cluster.ts';
-
-jest.setTimeout(120_000);
 
 const trial = parse(readFileSync('deploy/compose.yaml', 'utf8')) as { 'x-member': { environment: Record<string, string> } };
 const methods = apiServices.flatMap((service) => service.methods);

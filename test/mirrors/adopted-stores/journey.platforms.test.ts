@@ -66,7 +66,7 @@ function expected(team: TeamStore, before: Objects, change: (value: string) => o
         opened.set(team, { store, before: await store.inspect(), program: new ReadingProgram(store, team.adopted) });
       }
       clouds.intercept(readBefore);
-    }, testMsMax);
+    });
     afterAll(async () => {
       await Promise.all([...opened.values()].map(({ program }) => program.stop()));
       await client.close();

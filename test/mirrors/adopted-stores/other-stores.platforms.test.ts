@@ -48,7 +48,7 @@ async function call({ address }: HashicorpServer, path: string, body?: string): 
         NOMAD_ADDR: nomad.address,
       };
       cluster = await LocalCluster.start({ memberCount: 1, env });
-    }, 300_000);
+    });
     afterAll(async () => {
       await cluster.close();
       await Promise.all([kubernetes.stop(), consul.stop(), nomad.stop(), parameters.client.close()]);

@@ -107,7 +107,7 @@ const ministack = emulatorOrSkip('ministack');
       clouds.intercept(async (call) => void seen.push({ ...call, atMs: performance.now() }));
       runs.push({ size, clouds, seen });
     }
-  }, 300_000);
+  });
   afterAll(() => Promise.all(runs.map(({ clouds }) => clouds.close())));
 
   async function adoptAndLeave(

@@ -104,7 +104,7 @@ const variables = (count: number, value = 'a') => Object.fromEntries(Array.from(
     ];
     cluster = await LocalCluster.start({ memberCount: 1, env, flags });
     client = await connect(cluster.addresses, { timeoutMs: 200_000 });
-  }, 180_000);
+  });
   afterAll(async () => {
     process.stdout.write(
       `${table.map(([store, ...cells]) => store!.padEnd(62) + cells.map((cell) => cell.padStart(15)).join('')).join('\n')}\n`,

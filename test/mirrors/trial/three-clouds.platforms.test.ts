@@ -14,7 +14,6 @@ import { marker, userWithAccounts } from './real-accounts.ts';
 import { descendantsOf, isRunning, proposedBy, TrialUser } from './user.ts';
 
 const moto = emulator('moto');
-const startMsMax = 240_000;
 
 describeWhere('a trial with three clouds', linuxMissing ?? ('missing' in moto ? moto.missing : null), () => {
   let user: TrialUser;
@@ -26,11 +25,11 @@ describeWhere('a trial with three clouds', linuxMissing ?? ('missing' in moto ? 
     user = new TrialUser();
     decoy = await RecordingServer.start();
     trial = await user.startClouds([], userWithAccounts(user.folder, decoy.url));
-  }, startMsMax);
+  });
   afterAll(async () => {
     await user.close();
     await decoy.close();
-  }, startMsMax);
+  });
 
   test('the README shows the real output of one write, three clouds, a drift and its repair', async () => {
     expect(cloudsTranscript).toContain('trial drift');

@@ -11,8 +11,6 @@ import type { StartedCluster } from '../../readme/installation.ts';
 import { describeWhere, linuxMissing } from '../../support/capability.ts';
 import { descendantsOf, isRunning, proposedBy, TrialUser } from './user.ts';
 
-const startMsMax = 240_000;
-
 /** Stands for a Python that cannot install packages. It is the only program on the path. */
 const python = `#!/bin/sh
 [ "$1" = -Sc ] && exit 0
@@ -47,8 +45,8 @@ describeWhere('a trial with clouds and the example, on a machine that cannot ins
     mkdirSync(PATH);
     writeFileSync(join(PATH, 'python3'), python, { mode: 0o700 });
     trial = await user.startClouds(['--example'], { PATH, XDG_CACHE_HOME: user.folder });
-  }, startMsMax);
-  afterAll(() => user.close(), startMsMax);
+  });
+  afterAll(() => user.close());
 
   test('a trial leaves AWS out with the reason, and the commands that it proposes work', async () => {
     expect(trial.output).toMatch(/AWS is left out: .*No matching distribution found.*needs Python/);

@@ -22,26 +22,22 @@ beforeAll(async () => {
     ['ap', 7],
   ] as const)
     for (let at = 0; at < count; at++) await cli.run(region, `create local-${at}`);
-}, 120_000);
+});
 afterAll(() => regions.close());
 
-test.each(['us', 'ap'])(
-  'the verbs work in %s, which is not the home',
-  async (region) => {
-    const [base, moved, child] = ['base', 'moved', 'child'].map((name) => `pay/${region}/${name}`);
-    await cli.run('eu', `create ${base} KEY=first --secret`);
-    await cli.run('eu', `link grant ${base} pay/`);
-    await cli.run('eu', `create ${child} --parents ${base} --template URL=db://\${KEY}`);
-    await cli.run(region, `rename ${base} KEY TOKEN`);
-    await cli.run(region, `move ${base} ${moved}`);
-    await cli.run(region, `set ${child} --delete-after 1ms`);
-    expect(await cli.run(region, `delete --expired pay/${region}/ --yes`)).toContain(`${child} was deleted`);
-    expect(await cli.run(region, `list pay/${region}/ --deleted --names`)).toBe(`${base}\n${child}\n`);
-    await cli.run(region, `undelete ${child}`);
-    expect(await cli.run('eu', `get ${child} URL --reveal`)).toBe('db://first\n');
-  },
-  120_000,
-);
+test.each(['us', 'ap'])('the verbs work in %s, which is not the home', async (region) => {
+  const [base, moved, child] = ['base', 'moved', 'child'].map((name) => `pay/${region}/${name}`);
+  await cli.run('eu', `create ${base} KEY=first --secret`);
+  await cli.run('eu', `link grant ${base} pay/`);
+  await cli.run('eu', `create ${child} --parents ${base} --template URL=db://\${KEY}`);
+  await cli.run(region, `rename ${base} KEY TOKEN`);
+  await cli.run(region, `move ${base} ${moved}`);
+  await cli.run(region, `set ${child} --delete-after 1ms`);
+  expect(await cli.run(region, `delete --expired pay/${region}/ --yes`)).toContain(`${child} was deleted`);
+  expect(await cli.run(region, `list pay/${region}/ --deleted --names`)).toBe(`${base}\n${child}\n`);
+  await cli.run(region, `undelete ${child}`);
+  expect(await cli.run('eu', `get ${child} URL --reveal`)).toBe('db://first\n');
+});
 
 test('a copy restores a variable by its own revisions, and leaves a value that may be temporary to the home', async () => {
   const revision = /revision (\d+)/.exec(await cli.run('us', 'create pay/one A=1'))![1]!;
@@ -50,7 +46,7 @@ test('a copy restores a variable by its own revisions, and leaves a value that m
   expect(await cli.run('eu', 'export pay/one')).toBe('A=1\nB=2\n');
   await cli.run('eu', 'set pay/one B=3 --for 1h');
   expect(await failure('us', 'rename pay/one B C')).toMatch(/^1 .*may be temporary/);
-}, 120_000);
+});
 
 test('a rollback at a copy keeps the values of a rotation at the home', async () => {
   const revision = /revision (\d+)/.exec(await cli.run('us', 'create pay/db POOL=1 PASSWORD=first'))![1]!;
@@ -59,14 +55,14 @@ test('a rollback at a copy keeps the values of a rotation at the home', async ()
   await cli.run('eu', 'set pay/db POOL=2');
   await cli.run('us', `rollback pay/db ${revision}`);
   expect(await cli.run('eu', 'export pay/db')).toBe('PASSWORD=second\nPOOL=1\n');
-}, 120_000);
+});
 
 test('a move names a change of the placement, and cannot change the home', async () => {
   await cli.run('us', 'placement set west/');
   await cli.run('eu', 'create pay/two A=1');
   expect(await failure('eu', 'move pay/two west/two')).toMatch(/^1 .*home/);
   expect(await cli.run('eu', 'move pay/two unplaced')).toContain('but not unplaced: the placement pay/.');
-}, 120_000);
+});
 
 test('a shared placement allows a rename, a move and an undelete, but no expiry', async () => {
   await cli.run('eu', 'placement set flags/ --shared --copies us');
@@ -77,7 +73,7 @@ test('a shared placement allows a rename, a move and an undelete, but no expiry'
   for (const command of ['rename flags/a A B', 'move flags/a flags/b', 'delete flags/b', 'undelete flags/b'])
     await cli.run('us', command);
   await until(async () => (await cli.attempt('eu', 'export flags/b')).stdout === 'B=1\n');
-}, 120_000);
+});
 
 test('a list of deleted environments spans the slots of a spread placement, in pages', async () => {
   await cli.run('eu', 'placement set wide/ --home hash --copies 1 --slots 6');
@@ -94,11 +90,11 @@ test('a list of deleted environments spans the slots of a spread placement, in p
     pageToken = page.nextPageToken;
   } while (pageToken !== '');
   expect(listed).toEqual(names.filter((name) => name !== 'wide/3' && name !== 'wide/5'));
-}, 120_000);
+});
 
 test('the environments of a dropped copy do not count as deleted', async () => {
   await cli.run('eu', 'placement set pay/ --copies ap');
   await until(async () => (await cli.run('us', 'list --deleted --names')).includes('has no copy: pay/'));
   await until(async () => !(await cli.run('us', 'list --names')).includes('pay/one'));
   expect(await cli.run('us', 'list --deleted --names')).not.toContain('pay/one');
-}, 120_000);
+});

@@ -22,7 +22,7 @@ beforeAll(async () => {
   far = (await us.environments.batchGet(names)).environments.find(({ home }) => home === 'ap')!.name;
   assert.ok((await eu.environments.batchGet(names)).environments.some(({ home }) => home === 'ap'));
   regions.all.cut('ap');
-}, 120_000);
+});
 afterAll(async () => {
   await Promise.all([eu.close(), us.close()]);
   await regions.close();

@@ -12,7 +12,7 @@ beforeAll(async () => {
   operated = new OperatedRegions(regions.all);
   await regions.place('p/');
   await regions.set('us', 'p/a', '0');
-}, 60_000);
+});
 afterAll(() => regions.close());
 
 /** Restores `eu` to its state before a write, and starts a rejoin. `meanwhile` runs before the region takes its home back. */
@@ -39,7 +39,7 @@ test('a rejoin succeeds although the leader begins a fill at the same time', asy
   await regions.all
     .get('us')
     .until(({ placements, regions: known }) => known.some(({ number }) => number === placements[0]!.tenure.home));
-}, 60_000);
+});
 
 test('after an interrupted rejoin, writes and the alarm propose the rejoin, which then has the newest write', async () => {
   await expect(rejoinAfter('2', () => Promise.reject(new Error('interrupted')))).rejects.toThrow('interrupted');
@@ -49,10 +49,10 @@ test('after an interrupted rejoin, writes and the alarm propose the rejoin, whic
   }
   await operated.run('eu', 'region rejoin');
   expect(await regions.value('eu', 'p/a')).toBe('2');
-}, 60_000);
+});
 
 test('a rejoin with --alone names the regions whose newer writes become conflicts', async () => {
   await regions.all.restore('eu', regions.all.get('eu').member.tables.clone());
   regions.all.cut('us');
   expect(await operated.run('eu', 'region rejoin --alone')).toContain('Warning: us did not respond, and can have newer writes');
-}, 60_000);
+});

@@ -135,7 +135,7 @@ test('after a forced move, the protection holds, the request of the lost home ne
   await work('us');
   expect(await cli.run('us', `request show ${number}`)).toContain('has failed');
   expect(await refusal('us', 'conflicts take pay/prod')).toMatch(/is protected.*Submit the values in its home region/);
-}, 60_000);
+});
 
 test('a new placement and its removal keep protections, requests and temporary values, because the home stays', async () => {
   for (const command of ['set shop/prod A=1 --create', 'set shop/dev A=1 --create --for 1d', 'protect shop/prod --self-approval'])
@@ -186,4 +186,4 @@ test('a spread placement has requests at the home of their slot, and refuses sch
     expect(await cli.run(home, `get ${name} A`)).toBe('1\n');
   }
   expect(homes.size).toBe(2);
-}, 60_000);
+});

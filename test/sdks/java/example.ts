@@ -71,7 +71,7 @@ export class Example {
       await this.cluster.startStopped();
       // No run prints a secret, a token or a stack trace.
       for (const run of runs) assert.doesNotMatch(JSON.stringify(await run.result()), /planted|envcli_\w{8}|\\tat /);
-    }, testMsMax);
+    });
     afterAll(async () => {
       await this.cluster.close();
       rmSync(this.cluster.directory, { recursive: true });

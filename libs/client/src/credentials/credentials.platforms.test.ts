@@ -114,5 +114,5 @@ const found = emulatorOrSkip('ministack');
     const source = tokenFunctionOf({ kind: 'aws', audience: 'env-cli', region: 'eu-west-1', endpoint: aws.endpoint }, null);
     const token = (await source!(new AbortController().signal)) as string;
     expect(JSON.parse(Buffer.from(token.split('.')[1]!, 'base64url').toString())).toMatchObject({ aud: 'env-cli' });
-  }, 60_000);
+  });
 });

@@ -138,7 +138,7 @@ describe('workloads get tokens from their platform', () => {
       process.env = before;
       proxy.close();
     }
-  }, 60_000);
+  });
 
   test('a request that a token service does not respond to ends early, and its error names the service', async () => {
     const endpoint = `${address}/silent`;
@@ -158,7 +158,7 @@ describe('workloads get tokens from their platform', () => {
     } finally {
       process.env = before;
     }
-  }, 25_000);
+  });
 
   test('the message of a refused request contains neither the response nor the query', async () => {
     const failed = tokenOf({ kind: 'azure', resource: 'private', endpoint: `${address}/other` });

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { until } from '@env-cli/support/testing';
-import { afterEach, beforeEach, expect, jest, test } from '@jest/globals';
+import { afterEach, beforeEach, expect, test } from '@jest/globals';
 
 import { connect } from '../client.ts';
 import { connectRegions } from '../router/connect-regions.ts';
@@ -16,7 +16,6 @@ import type { Live } from './live.ts';
 
 type Till = Live<{ readonly K: string }>;
 
-jest.setTimeout(120_000);
 const key = randomBytes(32);
 const ended: (() => unknown)[] = [];
 let directory: string;

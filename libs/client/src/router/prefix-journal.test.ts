@@ -54,7 +54,7 @@ test('a write that a power loss ends at any byte leaves the whole previous state
     truncateSync(journal.path, size);
     expect([size, await loaded()]).toEqual([size, 'old,old']);
   }
-}, 60_000);
+});
 
 test('after a power loss, zeros can take the place of the last write, and the next write is not lost', async () => {
   const journal = opened();
@@ -87,7 +87,7 @@ test('no flipped bit yields an earlier state', async () => {
     results.add((await loaded(next)) || next.problem!.replace(/.*: /, ''));
   }
   expect([...results]).toEqual(['it is damaged, or was encrypted with another key']);
-}, 60_000);
+});
 
 test.each([
   ['a removed variable', [], false],
@@ -143,7 +143,6 @@ test.each(['a minute', 'a shutdown', 'a crash'])(
     expect(statSync(journal.path).size).toBeLessThanOrEqual(first.length);
     expect((await opened().load(addresses))?.environments.get('a')?.description).toBe('4');
   },
-  120_000,
 );
 
 test('a change appends only itself, the file stays bounded, and a removed environment leaves it', async () => {

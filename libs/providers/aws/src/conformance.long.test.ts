@@ -31,22 +31,18 @@ describe.each(workloads)('the conformance suite with %s', (provider, how, open, 
       policy.filter(({ Sid }) => Sid !== 'OnlyWithAlias' || 'alias' in options),
     );
     place = account;
-  }, 60_000);
+  });
   afterAll(async () => account?.close());
   afterEach(() => account?.proxy.reset());
 
   (ministack === null ? describe.skip : describe)(`against the emulator ministack${how}`, () => {
-    test.each([...conformanceCases, ...inUseCases('workloads', 'denyWrites')])(
-      '$title',
-      async ({ run }) => {
-        const target = await workloadsUnderTest(provider, place, open(place), options);
-        try {
-          await expect(run(target)).resolves.toBeUndefined();
-        } finally {
-          await target.close();
-        }
-      },
-      60_000,
-    );
+    test.each([...conformanceCases, ...inUseCases('workloads', 'denyWrites')])('$title', async ({ run }) => {
+      const target = await workloadsUnderTest(provider, place, open(place), options);
+      try {
+        await expect(run(target)).resolves.toBeUndefined();
+      } finally {
+        await target.close();
+      }
+    });
   });
 });

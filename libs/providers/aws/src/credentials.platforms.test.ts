@@ -35,7 +35,7 @@ const chainVariables = [
   beforeAll(async () => {
     emulator = await RunningEmulator.start(moto!);
     proxy = await FaultyProxy.before(emulator.port);
-  }, 60_000);
+  });
   afterAll(async () => {
     await proxy.close();
     await emulator.stop();

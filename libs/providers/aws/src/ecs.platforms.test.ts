@@ -29,7 +29,7 @@ const undone = {
     emulator = await RunningEmulator.start(ministack!);
     proxy = await FaultyProxy.before(emulator.port);
     place = { account: emulator.account, region: 'eu-west-1', endpoint: proxy.endpoint };
-  }, 60_000);
+  });
   afterAll(async () => {
     await proxy.close();
     await emulator.stop();

@@ -34,7 +34,7 @@ async function newKey(): Promise<{ readonly service: KeyService; readonly keyId:
   beforeAll(async () => {
     emulator = await RunningEmulator.start(moto!);
     proxy = await KmsProxy.to(emulator.endpoint);
-  }, 60_000);
+  });
   afterAll(async () => {
     for (const service of closing) service.close();
     await proxy.close();

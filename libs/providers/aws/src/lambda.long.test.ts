@@ -40,7 +40,7 @@ describe('names of variables', () => {
     proxy = await FaultyProxy.before(emulator.port);
     proxy.policy = manualPolicy({ 'shop-*': '*' });
     place = { account: emulator.account, region: 'eu-west-1', endpoint: proxy.endpoint };
-  }, 60_000);
+  });
   afterAll(async () => {
     await proxy.close();
     await emulator.stop();

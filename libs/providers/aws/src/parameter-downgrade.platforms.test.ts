@@ -20,7 +20,7 @@ const large = 'x'.repeat(4_097);
 
   beforeAll(async () => {
     aws = await startAccount(moto!, manualPolicy({ 'env-cli': 'env-cli-test' }));
-  }, 120_000);
+  });
   afterAll(() => aws.close());
   beforeEach(async () => {
     aws.proxy.reset();

@@ -22,7 +22,7 @@ const policy = manualPolicy({ 'env-cli': 'env-cli-test' });
 
   beforeAll(async () => {
     aws = await startAccount(moto!, policy);
-  }, 120_000);
+  });
   afterAll(() => aws.close());
   beforeEach(() => {
     aws.proxy.reset();
@@ -103,7 +103,7 @@ const policy = manualPolicy({ 'env-cli': 'env-cli-test' });
     expect(described()).toBe(0);
     expect(await deliver({ ...all('2'), NEW: '3' })).toMatchObject({ state: 'SYNCED' });
     expect(described()).toBe(2);
-  }, 120_000);
+  });
 
   test('an adopted parameter is not written while AWS lists the settings of another version', async () => {
     await create('A');
@@ -204,7 +204,7 @@ const policy = manualPolicy({ 'env-cli': 'env-cli-test' });
     aws.proxy.policy = policy;
     for (let version = 3; version <= 101; version++) await raw.put(name('A'), '3');
     expect(await direct('A').wasCreated(0)).toBe(false);
-  }, 60_000);
+  });
 
   test('parameters that are denied, managed or full of tags are named, and block only their own variables', async () => {
     await create('DENIED');

@@ -21,7 +21,7 @@ describe.each([
     beforeAll(async () => {
       emulator = await RunningEmulator.start(found!);
       proxy = await FaultyProxy.before(emulator.port);
-    }, 120_000);
+    });
     afterAll(async () => {
       await proxy.close();
       await emulator.stop();
@@ -48,7 +48,7 @@ describe.each([
       expect((await probeTarget({ ...target, definition })).results).toMatch(/^ok( ok)+$/);
       await target.close();
       proxy.reset();
-    }, 120_000);
+    });
 
     test('a test needs only documented actions, names each denied one, and the next test cleans up', async () => {
       const target = storeUnderTest(store, 'per-variable', {
@@ -72,6 +72,6 @@ describe.each([
       expect((await probeTarget(target)).results).toMatch(/^ok( ok)+$/);
       expect((await probeTarget(target)).results).toBe(results);
       await target.close();
-    }, 120_000);
+    });
   });
 });

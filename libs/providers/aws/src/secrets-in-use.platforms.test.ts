@@ -29,7 +29,7 @@ const policy = manualPolicy({ 'env-cli': 'env-cli-test' });
 
   beforeAll(async () => {
     aws = await startAccount(ministack!, policy);
-  }, 120_000);
+  });
   afterAll(() => aws.close());
   beforeEach(() => {
     aws.proxy.reset();
@@ -60,10 +60,8 @@ const policy = manualPolicy({ 'env-cli': 'env-cli-test' });
     raw.client.send(new CreateSecretCommand({ Name: name(variable), ...more }));
 
   describe.each(['per-variable', 'blob'] as const)('in the layout %s', (layout) => {
-    test.each(undoRules)(
-      '$title',
-      ({ run }) => expect(run(storeUnderTest('aws-secrets-manager', layout, aws))).resolves.toBeUndefined(),
-      60_000,
+    test.each(undoRules)('$title', ({ run }) =>
+      expect(run(storeUnderTest('aws-secrets-manager', layout, aws))).resolves.toBeUndefined(),
     );
   });
 
@@ -160,7 +158,7 @@ const policy = manualPolicy({ 'env-cli': 'env-cli-test' });
     let aws: EmulatedAccount;
     beforeAll(async () => {
       aws = await startAccount(moto!, policy);
-    }, 120_000);
+    });
     afterAll(() => aws.close());
 
     test('a new secret gets the tags and the key of the options, and a list has these settings', async () => {

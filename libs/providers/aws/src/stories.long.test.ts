@@ -27,7 +27,7 @@ const region = 'eu-west-1';
     emulator = await RunningEmulator.start(moto!);
     proxy = await FaultyProxy.before(emulator.port);
     proxy.policy = manualPolicy({ 'env-cli': 'env-cli-test' });
-  }, 60_000);
+  });
   afterAll(async () => {
     await proxy.close();
     await emulator.stop();
@@ -407,7 +407,7 @@ const region = 'eu-west-1';
     emulator = await RunningEmulator.start(ministack!);
     proxy = await FaultyProxy.before(emulator.port);
     proxy.policy = manualPolicy({ 'env-cli': 'env-cli-test' });
-  }, 60_000);
+  });
   afterAll(async () => {
     await proxy.close();
     await emulator.stop();
@@ -640,7 +640,7 @@ const region = 'eu-west-1';
       await proxy.close();
       await emulator.stop();
     }
-  }, 60_000);
+  });
 });
 
 /** The target key of a mirror with this prefix. */

@@ -8,7 +8,7 @@ import { vaultHarness } from './testing/azure-stores.ts';
 let fake: AzureFake;
 beforeAll(async () => {
   fake = await AzureFake.start();
-}, 60_000);
+});
 afterAll(() => fake.close());
 
 const variables = Object.fromEntries(Array.from({ length: 10 }, (_, i) => [`K${i}`, '1']));

@@ -16,7 +16,7 @@ let under: ReturnType<typeof storeHarness>;
 
 beforeAll(async () => {
   fake = await AzureFake.start();
-}, 60_000);
+});
 afterAll(() => fake.close());
 beforeEach(() => {
   fake.fate = () => null;

@@ -22,7 +22,7 @@ describe.each(stores)('the conformance suite with %s in the layout %s', (_store,
   let fake: AzureFake | null = null;
   beforeAll(async () => {
     if (real === null) fake = await AzureFake.start();
-  }, 60_000);
+  });
   afterAll(() => fake?.close());
 
   describe(`against ${real === null ? 'our fake' : `Azure itself, ${real.name}`}`, () => {
@@ -59,7 +59,7 @@ describe.each(workloads)('the conformance suite with %s against our fake%s', (_p
   let fake: AzureFake;
   beforeAll(async () => {
     fake = await AzureFake.start();
-  }, 60_000);
+  });
   afterAll(() => fake.close());
 
   test.each([...cases, ...inUseCases('workloads', 'addOddObjects', 'denyWrites')])('$title', async ({ run }) => {

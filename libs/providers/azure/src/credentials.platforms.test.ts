@@ -31,7 +31,7 @@ describe('credentials for Azure', () => {
 
   beforeAll(async () => {
     fake = await AzureFake.start();
-  }, 60_000);
+  });
   afterAll(() => fake.close());
   beforeEach(() => {
     folder = mkdtempSync(join(tmpdir(), 'env-cli-azure-'));

@@ -13,7 +13,7 @@ let under: ReturnType<typeof vaultHarness>;
 
 beforeAll(async () => {
   fake = await AzureFake.start();
-}, 60_000);
+});
 afterAll(() => fake.close());
 beforeEach(() => {
   fake.calls.length = 0;

@@ -8,7 +8,7 @@ import { vaultUnderTest } from './testing/azure-stores.ts';
 let fake: AzureFake;
 beforeAll(async () => {
   fake = await AzureFake.start();
-}, 60_000);
+});
 afterAll(() => fake.close());
 
 describe.each(['per-variable', 'blob'] as const)('Key Vault in the layout %s', (layout) => {

@@ -12,7 +12,7 @@ import { vaultUnderTest } from './testing/azure-stores.ts';
 let fake: AzureFake;
 beforeAll(async () => {
   fake = await AzureFake.start();
-}, 60_000);
+});
 afterAll(() => fake.close());
 beforeEach(() => {
   fake.fate = () => null;

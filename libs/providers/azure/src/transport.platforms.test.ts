@@ -24,7 +24,7 @@ beforeAll(async () => {
   fake = await AzureFake.start();
   fake.vault('shop').put('name', '1');
   fake.store('shop').put('', 'name', '1');
-}, 60_000);
+});
 afterAll(() => fake.close());
 beforeEach(async () => {
   proxy = await TestProxy.start();

@@ -13,7 +13,7 @@ const root = dockerOrSkip();
 
   beforeAll(async () => {
     engine = await DockerEngine.start(root!);
-  }, 120_000);
+  });
   afterAll(async () => engine?.stop());
 
   test('a released secret keeps its value and loses the labels of the mirror', async () => {
@@ -32,7 +32,7 @@ const root = dockerOrSkip();
       await harness.close();
       await target.close();
     }
-  }, 60_000);
+  });
 
   describe.each([
     ['a secret for each variable', 'secret', 'per-variable', 'off'],
@@ -45,17 +45,13 @@ const root = dockerOrSkip();
       kind === 'secret'
         ? [...hiddenValueCases, ...inUseCases('addOddObjects'), ...originCases.slice(0, 2)]
         : [...conformanceCases, ...inUseCases('adoption', 'tags', 'manage', 'addOddObjects'), ...originCases];
-    test.each([...rules, ...storyCases.filter((story) => story.layout === layout)])(
-      '$title',
-      async ({ run }) => {
-        const target = dockerUnderTest(engine, kind, layout, { update_services: updates });
-        try {
-          await expect(run(target)).resolves.toBeUndefined();
-        } finally {
-          await target.close();
-        }
-      },
-      60_000,
-    );
+    test.each([...rules, ...storyCases.filter((story) => story.layout === layout)])('$title', async ({ run }) => {
+      const target = dockerUnderTest(engine, kind, layout, { update_services: updates });
+      try {
+        await expect(run(target)).resolves.toBeUndefined();
+      } finally {
+        await target.close();
+      }
+    });
   });
 });

@@ -19,7 +19,7 @@ const root = dockerOrSkip();
   beforeAll(async () => {
     engine = await DockerEngine.start(root!);
     services = new TestServices(engine);
-  }, 120_000);
+  });
   afterAll(async () => engine?.stop());
   beforeEach(() => {
     waitsForEngine = true;
@@ -103,7 +103,7 @@ const root = dockerOrSkip();
     await deliver({ A: '2', B: '2', C: '1' });
     await harness.advance(1_500_000);
     expect(harness.writes).toBe(writes);
-  }, 60_000);
+  });
 
   test.each(['pause', 'rollback'] as const)(
     'with the failure action %s, a failed update is rolled back, and no other service is updated',
@@ -132,7 +132,6 @@ const root = dockerOrSkip();
       await services.untilRunning('web', '3');
       expect(await names()).toEqual([`shop--a-r${revision + 2}`]);
     },
-    60_000,
   );
 
   test('after the leader fails at any write call of a rollout, the next leader completes it without a second restart', async () => {
@@ -148,7 +147,7 @@ const root = dockerOrSkip();
       expect([await services.started('api'), await services.started('web')]).toEqual([all, all]);
       expect(await names()).toEqual([`shop--a-r${harness.cluster.revision}`]);
     }
-  }, 120_000);
+  });
 
   test('after the leader fails at any write call of a rollback, the next leader completes it', async () => {
     await harness.startLeader();
@@ -162,7 +161,7 @@ const root = dockerOrSkip();
       // The service uses the first secret, and the mirror keeps the newest one.
       expect(await names()).toHaveLength(2);
     }
-  }, 120_000);
+  });
 
   test('an update that takes longer than the timeout is rolled back', async () => {
     harness.define(store.definitionWith({ rollout_timeout_ms: '1500' }, 'per-variable'));
@@ -173,7 +172,7 @@ const root = dockerOrSkip();
     await deliver({ A: 'hanging' });
     expect(worker.status(1, 'shop', null)?.status.reason).toContain('service/web did not become healthy with revision');
     await services.untilRunning('web', '1');
-  }, 60_000);
+  });
 
   test('with the policy leave, the new secret stays, and no other service is updated', async () => {
     harness.define(store.definitionWith({ on_failure: 'leave' }, 'per-variable'));
@@ -191,7 +190,7 @@ const root = dockerOrSkip();
     await deliver({ A: '2' });
     await services.untilRunning('api', '2');
     await services.untilRunning('web', '2');
-  }, 60_000);
+  });
 
   test('a service that another program breaks does not make the environment fail', async () => {
     await harness.startLeader();
@@ -207,7 +206,7 @@ const root = dockerOrSkip();
     await harness.advance(1_500_000);
     expect(harness.writes).toBe(writes);
     expect(harness.cluster.heldOf(1)).toMatchObject([{ failed: false }]);
-  }, 60_000);
+  });
 
   test('a service that was updated recently is updated again only after the interval, with the newest secret', async () => {
     harness.define(store.definitionWith({ restart_interval_ms: '3600000' }, 'per-variable'));
@@ -222,7 +221,7 @@ const root = dockerOrSkip();
     await harness.until(() => harness.events.at(-1)?.revision === harness.cluster.revision);
     expect(await store.contents(['shop'])).toEqual({ shop: { A: '4' } });
     expect(await services.started('web')).toEqual(['1', '2']);
-  }, 60_000);
+  });
 
   test('a finished job keeps its secret, and does not run again', async () => {
     await harness.startLeader();
@@ -235,7 +234,7 @@ const root = dockerOrSkip();
     const { writes } = harness;
     await harness.advance(1_500_000);
     expect(harness.writes).toBe(writes);
-  }, 60_000);
+  });
 
   test('without updates of services, an old secret is deleted when no service needs it, also for a rollback', async () => {
     harness.define(store.definitionWith({ update_services: 'off' }, 'per-variable'));
@@ -257,7 +256,7 @@ const root = dockerOrSkip();
     await services.change('web', (spec) => (spec.Labels.team = 'other'));
     await harness.advance(1_500_000);
     expect(await names()).toEqual([`shop--a-r${first + 1}`]);
-  }, 60_000);
+  });
 
   test('a removed variable stays while a service uses its secret, and the status names the service', async () => {
     const worker = await harness.startLeader();
@@ -270,5 +269,5 @@ const root = dockerOrSkip();
     await harness.advance(1_500_000);
     expect(await store.contents(['shop'])).toEqual({ shop: { B: '1' } });
     expect(harness.cluster.heldOf(1)).toMatchObject([{ failed: false }]);
-  }, 60_000);
+  });
 });

@@ -222,5 +222,5 @@ describe('random faults', () => {
       }),
       { numRuns: 15 },
     );
-  }, 60_000);
+  });
 });

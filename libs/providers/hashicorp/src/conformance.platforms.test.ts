@@ -33,7 +33,7 @@ describe.each(stores)('the conformance suite with $title', ({ server: name, layo
 
   beforeAll(async () => {
     if (bin !== null) server = await HashicorpServer.start(name, bin);
-  }, 90_000);
+  });
   afterAll(async () => server?.stop());
 
   // This version of Nomad has no locks.

@@ -10,7 +10,7 @@ const bin = hashicorpOrSkip('consul');
   let server: HashicorpServer;
   beforeAll(async () => {
     server = await HashicorpServer.start('consul', bin!);
-  }, 90_000);
+  });
   afterAll(() => server.stop());
 
   async function create(kind: string, body: object): Promise<{ readonly SecretID: string }> {

@@ -80,7 +80,7 @@ for (const program of ['consul', 'nomad', 'vault'] as const) {
     let server: HashicorpServer;
     beforeAll(async () => {
       server = await HashicorpServer.start(program, bin!, { ...trusted, caFile: trusted.certFile, serverName });
-    }, 200_000);
+    });
     afterAll(() => server.stop());
 
     /** Returns the status, or the message of the error. */

@@ -42,7 +42,7 @@ async function newKey(
   beforeAll(async () => {
     server = await HashicorpServer.start('vault', bin!);
     await administer('sys/mounts/clusters/transit', { type: 'transit' });
-  }, 90_000);
+  });
   afterAll(async () => {
     for (const service of closing) service.close();
     await server.stop();

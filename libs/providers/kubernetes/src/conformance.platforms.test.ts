@@ -19,7 +19,7 @@ const rules = [
 
   beforeAll(async () => {
     server = await KubernetesServer.start(programs!);
-  }, 120_000);
+  });
   afterAll(async () => server?.stop());
 
   describe.each([

@@ -46,7 +46,7 @@ async function callWith(access: ClusterAccess): Promise<number | string> {
     });
     const roleRef = { apiGroup: 'rbac.authorization.k8s.io', kind: 'Role', name: 'member' };
     await server.call('POST', `${rbac}/rolebindings`, { metadata, subjects: [{ kind: 'User', name: 'member' }], roleRef });
-  }, 120_000);
+  });
   afterAll(async () => server?.stop());
   beforeEach(() => {
     folder = mkdtempSync(join(server.folder, 'case-'));

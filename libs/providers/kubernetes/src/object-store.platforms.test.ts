@@ -15,7 +15,7 @@ const programs = kubernetesOrSkip();
 
   beforeAll(async () => {
     server = await KubernetesServer.start(programs!);
-  }, 120_000);
+  });
   afterAll(async () => server?.stop());
   beforeEach(async () => {
     store = await kubernetesUnderTest(server, 'secret');

@@ -25,7 +25,7 @@ type Resource = 'deployments' | 'statefulsets';
 
   beforeAll(async () => {
     server = await KubernetesServer.start(programs!);
-  }, 120_000);
+  });
   afterAll(async () => server?.stop());
   beforeEach(async () => {
     progressDeadlineSeconds = 600;
@@ -181,7 +181,7 @@ type Resource = 'deployments' | 'statefulsets';
       ]);
     }
     expect(await server.call('GET', `${store.pathOf('shop')}.previous`)).toBeNull();
-  }, 120_000);
+  });
 
   test('a rollout that fails is rolled back, and no other workload restarts', async () => {
     progressDeadlineSeconds = 3;
@@ -209,7 +209,7 @@ type Resource = 'deployments' | 'statefulsets';
     expect(harness.writes).toBe(writes);
     await deliver({ A: '3' });
     expect(await kubelet.running()).toEqual({ api: [{ A: '3' }, { A: '3' }], web: [{ A: '3' }, { A: '3' }] });
-  }, 60_000);
+  });
 
   test('after the leader fails at any write call of a rollback, the next leader completes it', async () => {
     progressDeadlineSeconds = 3;
@@ -320,5 +320,5 @@ type Resource = 'deployments' | 'statefulsets';
     expect(await store.contents(['shop'])).toEqual({ shop: { BROKEN: 'yes' } });
     expect(await templatesOf('deployments', 'web')).toBe(1);
     expect(worker.status(1, 'shop', null)?.status.reason).toContain('deployment/api does not become healthy with revision');
-  }, 60_000);
+  });
 });

@@ -70,7 +70,6 @@ test.each([2, 3, 6])(
     await all.pass(3 * gossipIntervalMs);
     expect(new Set(all.statesOf(0))).toEqual(new Set([count === 2 ? 'unreachable' : 'lost']));
   },
-  120_000,
 );
 
 test('a member suspects no region after a long pause of its own, and is healthy again for the others', async () => {
@@ -126,7 +125,7 @@ test('gossip tells a broken connection from a lost region and from the own isola
     'lost',
     'unreachable',
   ]);
-}, 120_000);
+});
 
 test('16 regions learn a new address within one interval, although its region reaches only one of them', async () => {
   const world = new World(1);
@@ -139,4 +138,4 @@ test('16 regions learn a new address within one interval, although its region re
   await scheduler.run(scheduler.sleep(gossipIntervalMs));
   const known = world.clusters.map(({ federation }) => federation!.regions.find(({ name }) => name === 'r0')!.addresses.join());
   expect(new Set(known)).toEqual(new Set(['new.example:7361']));
-}, 120_000);
+});

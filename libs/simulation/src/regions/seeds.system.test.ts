@@ -49,25 +49,17 @@ test(
   seedsMsMax,
 );
 
-test.each([2807, 3023])(
-  'a delay counts from the write, also after a move of the home (seed %i)',
-  async (seed) => {
-    expect((await runRegionSeeds(seed, (runs) => runs < 1)).failed).toBeNull();
-  },
-  120_000,
-);
+test.each([2807, 3023])('a delay counts from the write, also after a move of the home (seed %i)', async (seed) => {
+  expect((await runRegionSeeds(seed, (runs) => runs < 1)).failed).toBeNull();
+});
 
 test.each([
   ['a template that is written during a freeze hides a part that was marked before', 469],
   ['a frozen environment that arrives in a fill hides a value that was marked before', 43],
   ['the mirror of a removed placement does not write with the epoch of a later home', 201],
-])(
-  '%s (seed %i)',
-  async (_rule, seed) => {
-    expect((await runRegionSeeds(seed, (runs) => runs < 1)).failed).toBeNull();
-  },
-  120_000,
-);
+])('%s (seed %i)', async (_rule, seed) => {
+  expect((await runRegionSeeds(seed, (runs) => runs < 1)).failed).toBeNull();
+});
 
 async function traceOf(seed: number): Promise<string[]> {
   const lines: string[] = [];
@@ -83,7 +75,7 @@ test('a seed determines the run of a federation', async () => {
   const trace = await traceOf(3);
   expect(trace.length).toBeGreaterThan(50);
   expect(await traceOf(3)).toEqual(trace);
-}, 120_000);
+});
 
 test('every planted bug of a federation has exactly one place in the sources', () => {
   for (const edit of regionMutants.flatMap(({ edits }) => edits)) expect(() => locateEdit(edit)).not.toThrow();

@@ -174,7 +174,6 @@ describe('the write buffer changes no result', () => {
       }
       expect(bufferedBytesMax).toBeGreaterThan(10_000);
     },
-    60_000,
   );
 });
 
@@ -183,30 +182,26 @@ describe('the size of the write buffer', () => {
     ['random keys', (random: (below: number) => number) => random(20_000)],
     ['ascending keys', (_random: unknown, n: number) => 1_000_000 + n],
     ['descending keys', (_random: unknown, n: number) => 9_000_000 - n],
-  ])(
-    'the buffer stays below a third of its table under a constant load of %s',
-    async (_name, nextKey) => {
-      const store = await openTestState(temporaryDirectory());
-      const [random, model] = [randomOf(5), new Map<string, string>()];
-      let shareMax = 0;
-      for (let n = 0; n < 60_000; n += 100) {
-        const keys = Array.from({ length: 100 }, (_, at) => keyOf(nextKey(random, n + at))).toSorted();
-        store.transact((tables) =>
-          change(
-            tables,
-            model,
-            keys.map((key) => [key, `${n}`.padEnd(200, '.')]),
-          ),
-        );
-        if (model.size > 10_000 && n % 1000 === 0) shareMax = Math.max(shareMax, store.bufferedBytes / (await tableBytes(store)));
-      }
-      expect(shareMax).toBeGreaterThan(1 / 16);
-      expect(shareMax).toBeLessThan(1 / 3);
-      expect(store.snapshot((tables) => hasAllRows(tables, model))).toBe(true);
-      await store.abandon();
-    },
-    60_000,
-  );
+  ])('the buffer stays below a third of its table under a constant load of %s', async (_name, nextKey) => {
+    const store = await openTestState(temporaryDirectory());
+    const [random, model] = [randomOf(5), new Map<string, string>()];
+    let shareMax = 0;
+    for (let n = 0; n < 60_000; n += 100) {
+      const keys = Array.from({ length: 100 }, (_, at) => keyOf(nextKey(random, n + at))).toSorted();
+      store.transact((tables) =>
+        change(
+          tables,
+          model,
+          keys.map((key) => [key, `${n}`.padEnd(200, '.')]),
+        ),
+      );
+      if (model.size > 10_000 && n % 1000 === 0) shareMax = Math.max(shareMax, store.bufferedBytes / (await tableBytes(store)));
+    }
+    expect(shareMax).toBeGreaterThan(1 / 16);
+    expect(shareMax).toBeLessThan(1 / 3);
+    expect(store.snapshot((tables) => hasAllRows(tables, model))).toBe(true);
+    await store.abandon();
+  });
 
   test('the buffer is emptied after its load, also by the next process, and leaves no pages', async () => {
     const directory = temporaryDirectory();

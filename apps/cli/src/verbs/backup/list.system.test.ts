@@ -34,7 +34,7 @@ describe.each(['s3', 'gs'] as const)('backup list with %s', (scheme) => {
   test('backup list shows the backups of all pages, newest first', async () => {
     respond = (url) => (url.includes('oken=second') ? pageOf[scheme](names[1]!, '') : pageOf[scheme](names[0]!, 'second'));
     expect(JSON.parse((await list()).stdout)).toMatchObject([{ revision: 2, bytes: 7, cluster: 'c1c1c1c1' }, { revision: 1 }]);
-  }, 60_000);
+  });
 
   test('verify does not take a backup from the future for the newest one', async () => {
     respond = () => pageOf[scheme](backupName('c1c1c1c1', Date.now() + 3_600_000, 1), '');

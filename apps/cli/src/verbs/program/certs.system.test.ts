@@ -11,7 +11,7 @@ let folder: string;
 beforeEach(async () => {
   folder = mkdtempSync(join(tmpdir(), 'env-cli-certs-'));
   await certs('create DIR --host env.internal 10.0.0.1 fd00::1 --user alice');
-}, 30_000);
+});
 afterEach(() => rmSync(folder, { recursive: true }));
 
 const certs = (line: string): Promise<RunResult> => run(['certs', ...line.split(' ').map((word) => word.replace('DIR', folder))]);

@@ -1,13 +1,11 @@
 import { once } from 'node:events';
 import { createServer, type AddressInfo, type Socket } from 'node:net';
 
-import { afterEach, beforeEach, expect, jest, test } from '@jest/globals';
+import { afterEach, beforeEach, expect, test } from '@jest/globals';
 
 import { describeWhere, linuxMissing } from '../../../../../test/support/capability.ts';
 import { Child } from './child.ts';
 import { processesOfProc, processesOfPs } from './process-table.ts';
-
-jest.setTimeout(120_000);
 
 /** Connects to the test, and reports its id and each SIGTERM. With the argument `stubborn`, it outlives SIGTERM. */
 const worker = `

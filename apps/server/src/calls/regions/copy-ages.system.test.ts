@@ -2,12 +2,11 @@ import { durationMs } from '@bufbuild/protobuf/wkt';
 import { type Client, connect, type Lag, type Watch } from '@env-cli/client';
 import { until } from '@env-cli/support/testing';
 import { Environments, unknownLagMs } from '@env-cli/wire';
-import { afterAll, afterEach, beforeAll, expect, jest, test } from '@jest/globals';
+import { afterAll, afterEach, beforeAll, expect, test } from '@jest/globals';
 
 import { PlacedRegions } from '../../testing/placed-regions.ts';
 
 const waitMs = 30_000;
-jest.setTimeout(2 * waitMs);
 let regions: PlacedRegions;
 let eu: Client;
 let us: Client;

@@ -10,7 +10,7 @@ beforeAll(async () => {
   regions = await PlacedRegions.start(['eu', 'us']);
   await regions.place('p/');
   await regions.set('eu', 'p/a', '1');
-}, 60_000);
+});
 afterAll(() => regions.close());
 
 test.each([

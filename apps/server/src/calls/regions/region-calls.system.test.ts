@@ -28,7 +28,7 @@ beforeAll(async () => {
   await regions.place('p/');
   await regions.place('open/', { stay: ['eu'], outside: 'forward' });
   await regions.place('closed/', { stay: ['eu'], outside: 'refuse' });
-}, 60_000);
+});
 afterAll(() => regions.close());
 
 const outcomeOf = (call: Promise<unknown>): Promise<string> => call.then(() => 'OK', reasonOf);

@@ -11,7 +11,7 @@ let regions: PlacedRegions;
 beforeAll(async () => {
   regions = await PlacedRegions.start(['eu', 'us', 'ap']);
   await regions.place('p/');
-}, 60_000);
+});
 afterEach(() => regions.heal());
 afterAll(() => regions.close());
 

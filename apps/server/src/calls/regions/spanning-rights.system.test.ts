@@ -25,7 +25,7 @@ beforeAll(async () => {
     grantOf('bob', 'viewer'),
     ...['p/both/', 'p/called/'].map((prefix) => grantOf('alice', 'viewer', prefix)),
   ]);
-}, 60_000);
+});
 afterAll(() => regions.close());
 
 function writeSecrets(value: string): Promise<unknown> {
@@ -88,5 +88,4 @@ test.each(['eu', 'us'])(
     await changeAccess(regions.all.get(region).member, [{ kind: 'give', grant: grantOf('alice', 'viewer', 'p/more/') }]);
     expect(await endOf(events)).toContain('your rights have changed');
   },
-  30_000,
 );

@@ -84,7 +84,7 @@ test('each role allows exactly the requests in the table', async () => {
   const text = `${head}${lines.join('\n')}\n`;
   if (env['MATRIX'] === 'write') writeFileSync(page, text);
   expect(text).toBe(readFileSync(page, 'utf8'));
-}, 60_000);
+});
 
 test('the table has each method of the API', () => {
   const known = new Set(requests.map(([, method]) => method));

@@ -29,7 +29,7 @@ beforeAll(async () => {
   regions = await PlacedRegions.start(['eu', 'us']);
   await regions.place('p/');
   await switchAccessOn(regions.all.get('us').member, [grantOf('bob', 'viewer', 'p/')]);
-}, 60_000);
+});
 afterAll(() => regions.close());
 
 /** A source and a dependent with the home `eu`, and a copy in `us`. */
@@ -110,17 +110,13 @@ test.each<Phase>([
   ['drop', ['mark', 'unset']],
   // The new environment reaches the version that follows the one of the copy.
   ['outage', ['mark', 'recreate', 'unset']],
-])(
-  'a copy hides an earlier value from a viewer after the gap "%s" with the writes %j',
-  async (way, steps) => {
-    const scenario = await Scenario.after([
-      ['feed', ['inherit', 'refer', 'unlink']],
-      [way, steps],
-    ]);
-    expect([await scenario.seenBy('bob'), await scenario.seenBy('root')]).toEqual([[], ['<value 0>']]);
-  },
-  60_000,
-);
+])('a copy hides an earlier value from a viewer after the gap "%s" with the writes %j', async (way, steps) => {
+  const scenario = await Scenario.after([
+    ['feed', ['inherit', 'refer', 'unlink']],
+    [way, steps],
+  ]);
+  expect([await scenario.seenBy('bob'), await scenario.seenBy('root')]).toEqual([[], ['<value 0>']]);
+});
 
 test('a copy hides the value that a frozen dependent kept through a gap of its source', async () => {
   const scenario = await Scenario.after([
@@ -129,7 +125,7 @@ test('a copy hides the value that a frozen dependent kept through a gap of its s
     ['feed', ['unlink']],
   ]);
   expect([await scenario.seenBy('bob'), await scenario.seenBy('root')]).toEqual([[], ['<value 0>']]);
-}, 60_000);
+});
 
 test('a copy shows a viewer the plain values since its last gap', async () => {
   const scenario = await Scenario.after([
@@ -137,7 +133,7 @@ test('a copy shows a viewer the plain values since its last gap', async () => {
     ['feed', ['set', 'recreate', 'delete', 'set']],
   ]);
   expect(await scenario.seenBy('bob')).toEqual([2, 3, 4, 5].map((at) => `<value ${at}>`));
-}, 60_000);
+});
 
 test('no sequence of writes and fills lets a viewer at a copy read a value that was marked', async () => {
   const steps = fc.array(fc.constantFrom<Write>('set', 'mark', ...writes), { minLength: 2, maxLength: 5 });

@@ -189,7 +189,7 @@ describe('a master key in key services', () => {
     const keyring = await opening;
     expect(holders()).toEqual([first]);
     expect(await readSecret(await clientOf(keyring))).toBe('a secret');
-  }, 20_000);
+  });
 
   test('the master key moves back to a file, and a key service is not needed afterwards', async () => {
     const masterKeys = keyFile();

@@ -58,4 +58,4 @@ test('a receiver that never responds does not prevent the stop', async () => {
   queue.add([span]);
   await queue.stop();
   expect(queue.figures()['traces_export_failures_total']).toBe(1);
-}, 30_000);
+});

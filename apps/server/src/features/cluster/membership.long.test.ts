@@ -92,7 +92,7 @@ beforeAll(async () => {
   clients = apis.map((address) => new TestClient(address));
   const list = `--members=${initialMembers.map((memberId) => `${memberId}=${peerOf(memberId)}`).join(',')}`;
   await Promise.all(initialMembers.map((memberId) => start(memberId, '--bootstrap', list).ready()));
-}, 60_000);
+});
 afterAll(async () => {
   for (const client of clients) client.close();
   await Promise.all([...programs.values()].map((program) => program.stop('SIGKILL')));
@@ -126,7 +126,7 @@ describe('membership changes', () => {
     expect(await membersAt(1)).toHaveLength(3);
     // The refused changes did not use its id.
     expect(waiting.child.exitCode).toBeNull();
-  }, 60_000);
+  });
 
   test('a new member receives the state and becomes a voter when it has caught up', async () => {
     const token = await written(1, 'before');
@@ -137,7 +137,7 @@ describe('membership changes', () => {
     await program.ready();
     expect(await valueAt(4, token)).toBe('before');
     await waitForRoles(1, [1, 2, 3, 4]);
-  }, 60_000);
+  });
 
   test('a learner does not vote until it is promoted, and it finds its cluster again after a restart', async () => {
     // Member 3 is offline during this change. It must not be the leader, because the others would have to detect that first.
@@ -154,7 +154,7 @@ describe('membership changes', () => {
     await start(5).ready();
     await api(1).call(Cluster, 'promoteMember', { memberId: 5n });
     await waitForRoles(5, [1, 2, 3, 4, 5]);
-  }, 60_000);
+  });
 
   test('a member becomes the leader when leadership is transferred to it', async () => {
     const { leaderId } = await api(2).call(Cluster, 'transferLeader', { memberId: 5n });
@@ -169,7 +169,7 @@ describe('membership changes', () => {
     await start(3).ready();
     expect(await valueAt(3, token)).toBe('while it was away');
     expect(await leaderAt(3)).toBe(5);
-  }, 60_000);
+  });
 
   test('a leader that is stopped transfers leadership first', async () => {
     const leader = await leaderAt(1);
@@ -182,7 +182,7 @@ describe('membership changes', () => {
     expect(await termAt(other)).toBe(before + 1n);
     expect(await leaderAt(other)).not.toBe(leader);
     await start(leader).ready();
-  }, 60_000);
+  });
 
   test('a removed leader transfers leadership, stops with the reason, and cannot return', async () => {
     const before = await leaderAt(1);
@@ -199,7 +199,7 @@ describe('membership changes', () => {
     expect(await membersAt(other)).toHaveLength(4);
     const token = await written(other, 'after');
     for (const { memberId } of await membersAt(other)) expect(await valueAt(Number(memberId), token)).toBe('after');
-  }, 60_000);
+  });
 
   test('a replacement with the address of the lost member becomes a voter when the lost member is removed', async () => {
     const at = await runningMember();
@@ -235,7 +235,7 @@ describe('membership changes', () => {
     await replace(lost, 6);
     const token = await written(at, 'replaced');
     expect(await valueAt(6, token)).toBe('replaced');
-  }, 60_000);
+  });
 
   test('a removal that would lose the quorum is refused unless it is forced', async () => {
     const [first, second, third, fourth] = (await membersAt(await runningMember())).map(({ memberId }) => Number(memberId));
@@ -254,7 +254,7 @@ describe('membership changes', () => {
     await remove(at, third!);
     await written(at, 'two');
     expect((await membersAt(at)).map(({ memberId }) => Number(memberId))).toEqual([first, second]);
-  }, 60_000);
+  });
 
   test('a removed member is not needed after a crash of the remaining one', async () => {
     const [first, second] = (await membersAt(await runningMember())).map(({ memberId }) => Number(memberId));
@@ -264,7 +264,7 @@ describe('membership changes', () => {
     const token = await written(first!, 'one');
     expect(await valueAt(first!, token)).toBe('one');
     expect((await membersAt(first!)).map(({ memberId }) => Number(memberId))).toEqual([first]);
-  }, 60_000);
+  });
 });
 
 /** Returns a member that was not removed. */

@@ -36,7 +36,7 @@ beforeAll(async () => {
   await programs[1]!.stop('SIGKILL');
   // Wait until the other member detects that it is alone.
   while ((await client.call(Cluster, 'status', {})).leaderId !== 0n);
-}, 60_000);
+});
 afterAll(async () => {
   client.close();
   await Promise.all(programs.map((program) => program.stop('SIGKILL')));

@@ -222,7 +222,7 @@ test('a write reports the mirror of an earlier home after a forced move to a reg
   const forced = { ...scope, to: 'us', forceReason: 'lost', acceptIncomplete: true };
   await us.client.call(Regions, 'movePlacement', forced, { deadlineMs: 30_000 });
   expect((await write(us, '2')).mirrorsStuck).toMatchObject([{ reason: StuckReason.UNCHECKED }]);
-}, 60_000);
+});
 
 test('a write to a base is not mirrored while the copy lacks the change of its dependent', async () => {
   await startLinkedCopy();
@@ -231,7 +231,7 @@ test('a write to a base is not mirrored while the copy lacks the change of its d
   const request = { operations: [setOperation('p/base', { A: '3' })], awaitMirrors: { timeout: { seconds: 1n } } };
   const { mirrorsBehind } = await eu.client.call(Environments, 'write', request).finally(feeds.resolve);
   expect([mirrorsBehind, atTarget()]).toEqual([['files'], '2']);
-}, 60_000);
+});
 
 test('a write at a copy is not mirrored until the later revisions of its dependents have arrived', async () => {
   await startLinkedCopy();
@@ -247,7 +247,7 @@ test('a write at a copy is not mirrored until the later revisions of its depende
   expect([mirrorsBehind, atTarget()]).toEqual([['files'], '2']);
   expect(await write(eu, '3', 'p/base')).toMatchObject(settled);
   expect(atTarget()).toBe('3');
-}, 60_000);
+});
 
 test('a write at a copy is not mirrored while its home has pending dependents, also when it is sent again', async () => {
   await startLinkedCopy();
@@ -256,7 +256,7 @@ test('a write at a copy is not mirrored while its home has pending dependents, a
   for (const changed of [true, false])
     expect(await eu.client.call(Environments, 'write', request)).toMatchObject({ changed, mirrorsBehind: ['files'] });
   expect(atTarget()).toBe('2');
-}, 60_000);
+});
 
 test('a frozen dependent fails both waits at a copy, until it is repaired', async () => {
   await startLinkedCopy();

@@ -81,25 +81,21 @@ async function writeLeak(leaked: { readonly value: string; readonly secret: bool
 beforeEach(async () => void (app = await ProtectedApi.start()));
 afterEach(() => app.close());
 
-test.each([true, false])(
-  'no read of the past has a redacted value, its hash or its length (secret: %s)',
-  async (isSecret) => {
-    await writeLeak({ value: 'leaked-value-of-33-bytes-in-total', secret: isSecret });
-    const hashes: string[] = [];
-    for (const name of names) hashes.push(...(await app.get(name, View.MASKED, 1n)).variables.map(({ valueHash }) => valueHash));
-    const traces = ['leaked', '"valueBytes":"33"', '"valueBytes":"40"', ...hashes.filter(Boolean)];
-    const found = async (caller: string): Promise<string[]> => {
-      const text = await wholePast(caller);
-      return traces.filter((trace) => text.includes(trace));
-    };
-    expect(await found('root')).toEqual(traces);
-    await redact('app/db', 'KEY', { dryRun: true });
-    expect((await app.values('app/job', 1n))['LINK']).toContain('leaked');
-    expect(await redact('app/db', 'KEY')).toMatchObject({ revision: 4n, otherRegions: [] });
-    expect([await found('root'), await found('vic')]).toEqual([[], []]);
-  },
-  60_000,
-);
+test.each([true, false])('no read of the past has a redacted value, its hash or its length (secret: %s)', async (isSecret) => {
+  await writeLeak({ value: 'leaked-value-of-33-bytes-in-total', secret: isSecret });
+  const hashes: string[] = [];
+  for (const name of names) hashes.push(...(await app.get(name, View.MASKED, 1n)).variables.map(({ valueHash }) => valueHash));
+  const traces = ['leaked', '"valueBytes":"33"', '"valueBytes":"40"', ...hashes.filter(Boolean)];
+  const found = async (caller: string): Promise<string[]> => {
+    const text = await wholePast(caller);
+    return traces.filter((trace) => text.includes(trace));
+  };
+  expect(await found('root')).toEqual(traces);
+  await redact('app/db', 'KEY', { dryRun: true });
+  expect((await app.values('app/job', 1n))['LINK']).toContain('leaked');
+  expect(await redact('app/db', 'KEY')).toMatchObject({ revision: 4n, otherRegions: [] });
+  expect([await found('root'), await found('vic')]).toEqual([[], []]);
+});
 
 describe('after a redaction', () => {
   beforeEach(async () => {

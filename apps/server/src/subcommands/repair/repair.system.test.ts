@@ -94,7 +94,7 @@ beforeAll(async () => {
   // Member 3 must not be the leader, because its disk will be damaged.
   if ((await api(3).call(Cluster, 'status', {})).role === MemberRole.LEADER)
     await api(3).call(Cluster, 'transferLeader', { memberId: 1n });
-}, 60_000);
+});
 
 afterAll(async () => {
   for (const client of clients) client.close();
@@ -123,7 +123,7 @@ describe('repairs of a member', () => {
     expect(readdirSync(dirOf(3)).toSorted()).toEqual(before);
     const forced = await runRepair(dirOf(3), '--force', 'replace a sound state');
     expect(forced).toMatchObject({ code: 0, said: expect.stringContaining('Problem of the old state: none known') });
-  }, 30_000);
+  });
 
   test('a member with a damaged state stops with an alarm and does not start again', async () => {
     expect(corruptState(dirOf(3), 'what-the-disk-will-change')).toBeGreaterThan(0);
@@ -134,7 +134,7 @@ describe('repairs of a member', () => {
     const again = start(3);
     expect(await again.exited).toBe(4);
     expect(again.output).toContain("Run 'env-cli-server repair'");
-  }, 30_000);
+  });
 
   test('a repair restores a damaged member during writes, and the alarm stays until an operator clears it', async () => {
     const enough = new AbortController();
@@ -165,7 +165,7 @@ describe('repairs of a member', () => {
     expect(await alarmsAt(3)).toEqual([AlarmKind.STATE_ROTTEN]);
     await api(1).call(Cluster, 'alarms', { clear: [{ kind: AlarmKind.STATE_ROTTEN, memberId: 3n }] });
     expect(await alarmsAt(1)).toEqual([]);
-  }, 60_000);
+  });
 
   test('a repair is refused if any other member knows newer claims of the disk', async () => {
     await Promise.all([programs.get(3)!.stop(), programs.get(1)!.stop()]);
@@ -183,14 +183,14 @@ describe('repairs of a member', () => {
       });
       expect(contentsOf(older)).toEqual(before);
     }
-  }, 60_000);
+  });
 
   test('a repair of a removed member is refused', async () => {
     await programs.get(3)!.stop();
     await api(1).call(Cluster, 'removeMember', { memberId: 3n }, { deadlineMs: 20_000 });
     const { code, said } = await runRepair(dirOf(3));
     expect({ code, said }).toEqual({ code: 4, said: expect.stringContaining('member 3 was removed from the cluster') });
-  }, 30_000);
+  });
 
   test('a repair without a data directory is refused and recommends a replacement', async () => {
     for (const [name, words] of [
@@ -203,7 +203,7 @@ describe('repairs of a member', () => {
       expect({ code, said }).toEqual({ code: 4, said: expect.stringContaining(words) });
       expect(said).toContain('env-cli member replace 3 NEW-ID PEER-ADDRESS');
     }
-  }, 30_000);
+  });
 
   test('a repair without reachable members reports the contacted members and changes nothing', async () => {
     await Promise.all([...programs.values()].map((program) => program.stop('SIGKILL')));
@@ -215,7 +215,7 @@ describe('repairs of a member', () => {
     });
     expect(said).toContain('The state was not changed');
     expect(readdirSync(dirOf(3)).toSorted()).toEqual(before);
-  }, 30_000);
+  });
 
   test('a repair with damaged files reports the problem without a stack and changes nothing', async () => {
     const firstEntryPath = join(dirOf(3), 'founding');
@@ -228,5 +228,5 @@ describe('repairs of a member', () => {
     expect(unreadable).toMatchObject({ code: 4, said: expect.stringContaining('EISDIR') });
     expect(unreadable.said).toContain('The state was not changed');
     expect(damaged.said + unreadable.said).not.toMatch(/^ +at /m);
-  }, 30_000);
+  });
 });

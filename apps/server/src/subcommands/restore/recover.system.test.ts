@@ -60,7 +60,7 @@ beforeAll(async () => {
   );
   await assert.rejects(alone, { code: 'DEADLINE_EXCEEDED' });
   for (const client of clients) client.close();
-}, 60_000);
+});
 afterAll(async () => {
   await Promise.all(programs.map((program) => program.stop('SIGKILL')));
   rmSync(folder, { recursive: true, force: true });
@@ -88,7 +88,7 @@ describe('recovery after the loss of a majority', () => {
     }
     expect(made[0]).toMatch(last);
     expect(made[1]).toBe(made[0]);
-  }, 30_000);
+  });
 
   test('a recovered cluster has a new epoch and refuses old tokens', async () => {
     const dataDir = join(folder, 'new');
@@ -111,7 +111,7 @@ describe('recovery after the loss of a majority', () => {
     const before = await client.call(Environments, 'get', { name: 'a', options }).catch((error: CallFailed) => error.reason);
     expect(before).toBe('EPOCH_CHANGED');
     client.close();
-  }, 30_000);
+  });
 
   test.each<[string, () => readonly string[], number, string]>([
     ['no data directory', () => ['recover', '--to=x'], 2, 'recover needs --from-data-dir DIR'],

@@ -237,7 +237,7 @@ test('after kill -9, a restored directory is either complete or refused, and a n
     rmSync(dataDir, { recursive: true });
   }
   expect(met).toContain('restore-unfinished');
-}, 120_000);
+});
 
 async function run(given: readonly string[]): Promise<{ readonly code: number | null; readonly said: string }> {
   const program = new Program(given);

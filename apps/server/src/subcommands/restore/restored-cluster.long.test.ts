@@ -29,7 +29,7 @@ beforeAll(async () => {
   await follower.read(readNeed('any', appliedIndex), () => undefined);
   await follower.backUp(second, { checked: true });
   await Promise.all([1, 2, 3].map((memberId) => members.stop(memberId)));
-}, 60_000);
+});
 afterAll(() => members.close());
 
 const dirOf = (memberId: number): string => join(members.directory, `restored-${memberId}`);
@@ -89,7 +89,7 @@ describe('restored clusters', () => {
     const { epoch } = states[0]!;
     expect(epoch).toBeGreaterThan(1_700_000_000_000 * 2 ** 11);
     for (const state of states) expect(state).toEqual({ revision: 1 + 2 ** 32, epoch, told: epoch, value: '1' });
-  }, 60_000);
+  });
 
   test('restored members refuse members of the old cluster, and both clusters continue', async () => {
     await members.stop(3);
@@ -107,7 +107,7 @@ describe('restored clusters', () => {
     expect(members.running[2]!.view().leaderId).toBeNull();
     await members.stop(3);
     expect(await stateOf(await start(3))).toMatchObject({ value: '5' });
-  }, 60_000);
+  });
 
   test('a second restore of the same backup has a higher epoch', async () => {
     const before = await stateOf(members.running[0]!);
@@ -136,5 +136,5 @@ describe('restored clusters', () => {
     const joined = await joining;
     await until(() => joined.view().appliedIndex > 1);
     expect(await stateOf(joined)).toEqual({ ...after, told: after.epoch });
-  }, 60_000);
+  });
 });

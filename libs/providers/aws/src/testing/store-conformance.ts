@@ -35,7 +35,7 @@ export function describeStore(store: keyof typeof emulators, layout: 'per-variab
     beforeAll(async () => {
       if (found !== null) account = await startAccount(found, policy);
       place = real ?? account!;
-    }, 60_000);
+    });
     afterAll(async () => account?.close());
     afterEach(() => account?.proxy.reset());
 

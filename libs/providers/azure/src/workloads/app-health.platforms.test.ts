@@ -12,7 +12,7 @@ let next: AppServiceFake;
 
 beforeAll(async () => {
   fake = await AzureFake.start();
-}, 60_000);
+});
 afterAll(() => fake.close());
 beforeEach(async () => {
   fake.fate = () => null;

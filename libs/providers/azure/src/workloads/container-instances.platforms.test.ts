@@ -21,7 +21,7 @@ describe('mirrors to Azure Container Instances (our own fake)', () => {
 
   beforeAll(async () => {
     fake = await AzureFake.start();
-  }, 60_000);
+  });
   afterAll(() => fake.close());
   beforeEach(() => {
     azure = containersHarness(fake);

@@ -23,7 +23,7 @@ describe('mirrors to App Service apps (our own fake)', () => {
 
   beforeAll(async () => {
     fake = await AzureFake.start();
-  }, 60_000);
+  });
   afterAll(() => fake.close());
   beforeEach(() => {
     apps = appsHarness(fake);

@@ -51,5 +51,4 @@ test(
     // The second member applies the entries, and compares its hashes.
     await world.pass(5);
   }),
-  60_000,
 );

@@ -200,13 +200,9 @@ test.each(['EXPORT >> "$GITHUB_ENV"', 'EXPORT > /dev/null', ...pipes])('the step
 test.each([
   ['a subshell', '(EXPORT; true)'],
   ['npx', `npx --offline --no-update-notifier --cache npm -c 'EXPORT'`],
-])(
-  'a step can export for GitHub Actions through %s',
-  async (_wrapper, script) => {
-    expect(await step(script)).toMatchObject({ exitCode: 0, stdout: '\n::add-mask::tiger-stripes\n' });
-  },
-  60_000,
-);
+])('a step can export for GitHub Actions through %s', async (_wrapper, script) => {
+  expect(await step(script)).toMatchObject({ exitCode: 0, stdout: '\n::add-mask::tiger-stripes\n' });
+});
 
 test('another format warns if it is redirected to $GITHUB_ENV', async () => {
   expect((await step('EXPORT -o dotenv --only LEVEL >> "$GITHUB_ENV"')).stderr).toContain(

@@ -40,7 +40,7 @@ test('a client that stops reading costs less than 16 MiB', async () => {
   const stopped = await measure(true);
   expect([control.watches, stopped.watches, control.revision, stopped.revision]).toEqual([0, 1, events, events]);
   expect(stopped.bytes - control.bytes).toBeLessThan(allowedBytes);
-}, 120_000);
+});
 
 const clientsCount = 100;
 const clientWrites = 5_000;
@@ -117,4 +117,4 @@ test('100 clients with 10,000 watches that never read need bounded memory, and a
     child.kill();
     await once(child, 'exit');
   }
-}, 120_000);
+});

@@ -233,7 +233,7 @@ test('a store that hangs or fails keeps the cost of its deliveries, and hides no
     error: expect.stringContaining('no access'),
     usd: expect.closeTo(0.000_006, 9),
   });
-}, 30_000);
+});
 
 test('a caller sees only the costs of the mirrors that it controls, and causes no list of another store', async () => {
   await write(setOperation('shop/a', { A: '1', B: '2' }));

@@ -76,4 +76,4 @@ test('with follow-home, only the home counts the objects, the scans and the pric
   } finally {
     await regions.close();
   }
-}, 60_000);
+});

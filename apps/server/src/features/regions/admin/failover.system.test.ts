@@ -4,13 +4,11 @@ import type { MessageInitShape } from '@bufbuild/protobuf';
 import { correctionsLevel, regionsLevel } from '@env-cli/environments';
 import { directoryFor, hasAutomaticFailover, learn, ownRegion, placedAt, withoutFailover } from '@env-cli/regions';
 import { Cluster, Regions } from '@env-cli/wire';
-import { afterAll, afterEach, beforeAll, expect, jest, test } from '@jest/globals';
+import { afterAll, afterEach, beforeAll, expect, test } from '@jest/globals';
 
 import { FakeMember } from '../../../testing/fake-member.ts';
 import { locatedVoters } from '../../../testing/located-voters.ts';
 import { PlacedRegions } from '../../../testing/placed-regions.ts';
-
-jest.setTimeout(60_000);
 
 const bounds = { deadlineMs: 30_000 };
 const usualSites = { eu: 'a b c', us: 'd', old: 'e f g' };

@@ -17,4 +17,4 @@ test('the response to a forced move names the older environments of an accepted 
   } finally {
     await regions.close();
   }
-}, 60_000);
+});
