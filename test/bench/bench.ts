@@ -19,7 +19,7 @@ import { measureManyWatches } from './many-watches.ts';
 import type { Measurement } from './measurement.ts';
 import { measureDeliveries } from './mirror-deliveries.ts';
 import { helpText, readBenchOptions, type BenchOptions } from './options.ts';
-import { killOwnChildren } from '../support/own-children.ts';
+import { killDescendants } from '../support/descendants.ts';
 import { profileOf } from './profile-run.ts';
 import { measureRegions } from './regions.ts';
 import { formatReport } from './report.ts';
@@ -113,10 +113,10 @@ if (options.help) {
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {
     process.once(signal, () => {
       stop.abort();
-      killOwnChildren();
+      killDescendants();
       // Wait for the running operations, which end because their processes were killed. Then exit even if some did not end.
       setTimeout(() => {
-        killOwnChildren();
+        killDescendants();
         remove();
         process.exit(1);
       }, cleanUpMsMax);

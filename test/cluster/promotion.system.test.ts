@@ -1,44 +1,18 @@
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { readFileSync } from 'node:fs';
 
-import { type Client, connect } from '@env-cli/client';
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { expect, test } from '@jest/globals';
 
-import { run } from '../../apps/cli/src/testing/run-program.ts';
-import { LocalCluster } from '../support/cluster.ts';
+import { useCluster } from '../kit/cluster.ts';
+import { writeIn } from '../kit/folder.ts';
+import type { Result } from '../kit/program.ts';
 
-let cluster: LocalCluster;
-let client: Client;
+const { admin, client, folder } = await useCluster();
+writeIn(folder, 'files/dry.env', 'A=2');
+writeIn(folder, 'all.jsonl', '{"name":"dry","variables":{"A":"2"}}');
+const editor = writeIn(folder, 'editor.cjs', "require('fs').writeFileSync(process.argv[2], 'A=2')");
 
-beforeAll(async () => {
-  cluster = await LocalCluster.start({ memberCount: 1 });
-  client = await connect(cluster.addresses);
-  mkdirSync(join(cluster.directory, 'files'));
-  const files = {
-    'files/dry.env': 'A=2',
-    'all.jsonl': '{"name":"dry","variables":{"A":"2"}}',
-    'editor.cjs': "require('fs').writeFileSync(process.argv[2], 'A=2')",
-  };
-  for (const [name, content] of Object.entries(files)) writeFileSync(join(cluster.directory, name), content);
-});
-afterAll(async () => {
-  await client.close();
-  await cluster.close();
-});
-
-async function cli(line: string): Promise<{ readonly exitCode: number; readonly output: string }> {
-  const { directory, addresses } = cluster;
-  const env = {
-    ENV_CLI_ENDPOINT: addresses,
-    XDG_CONFIG_HOME: directory,
-    EDITOR: `"${process.execPath}" "${directory}/editor.cjs"`,
-  };
-  const { exitCode, stdout, stderr } = await run(
-    line.split(' ').map((word) => word.replace('~', directory)),
-    { env },
-  );
-  return { exitCode, output: stdout + stderr };
-}
+const cli = (line: string): Promise<Result> =>
+  admin.attempt(line.replaceAll('~', folder), { env: { EDITOR: `"${process.execPath}" "${editor}"` } });
 
 async function valuesOf(name: string): Promise<Record<string, string>> {
   const { environment } = await client.environments.get(name, { view: 'full' });
@@ -100,11 +74,14 @@ test('a secret moves only by its name, is never printed, and then fails the chec
   const { KEY } = await valuesOf('keys/dev');
   expect(KEY).toMatch(/^\*[0-9a-f]{32}$/);
   expect((await cli('promote keys/dev keys/prod --create')).output).toContain('KEY: a secret, which stays missing');
-  expect(await cli('compare keys/ --check')).toEqual({ exitCode: 1, output: expect.stringContaining('(missing)') });
+  expect(await cli('compare keys/ --check')).toMatchObject({ exitCode: 1, output: expect.stringContaining('(missing)') });
   for (const flags of [' --dry-run -o json', '', ' -o json'])
     expect((await cli(`promote keys/dev keys/prod KEY${flags}`)).output).not.toContain(KEY!.slice(1));
   expect(await valuesOf('keys/prod')).toEqual({ KEY });
-  expect(await cli('compare keys/ --check')).toEqual({ exitCode: 1, output: expect.stringContaining('(secret of keys/dev)') });
+  expect(await cli('compare keys/ --check')).toMatchObject({
+    exitCode: 1,
+    output: expect.stringContaining('(secret of keys/dev)'),
+  });
   await cli('set keys/prod --generate KEY');
   expect((await cli('compare keys/ --check')).exitCode).toBe(0);
 });
@@ -166,5 +143,5 @@ test.each([
   'promote dry dry',
   'promote dry wet A=pasted',
 ])('%s is a usage error that quotes no value', async (line) => {
-  expect(await cli(line)).toEqual({ exitCode: 2, output: expect.not.stringContaining('pasted') });
+  expect(await cli(line)).toMatchObject({ exitCode: 2, output: expect.not.stringContaining('pasted') });
 });

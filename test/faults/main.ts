@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 
-import { killOwnChildren } from '../support/own-children.ts';
+import { killDescendants } from '../support/descendants.ts';
 import { Random } from '../support/random.ts';
 import { sides } from './faults.ts';
 import { faultyMissing } from './faulty-disk.ts';
@@ -179,7 +179,7 @@ async function main(): Promise<void> {
 async function abortRun(): Promise<never> {
   // The trial ends when its members have stopped, and then clears `running`.
   const trial = running;
-  if (trial === null) killOwnChildren();
+  if (trial === null) killDescendants();
   else {
     await trial.cluster.close();
     await trial.network.close();

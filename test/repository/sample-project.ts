@@ -15,9 +15,9 @@ export class SampleProject implements Disposable {
   readonly #folder = realpathSync(mkdtempSync(join(tmpdir(), 'env-cli-suites-')));
 
   /** Takes the code of each suite by its name. Without durations, Jest starts with the largest file, which is the first one here. */
-  constructor(suites: Readonly<Record<string, string>>) {
+  constructor(suites: Readonly<Record<string, string>>, config: object = {}) {
     const jest = { runner: resolve('tools/tests/runner.ts'), transform: {}, cache: false, cacheDirectory: '<rootDir>/.cache' };
-    this.write('package.json', JSON.stringify({ type: 'module', jest }));
+    this.write('package.json', JSON.stringify({ type: 'module', jest: { ...jest, ...config } }));
     this.write('.gitignore', '.cache\n*.log\n');
     for (const [index, [name, code]] of Object.entries(suites).entries()) {
       const head = `import fs from 'node:fs'; import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';`;

@@ -80,6 +80,9 @@ export interface ClusterOptions {
 /** The member as the package contains it. */
 export const bundledMember = 'dist/lib/main.js';
 
+/** With these variables, the start of a member writes 4 MiB instead of 132. Tests of crashes, full disks and speed do without them. */
+export const smallFiles = { ENV_CLI_STORAGE_LOG_SEGMENT_SIZE: '1MiB', ENV_CLI_STORAGE_RESERVE_SIZE: '1MiB' } as const;
+
 const loopbackHost = '127.0.0.1';
 
 /** All members on this machine with direct connections. */
@@ -140,9 +143,8 @@ export class LocalCluster {
   /** Starts a cluster and waits until it is ready. */
   static async start(options: ClusterOptions = {}): Promise<LocalCluster> {
     const cluster = await LocalCluster.create(options);
-    for (const member of cluster.members) cluster.startMember(member.id);
     try {
-      await cluster.ready();
+      await cluster.startStopped();
     } catch (error) {
       // The test cannot close a cluster that it did not receive, and its process would wait for the members forever.
       await cluster.close();
@@ -242,6 +244,12 @@ export class LocalCluster {
       if (member.process === child) member.process = null;
     });
     return member;
+  }
+
+  /** Starts all members that are not running, and waits until the cluster is ready. */
+  async startStopped(): Promise<void> {
+    for (const { id, memberId, process } of this.members) if (memberId > 0 && process === null) this.startMember(id);
+    await this.ready();
   }
 
   #envOf(id: number): NodeJS.ProcessEnv {

@@ -7,6 +7,8 @@ import { pathToFileURL } from 'node:url';
 import type { TestResult } from '@jest/test-result';
 import { getState, resetState } from 'jest-circus';
 
+import { endScope } from '../../test/kit/lifetime.ts';
+import { killDescendants } from '../../test/support/descendants.ts';
 import { jest, setGlobalsForRuntime } from './jest-globals.ts';
 import { registerModuleHooks } from './module-hooks.ts';
 
@@ -83,11 +85,15 @@ async function run({ path, globalConfig, config }: SuiteRequest): Promise<SuiteR
     const result = await runCircus(globalConfig, config, environment, runtime, path);
     // Node.js reports an unhandled rejection only now. It ends this process, which fails the suite that caused it.
     await nextTurn();
+    // A child process counts as running until its handle has closed, one turn after its exit.
+    await nextTurn();
     // The details can contain cycles and big integers, which a message cannot. The reporters use only the failure messages.
     for (const each of result.testResults) each.failureDetails = [];
     const isReusable = processState() === initialState && process.memoryUsage().heapUsed < heapBytesMax;
     return { kind: 'suite-result', result, isReusable, processorSeconds: takeProcessorSeconds() };
   } catch (error) {
+    // A file can start a cluster, and then fail to load.
+    await endScope();
     return { kind: 'suite-error', stack: (error instanceof Error && error.stack) || String(error) };
   } finally {
     jest.restoreAllMocks();
@@ -99,3 +105,4 @@ Error.stackTraceLimit = 30;
 registerModuleHooks();
 process.on('message', (request: SuiteRequest) => void run(request).then((response) => process.send!(response)));
 process.on('disconnect', () => process.exit());
+process.on('exit', () => killDescendants());

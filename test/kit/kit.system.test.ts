@@ -1,0 +1,72 @@
+import { existsSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+
+import { expect, test } from '@jest/globals';
+
+import { SampleProject } from '../repository/sample-project.ts';
+import { useCluster } from './cluster.ts';
+import { Program } from './program.ts';
+import { wordsOf } from './user.ts';
+
+test('each user of a cluster with access control has exactly the given rights', async () => {
+  const cluster = await useCluster({ access: true, users: { lea: ['developer shop/'] } });
+  await cluster.as('lea').run('set shop/dev A=1 --create');
+  await expect(cluster.as('lea').run('set bank/dev A=1 --create')).rejects.toThrow(/exited with \d+:\n.*lea/s);
+  expect((await cluster.as(null).attempt('get shop/dev A')).exitCode).not.toBe(0);
+  const service = await cluster.addService('shop', 'consumer shop/dev');
+  expect(await service.spawn('get shop/dev A').result()).toMatchObject({ exitCode: 0, stdout: '1\n' });
+  await expect((await service.client()).environments.set('shop/dev', { A: '2' })).rejects.toThrow(/service:default\/shop/);
+  await expect(service.run('get shop/dev A', { hides: '1' })).rejects.toThrow('shows 1');
+
+  const backup = join(cluster.folder, 'backup');
+  await cluster.admin.runAll(['backup', backup], 'set shop/dev A=3');
+  await cluster.restore(backup, '--access=keep');
+  expect((await cluster.admin.run('get shop/dev A')).stdout).toBe('1\n');
+});
+
+test('a cluster without options serves the command line and the SDK', async () => {
+  const { admin, client } = await useCluster();
+  await admin.run("set shop/dev 'A=two words' --create");
+  expect((await client.environments.get('shop/dev')).environment.variables).toMatchObject([{ value: 'two words' }]);
+});
+
+test('the words of a command are split like those of a shell', () => {
+  expect(wordsOf(String.raw`env-cli set  a 'B=c d' C='it'\''s' '' D={"e":1}`)).toEqual([
+    'set',
+    'a',
+    'B=c d',
+    "C=it's",
+    '',
+    'D={"e":1}',
+  ]);
+});
+
+test('a failed wait for a program shows both of its outputs', async () => {
+  const program = new Program(['sh', '-c', 'echo first; echo second >&2']);
+  await expect(program.waitFor('third')).rejects.toThrow(/third did not appear.*stdout: first\n\nstderr: second/s);
+});
+
+test('a failed test shows the output of its programs, and leaves no process and no folder behind', () => {
+  const kit = resolve('test/kit');
+  using project = new SampleProject(
+    {
+      failing: `import { spawn } from 'node:child_process';
+        import { useFolder } from '${kit}/folder.ts';
+        import { Program } from '${kit}/program.ts';
+        const isRunning = (pid) => fs.existsSync('/proc/' + pid + '/cwd');
+        let pids, folder;
+        test('fails', async () => {
+          folder = useFolder();
+          const program = new Program(['sh', '-c', 'sleep 600 & echo child $!; wait']);
+          pids = [program.pid, (await program.waitFor(/child (\\d+)/))[1]];
+          console.log('outside the kit ' + spawn('sleep', ['600']).pid);
+          throw new Error('planned');
+        });
+        test('follows', () => expect([...pids.map(isRunning), fs.existsSync(folder)]).toEqual([false, false, false]));`,
+    },
+    { setupFilesAfterEnv: [join(kit, 'setup.ts')] },
+  );
+  const { output } = project.run();
+  expect(output).toMatch(/planned.*stdout: child \d+.*1 failed, 1 passed/s);
+  expect(existsSync(`/proc/${/outside the kit (\d+)/.exec(output)![1]}/cwd`)).toBe(false);
+});
