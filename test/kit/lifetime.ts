@@ -20,6 +20,12 @@ export function closedAtEnd<T extends { close(): unknown }>(part: T): T {
   return part;
 }
 
+/** Like {@link closedAtEnd}, for an emulator or another server that has `stop`. */
+export function stoppedAtEnd<T extends { stop(): unknown }>(part: T): T {
+  atEnd(() => part.stop());
+  return part;
+}
+
 export function beginScope(): void {
   scopes.push([]);
 }
