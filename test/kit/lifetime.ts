@@ -35,7 +35,9 @@ export async function endScope(): Promise<unknown[]> {
   const parts = scopes.at(-1)!;
   const errors: unknown[] = [];
   for (let part = parts.pop(); part !== undefined; part = parts.pop())
-    await Promise.try(part.close).catch((error: unknown) => errors.push(error));
+    await Promise.resolve()
+      .then(part.close)
+      .catch((error: unknown) => errors.push(error));
   if (scopes.length > 1) scopes.pop();
   return errors;
 }
