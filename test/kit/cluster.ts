@@ -12,7 +12,7 @@ import { atEnd, closedAtEnd } from './lifetime.ts';
 import { runProgram } from './program.ts';
 import { User, userAt } from './user.ts';
 
-/** The reason for members that are processes. `threads` includes all work in the background. With `disks` or `speed`, log files and the reserve have their default sizes. */
+/** The reason for members that are processes. `threads` includes all work in the background. With `disks` or `speed`, files and V8 keep their default settings. */
 type Need = 'signals' | 'disks' | 'speed' | 'threads' | 'mirrors' | 'keys';
 
 /** Without any option, the cluster is the real API in this process, on a state in memory. With `--full`, it is always a process. */
@@ -141,11 +141,13 @@ async function startProcesses(options: KitOptions, site: Site): Promise<LocalClu
     `--tls-key=${pem(`member-${id}-key`)}`,
     `--client-certificates=${tls === 'required' ? tls : 'optional'}`,
   ];
+  const keepsDefaults = needs === 'disks' || needs === 'speed';
   const cluster = await LocalCluster.create({
+    shortLived: !keepsDefaults,
     ...options,
     memberCount: members,
     directory: folder,
-    env: { ...(needs === 'disks' || needs === 'speed' ? {} : smallFiles), ...options.env },
+    env: { ...(keepsDefaults ? {} : smallFiles), ...options.env },
     memberFlags: (id) => [
       ...(tls ? tlsFlags(id) : []),
       ...(origins.length > 0 ? [`--http-listen=${new URL(origins[id - 1]!).host}`] : []),

@@ -1,12 +1,14 @@
 import { type ChildProcess, spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
 import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 
+import { type Start, withMemberSettings } from '../../apps/server/src/base/process-settings.ts';
 import { freePorts } from '../../apps/server/src/testing/free-ports.ts';
+import { isFullRun } from './full-run.ts';
 
 /** A place in a {@link LocalCluster} with its member, which is a separate process. */
 export interface MemberProcess {
@@ -63,6 +65,11 @@ export interface ClusterOptions {
   readonly node?: string;
   /** Options for Node.js for one member, for example for profiling. */
   readonly nodeFlags?: (memberId: number) => readonly string[];
+  /**
+   * Saves a third of the processor time of members that run only for seconds. V8 optimizes their code later, and they get their
+   * memory settings without a second start of Node.js. Has no effect with `--full` or {@link node}.
+   */
+  readonly shortLived?: boolean;
   /** Additional environment variables for all members. */
   readonly env?: Readonly<Record<string, string>>;
   /** Additional environment variables for one member. Called at each start. */
@@ -210,11 +217,12 @@ export class LocalCluster {
     if (member.memberId === 0 || membershipFlags === undefined) throw new Error(`place ${id} is free`);
     const launcher = (this.#options.network ?? loopback).launcherOf(id);
     const [program, ...before] = [...launcher, this.#options.node ?? process.execPath];
+    const { execArgv, env } = this.#startOf(id);
     const child = spawn(
       program!,
       [
         ...before,
-        ...(this.#options.nodeFlags?.(id) ?? []),
+        ...execArgv,
         this.#options.program?.(id) ?? bundledMember,
         `--member-id=${member.memberId}`,
         `--data-dir=${member.dataDir}`,
@@ -231,7 +239,7 @@ export class LocalCluster {
         ...(this.#options.flags ?? []),
         ...(this.#options.memberFlags?.(id) ?? []),
       ],
-      { stdio: ['ignore', 'pipe', 'pipe'], env: this.#envOf(id) },
+      { stdio: ['ignore', 'pipe', 'pipe'], env },
     );
     member.process = child;
     if (child.pid !== undefined) this.#options.network?.started(id, child.pid);
@@ -252,9 +260,12 @@ export class LocalCluster {
     await this.ready();
   }
 
-  #envOf(id: number): NodeJS.ProcessEnv {
-    const { env, memberEnv } = this.#options;
-    return { ...process.env, ...env, ...memberEnv?.(id), NODE_OPTIONS: '' };
+  #startOf(id: number): Start {
+    const { node, nodeFlags, shortLived = false, memberEnv } = this.#options;
+    const execArgv = nodeFlags?.(id) ?? [];
+    const env = { ...process.env, ...this.#options.env, ...memberEnv?.(id), NODE_OPTIONS: '' };
+    if (!shortLived || isFullRun || node !== undefined) return { execArgv, env };
+    return withMemberSettings({ execArgv: ['--efficiency-mode', ...execArgv], env });
   }
 
   /** Resolves when all running members are ready. Throws with the log of a member if it fails meanwhile, or after `timeoutMs`. */
