@@ -2,7 +2,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { type Client, connect, type MirrorDefinition, type MirrorForecast } from '@env-cli/client';
-import { encodeState, stateLabel } from '@env-cli/editing';
+import { encodeState, stateLabel } from '@env-cli/rotation';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 
 import { environmentYaml } from '../gitops/manifests.ts';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { until } from '@env-cli/support/testing';
 import { expect, test } from '@jest/globals';
 
-import { droppedRequestsIn } from '../../apps/cli/src/verbs/cluster/machines/rebuild/restore-machine.ts';
+import { droppedRequestsIn } from '../../apps/cli/src/programs/machines/rebuild/restore-machine.ts';
 import {
   attempt,
   cluster,

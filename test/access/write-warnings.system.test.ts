@@ -1,7 +1,7 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { encodeState, stateLabel } from '@env-cli/editing';
+import { encodeState, stateLabel } from '@env-cli/rotation';
 import { expect, test } from '@jest/globals';
 
 import type { RunOptions } from '../../apps/cli/src/testing/run-program.ts';

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { connect } from '@env-cli/client';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
 
-import { PolledEnvironment, readersOf } from '../../apps/cli/src/lambda/polled-environment.ts';
+import { PolledEnvironment, readersOf } from '../../apps/cli/src/programs/lambda/polled-environment.ts';
 import { run, type RunResult } from '../../apps/cli/src/testing/run-program.ts';
 import { FakeHistoryMember, historyName } from '../../libs/client/src/testing/fake-history-member.ts';
 

@@ -3,7 +3,7 @@ import { promisify } from 'node:util';
 
 import { expect, test } from '@jest/globals';
 
-import { listen } from '../../apps/cli/src/verbs/agent/listener.ts';
+import { listen } from '../../apps/cli/src/serving/listener.ts';
 import { describeWhere, linuxMissing } from '../support/capability.ts';
 
 const value = 'two words';

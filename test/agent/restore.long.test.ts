@@ -8,7 +8,7 @@ import { promisify } from 'node:util';
 import { connect } from '@env-cli/client';
 import { afterAll, afterEach, beforeAll, expect, jest, test } from '@jest/globals';
 
-import { PolledEnvironment, readersOf } from '../../apps/cli/src/lambda/polled-environment.ts';
+import { PolledEnvironment, readersOf } from '../../apps/cli/src/programs/lambda/polled-environment.ts';
 import { freePorts } from '../../apps/server/src/testing/free-ports.ts';
 import { folderOf } from '../compat/packed-build.ts';
 import { Driver } from '../sdks/driver.ts';

@@ -5,13 +5,13 @@ import { join } from 'node:path';
 
 import { connectRegions } from '@env-cli/client';
 
-import { agentOptionsOf } from '../../apps/cli/src/verbs/agent/agent-options.ts';
-import { FileRemover } from '../../apps/cli/src/verbs/agent/file-remover.ts';
-import { FollowedEnvironment } from '../../apps/cli/src/verbs/agent/followed-environment.ts';
-import { FollowedPrefix } from '../../apps/cli/src/verbs/agent/followed-prefix.ts';
-import { originsOf, OutputFile } from '../../apps/cli/src/verbs/agent/output-file.ts';
-import { Outputs } from '../../apps/cli/src/verbs/agent/outputs.ts';
-import { replyTo, type Site } from '../../apps/cli/src/verbs/agent/routes.ts';
+import { agentOptionsOf } from '../../apps/cli/src/programs/agent/agent-options.ts';
+import { FileRemover } from '../../apps/cli/src/programs/agent/file-remover.ts';
+import { FollowedEnvironment } from '../../apps/cli/src/programs/agent/followed-environment.ts';
+import { FollowedPrefix } from '../../apps/cli/src/programs/agent/followed-prefix.ts';
+import { originsOf, OutputFile } from '../../apps/cli/src/programs/agent/output-file.ts';
+import { Outputs } from '../../apps/cli/src/programs/agent/outputs.ts';
+import { replyTo, type Site } from '../../apps/cli/src/serving/routes.ts';
 import { historyName } from '../../libs/client/src/testing/fake-history-member.ts';
 
 export type AgentKind = 'name' | 'file' | 'prefix';

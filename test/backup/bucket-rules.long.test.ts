@@ -7,7 +7,7 @@ import { eventually } from '@env-cli/support/testing';
 import { afterAll, beforeAll, beforeEach, expect, jest, test } from '@jest/globals';
 
 import { run } from '../../apps/cli/src/testing/run-program.ts';
-import { storeSettingsOf } from '../../apps/cli/src/verbs/backup/store-settings.ts';
+import { storeSettingsOf } from '../../apps/cli/src/backups/store-settings.ts';
 import { createLockedBucket } from '../../libs/providers/aws/src/testing/locked-bucket.ts';
 import { denial, type Statement } from '../../libs/providers/aws/src/testing/policy.ts';
 import { emulator, RunningEmulator } from '../support/aws-emulators.ts';

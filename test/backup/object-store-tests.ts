@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { backupName, ObjectStore, parseStoreUrl, withStoredBackup } from '@env-cli/provider-registry';
 import { afterAll, afterEach, beforeAll, expect, test } from '@jest/globals';
 
-import { storeSettingsOf } from '../../apps/cli/src/verbs/backup/store-settings.ts';
+import { storeSettingsOf } from '../../apps/cli/src/backups/store-settings.ts';
 import { describeWhere } from '../support/capability.ts';
 import { Azurite, FakeGcs, Seaweed, type StoreServer } from '../support/object-stores.ts';
 import { cuttingProxy, responseLosingProxy } from './cutting-proxy.ts';

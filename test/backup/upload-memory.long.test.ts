@@ -17,7 +17,7 @@ const growthMibMax = 32;
 const script = `
   import { readFileSync } from 'node:fs';
   import { ObjectStore, parseStoreUrl } from '@env-cli/provider-registry';
-  import { storeSettingsOf } from './apps/cli/src/verbs/backup/store-settings.ts';
+  import { storeSettingsOf } from './apps/cli/src/backups/store-settings.ts';
   const store = new ObjectStore(parseStoreUrl(process.argv[1]), storeSettingsOf(process.env, {}));
   await store.add('x.backup', process.argv[2], new AbortController().signal);
   console.log(/VmHWM:\\s*(\\d+)/.exec(readFileSync('/proc/self/status', 'utf8'))[1]);

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 
 import { connectRegions } from '@env-cli/client';
 
-import { fleetOptions, rotated } from '../../apps/cli/src/verbs/agent/agent-router.ts';
+import { fleetOptions, rotated } from '../../apps/cli/src/consuming/agent-router.ts';
 
 const [addresses = '', folder = '', count = ''] = process.argv.slice(2);
 const startsAtOnce = 25;

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 
-import { mergeUnit } from '../../apps/cli/src/verbs/cluster/machines/upgrade/unit-merge.ts';
+import { mergeUnit } from '../../apps/cli/src/programs/machines/upgrade/unit-merge.ts';
 import { withMemberSettings } from '../../apps/server/src/base/process-settings.ts';
 import { describeWhere, linuxMissing } from '../support/capability.ts';
 

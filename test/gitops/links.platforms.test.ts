@@ -4,9 +4,9 @@ import { type Client, connect } from '@env-cli/client';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 
 import { run, type RunResult } from '../../apps/cli/src/testing/run-program.ts';
-import { makePlan } from '../../apps/cli/src/verbs/manifests/make-plan.ts';
-import { parseManifests } from '../../apps/cli/src/verbs/manifests/parse-manifests.ts';
-import { writeSteps } from '../../apps/cli/src/verbs/manifests/step-write.ts';
+import { makePlan } from '../../apps/cli/src/programs/manifests/make-plan.ts';
+import { parseManifests } from '../../apps/cli/src/programs/manifests/parse-manifests.ts';
+import { writeSteps } from '../../apps/cli/src/programs/manifests/step-write.ts';
 import { LocalCluster } from '../support/cluster.ts';
 import { environmentYaml, objectYaml } from './manifests.ts';
 

@@ -1,8 +1,8 @@
 import { until } from '@env-cli/support/testing';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 
-import { replyTo } from '../../apps/cli/src/verbs/agent/routes.ts';
-import type { Served } from '../../apps/cli/src/verbs/agent/served.ts';
+import { replyTo } from '../../apps/cli/src/serving/routes.ts';
+import type { Served } from '../../apps/cli/src/consuming/served.ts';
 import { changeAccess, grantOf, switchAccessOn } from '../../apps/server/src/testing/access-rules.ts';
 import { PlacedRegions } from '../../apps/server/src/testing/placed-regions.ts';
 import { HttpUser, type WholeReply, writeOf } from './requests.ts';

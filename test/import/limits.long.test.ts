@@ -8,7 +8,7 @@ import { afterAll, expect, test } from '@jest/globals';
 
 import { variablesMax } from '../../libs/formats/src/variable-limits.ts';
 import { parseVariables, type ImportFormat } from '../../libs/formats/src/variables-file.ts';
-import { parseManifests } from '../../apps/cli/src/verbs/manifests/parse-manifests.ts';
+import { parseManifests } from '../../apps/cli/src/programs/manifests/parse-manifests.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'env-cli-limits-'));
 afterAll(() => rmSync(folder, { recursive: true }));

@@ -2,7 +2,7 @@ import { issue } from '@env-cli/certificates';
 import { until } from '@env-cli/support/testing';
 import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
 
-import { CertificateFolder } from '../../apps/cli/src/verbs/program/certificate-folder.ts';
+import { CertificateFolder } from '../../apps/cli/src/certificates/certificate-folder.ts';
 import { Lab, labMissing } from '../deploy/machines/lab.ts';
 import { describeWhere } from '../support/capability.ts';
 

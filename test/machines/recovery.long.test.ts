@@ -1,4 +1,4 @@
-import { encodeState } from '@env-cli/editing';
+import { encodeState } from '@env-cli/rotation';
 import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
 
 import { Lab, labMissing } from '../deploy/machines/lab.ts';

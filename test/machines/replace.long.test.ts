@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
 
-import { Machine } from '../../apps/cli/src/verbs/cluster/machines/machine.ts';
+import { Machine } from '../../apps/cli/src/programs/machines/machine.ts';
 import { Lab, labMissing } from '../deploy/machines/lab.ts';
 import { describeWhere } from '../support/capability.ts';
 

@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeEach, describe, expect, test } from '@jest/globals';
 
 import { run, type RunResult } from '../../apps/cli/src/testing/run-program.ts';
-import type { Event } from '../../apps/cli/src/verbs/notify/event.ts';
-import { slackFormat, teamsFormat, webhookFormat } from '../../apps/cli/src/verbs/notify/formats.ts';
+import type { Event } from '../../apps/cli/src/programs/notifier/event.ts';
+import { slackFormat, teamsFormat, webhookFormat } from '../../apps/cli/src/programs/notifier/formats.ts';
 import { fakeSlack, fakeTeams, Receiver, signingSecret, standardWebhook, urlSecret, type WebhookEvent } from './receivers.ts';
 
 const now = new Date();

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 
-import { queuedEventsMax } from '../../apps/cli/src/verbs/notify/event-queue.ts';
+import { queuedEventsMax } from '../../apps/cli/src/programs/notifier/event-queue.ts';
 import { admin, denialsOf, useNotifiedCluster, viewer, viewerGrant, world, write } from './notified-cluster.ts';
 import { outageTest, polledEventsTest } from './restart-tests.ts';
 

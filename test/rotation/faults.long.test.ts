@@ -4,7 +4,7 @@ import { type AddressInfo, connect as connectSocket, createServer } from 'node:n
 import { setTimeout as pause } from 'node:timers/promises';
 
 import { type Client, connect } from '@env-cli/client';
-import { stateIn } from '@env-cli/editing';
+import { stateIn } from '@env-cli/rotation';
 import { eventually, until } from '@env-cli/support/testing';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import type { Client as Session } from 'pg';

@@ -3,7 +3,7 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
 import { type Client, connect } from '@env-cli/client';
-import { stateIn } from '@env-cli/editing';
+import { stateIn } from '@env-cli/rotation';
 import { until } from '@env-cli/support/testing';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 

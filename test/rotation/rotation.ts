@@ -5,8 +5,8 @@ import { join, resolve } from 'node:path';
 import type { Client } from '@env-cli/client';
 
 import { run, type RunResult } from '../../apps/cli/src/testing/run-program.ts';
-import type { RotationStatus } from '../../apps/cli/src/verbs/rotate/rotation-status.ts';
-import type { Credential } from '../../apps/cli/src/verbs/rotate/target.ts';
+import type { RotationStatus } from '../../apps/cli/src/programs/rotator/rotation-status.ts';
+import type { Credential } from '../../apps/cli/src/programs/rotator/target.ts';
 import type { PostgresServer } from '../support/postgres-server.ts';
 
 export const dayMs = 86_400_000;

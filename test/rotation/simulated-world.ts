@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 
-import { nextStep } from '../../apps/cli/src/verbs/rotate/next-step.ts';
-import { type Evidence, otherUser, type Plan, type Request, type Step } from '../../apps/cli/src/verbs/rotate/plan.ts';
-import { type Ports, runRotation, type Stored, type Update } from '../../apps/cli/src/verbs/rotate/rotator.ts';
-import type { Credential, Target } from '../../apps/cli/src/verbs/rotate/target.ts';
+import { nextStep } from '../../apps/cli/src/programs/rotator/next-step.ts';
+import { type Evidence, otherUser, type Plan, type Request, type Step } from '../../apps/cli/src/programs/rotator/plan.ts';
+import { type Ports, runRotation, type Stored, type Update } from '../../apps/cli/src/programs/rotator/rotator.ts';
+import type { Credential, Target } from '../../apps/cli/src/programs/rotator/target.ts';
 import { Random } from '../support/random.ts';
 
 export const plan: Plan = {

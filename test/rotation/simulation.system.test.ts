@@ -1,8 +1,8 @@
 import { expect, test } from '@jest/globals';
 
-import { nextStep } from '../../apps/cli/src/verbs/rotate/next-step.ts';
-import { otherUser } from '../../apps/cli/src/verbs/rotate/plan.ts';
-import type { Target } from '../../apps/cli/src/verbs/rotate/target.ts';
+import { nextStep } from '../../apps/cli/src/programs/rotator/next-step.ts';
+import { otherUser } from '../../apps/cli/src/programs/rotator/plan.ts';
+import type { Target } from '../../apps/cli/src/programs/rotator/target.ts';
 import { isFullRun } from '../support/full-run.ts';
 import { type Bug, World } from './simulated-world.ts';
 

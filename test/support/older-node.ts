@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { OwnPackage } from '../../apps/cli/src/verbs/cluster/init/own-package.ts';
+import { OwnPackage } from '../../apps/cli/src/programs/machines/init/own-package.ts';
 import { outputOf } from '../deploy/machines/program.ts';
 import { userEnv } from '../readme/installation.ts';
 

@@ -7,7 +7,7 @@ import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 
 import { mirrorProviders, withOptionsTables } from '@env-cli/provider-registry';
 
-import { cliPage } from '../../apps/cli/src/help/manual.ts';
+import { cliPage } from '../../apps/cli/src/manual.ts';
 import { errorsPage } from '../../apps/server/src/calls/errors/errors-page.ts';
 import { dashboardFiles } from '../../apps/server/src/base/observability/dashboards/dashboards.ts';
 import { metricsPage } from '../../apps/server/src/base/observability/metrics-page.ts';

@@ -21,7 +21,7 @@ const read = (path) => JSON.parse(readFileSync(path, 'utf8'));
 
 /** The oldest supported version of Node.js. */
 const nodeMajorMin = 20;
-const workspaces = ['libs/client', 'libs/wire', 'libs/support', 'libs/http'];
+const workspaces = ['libs/client', 'libs/adoption', 'libs/host-lookup', 'libs/wire', 'libs/support', 'libs/http'];
 const target = 'libs/client/dist/package';
 const types = 'libs/client/dist/package-types';
 const tarballs = process.argv[2] ?? 'libs/client/dist';

@@ -44,7 +44,7 @@ process.umask(0o022);
 for (const path of [layer, `${layer}.zip`]) rmSync(path, { recursive: true, force: true });
 
 const options = { ...moduleOptions, absWorkingDir: process.cwd(), conditions: ['@env-cli/source'], metafile: true };
-const { metafile } = await build({ ...options, entryPoints: ['apps/cli/src/lambda/main.ts'], outdir: home });
+const { metafile } = await build({ ...options, entryPoints: { main: 'apps/cli/src/programs/lambda/index.ts' }, outdir: home });
 const sts = await bundleSts();
 writeFileSync(join(home, stsFile), sts.content);
 writeFileSync(join(home, 'package.json'), '{ "type": "module" }\n');

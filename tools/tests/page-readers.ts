@@ -10,7 +10,7 @@ const commentLine = /^\s*(\/\/|\/?\*|# ).*/gm;
 const programSource = /^(apps|libs)\/(?!.*(testing|\.test\.))/;
 const pagePath = /['"`][^\s'"`]*\.md['"`]/;
 /** The whole command line imports this file, but only `cluster init` copies the pages with it. */
-const packageCopier = 'apps/cli/src/verbs/cluster/init/own-package.ts';
+const packageCopier = 'apps/cli/src/programs/machines/init/own-package.ts';
 const scanned = new Map<string, { readonly hasAccess: boolean; readonly named: readonly string[] }>();
 
 /**

@@ -8,15 +8,15 @@ import { afterAll, beforeEach, expect, jest, test } from '@jest/globals';
 import { Command } from 'commander';
 
 import { asPlatform } from '../../../test/support/platform.ts';
-import { ownerOf } from './verbs/agent/file-owner.ts';
-import { reloadOf } from './verbs/agent/reloader.ts';
+import { ownerOf } from './programs/agent/file-owner.ts';
+import { reloadOf } from './programs/agent/reloader.ts';
 import { openBrowser } from './verbs/identities/open-browser.ts';
-import { commandEnvOf } from './verbs/run/command-env.ts';
-import { windowsProgram } from './verbs/run/program-path.ts';
+import { commandEnvOf } from './programs/run/command-env.ts';
+import { windowsProgram } from './processes/program-path.ts';
 import { completeRunArguments } from './verbs/run/run-arguments.ts';
-import { SecretFiles } from './verbs/run/secret-files.ts';
-import { SignalForwarder } from './verbs/run/signal-forwarder.ts';
-import { killTreeOnWindows, unsafeBatchArgument } from './verbs/run/windows-process.ts';
+import { SecretFiles } from './programs/run/secret-files.ts';
+import { SignalForwarder } from './programs/run/signal-forwarder.ts';
+import { killTreeOnWindows, unsafeBatchArgument } from './processes/windows-process.ts';
 
 /** The forms of id(1) and dscacheutil(1) on macOS. */
 const outputs: Readonly<Record<string, string>> = {

@@ -1,7 +1,7 @@
 import { Command, CommanderError } from 'commander';
 
 import { exitCodes } from './errors/cli-error.ts';
-import { addEnvironmentVerbs } from './verbs/environments/environment-commands.ts';
+import { addEnvironmentVerbs } from './environment-verbs.ts';
 import { failureOf } from './errors/failure.ts';
 import { printMessage, type Io } from './output/io.ts';
 import { completeRunArguments } from './verbs/run/run-arguments.ts';

@@ -91,7 +91,7 @@ export function setAction<F extends object>(
         ...given.many(command.registeredArguments.findIndex((each) => each.name() === 'assignments')),
         ...template,
       ];
-      const { protectedError } = await import('./verbs/requests/submit-advice.ts');
+      const { protectedError } = await import('./writing/submit-advice.ts');
       throw await protectedError(state.invocation, environment, { words: state.words ?? [], assignments, flags: valueFlags });
     } finally {
       await loginChangesDone();

@@ -1,26 +1,7 @@
-export { adoptionNoteOf, withExclusions } from './adoption-note.ts';
 export { type CellRelation, type ComparedRow, compareStages, isEmptyValue } from './comparison.ts';
 export { canRebase, isConflict, rebased } from './conflict.ts';
 export { type DefinedEnvironment, type DefinedVariable, type PlannedOperation, type Update } from './definition.ts';
 export { deletionOrder } from './deletion-order.ts';
-export { tokenNoticeDays } from './doctor/access.ts';
-export { blockCommandOf, formatShare, heavyCallerFindings } from './doctor/callers.ts';
-export { certificateNoticeDays } from './doctor/certificates.ts';
-export { clusterChecks } from './doctor/cluster-checks.ts';
-export type { EnvironmentFinding, Facts as DoctorFacts, Gap, MemberStatus, Scan, Seen } from './doctor/facts.ts';
-export {
-  type Check,
-  dayMs,
-  type Finding as DoctorFinding,
-  formatDay,
-  notChecked,
-  problem,
-  resultOf,
-  unseen,
-  warning,
-} from './doctor/finding.ts';
-export { lostMajorityOf } from './doctor/majority.ts';
-export { warningsOf } from './doctor/member-warnings.ts';
 export { copiedVariables, flattened, partialUndelete, planClone } from './environment-copy.ts';
 export { planMove } from './environment-move.ts';
 export { notesOfChoices } from './choice-notes.ts';
@@ -58,24 +39,8 @@ export { planWrite } from './planned-write.ts';
 export { promotedFrom, promotedState, promotionRecord } from './promotion-record.ts';
 export { promotionWrite } from './promotion-write.ts';
 export { planPromotion, planSelection, type PromotionStep } from './promotion.ts';
-export { type LostChanges, lostChangesIn, removalAdviceOf, type RestoredMirror } from './kept-objects.ts';
 export { parseReason } from './reason.ts';
 export { rowsOfCheck, showsAllMirrors } from './report-pages.ts';
-export {
-  changeSinceRun,
-  encodeState,
-  findChangeSinceRun,
-  type RotationState,
-  runRecordMs,
-  type StateEnvironment,
-  stateIn,
-  stateLabel,
-  stateVariable,
-  type StopCause,
-  stopTexts,
-  type Trouble,
-  troubleOf,
-} from './rotation-state.ts';
 export { proposeRule, proposeSchema, schemaNameOf } from './schema-proposal.ts';
 export {
   type PastChange,
@@ -89,4 +54,3 @@ export { looksLikeSecret, proposesSecret } from './secret-likeness.ts';
 export { partsOf, valueWarningOf } from './value-marks.ts';
 export { familyOf, planRename, readRename, type Rename, type RenameObstacle, type RenameReader } from './variable-rename.ts';
 export { planVariableRollback } from './variable-rollback.ts';
-export { notesAfterRestore, type RotationEnvironment } from './restore-notes.ts';

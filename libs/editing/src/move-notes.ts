@@ -1,7 +1,7 @@
 import { shellWord } from '@env-cli/support';
 
 import { isDeclaredByOperator, type Labelled, setLabel } from './owner-labels.ts';
-import { type StateEnvironment, stateIn } from './rotation-state.ts';
+import { type StateEnvironment, stateIn } from '@env-cli/rotation';
 
 /** Names in one note. */
 const namesMax = 20;

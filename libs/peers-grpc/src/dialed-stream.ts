@@ -2,7 +2,7 @@ import type { Writable } from 'node:stream';
 import { type ChannelCredentials, type Client, type ClientDuplexStream, Metadata, type ServiceError } from '@grpc/grpc-js';
 import type { Hello, HelloRefusal, Introduction, MemberLocation } from '@env-cli/replica';
 import { MalformedBytes } from '@env-cli/support';
-import { pendingLookupOf } from '@env-cli/wire/host-lookup';
+import { pendingLookupOf } from '@env-cli/host-lookup';
 
 import { writeFrame } from './frames.ts';
 import { decodeHelloReply, encodeHello } from './hello-bytes.ts';

@@ -1,4 +1,4 @@
-import { targetOf } from '@env-cli/wire/host-lookup';
+import { targetOf } from '@env-cli/host-lookup';
 import { type ChannelCredentials, type ChannelOptions, Client, type MethodDefinition } from '@grpc/grpc-js';
 
 import { receiveWindowBytes } from './receive-window.ts';

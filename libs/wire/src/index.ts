@@ -1,12 +1,3 @@
-export { adoptionCallMsMax, type AdoptionCalls } from './adoption/adoption-calls.ts';
-export {
-  type AdoptionListener,
-  type AdoptionReport,
-  executeAdoption,
-  planAdoption,
-  probeAdoption,
-} from './adoption/adoption-plan.ts';
-export { type AdoptionChoices, UnknownExclusion } from './adoption/store-survey.ts';
 export * from './gen/envcli/v1/access_pb.ts';
 export * from './gen/envcli/v1/clouds_pb.ts';
 export * from './gen/envcli/v1/cluster_pb.ts';

@@ -1,14 +1,4 @@
 /** The messages and error reasons without gRPC and Node.js, for a browser. */
-export { adoptionCallMsMax, type AdoptionCalls } from './adoption/adoption-calls.ts';
-export {
-  type AdoptionListener,
-  type AdoptionPlan,
-  type AdoptionReport,
-  executeAdoption,
-  planAdoption,
-  probeAdoption,
-} from './adoption/adoption-plan.ts';
-export { type AdoptionChoices, requestedTargetOf, UnknownExclusion } from './adoption/store-survey.ts';
 export * from './gen/envcli/v1/access_pb.ts';
 export * from './gen/envcli/v1/clouds_pb.ts';
 export * from './gen/envcli/v1/cluster_pb.ts';

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 
-import { encodeState, stateLabel, stateVariable } from '@env-cli/editing';
+import { encodeState, stateLabel, stateVariable } from '@env-cli/rotation';
 import { expect, test } from '@jest/globals';
 
 import { describeWhere } from '../../support/capability.ts';

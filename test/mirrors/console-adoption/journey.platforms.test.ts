@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 
 import type { CloudAdoption } from '@env-cli/client';
-import { adoptionNoteOf } from '@env-cli/editing';
+import { adoptionNoteOf } from '@env-cli/adoption';
 import { until } from '@env-cli/support/testing';
 import { describe, expect, test } from '@jest/globals';
 

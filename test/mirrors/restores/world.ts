@@ -1,4 +1,4 @@
-import { lostChangesIn } from '@env-cli/editing';
+import { lostChangesIn } from '@env-cli/doctor';
 import type { Operation } from '@env-cli/environments';
 import { readClusterIdentity } from '@env-cli/keyspace';
 import { decodeStatus, readDeliveries, readMirrors, type Step } from '@env-cli/mirroring';

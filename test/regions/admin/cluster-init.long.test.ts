@@ -10,9 +10,9 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals';
 
 import type { Io } from '../../../apps/cli/src/output/io.ts';
 import { run, type RunResult } from '../../../apps/cli/src/testing/run-program.ts';
-import { type JoiningJob, pendingJoin } from '../../../apps/cli/src/verbs/cluster/init/pending-join.ts';
-import { regionIn } from '../../../apps/cli/src/verbs/cluster/init/region-plan.ts';
-import { ClusterFolder } from '../../../apps/cli/src/verbs/cluster/machines/cluster-folder.ts';
+import { type JoiningJob, pendingJoin } from '../../../apps/cli/src/programs/machines/init/pending-join.ts';
+import { regionIn } from '../../../apps/cli/src/programs/machines/init/region-plan.ts';
+import { ClusterFolder } from '../../../apps/cli/src/cluster-folder/cluster-folder.ts';
 import { TestRegions } from '../../../apps/server/src/testing/test-regions.ts';
 
 // The tests continue with the state of the previous ones.

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { encodeState, stateLabel } from '@env-cli/editing';
+import { encodeState, stateLabel } from '@env-cli/rotation';
 import { eventually, until } from '@env-cli/support/testing';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 

@@ -3,7 +3,7 @@ import { Command } from 'commander';
 import { expect, test } from '@jest/globals';
 
 import { readSettings } from '../settings/settings.ts';
-import { addTargetOptions } from '../verbs/mirrors/target-options.ts';
+import { addTargetOptions } from '../mirrors/target-options.ts';
 import { durationArgument } from './argument-parsers.ts';
 
 test.each([

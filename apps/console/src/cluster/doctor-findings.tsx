@@ -1,4 +1,4 @@
-import { clusterChecks, type DoctorFacts, type DoctorFinding, resultOf } from '@env-cli/editing';
+import { clusterChecks, type DoctorFacts, type DoctorFinding, resultOf } from '@env-cli/doctor';
 import { AccessMode } from '@env-cli/wire/messages';
 import { useQuery, type UseQueryResult } from '@tanstack/react-query';
 import { RefreshCw } from 'lucide-react';

@@ -1,5 +1,5 @@
 import { Code, ConnectError } from '@connectrpc/connect';
-import { formatShare, type Seen } from '@env-cli/editing';
+import { formatShare, type Seen } from '@env-cli/doctor';
 import { useQuery } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
 

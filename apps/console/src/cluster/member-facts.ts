@@ -1,5 +1,5 @@
 import { durationMs, type Timestamp, timestampDate } from '@bufbuild/protobuf/wkt';
-import type { DoctorFacts, MemberStatus } from '@env-cli/editing';
+import type { DoctorFacts, MemberStatus } from '@env-cli/doctor';
 import { AlarmKind, type ClusterStatusResponse, LossScope, MemberRole } from '@env-cli/wire/messages';
 
 import { enumName } from '../base/wording.ts';

@@ -1,13 +1,6 @@
 import { timestampDate } from '@bufbuild/protobuf/wkt';
-import {
-  type DoctorFacts,
-  type EnvironmentFinding,
-  findChangeSinceRun,
-  type Gap,
-  type Scan,
-  type Seen,
-  stateLabel,
-} from '@env-cli/editing';
+import type { DoctorFacts, EnvironmentFinding, Gap, Scan, Seen } from '@env-cli/doctor';
+import { findChangeSinceRun, stateLabel } from '@env-cli/rotation';
 import { Consistency, DeliveryState, FindingKind, type Mirror } from '@env-cli/wire/messages';
 
 import { api } from '../api/clients.ts';

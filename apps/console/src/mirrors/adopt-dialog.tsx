@@ -1,4 +1,4 @@
-import { type AdoptionPlan, planAdoption, probeAdoption, UnknownExclusion } from '@env-cli/wire/messages';
+import { type AdoptionPlan, planAdoption, probeAdoption, UnknownExclusion } from '@env-cli/adoption';
 import { type ReactNode, useEffect, useRef, useState } from 'react';
 import { flushSync } from 'react-dom';
 

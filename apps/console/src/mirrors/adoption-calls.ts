@@ -1,5 +1,5 @@
 import { Code, ConnectError } from '@connectrpc/connect';
-import { adoptionCallMsMax, type AdoptionCalls } from '@env-cli/wire/messages';
+import { adoptionCallMsMax, type AdoptionCalls } from '@env-cli/adoption';
 
 import { api } from '../api/clients.ts';
 import { isTemporary, problemOf } from '../api/problem.ts';

@@ -1,5 +1,5 @@
-import { adoptionNoteOf } from '@env-cli/editing';
-import type { AdoptionReport } from '@env-cli/wire/messages';
+import { adoptionNoteOf } from '@env-cli/adoption';
+import type { AdoptionReport } from '@env-cli/adoption';
 import { type ReactNode, useState } from 'react';
 
 import { counted, formatNumber } from '../base/wording.ts';

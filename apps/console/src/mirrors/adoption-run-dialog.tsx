@@ -1,11 +1,5 @@
-import {
-  type AdoptionPlan,
-  type AdoptionReport,
-  DriftPolicy,
-  RegionPolicy,
-  type StuckMirror,
-  StuckReason,
-} from '@env-cli/wire/messages';
+import type { AdoptionPlan, AdoptionReport } from '@env-cli/adoption';
+import { DriftPolicy, RegionPolicy, type StuckMirror, StuckReason } from '@env-cli/wire/messages';
 import { useQuery } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
 import { Link } from 'wouter';

@@ -1,4 +1,4 @@
-import { type AdoptionListener, type AdoptionPlan, type AdoptionReport, executeAdoption } from '@env-cli/wire/messages';
+import { type AdoptionListener, type AdoptionPlan, type AdoptionReport, executeAdoption } from '@env-cli/adoption';
 
 import { loginState } from '../api/login.ts';
 import { queries } from '../api/queries.ts';

@@ -1,5 +1,5 @@
-import { withExclusions } from '@env-cli/editing';
-import type { AdoptionPlan } from '@env-cli/wire/messages';
+import { withExclusions } from '@env-cli/adoption';
+import type { AdoptionPlan } from '@env-cli/adoption';
 import type { ReactNode } from 'react';
 
 import { counted } from '../base/wording.ts';

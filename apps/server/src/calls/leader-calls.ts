@@ -2,7 +2,7 @@ import { create, type DescMessage, fromBinary, type MessageShape, toBinary } fro
 import type { Identity } from '@env-cli/access';
 import { receiveWindowBytes } from '@env-cli/peers-grpc';
 import { StatusSchema } from '@env-cli/wire';
-import { targetOf } from '@env-cli/wire/host-lookup';
+import { targetOf } from '@env-cli/host-lookup';
 import {
   type ChannelCredentials,
   type ChannelOptions,

@@ -5,15 +5,17 @@ import {
   type AdoptionChoices,
   type AdoptionListener,
   type AdoptionReport,
-  Clouds as Service,
   executeAdoption,
+  planAdoption,
+  probeAdoption,
+  UnknownExclusion,
+} from '@env-cli/adoption';
+import {
+  Clouds as Service,
   Mirrors as MirrorsService,
   MirrorsCreateRequestSchema,
   MirrorsTestRequestSchema,
   MirrorsUpdateRequestSchema,
-  planAdoption,
-  probeAdoption,
-  UnknownExclusion,
 } from '@env-cli/wire';
 
 import type { Calls } from '../calls/calls.ts';

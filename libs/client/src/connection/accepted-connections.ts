@@ -3,7 +3,7 @@
 
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { isIP, type Socket } from 'node:net';
-import { addressesOfHost } from '@env-cli/wire/host-lookup';
+import { addressesOfHost } from '@env-cli/host-lookup';
 
 const socketsChannel = 'net.client.socket';
 

@@ -9,7 +9,7 @@ import type {
   DescMethodServerStreaming,
 } from '@bufbuild/protobuf';
 import { grpcService, type Reason } from '@env-cli/wire';
-import { pendingLookupOf, targetOf } from '@env-cli/wire/host-lookup';
+import { pendingLookupOf, targetOf } from '@env-cli/host-lookup';
 import {
   Client,
   connectivityState,

@@ -8,7 +8,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, test } from '@jest/g
 
 import { FakeMember, FakeRefusal } from '../../testing/fake-member.ts';
 import { run, type RunResult } from '../../testing/run-program.ts';
-import { similarWord } from './similar-word.ts';
+import { similarWord } from '../../arguments/similar-word.ts';
 
 const lastTime = timestampFromDate(new Date('2026-11-23T08:00:00Z'));
 const admin = { subject: 'root', role: 'admin', namespace: '*', givenBy: 'root' };

@@ -5,7 +5,7 @@ import { printAsData } from '../../output/data-output.ts';
 import { printData, printMessage } from '../../output/io.ts';
 import { oneLine } from '../../output/text.ts';
 import { printWarnings } from '../../output/warnings.ts';
-import { consequencesFor, pendingChangesOf, printConsequences } from '../requests/pending-changes.ts';
+import { consequencesFor, pendingChangesOf, printConsequences } from './pending-changes.ts';
 import { protectionWarnings } from '../requests/protection-problems.ts';
 import { requireOneIdentity } from './one-identity.ts';
 import { regionWarnings } from './remaining-access.ts';

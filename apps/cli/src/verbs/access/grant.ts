@@ -10,7 +10,7 @@ import { printMessage } from '../../output/io.ts';
 import { oneLine } from '../../output/text.ts';
 import { isClusterRole } from './roles.ts';
 import { formatGrant, scopeArguments, type ScopeFlags, scopeOf } from './scope.ts';
-import { similarWord } from './similar-word.ts';
+import { similarWord } from '../../arguments/similar-word.ts';
 
 export interface GrantFlags extends ScopeFlags {
   /** Milliseconds. */

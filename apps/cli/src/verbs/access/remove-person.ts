@@ -9,7 +9,7 @@ import { printData, printMessage } from '../../output/io.ts';
 import { formatCount, oneLine } from '../../output/text.ts';
 import { printWarnings } from '../../output/warnings.ts';
 import { otherRegionsOf } from '../regions/other-regions.ts';
-import { consequencesFor, pendingChangesOf, printConsequences } from '../requests/pending-changes.ts';
+import { consequencesFor, pendingChangesOf, printConsequences } from './pending-changes.ts';
 import { protectionWarnings } from '../requests/protection-problems.ts';
 import { setBlocked } from './block.ts';
 import { changeInSteps } from './change-in-steps.ts';
@@ -20,7 +20,7 @@ import { formatToken, principalOf, tokensMadeBy, visibleTokens } from './made-to
 import { requireOneIdentity } from './one-identity.ts';
 import { revealedLines, type RevealedSecrets, secretsRevealedBy } from './revealed-secrets.ts';
 import { formatGrant } from './scope.ts';
-import { similarWord } from './similar-word.ts';
+import { similarWord } from '../../arguments/similar-word.ts';
 
 export interface RemoveFlags extends ConfirmFlags {
   /** Also revoke the grants that the person gave to others. */

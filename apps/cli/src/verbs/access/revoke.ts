@@ -19,7 +19,7 @@ import { formatToken, tokensMadeBy, visibleTokens } from './made-tokens.ts';
 import { modeWarnings, regionWarnings } from './remaining-access.ts';
 import { isClusterRole } from './roles.ts';
 import { formatGrant, type ScopeFlags, scopeOf } from './scope.ts';
-import { similarWord } from './similar-word.ts';
+import { similarWord } from '../../arguments/similar-word.ts';
 import { formatStoppedMirror } from './stopped-mirror.ts';
 
 const everywhere = { namespace: '*', environments: '' } as const;

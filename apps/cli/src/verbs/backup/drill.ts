@@ -4,9 +4,9 @@ import type { Invocation } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { printData, printMessage } from '../../output/io.ts';
 import { formatAge, formatSize, formatTime, oneLine } from '../../output/text.ts';
-import { ClusterFolder } from '../cluster/machines/cluster-folder.ts';
-import { FolderBackups } from '../cluster/machines/folder-backups.ts';
-import { withBackupFile } from './stored-backups.ts';
+import { ClusterFolder } from '../../cluster-folder/cluster-folder.ts';
+import { FolderBackups } from '../../cluster-folder/folder-backups.ts';
+import { withBackupFile } from '../../backups/stored-backups.ts';
 import { type Restored, restoreTemporarily } from './temporary-restore.ts';
 
 /** The variables of a member that the flags stand for. */

@@ -7,7 +7,7 @@ import { printData, printMessage } from '../../output/io.ts';
 import { type Column, formatTable } from '../../output/table.ts';
 import { formatCount, formatSize, formatTime, oneLine } from '../../output/text.ts';
 import { sourceNamed } from './named-source.ts';
-import { listBackups } from './stored-backups.ts';
+import { listBackups } from '../../backups/stored-backups.ts';
 
 const columns: readonly Column[] = [{ title: 'NAME' }, { title: 'TAKEN' }, { title: 'SIZE', align: 'right' }];
 

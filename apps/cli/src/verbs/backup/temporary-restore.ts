@@ -11,7 +11,7 @@ import { refusedError } from '../../errors/cli-error.ts';
 import { installationRoot } from '../../installation.ts';
 import { type Io, printMessage } from '../../output/io.ts';
 import { trialModule } from '../program/start.ts';
-import { withInterruption } from './interruption.ts';
+import { withInterruption } from '../../processes/interruption.ts';
 
 /** The output of `env-cli-server internal-drill`. */
 export interface Restored {

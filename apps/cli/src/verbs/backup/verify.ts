@@ -9,7 +9,7 @@ import { printData } from '../../output/io.ts';
 import { formatCount, formatSize, formatTime, oneLine } from '../../output/text.ts';
 import { byteProgress } from './byte-progress.ts';
 import { sourceNamed } from './named-source.ts';
-import { withBackupFile } from './stored-backups.ts';
+import { withBackupFile } from '../../backups/stored-backups.ts';
 
 export interface VerifyFlags {
   readonly masterKeyFile?: string;

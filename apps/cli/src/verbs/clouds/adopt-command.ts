@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import { namesArgument } from '../../arguments/argument-parsers.ts';
 import { addExamples, addOutputOption } from '../../arguments/command-options.ts';
 import { type ProgramState, setAction } from '../../verb-action.ts';
-import { addTargetOptions } from '../mirrors/target-options.ts';
+import { addTargetOptions } from '../../mirrors/target-options.ts';
 import type { AdoptFlags } from './cloud-adopt.ts';
 
 /** Registers `env-cli cloud adopt`. */

@@ -1,5 +1,5 @@
 import type { Client, CloudAdoption, CloudAdoptOptions, MirrorTarget } from '@env-cli/client';
-import { adoptionNoteOf, withExclusions } from '@env-cli/editing';
+import { adoptionNoteOf, withExclusions } from '@env-cli/adoption';
 import type { MirrorProvider } from '@env-cli/provider-common';
 import { mirrorProviders } from '@env-cli/provider-registry';
 import { shellWord } from '@env-cli/support';
@@ -17,7 +17,7 @@ import { connectionFlagsOf } from '../../settings/connection-flags.ts';
 import { targetWithDefault } from '../mirrors/default-provider.ts';
 import { awaitPendingWork } from '../mirrors/pending-work.ts';
 import { remainingTexts } from '../mirrors/probe.ts';
-import { formatTarget, type TargetFlags } from '../mirrors/target-options.ts';
+import { formatTarget, type TargetFlags } from '../../mirrors/target-options.ts';
 import { emptyPlaceText } from './place.ts';
 
 export interface AdoptFlags

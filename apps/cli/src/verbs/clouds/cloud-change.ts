@@ -7,7 +7,7 @@ import { usageError } from '../../errors/cli-error.ts';
 import type { Invocation } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { printMessage } from '../../output/io.ts';
-import { type EmptyFlags, lossError } from '../environments/empty-values.ts';
+import { type EmptyFlags, lossError } from '../../writing/empty-values.ts';
 import { type PlaceFlags, placeOf, withStoreClient } from './place.ts';
 
 export interface ChangeFlags extends PlaceFlags, EmptyFlags {

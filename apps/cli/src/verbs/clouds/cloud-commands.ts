@@ -14,7 +14,7 @@ import {
 import { applyAlias } from '../../arguments/released-spellings.ts';
 import { confirmDeletion, type ConfirmFlags } from '../../arguments/confirm.ts';
 import { setAction, type ProgramState } from '../../verb-action.ts';
-import { addTargetOptions, referToTargetOptions } from '../mirrors/target-options.ts';
+import { addTargetOptions, referToTargetOptions } from '../../mirrors/target-options.ts';
 import { addAdoptVerb } from './adopt-command.ts';
 import type { ChangeFlags } from './cloud-change.ts';
 import type { ImportFlags, ListFlags, ReadFlags } from './cloud.ts';

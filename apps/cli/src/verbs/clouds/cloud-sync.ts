@@ -11,7 +11,7 @@ import type { Style } from '../../output/style.ts';
 import { cell, formatTable, type Column } from '../../output/table.ts';
 import { formatCount, oneLine } from '../../output/text.ts';
 import { printWarnings } from '../../output/warnings.ts';
-import { hasTarget, type TargetFlags } from '../mirrors/target-options.ts';
+import { hasTarget, type TargetFlags } from '../../mirrors/target-options.ts';
 import { targetWithDefault } from '../mirrors/default-provider.ts';
 import { emptyPlaceText, withStoreClient } from './place.ts';
 import { removalNotesOf } from './lost-removals.ts';

@@ -18,7 +18,7 @@ import type { Style } from '../../output/style.ts';
 import { cell, formatTable, TableWriter, type Column } from '../../output/table.ts';
 import { formatAge, formatCount, formatTime, formatValue, oneLine } from '../../output/text.ts';
 import { printWarnings } from '../../output/warnings.ts';
-import { hasTarget, targetOf } from '../mirrors/target-options.ts';
+import { hasTarget, targetOf } from '../../mirrors/target-options.ts';
 import { listMirrors } from './cloud-overview.ts';
 import { emptyPlaceText, type PlaceFlags, placeOf, withStoreClient } from './place.ts';
 import { readUndelivered, undeliveredWarnings } from './undelivered-changes.ts';

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 
 import type { CallOptions, Client } from '@env-cli/client';
-import { removalAdviceOf, type RestoredMirror } from '@env-cli/editing';
+import { removalAdviceOf, type RestoredMirror } from '@env-cli/doctor';
 import { shellWord } from '@env-cli/support';
 
 import type { Invocation } from '../../invocation.ts';

@@ -1,7 +1,7 @@
 import type { Client, CloudPlace } from '@env-cli/client';
 
 import { usageError } from '../../errors/cli-error.ts';
-import { hasTarget, type TargetFlags, targetOf } from '../mirrors/target-options.ts';
+import { hasTarget, type TargetFlags, targetOf } from '../../mirrors/target-options.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
 import { defaultProvider, targetWithDefault } from '../mirrors/default-provider.ts';
 

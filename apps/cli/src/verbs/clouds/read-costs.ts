@@ -2,7 +2,7 @@ import { type CloudCostsAnswer, EnvCliError, type Reason, reasonTable } from '@e
 
 import type { Invocation } from '../../invocation.ts';
 import { printMessage } from '../../output/io.ts';
-import { hasTarget } from '../mirrors/target-options.ts';
+import { hasTarget } from '../../mirrors/target-options.ts';
 import { estimatedCosts } from './earlier-costs.ts';
 import { emptyPlaceText, type PlaceFlags, placeOf, withStoreClient } from './place.ts';
 

@@ -1,5 +1,5 @@
 import { EnvCliError } from '@env-cli/client';
-import { blockCommandOf, formatShare, heavyCallerFindings } from '@env-cli/editing';
+import { blockCommandOf, formatShare, heavyCallerFindings } from '@env-cli/doctor';
 
 import { CliError, exitCodes } from '../../errors/cli-error.ts';
 import { type Invocation, withClient } from '../../invocation.ts';

@@ -13,10 +13,10 @@ import { addValidityOption } from '../../arguments/released-spellings.ts';
 import type { ConfirmFlags } from '../../arguments/confirm.ts';
 import { setAction, type ProgramState } from '../../verb-action.ts';
 import { addSnapshotVerb } from '../backup/backup-commands.ts';
-import type { InitFlags } from './init/cluster-plan.ts';
+import type { InitFlags } from '../../programs/machines/init/cluster-plan.ts';
 import { addKeyVerbs } from './key-commands.ts';
-import { addApplyVerb, addFetchVerb, addUpgradeVerb } from './machines/apply-commands.ts';
-import { addReplaceVerb, addRestoreVerb } from './machines/rebuild/rebuild-commands.ts';
+import { addApplyVerb, addFetchVerb, addUpgradeVerb } from './apply-commands.ts';
+import { addReplaceVerb, addRestoreVerb } from './rebuild-commands.ts';
 
 /** Registers `env-cli cluster …`. */
 export function addClusterVerbs(program: Command, state: ProgramState): void {
@@ -67,7 +67,7 @@ function addInitVerb(cluster: Command, state: ProgramState): void {
     "'env-cli cluster apply' then installs the members. See docs/first-cluster.md and docs/regions.md.",
   );
   setAction<InitFlags>(init, state, async (invocation, { one }, flags) => {
-    await (await import('./init/init.ts')).init(invocation, one(0), flags);
+    await (await import('../../programs/machines/init/init.ts')).init(invocation, one(0), flags);
   });
 }
 

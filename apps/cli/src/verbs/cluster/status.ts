@@ -1,5 +1,5 @@
 import type { Client, ClusterStatus, MemberInfo } from '@env-cli/client';
-import { lostMajorityOf, warningsOf } from '@env-cli/editing';
+import { lostMajorityOf, warningsOf } from '@env-cli/doctor';
 
 import { exitCodes } from '../../errors/cli-error.ts';
 import { withClient, type Invocation } from '../../invocation.ts';

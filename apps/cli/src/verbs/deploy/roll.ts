@@ -4,9 +4,9 @@ import { CliError, exitCodes, usageError } from '../../errors/cli-error.ts';
 import { lazyClient, withClient, type Invocation } from '../../invocation.ts';
 import { printData, printMessage } from '../../output/io.ts';
 import { credentialsOf } from '../../settings/credentials.ts';
-import { Child, type ProcessEnv } from '../run/child.ts';
-import { ClusterObserver } from './cluster-observer.ts';
-import { orderOf, rollLimitsOf, rollMembers, type RollPorts } from './rolling-update.ts';
+import { Child, type ProcessEnv } from '../../processes/child.ts';
+import { ClusterObserver } from '../../rolling-update/cluster-observer.ts';
+import { orderOf, rollLimitsOf, rollMembers, type RollPorts } from '../../rolling-update/rolling-update.ts';
 
 export interface RollFlags {
   readonly members?: readonly number[];

@@ -14,7 +14,7 @@ import {
   tokenNoticeDays,
   unseen,
   warning,
-} from '@env-cli/editing';
+} from '@env-cli/doctor';
 import { shellWord } from '@env-cli/support';
 
 import { problemText } from '../requests/protection-problems.ts';

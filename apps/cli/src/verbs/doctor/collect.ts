@@ -1,5 +1,6 @@
 import { type CallOptions, type Client, type Credentials, EnvCliError, type Mirror } from '@env-cli/client';
-import { findChangeSinceRun, type Gap, type Scan, type Seen, stateLabel } from '@env-cli/editing';
+import type { Gap, Scan, Seen } from '@env-cli/doctor';
+import { findChangeSinceRun, stateLabel } from '@env-cli/rotation';
 
 import { exitCodes } from '../../errors/cli-error.ts';
 import { failureOf } from '../../errors/failure.ts';

@@ -1,5 +1,5 @@
 import type { Identity, ProtectionProblem } from '@env-cli/client';
-import type { DoctorFacts, Gap, Seen } from '@env-cli/editing';
+import type { DoctorFacts, Gap, Seen } from '@env-cli/doctor';
 
 export interface ClusterFacts extends Omit<DoctorFacts, 'now' | 'namespace'> {
   readonly identity: Seen<Identity>;

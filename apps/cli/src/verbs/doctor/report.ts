@@ -1,4 +1,4 @@
-import { type Check, clusterChecks, type DoctorFinding as Finding, resultOf } from '@env-cli/editing';
+import { type Check, clusterChecks, type DoctorFinding as Finding, resultOf } from '@env-cli/doctor';
 
 import { exitCodes } from '../../errors/cli-error.ts';
 import { context, dns, environments, identity, isConnected, tls } from './client-checks.ts';

@@ -7,13 +7,13 @@ import { readOptions, withClient, type Invocation } from '../../invocation.ts';
 import { printMessage } from '../../output/io.ts';
 import { writtenRevision } from '../../output/written-revision.ts';
 import { oneLine } from '../../output/text.ts';
-import { skippedField } from '../import/kept-values.ts';
-import type { RotatedFlags } from '../lifecycle/rotated-values.ts';
-import { submits } from '../requests/submission.ts';
+import { skippedField } from '../../writing/kept-values.ts';
+import type { RotatedFlags } from '../../writing/rotated-values.ts';
+import { submits } from '../../writing/submission.ts';
 import { temporaryNamesOf } from '../requests/temporary-values.ts';
-import type { EmptyFlags } from './empty-values.ts';
-import { writeModeOf } from './mirror-wait.ts';
-import { sendWrite } from './send-write.ts';
+import type { EmptyFlags } from '../../writing/empty-values.ts';
+import { writeModeOf } from '../../writing/mirror-wait.ts';
+import { sendWrite } from '../../writing/send-write.ts';
 import { confirm, type WriteFlags } from './write.ts';
 
 export interface CopyFlags extends WriteFlags, EmptyFlags, RotatedFlags {

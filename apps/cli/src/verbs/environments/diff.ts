@@ -2,7 +2,7 @@ import type { DiffAnswer, DiffOptions } from '@env-cli/client';
 import { shellWord } from '@env-cli/support';
 
 import { formatCauses } from '../../output/link-text.ts';
-import { changeLines, labelLines, variableLine } from './change-lines.ts';
+import { changeLines, labelLines, variableLine } from '../../writing/change-lines.ts';
 import { readOptions, withClient, type Invocation } from '../../invocation.ts';
 import { printData, printMessage } from '../../output/io.ts';
 import { printAsData } from '../../output/data-output.ts';

@@ -7,8 +7,8 @@ import { requireRevealed } from '../../formats/require-revealed.ts';
 import { readOptions, withClient, type Invocation } from '../../invocation.ts';
 import { noteIfFrozen } from '../../output/frozen-notices.ts';
 import { printData, printMessage } from '../../output/io.ts';
-import type { CodeVariableFlags } from '../run/code-variable-options.ts';
-import { checkCodeVariables, type CodeVariableRule } from '../run/code-variables.ts';
+import type { CodeVariableFlags } from '../../consuming/code-variable-options.ts';
+import { checkCodeVariables, type CodeVariableRule } from '../../consuming/code-variables.ts';
 
 export interface ExportFlags extends CodeVariableFlags {
   readonly only?: readonly string[];

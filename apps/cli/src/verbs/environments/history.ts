@@ -2,7 +2,7 @@ import type { Change } from '@env-cli/client';
 import { shellWord } from '@env-cli/support';
 
 import { CliError, exitCodes } from '../../errors/cli-error.ts';
-import { changeSummary } from './change-lines.ts';
+import { changeSummary } from '../../writing/change-lines.ts';
 import { readOptions, withClient, type Invocation } from '../../invocation.ts';
 import { printData, printMessage } from '../../output/io.ts';
 import { PagedData } from '../../output/paged-data.ts';

@@ -6,9 +6,9 @@ import type { Invocation } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { printMessage } from '../../output/io.ts';
 import { writtenRevision } from '../../output/written-revision.ts';
-import { printSubmission, submits } from '../requests/submission.ts';
-import { printDryRun } from './dry-run.ts';
-import { endWrite } from './mirror-wait.ts';
+import { printSubmission, submits } from '../../writing/submission.ts';
+import { printDryRun } from '../../writing/dry-run.ts';
+import { endWrite } from '../../writing/mirror-wait.ts';
 import { assertOnlyNames, propertiesOf, type PropertyFlags, type WriteFlags, writeOne } from './write.ts';
 
 export type MarkFlags = PropertyFlags & WriteFlags;

@@ -8,13 +8,13 @@ import { printAsData } from '../../output/data-output.ts';
 import { noteIfFrozen } from '../../output/frozen-notices.ts';
 import { writtenRevision } from '../../output/written-revision.ts';
 import { expiryWarnings } from '../lifecycle/expiry.ts';
-import { keepRotated, readRotated, type RotatedFlags } from '../lifecycle/rotated-values.ts';
-import { printReturnNotes } from '../requests/return-notes.ts';
-import { printSubmission, submits } from '../requests/submission.ts';
+import { keepRotated, readRotated, type RotatedFlags } from '../../writing/rotated-values.ts';
+import { printReturnNotes } from '../../writing/return-notes.ts';
+import { printSubmission, submits } from '../../writing/submission.ts';
 import { printDiff } from './diff.ts';
-import { printDryRun } from './dry-run.ts';
-import { endWrite, type WaitFlags, writeModeOf } from './mirror-wait.ts';
-import { sendWrite, type SentWrite } from './send-write.ts';
+import { printDryRun } from '../../writing/dry-run.ts';
+import { endWrite, type WaitFlags, writeModeOf } from '../../writing/mirror-wait.ts';
+import { sendWrite, type SentWrite } from '../../writing/send-write.ts';
 import { revisionConditions } from './write.ts';
 
 export interface RollbackFlags extends WaitFlags, RotatedFlags {

@@ -18,12 +18,12 @@ import { usageError } from '../../errors/cli-error.ts';
 import { formatTime, oneLine } from '../../output/text.ts';
 import { writtenRevision } from '../../output/written-revision.ts';
 import { expiryChangeOf } from '../lifecycle/expiry.ts';
-import { printSubmission, submits } from '../requests/submission.ts';
-import { printDryRun } from './dry-run.ts';
-import { type EmptyFlags, warnOfEmptyValues, withGuard } from './empty-values.ts';
+import { printSubmission, submits } from '../../writing/submission.ts';
+import { printDryRun } from '../../writing/dry-run.ts';
+import { type EmptyFlags, warnOfEmptyValues, withGuard } from '../../writing/empty-values.ts';
 import { generatedValues } from './generated-values.ts';
-import { endWrite, type WaitFlags, writeModeOf } from './mirror-wait.ts';
-import { sendWrite } from './send-write.ts';
+import { endWrite, type WaitFlags, writeModeOf } from '../../writing/mirror-wait.ts';
+import { sendWrite } from '../../writing/send-write.ts';
 
 export interface WriteFlags extends WaitFlags {
   readonly ifRevision?: number;

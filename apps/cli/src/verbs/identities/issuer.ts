@@ -16,7 +16,7 @@ import { printAsData } from '../../output/data-output.ts';
 import { printData, printMessage } from '../../output/io.ts';
 import { cell, type Column, formatTable } from '../../output/table.ts';
 import { formatTime } from '../../output/text.ts';
-import { consequencesFor, pendingChangesOf, printConsequences } from '../requests/pending-changes.ts';
+import { consequencesFor, pendingChangesOf, printConsequences } from '../access/pending-changes.ts';
 import { issuerNotes, noteIfCertificateRequired } from './issuer-notes.ts';
 
 export interface IssuerFlags {

@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 
 import type { Io } from '../../output/io.ts';
-import { systemProgram } from '../run/windows-process.ts';
+import { systemProgram } from '../../processes/windows-process.ts';
 
 /** The address contains no secret, so other users may see it in the list of processes. The caller prints it too, so a failure is ignored. */
 export function openBrowser({ env }: Pick<Io, 'env'>, address: string): void {

@@ -8,7 +8,7 @@ import { cell, type Column, formatTable } from '../../output/table.ts';
 import { formatTime } from '../../output/text.ts';
 import { visibleTokens } from '../access/made-tokens.ts';
 import { otherRegionsOf } from '../regions/other-regions.ts';
-import { consequencesFor, hasChangesOfServices, pendingChangesOf, printConsequences } from '../requests/pending-changes.ts';
+import { consequencesFor, hasChangesOfServices, pendingChangesOf, printConsequences } from '../access/pending-changes.ts';
 
 export interface TokenFlags {
   readonly reason?: string;

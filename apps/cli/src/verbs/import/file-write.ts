@@ -2,7 +2,7 @@ import type { Client, Condition, Environment, Operation, Updates, Variable, Writ
 import { type ResolvedVariable, withContainers } from '@env-cli/formats';
 
 import type { Invocation } from '../../invocation.ts';
-import { sendWrite, type SentWrite } from '../environments/send-write.ts';
+import { sendWrite, type SentWrite } from '../../writing/send-write.ts';
 import type { ImportFlags } from './import-flags.ts';
 import {
   type FileContent,
@@ -12,9 +12,9 @@ import {
   needsGuard,
   readIfAllowed,
   withoutKept,
-} from './kept-values.ts';
+} from '../../writing/kept-values.ts';
 import { detectedSecrets } from './secret-marks.ts';
-import { untilUnchanged } from './value-guard.ts';
+import { untilUnchanged } from '../../writing/value-guard.ts';
 
 export interface FileWrite extends SentWrite {
   /** The variables that became secrets because of their names or values. */

@@ -5,7 +5,7 @@ import { formatByEnding, type ImportFormat } from '@env-cli/formats';
 
 import { refusedError, usageError } from '../../errors/cli-error.ts';
 import { oneLine } from '../../output/text.ts';
-import { summarizeNames } from './name-list.ts';
+import { summarizeNames } from '../../output/name-list.ts';
 import { ProjectFiles } from './project-files.ts';
 
 /** A file of a folder that becomes an environment. */

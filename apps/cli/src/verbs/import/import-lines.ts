@@ -17,17 +17,17 @@ import { inputBytesOf, RateProgress } from '../../output/progress.ts';
 import { formatCount, oneLine } from '../../output/text.ts';
 import { printWarnings } from '../../output/warnings.ts';
 import { untilAborted } from '../../until-aborted.ts';
-import { withInterruption } from '../backup/interruption.ts';
-import { endDryRuns, printPreview } from '../environments/dry-run.ts';
-import { MirrorWait } from '../environments/mirror-wait.ts';
-import { formatKeptRotated } from '../lifecycle/rotated-values.ts';
+import { withInterruption } from '../../processes/interruption.ts';
+import { endDryRuns, printPreview } from '../../writing/dry-run.ts';
+import { MirrorWait } from '../../writing/mirror-wait.ts';
+import { formatKeptRotated } from '../../writing/rotated-values.ts';
 import type { ImportFlags } from './import-flags.ts';
 import { folderOfPrefix } from './import-folder.ts';
-import { skippedField } from './kept-values.ts';
+import { skippedField } from '../../writing/kept-values.ts';
 import { LineWriter, type FailedLine } from './line-writer.ts';
 import { rotatedByEnvironment } from './rotated-lines.ts';
 import { BulkHints } from './secret-marks.ts';
-import { placeholdersOf } from './value-guard.ts';
+import { placeholdersOf } from '../../writing/value-guard.ts';
 
 /** Time limit of a write without --timeout, in milliseconds. An import continues after the election of a leader. */
 const writeTimeoutMs = 60_000;

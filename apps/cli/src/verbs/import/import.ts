@@ -20,19 +20,19 @@ import { printMessage } from '../../output/io.ts';
 import { Progress } from '../../output/progress.ts';
 import { formatCount } from '../../output/text.ts';
 import { writtenRevision } from '../../output/written-revision.ts';
-import { endDryRuns, printPreview } from '../environments/dry-run.ts';
-import { MirrorWait, writeModeOf } from '../environments/mirror-wait.ts';
+import { endDryRuns, printPreview } from '../../writing/dry-run.ts';
+import { MirrorWait, writeModeOf } from '../../writing/mirror-wait.ts';
 import { confirm, writeOptionsOf } from '../environments/write.ts';
-import { shellNameWarnings } from '../run/shell-names.ts';
-import { printRequests, submits } from '../requests/submission.ts';
+import { shellNameWarnings } from '../../consuming/shell-names.ts';
+import { printRequests, submits } from '../../writing/submission.ts';
 import { type FileWrite, writeFileVariables } from './file-write.ts';
 import type { ImportFlags } from './import-flags.ts';
 import { readFolder } from './import-folder.ts';
-import { keptValuesOf, lossError, needsGuard, readIfAllowed, skippedField } from './kept-values.ts';
+import { keptValuesOf, lossError, needsGuard, readIfAllowed, skippedField } from '../../writing/kept-values.ts';
 import { layerWarnings } from './layered-files.ts';
-import { listNames, summarizeNames } from './name-list.ts';
+import { listNames, summarizeNames } from '../../output/name-list.ts';
 import { BulkHints, hintsOfFolder, markAdvice, noDetectionNote, undeclaredNames } from './secret-marks.ts';
-import { placeholdersOf } from './value-guard.ts';
+import { placeholdersOf } from '../../writing/value-guard.ts';
 
 /** Maximum number of concurrent writes. */
 const concurrentWritesMax = 16;

@@ -1,7 +1,7 @@
 import type { Client, Operation } from '@env-cli/client';
 import { expect, test } from '@jest/globals';
 
-import { MirrorWait } from '../environments/mirror-wait.ts';
+import { MirrorWait } from '../../writing/mirror-wait.ts';
 import { LineWriter, lineWriterLimits } from './line-writer.ts';
 
 const { writeEnvironmentsMax, writesInFlightMax, inFlightCharactersMax, readingWritesMax } = lineWriterLimits;

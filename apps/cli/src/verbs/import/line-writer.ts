@@ -2,10 +2,18 @@ import type { Client, EnvCliError, Operation, WriteAnswer, WriteOptions } from '
 
 import { CliError } from '../../errors/cli-error.ts';
 import type { EnvironmentLine } from '../../formats/environment-line.ts';
-import type { MirrorWait } from '../environments/mirror-wait.ts';
-import { type EmptyFlags, keptValuesOf, lossError, needsGuard, nothingKept, readIfAllowed, withoutKept } from './kept-values.ts';
+import type { MirrorWait } from '../../writing/mirror-wait.ts';
+import {
+  type EmptyFlags,
+  keptValuesOf,
+  lossError,
+  needsGuard,
+  nothingKept,
+  readIfAllowed,
+  withoutKept,
+} from '../../writing/kept-values.ts';
 import { TemporaryNames } from './temporary-names.ts';
-import { untilUnchanged } from './value-guard.ts';
+import { untilUnchanged } from '../../writing/value-guard.ts';
 
 export const lineWriterLimits = {
   /** Maximum number of environments in one write. Measured: 10 need a quarter less processor time than 1, and 100 not less than 10. */

@@ -5,7 +5,7 @@ import { shellWord } from '@env-cli/support';
 
 import { refusedError } from '../../errors/cli-error.ts';
 import { oneLine } from '../../output/text.ts';
-import { summarizeNames } from './name-list.ts';
+import { summarizeNames } from '../../output/name-list.ts';
 
 /** Examples, and the private keys and the vault of dotenvx. */
 const foreignDotenvPattern =

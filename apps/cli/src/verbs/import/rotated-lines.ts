@@ -1,10 +1,10 @@
 import type { Client, Operation, Updates } from '@env-cli/client';
-import { stateVariable } from '@env-cli/editing';
+import { stateVariable } from '@env-cli/rotation';
 
 import type { Invocation } from '../../invocation.ts';
-import { readRotated } from '../lifecycle/rotated-values.ts';
-import { listRotations } from '../rotate/listed-rotations.ts';
-import { readIfAllowed } from './kept-values.ts';
+import { readRotated } from '../../writing/rotated-values.ts';
+import { listRotations } from '../../writing/listed-rotations.ts';
+import { readIfAllowed } from '../../writing/kept-values.ts';
 
 interface ImportedLine {
   readonly variables: Updates;

@@ -7,8 +7,8 @@ import type { Invocation } from '../../invocation.ts';
 import { printMessage } from '../../output/io.ts';
 import { oneLine } from '../../output/text.ts';
 import type { ImportFlags } from './import-flags.ts';
-import type { FileContent } from './kept-values.ts';
-import { listNames } from './name-list.ts';
+import type { FileContent } from '../../writing/kept-values.ts';
+import { listNames } from '../../output/name-list.ts';
 
 /** The one page of a folder that is searched for marks. */
 const folderPage = { pageSize: 100, timeoutMs: 2000 };

@@ -4,7 +4,7 @@ import { printAsData } from '../../output/data-output.ts';
 import { printData, printMessage } from '../../output/io.ts';
 import { cell, type Column, formatTable } from '../../output/table.ts';
 import { formatAge, formatCount, oneLine } from '../../output/text.ts';
-import { formatUnasked } from './sent-text.ts';
+import { formatUnasked } from '../../writing/sent-text.ts';
 
 const columns: readonly Column[] = [
   { title: 'PRINCIPAL' },

@@ -5,10 +5,10 @@ import { refusedError } from '../../errors/cli-error.ts';
 import type { Invocation } from '../../invocation.ts';
 import { printMessage } from '../../output/io.ts';
 import { oneLine } from '../../output/text.ts';
-import { writeModeOf } from '../environments/mirror-wait.ts';
-import { sendWrite } from '../environments/send-write.ts';
+import { writeModeOf } from '../../writing/mirror-wait.ts';
+import { sendWrite } from '../../writing/send-write.ts';
 import { confirm, revisionConditions, type WriteFlags } from '../environments/write.ts';
-import { submits } from '../requests/submission.ts';
+import { submits } from '../../writing/submission.ts';
 import { changedError, tooManyError } from './linked-reader.ts';
 
 export interface LinkedWrite {

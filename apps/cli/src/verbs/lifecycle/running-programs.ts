@@ -1,7 +1,7 @@
 import type { Client } from '@env-cli/client';
 
 import { notesOfFailedCheck } from '../../output/warnings.ts';
-import { summarizeNames } from '../import/name-list.ts';
+import { summarizeNames } from '../../output/name-list.ts';
 
 /** Maximum number of environments whose instances are listed, with a request for each. */
 const environmentsMax = 20;

@@ -4,11 +4,11 @@ import { planVariableRollback, rotatedProblem } from '@env-cli/editing';
 import { CliError, exitCodes, refusedError } from '../../errors/cli-error.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
 import { writtenRevision } from '../../output/written-revision.ts';
-import { writeModeOf } from '../environments/mirror-wait.ts';
-import { sendWrite } from '../environments/send-write.ts';
+import { writeModeOf } from '../../writing/mirror-wait.ts';
+import { sendWrite } from '../../writing/send-write.ts';
 import { assertOnlyNames, revisionConditions, type WriteFlags } from '../environments/write.ts';
 import { confirmWithNotes } from './linked-write.ts';
-import { readRotated, type RotatedFlags } from './rotated-values.ts';
+import { readRotated, type RotatedFlags } from '../../writing/rotated-values.ts';
 
 /** `env-cli rollback ENVIRONMENT REVISION NAME…`. */
 export async function rollbackVariables(

@@ -8,7 +8,7 @@ import { formatLinkGrant, formatLinkScope } from '../../output/link-text.ts';
 import { cell, formatTable } from '../../output/table.ts';
 import { oneLine } from '../../output/text.ts';
 import { writtenRevision } from '../../output/written-revision.ts';
-import { sendWrite } from '../environments/send-write.ts';
+import { sendWrite } from '../../writing/send-write.ts';
 import {
   assertOnlyNames,
   confirm,

@@ -4,7 +4,7 @@ import type { Invocation } from '../../invocation.ts';
 import { withClient } from '../../invocation.ts';
 import { printMessage } from '../../output/io.ts';
 import { oneLine } from '../../output/text.ts';
-import { namesProvider, type TargetFlags, targetOf } from './target-options.ts';
+import { namesProvider, type TargetFlags, targetOf } from '../../mirrors/target-options.ts';
 
 /** The provider that `cloud.default_provider` of the member selects, or null. */
 export async function defaultProvider(invocation: Invocation): Promise<string | null> {

@@ -1,5 +1,5 @@
 import { type CallOptions, type Client, EnvCliError, type Mirror } from '@env-cli/client';
-import { type LostChanges, lostChangesIn } from '@env-cli/editing';
+import { type LostChanges, lostChangesIn } from '@env-cli/doctor';
 
 /** Maximum number of environments of a mirror. The next run names further ones. */
 const environmentsMax = 200;

@@ -7,7 +7,7 @@ import { addDryRunOption, addExamples, addOutputOption, addReadOptions, addYesOp
 import { setAction, type ProgramState } from '../../verb-action.ts';
 import type { MirrorFlags } from './mirror-definition.ts';
 import type { DeletionFlags } from './mirror-deletion.ts';
-import { addTargetOptions, addTargetUpdateOptions } from './target-options.ts';
+import { addTargetOptions, addTargetUpdateOptions } from '../../mirrors/target-options.ts';
 
 const deliveryFilters: readonly DeliveryFilter[] = [
   'dead-letter',

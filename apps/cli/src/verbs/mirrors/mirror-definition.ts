@@ -18,10 +18,15 @@ import { printAsData } from '../../output/data-output.ts';
 import { printMessage } from '../../output/io.ts';
 import { printWarnings, readForWarning } from '../../output/warnings.ts';
 import { targetWithDefault } from './default-provider.ts';
-import { formatForecast, readForecast } from './forecast.ts';
-import { definitionWarnings, earlierLeaderWarnings, interruptsDowngrade, type Redefinition } from './mirror-warnings.ts';
+import { formatForecast, readForecast } from '../../mirrors/forecast.ts';
+import {
+  definitionWarnings,
+  earlierLeaderWarnings,
+  interruptsDowngrade,
+  type Redefinition,
+} from '../../mirrors/mirror-warnings.ts';
 import { awaitPendingWork } from './pending-work.ts';
-import { changesTarget, formatTarget, type TargetFlags, updatedTargetOf } from './target-options.ts';
+import { changesTarget, formatTarget, type TargetFlags, updatedTargetOf } from '../../mirrors/target-options.ts';
 
 export interface MirrorFlags extends TargetFlags, ConfirmFlags {
   /** False removes the filter. */

@@ -7,7 +7,7 @@ import { type Invocation, withClient } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { type Io, printMessage } from '../../output/io.ts';
 import { formatCount, oneLine } from '../../output/text.ts';
-import { formatForecast, readForecast } from './forecast.ts';
+import { formatForecast, readForecast } from '../../mirrors/forecast.ts';
 import { awaitPendingWork, type WaitLimits } from './pending-work.ts';
 
 export interface DeletionFlags extends ConfirmFlags {

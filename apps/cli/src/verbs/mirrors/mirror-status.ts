@@ -7,7 +7,7 @@ import { PagedData } from '../../output/paged-data.ts';
 import type { Style } from '../../output/style.ts';
 import { cell, TableWriter, type Column } from '../../output/table.ts';
 import { formatCount, formatTime } from '../../output/text.ts';
-import { afterImportAdvice } from './stuck-mirrors.ts';
+import { afterImportAdvice } from '../../mirrors/stuck-mirrors.ts';
 
 const statusColumns: readonly Column[] = [
   { title: 'ENVIRONMENT' },

@@ -9,9 +9,9 @@ import { printAsData } from '../../output/data-output.ts';
 import { cell, formatTable, type Column } from '../../output/table.ts';
 import { formatCount } from '../../output/text.ts';
 import { printWarnings } from '../../output/warnings.ts';
-import { pauseWarnings } from './mirror-warnings.ts';
-import { formatTarget } from './target-options.ts';
-import { formatStuckMirrors } from './stuck-mirrors.ts';
+import { pauseWarnings } from '../../mirrors/mirror-warnings.ts';
+import { formatTarget } from '../../mirrors/target-options.ts';
+import { formatStuckMirrors } from '../../mirrors/stuck-mirrors.ts';
 import type { Style } from '../../output/style.ts';
 
 const listColumns: readonly Column[] = [

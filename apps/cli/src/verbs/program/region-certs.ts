@@ -5,7 +5,7 @@ import { refusedError, usageError } from '../../errors/cli-error.ts';
 import type { Invocation } from '../../invocation.ts';
 import { printMessage } from '../../output/io.ts';
 import { oneLine } from '../../output/text.ts';
-import { CertificateFolder } from './certificate-folder.ts';
+import { CertificateFolder } from '../../certificates/certificate-folder.ts';
 
 export interface RegionCertsFlags {
   readonly directory: string;

@@ -7,7 +7,7 @@ import { printAsData } from '../../output/data-output.ts';
 import { printMessage } from '../../output/io.ts';
 import { oneLine } from '../../output/text.ts';
 import { assertOnlyNames } from '../environments/write.ts';
-import { preparedVariable } from '../rotate/stored.ts';
+import { preparedVariable } from '../../programs/rotator/stored.ts';
 import { earlierPlacesOf } from './earlier-places.ts';
 import { rotationStatesOf } from './rotation-states.ts';
 

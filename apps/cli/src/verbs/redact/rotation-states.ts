@@ -1,7 +1,7 @@
 import type { Client } from '@env-cli/client';
 
 import type { Invocation } from '../../invocation.ts';
-import { listRotations } from '../rotate/listed-rotations.ts';
+import { listRotations } from '../../writing/listed-rotations.ts';
 
 /** The state environments of the rotations that publish their password in one of these variables. */
 export async function rotationStatesOf(

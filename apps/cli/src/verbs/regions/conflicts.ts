@@ -10,7 +10,7 @@ import { PagedData } from '../../output/paged-data.ts';
 import { cell, type Column, TableWriter } from '../../output/table.ts';
 import { formatCount, formatTime, oneLine } from '../../output/text.ts';
 import { revisionNumber } from '../../settings/settings.ts';
-import { changeLines } from '../environments/change-lines.ts';
+import { changeLines } from '../../writing/change-lines.ts';
 import { printChange } from './federation-change.ts';
 
 const columns: readonly Column[] = [

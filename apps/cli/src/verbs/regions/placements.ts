@@ -16,7 +16,7 @@ import { printAsData } from '../../output/data-output.ts';
 import { printData, printMessage } from '../../output/io.ts';
 import { cell, type Column, formatTable } from '../../output/table.ts';
 import { formatTime, oneLine } from '../../output/text.ts';
-import { formatStoppedMirrors } from '../mirrors/stuck-mirrors.ts';
+import { formatStoppedMirrors } from '../../mirrors/stuck-mirrors.ts';
 import { failoverWarnings, withFailoverStatus } from './failover.ts';
 import { changeOptions, placementWords, printChange } from './federation-change.ts';
 import { recalledRegions } from './history-losses.ts';

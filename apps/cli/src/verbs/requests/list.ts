@@ -5,7 +5,7 @@ import { printAsData } from '../../output/data-output.ts';
 import { printData, printMessage } from '../../output/io.ts';
 import { cell, type Column, formatTable } from '../../output/table.ts';
 import { formatAge, formatTime } from '../../output/text.ts';
-import { formatTargets } from './request-text.ts';
+import { formatTargets } from '../../writing/request-text.ts';
 
 const requestColumns: readonly Column[] = [
   { title: 'REQUEST', align: 'right' },

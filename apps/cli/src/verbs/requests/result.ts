@@ -4,7 +4,7 @@ import { CliError, exitCodes, refusedError } from '../../errors/cli-error.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { printMessage } from '../../output/io.ts';
-import { formatState } from './request-text.ts';
+import { formatState } from '../../writing/request-text.ts';
 
 /** `env-cli request wait NUMBER`. */
 export async function wait(invocation: Invocation, number: number, { maxWait }: { readonly maxWait?: number }): Promise<void> {

@@ -5,8 +5,8 @@ import type { Invocation } from '../../invocation.ts';
 import { printData, printMessage } from '../../output/io.ts';
 import type { Style } from '../../output/style.ts';
 import { oneLine } from '../../output/text.ts';
-import { changeLines, wholeVariableLine } from '../environments/change-lines.ts';
-import { printPreview } from '../environments/dry-run.ts';
+import { changeLines, wholeVariableLine } from '../../writing/change-lines.ts';
+import { printPreview } from '../../writing/dry-run.ts';
 
 type Preview = NonNullable<RequestReview['preview']>;
 

@@ -6,7 +6,7 @@ import { type Invocation, withClient } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { printData, printMessage } from '../../output/io.ts';
 import { formatTime, oneLine } from '../../output/text.ts';
-import { formatSpan, formatState, formatTargets } from './request-text.ts';
+import { formatSpan, formatState, formatTargets } from '../../writing/request-text.ts';
 import { printResult } from './result.ts';
 import { printChanges } from './review-changes.ts';
 

@@ -6,7 +6,7 @@ import { printMessage } from '../../output/io.ts';
 import { PagedOutput } from '../../output/paged-output.ts';
 import type { Column } from '../../output/table.ts';
 import { formatCount } from '../../output/text.ts';
-import { wrongSlashWarnings } from './scope-warnings.ts';
+import { wrongSlashWarnings } from '../../writing/scope-warnings.ts';
 
 const columns: readonly Column[] = [
   { title: 'ENVIRONMENT' },

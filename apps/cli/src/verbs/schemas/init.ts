@@ -8,7 +8,7 @@ import { inputLimits, inputName, readInput } from '../../formats/bounded-input.t
 import { type Invocation, withClient } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { printMessage } from '../../output/io.ts';
-import { schemaObjectOf } from '../manifests/schema-object.ts';
+import { schemaObjectOf } from '../../manifest-format/schema-object.ts';
 
 export interface InitFlags extends StructureOptions {
   readonly format?: ImportFormat;

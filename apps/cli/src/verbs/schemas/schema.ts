@@ -8,8 +8,8 @@ import { formatLinkScope } from '../../output/link-text.ts';
 import { PagedOutput } from '../../output/paged-output.ts';
 import type { Column } from '../../output/table.ts';
 import { oneLine } from '../../output/text.ts';
-import { endDryRun } from '../environments/dry-run.ts';
-import { schemaObjectOf } from '../manifests/schema-object.ts';
+import { endDryRun } from '../../writing/dry-run.ts';
+import { schemaObjectOf } from '../../manifest-format/schema-object.ts';
 import { typesModuleOf } from './types-module.ts';
 
 const columns: readonly Column[] = [

@@ -1,4 +1,4 @@
-import { encodeState, stateLabel } from '@env-cli/editing';
+import { encodeState, stateLabel } from '@env-cli/rotation';
 import { ChangeRequests, Environments, View } from '@env-cli/wire';
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
 

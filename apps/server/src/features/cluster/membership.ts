@@ -4,7 +4,7 @@ import { endedSurvival, type LocatedMember, loseRedundancyConfirmation } from '@
 import type { MemberId, MembershipChange } from '@env-cli/raft';
 import type { MemberLocation } from '@env-cli/replica';
 import { equalBytes, unreachable } from '@env-cli/support';
-import { namesPendingLookup } from '@env-cli/wire/host-lookup';
+import { namesPendingLookup } from '@env-cli/host-lookup';
 import { Inject, Injectable } from '@nestjs/common';
 
 import type { CallContext } from '../../calls/admission/call-context.ts';

@@ -7,7 +7,7 @@ import {
   noDiskClaims,
   type DiskClaims,
 } from '@env-cli/replica';
-import { namesPendingLookup } from '@env-cli/wire/host-lookup';
+import { namesPendingLookup } from '@env-cli/host-lookup';
 
 import type { TlsPaths } from '../../base/tls/tls-files.ts';
 import { TlsIdentity } from '../../base/tls/tls-identity.ts';

@@ -7,7 +7,7 @@ import type { GrpcPeers } from '@env-cli/peers-grpc';
 import type { Entry, Index, MemberId, Raft } from '@env-cli/raft';
 import { type FirstEntry, Replica, type ReplicaView } from '@env-cli/replica';
 import { markBootstrapped } from '@env-cli/store-lmdb';
-import { pendingLookups } from '@env-cli/wire/host-lookup';
+import { pendingLookups } from '@env-cli/host-lookup';
 
 import { TlsIdentity } from '../../base/tls/tls-identity.ts';
 import { readFirstEntry } from '../bootstrap/first-entry.ts';

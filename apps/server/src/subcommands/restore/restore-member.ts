@@ -1,6 +1,6 @@
 import { createHash, randomBytes } from 'node:crypto';
 
-import type { RotationEnvironment } from '@env-cli/editing';
+import type { RotationEnvironment } from '@env-cli/rotation';
 import { featureLevelMax, RestoredState } from '@env-cli/environments';
 import type { ReadTables } from '@env-cli/keyspace';
 import { type MirrorRow, readMirrors } from '@env-cli/mirroring';

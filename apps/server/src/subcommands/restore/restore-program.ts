@@ -1,4 +1,4 @@
-import { notesAfterRestore } from '@env-cli/editing';
+import { notesAfterRestore } from '@env-cli/rotation';
 import type { MirrorRow } from '@env-cli/mirroring';
 import { BackupStoreError, withStoredBackup } from '@env-cli/provider-registry';
 import { BackupRefused } from '@env-cli/snapshot-file';

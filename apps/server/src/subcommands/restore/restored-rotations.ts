@@ -1,4 +1,4 @@
-import { type RotationEnvironment, stateLabel, stateVariable } from '@env-cli/editing';
+import { type RotationEnvironment, stateLabel, stateVariable } from '@env-cli/rotation';
 import { nameOfKey, namespaceOfKey, readLive } from '@env-cli/keyspace';
 
 /** The state of a rotation, if this row of the table `environments` has one. */

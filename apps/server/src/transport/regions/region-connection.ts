@@ -4,7 +4,7 @@ import type { LookupFunction } from 'node:net';
 import { connect, type TLSSocket } from 'node:tls';
 import { type Received, RegionError } from '@env-cli/federation';
 import type { RegionIdentity } from '@env-cli/regions';
-import { addressesOfHost } from '@env-cli/wire/host-lookup';
+import { addressesOfHost } from '@env-cli/host-lookup';
 import { address as addressKind } from '../../base/options/kinds.ts';
 import { endWithFrame, errorIn, messagesIn, pathPrefix, printable, type Reply } from './frames.ts';
 import { certificateProblemOf, type RegionTls, type VerifiedPeer } from './region-tls.ts';

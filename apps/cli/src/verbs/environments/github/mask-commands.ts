@@ -1,5 +1,5 @@
-import { maskedBytesMin } from '../../run/mask/secret-forms.ts';
-import { partsOf } from '../../run/mask/secret-parts.ts';
+import { maskedBytesMin } from '../../../consuming/secret-forms.ts';
+import { partsOf } from '../../../consuming/secret-parts.ts';
 
 /** The readings of many settings overlap. Only the shortest parts get a mask, up to this multiple of the length of their secret. */
 const partsRatioMax = 16;

@@ -1,5 +1,5 @@
 import { subjectProblem } from '@env-cli/access';
-import { blockCommandOf } from '@env-cli/editing';
+import { blockCommandOf } from '@env-cli/doctor';
 
 import type { CallerRights } from '../../../calls/rights/caller-rights.ts';
 import { forCluster } from '../../../calls/rights/demand.ts';

@@ -1,4 +1,4 @@
-import { encodeState, stateLabel, stateVariable } from '@env-cli/editing';
+import { encodeState, stateLabel, stateVariable } from '@env-cli/rotation';
 import { Environments, Redactions } from '@env-cli/wire';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
 

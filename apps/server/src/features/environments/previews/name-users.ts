@@ -1,5 +1,6 @@
 import { everyNamespace } from '@env-cli/access';
-import { notesOfRotations, notesOfWriters, type StateEnvironment, stateIn, stateLabel, stateVariable } from '@env-cli/editing';
+import { notesOfRotations, notesOfWriters } from '@env-cli/editing';
+import { type StateEnvironment, stateIn, stateLabel, stateVariable } from '@env-cli/rotation';
 import {
   type ChangeRequest,
   isInScope,

@@ -1,5 +1,5 @@
 /** Any editor can create the state of a rotation, and can name any environment in it. */
-import { type RotationState, stateVariable } from '@env-cli/editing';
+import { type RotationState, stateVariable } from '@env-cli/rotation';
 import { getEnvironment } from '@env-cli/environments';
 import { readProgress, type ReadTables, toRevision } from '@env-cli/keyspace';
 

@@ -1,0 +1,76 @@
+import { type ExportFormat, misreadersOf, type RevealedVariable } from '@env-cli/formats';
+import { shellWord } from '@env-cli/support';
+
+import { CliError, refusedError } from '../errors/cli-error.ts';
+import { loadsCode } from './code-variable-names.ts';
+import type { CodeVariableFlags } from './code-variable-options.ts';
+
+/** The options, and their names for messages. */
+export interface CodeVariableRule extends CodeVariableFlags {
+  /** `variables`: the program has no command line, as in AWS Lambda. `export`: the verb has no such options. Defaults to `flags`. */
+  readonly setBy?: 'flags' | 'variables' | 'export';
+}
+
+/**
+ * Returns a warning if variables can make a program load code, or null. Throws instead if the rule refuses them. `format` is that of the
+ * file that will contain the variables.
+ *
+ * Both messages list all names, so that an expected name cannot hide another one.
+ */
+export function checkCodeVariables(
+  environment: string,
+  variables: readonly RevealedVariable[],
+  { allowCodeVariables: allowed = [], refuseCodeVariables = false, setBy = 'flags' }: CodeVariableRule,
+  format?: ExportFormat,
+): string | null {
+  const found = variables.filter(({ name, value }) => loadsCode(name, value)).map(({ name }) => name);
+  const names = [...found, ...(format === 'dotenv' ? namesWithHiddenCode(variables) : [])].filter(
+    (name, index, all) => !allowed.includes(name) && all.indexOf(name) === index,
+  );
+  if (names.length === 0) return null;
+  const list = shellWord([...allowed, ...names].join(','));
+  const allow = {
+    flags: `use --allow-code-variables ${list}`,
+    export: `use 'env-cli export' with --allow-code-variables ${list}`,
+    variables: `set ENV_CLI_ALLOW_CODE_VARIABLES=${list}`,
+  }[setBy];
+  const finding = `${environment} sets ${names.join(', ')}, which can make a program load code`;
+  if (!refuseCodeVariables) return `${finding} (if expected, ${allow}).`;
+  throw refusedError(
+    `refused: ${finding}. If you expect this, ${allow}. Otherwise check 'env-cli history ${shellWord(environment)}'.`,
+  );
+}
+
+/** The warning or the refusal of {@link checkCodeVariables}, for a log. */
+export function codeVariableNotice(
+  environment: string,
+  variables: readonly RevealedVariable[],
+  rule: CodeVariableRule,
+): string | null {
+  try {
+    return checkCodeVariables(environment, variables, rule);
+  } catch (error) {
+    if (error instanceof CliError) return error.message;
+    throw error;
+  }
+}
+
+/** A reader that misses a closing quote of a dotenv file reads the lines of later values as variables. Next.js and Vite find quotes as dotenv does. */
+function namesWithHiddenCode(variables: readonly RevealedVariable[]): readonly string[] {
+  const first = variables.findIndex(
+    ({ name, value }) =>
+      /[\\"]/.test(value) && misreadersOf(name, value).some((reader) => reader !== 'Next.js' && reader !== 'Vite'),
+  );
+  if (first === -1) return [];
+  return variables
+    .slice(first)
+    .filter(({ value }) => /[\n\r\u2028\u2029]/.test(value) && hasCodeLine(value))
+    .map(({ name }) => name);
+}
+
+function hasCodeLine(value: string): boolean {
+  return value.split(/[\n\r\u2028\u2029]/).some((line) => {
+    const name = /^\s*(?:export\s+)?['"]?(\w+)['"]?\s*(?:[=:]|$)/.exec(line)?.[1];
+    return name !== undefined && loadsCode(name, line);
+  });
+}

@@ -1,0 +1,87 @@
+import type { MirrorAdoption, MirrorDefinition, MirrorTarget } from '@env-cli/client';
+import type { MirrorProvider, TargetOption } from '@env-cli/provider-common';
+import { mirrorProviders } from '@env-cli/provider-registry';
+
+import type { Field } from '../../manifest-format/field.ts';
+import type { MirrorManifest } from '../../manifest-format/manifest.ts';
+import { mirrorRule } from '../../manifest-format/name-rules.ts';
+
+const providers: readonly MirrorProvider[] = Object.values(mirrorProviders);
+const percentRule = { pattern: /^(?:\d\d?|100)$/, allowed: 'a whole number from 0 to 100' };
+const integerRule = { pattern: /^\d{1,9}$/, allowed: 'a whole number without a unit' };
+
+/** The fields of `spec` beside `target` and `adoption`. */
+export const mirrorFields = [
+  'prefix',
+  'selector',
+  'withdrawal',
+  'drift',
+  'deleteBrakePercent',
+  'regions',
+  'variables',
+  'scanIntervalMs',
+] as const;
+
+/** Reads an object whose `spec` is a definition of the SDK. Members check the values of the target when they make the plan. */
+export function mirrorManifestOf(object: Field): MirrorManifest {
+  const name = object.required('metadata').required('name').name(mirrorRule);
+  const spec = object.required('spec').only('target', 'adoption', ...mirrorFields);
+  const brake = spec.optional('deleteBrakePercent')?.name(percentRule);
+  const regions = spec.optional('regions')?.oneOf('home', 'copies', 'follow-home');
+  const variables = spec.optional('variables')?.oneOf('all', 'secret', 'plain');
+  const scanInterval = spec.optional('scanIntervalMs')?.name(integerRule);
+  const adoption = spec.optional('adoption');
+  assertNotAllByMistake(spec);
+  const definition: MirrorDefinition = {
+    name,
+    prefix: spec.optional('prefix')?.string() ?? '',
+    selector: spec.optional('selector')?.string() ?? '',
+    target: targetOf(spec.required('target')),
+    withdrawal: spec.optional('withdrawal')?.oneOf('delete', 'leave') ?? 'delete',
+    drift: spec.optional('drift')?.oneOf('overwrite', 'report', 'import') ?? 'overwrite',
+    ...(brake === undefined ? {} : { deleteBrakePercent: Number(brake) }),
+    ...(regions && { regions }),
+    ...(variables && { variables }),
+    ...(scanInterval === undefined ? {} : { scanIntervalMs: Number(scanInterval) }),
+    ...(adoption && { adoption: adoptionOf(adoption) }),
+  };
+  return { kind: 'Mirror', name, source: object.source, definition };
+}
+
+/** A template with an unset variable writes an empty string. Only a mirror without both fields selects all environments. */
+function assertNotAllByMistake(spec: Field): void {
+  const given = [spec.optional('prefix'), spec.optional('selector')].filter((field) => field !== undefined);
+  if (given.length > 0 && given.every((field) => field.string().trim() === ''))
+    throw given[0]!.refused('is empty. To mirror all environments, omit prefix and selector');
+}
+
+function adoptionOf(adoption: Field): MirrorAdoption {
+  adoption.only('managed', 'encrypt', 'omittedPrefix', 'spellings');
+  return {
+    managed: adoption.optional('managed')?.boolean() ?? false,
+    encrypt: adoption.optional('encrypt')?.boolean() ?? false,
+    omittedPrefix: adoption.optional('omittedPrefix')?.string() ?? '',
+    spellings:
+      adoption
+        .optional('spellings')
+        ?.items()
+        .map((item) => item.string()) ?? [],
+  };
+}
+
+function targetOf(target: Field): MirrorTarget {
+  const provider = target.required('provider').oneOf(...providers.map(({ name }) => name));
+  const { options } = providers.find(({ name }) => name === provider)!;
+  target.only('provider', ...options.map(({ property }) => property));
+  const properties = options.flatMap((option) => {
+    const field = target.optional(option.property);
+    return field === undefined ? [] : [[option.property, valueOf(field, option)] as const];
+  });
+  return { provider, ...Object.fromEntries(properties) } as MirrorTarget;
+}
+
+function valueOf(field: Field, { flag, choices, argument }: TargetOption): string | number | boolean {
+  if (!flag.includes('<')) return field.boolean();
+  if (choices !== undefined) return field.oneOf(...choices);
+  return argument === 'integer' || argument === 'duration' ? Number(field.name(integerRule)) : field.string();
+}

@@ -1,0 +1,113 @@
+import { rm } from 'node:fs/promises';
+
+import type { Client, EnvCliError, Environment, Live, LiveCacheOptions, TrafficRouter } from '@env-cli/client';
+
+import { type Invocation, lazyClient } from '../../invocation.ts';
+import { FrozenNotices } from '../../output/frozen-notices.ts';
+import { formatAge } from '../../output/text.ts';
+import { credentialsOf, noteIgnoredToken } from '../../settings/credentials.ts';
+import { readLogins } from '../../settings/logins.ts';
+import { requireContextFiles } from '../../settings/settings.ts';
+import { connectAgent } from '../../consuming/agent-router.ts';
+import { ageMsMaxDefault, requireRecent } from '../../consuming/cache-options.ts';
+import { cacheWait } from '../../consuming/cache-wait.ts';
+import { liveSource } from './live-source.ts';
+import { OneStateReader } from './one-state.ts';
+import type { Source } from './source.ts';
+import { outdatedNotice, printNotice } from '../../consuming/update-notices.ts';
+
+/**
+ * Runs `work` with environments from the cluster, or from the cache if the cluster is unavailable. They follow the cluster until `work`
+ * ends, also without `--watch`, so that a revocation removes their cache.
+ */
+export async function withCachedSources<T>(
+  invocation: Invocation,
+  names: readonly string[],
+  cache: LiveCacheOptions,
+  work: (sources: readonly Source[]) => Promise<T>,
+): Promise<T> {
+  const { io, settings } = invocation;
+  requireContextFiles(settings);
+  await noteIgnoredToken(io, settings);
+  // With a cache, a router reads eventually, and could miss the write that the user has just made.
+  const client =
+    settings.regions.length === 0
+      ? await lazyClient(settings, credentialsOf(io, settings))
+      : (await connectAgent(invocation, false)).router;
+  const environments: Live<unknown>[] = [];
+  try {
+    for (const name of names) environments.push(client.live(name, { cache: { ...cache, afterMs: settings.connectTimeoutMs } }));
+    // The first refusal must not cancel the others, because each removes its own cache.
+    await Promise.allSettled(environments.map(({ ready }) => ready));
+    const cached = environments.filter(({ status }) => status.source === 'cache');
+    if (cached.length > 0) await refuseEndedLogin(invocation, cached);
+    for (const { name, ready } of environments) {
+      invocation.attempt = { environment: name };
+      const { status, saving } = await ready;
+      requireRecent(name, status, cache.ageMsMax ?? ageMsMaxDefault);
+      if (status.source === 'cluster' && status.problem !== null)
+        await printNotice(io, outdatedNotice(name, status.problem.message));
+      await cacheWait(saving);
+    }
+    for (const { name, status } of cached) {
+      const age = formatAge(new Date(io.now().getTime() - status.ageMs!), io.now());
+      await printNotice(
+        io,
+        `using revision ${status.revision} of ${name} from the cache, confirmed ${age}: ${status.problem?.message ?? 'the cluster was slow'}`,
+      );
+    }
+    const frozen = new FrozenNotices((sentence) => void printNotice(io, sentence));
+    const first = cached.length === 0 && names.length > 1 ? await oneStateOf(invocation, client, environments) : [];
+    const result = await work(environments.map((live, at) => liveSource(live, frozen, { first: first[at] })));
+    for (const live of environments) {
+      await live.close();
+      const problem = live.status.cache?.problem ?? null;
+      if (problem !== null) await printNotice(io, `${live.name}: ${problem}`);
+    }
+    return result;
+  } finally {
+    // The client does not wait for a refused environment, which can still be removing its cache.
+    await Promise.all(environments.map((live) => live.close()));
+    await client.close();
+  }
+}
+
+/** Live environments load separately, so a transaction can lie between two of them. Empty if the cluster has just become unavailable. */
+async function oneStateOf(
+  invocation: Invocation,
+  client: Client | TrafficRouter,
+  environments: readonly Live<unknown>[],
+): Promise<readonly Environment[]> {
+  const signal = AbortSignal.timeout(invocation.settings.connectTimeoutMs);
+  // The reads must come from the same place as the live environments, also at a delayed copy.
+  const reader = new OneStateReader(invocation, client, {
+    signal,
+    ...(!('environments' in client) && { consistency: 'eventual' }),
+  });
+  const loaded = environments.map(({ environment }) => environment);
+  try {
+    if (!(await Promise.all(loaded.map((environment) => reader.isCurrent(environment)))).includes(false)) return loaded;
+    return (await reader.read(environments.map(({ name }) => name))).map(({ environment }) => environment);
+  } catch (error) {
+    if (signal.aborted || ['UNAVAILABLE', 'DEADLINE_EXCEEDED'].includes((error as EnvCliError).code)) return [];
+    throw error;
+  }
+}
+
+/** For the SDK, a missing token is an outage. A login that cannot be renewed counts as a revocation, because the issuer may have removed the user. */
+async function refuseEndedLogin({ io, settings }: Invocation, cached: readonly Live<unknown>[]): Promise<void> {
+  const isFinal = (): boolean => readLogins(io.env)[settings.endpoint]?.refreshToken === null;
+  const credentials = credentialsOf(io, settings);
+  if (typeof credentials !== 'function' || !isFinal()) return;
+  try {
+    // This waits for a renewal that is in progress.
+    await credentials(io.interrupted);
+  } catch (error) {
+    if (!isFinal()) return;
+    for (const live of cached) {
+      await live.close();
+      await rm(live.status.cache!.path, { force: true });
+    }
+    throw error;
+  }
+}

@@ -1,0 +1,68 @@
+import { ChangeRequests } from '@env-cli/wire';
+import { afterEach, beforeEach, expect, test } from '@jest/globals';
+
+import { FakeMember, FakeRefusal } from '../testing/fake-member.ts';
+import { run, type RunOptions } from '../testing/run-program.ts';
+
+let member: FakeMember;
+beforeEach(async () => {
+  const handlers = {
+    'Environments.History': () => ({}),
+    'Environments.Preview': () => ({ consequences: { checked: true } }),
+    'Environments.Write': () => ({ changed: true, revision: 5n }),
+  };
+  member = await FakeMember.start(handlers, [ChangeRequests]);
+});
+afterEach(() => member.stop());
+
+const cli = (line: string, options?: RunOptions) => run([...line.split(' '), '-e', member.address], options);
+const methods = (): string => member.calls.map(({ method }) => method.split('.')[1]).join(' ');
+
+test.each([
+  ['set app A=1', 'Preview Write'],
+  ['unset app A', 'Preview Write'],
+  ['mark app A --secret', 'Preview Write'],
+  ['rollback app 3', 'History Preview Write Get'],
+])('%s makes only the calls %s', async (line, calls) => {
+  expect([(await cli(line)).exitCode, methods()]).toEqual([0, calls]);
+});
+
+test('an import of JSON Lines makes no preview', async () => {
+  const { exitCode } = await cli('import - --format jsonl', { stdin: '{"name":"app","variables":{"A":"1"}}' });
+  expect([exitCode, methods()]).toEqual([0, expect.not.stringContaining('Preview')]);
+});
+
+test('a denied write is reported once, and makes one denied call', async () => {
+  for (const method of ['Preview', 'Write'])
+    member.handlers[`Environments.${method}`] = () => new FakeRefusal('PERMISSION_DENIED', 'ACCESS_DENIED', 'denied');
+  expect((await cli('set app A=1')).stderr).toMatch(/^env-cli: .*\n$/);
+  expect(methods()).toBe('Preview');
+});
+
+test('a rollback asks an earlier member for no full preview, which needs the right reveal', async () => {
+  member.handlers['Environments.Preview'] = () => new FakeRefusal('INVALID_ARGUMENT', 'UNKNOWN_FIELD', 'unknown');
+  expect((await cli('rollback app 3')).stderr).toMatch(/^app has the state .*\n$/);
+  expect(methods().match(/Preview/g)).toHaveLength(1);
+});
+
+test('the pager does not hold back the question of a rollback', async () => {
+  const warnings = [{ code: 'LATER_CODE', message: 'Careful.', needsConfirmation: true }];
+  member.handlers['Environments.Preview'] = () => ({ consequences: { checked: true, warnings } });
+  let shown = '';
+  const stdin = (async function* answer() {
+    yield shown.startsWith('Careful.\nContinue') ? 'y\n' : 'n\n';
+  })();
+  const terminal = { stdinIsTerminal: true, stdoutIsTerminal: true, stderrIsTerminal: true, rows: 24, env: { PAGER: 'more' } };
+  expect(await cli('rollback app 3', { ...terminal, stdin, onMessage: (text) => (shown = text) })).toMatchObject({
+    exitCode: 0,
+    stderr: expect.stringContaining('[y/N]'),
+  });
+});
+
+test('an import of JSON Lines says first that its search for rotations has reached its limit', async () => {
+  member.handlers['Environments.List'] = () => ({ nextPageToken: `page-${member.calls.length}` });
+  expect(await cli('import - --format jsonl', { stdin: '{"name":"app","variables":{"A":"1"}}' })).toMatchObject({
+    exitCode: 0,
+    stderr: expect.stringMatching(/^Could not check .* rotated variables: the namespace is too large/),
+  });
+});

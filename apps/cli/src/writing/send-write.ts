@@ -1,0 +1,106 @@
+import type { Client, Condition, EnvCliError, Environment, Operation, Warning, WriteAnswer, WriteOptions } from '@env-cli/client';
+import { rotatedAfter } from '@env-cli/editing';
+
+import { confirmChange, confirmDeletion, type ConfirmFlags } from '../arguments/confirm.ts';
+import type { Invocation } from '../invocation.ts';
+import { printMessage } from '../output/io.ts';
+import { notesOfFailedCheck, printWarnings } from '../output/warnings.ts';
+import { formatKeptRotated } from './rotated-values.ts';
+import { omitWarnedReturns } from './return-notes.ts';
+import { assertNoLosses, type EmptyFlags } from './empty-values.ts';
+import { previewWarnings, printPreviewWarnings } from './write-warnings.ts';
+
+export interface VerbWrite {
+  readonly operations: readonly Operation[];
+  readonly conditions?: readonly Condition[];
+  readonly options: WriteOptions;
+  /** The state to which the conditions bind the write. A placeholder replaces one of its secrets only with `--allow-empty`. */
+  readonly guarded?: Environment | null;
+  /** Leaves out the changes of rotated variables. */
+  readonly keepsRotated?: boolean;
+  /** Completes "This deletes". With it, a terminal always gets a question. */
+  readonly loss?: string;
+}
+
+export interface SentWrite {
+  readonly response: WriteAnswer;
+  /** Null after a failed preview, and at a member before version 0.7.0. */
+  readonly warnings: readonly Warning[] | null;
+  /** The variables that `keepsRotated` has left out. */
+  readonly rotated: readonly string[];
+}
+
+/** Sends the write of a verb, or its dry run. First it prints the warnings of the member, and lets a user on a terminal cancel. */
+export async function sendWrite(
+  invocation: Invocation,
+  client: Client,
+  write: VerbWrite,
+  flags: ConfirmFlags & EmptyFlags,
+): Promise<SentWrite> {
+  const { operations, conditions = [], options, guarded, loss } = write;
+  const send = (mode: WriteOptions): Promise<WriteAnswer> => client.environments.write({ operations, conditions }, mode);
+  if (guarded && flags.allowEmpty !== true) await assertNoLosses(client, guarded, operations);
+  const tried = !options.dryRun
+    ? null
+    : await send(options).catch(async (error: EnvCliError) => {
+        // The changes of a restore need the right `reveal`, but its warnings do not.
+        if (error.details?.metadata['verb'] === 'reveal' && operations[0]?.kind === 'restore')
+          await printPreviewWarnings(invocation, (await previewWarnings(invocation, write, send)).preview, operations, flags);
+        throw error;
+      });
+  const { preview, failure }: Awaited<ReturnType<typeof previewWarnings>> =
+    tried ?? (await previewWarnings(invocation, write, send));
+  // The write needs the same rights, and the member would record a second denial.
+  if (failure?.reason === 'ACCESS_DENIED') throw failure;
+
+  const isUnchecked = preview !== undefined || failure?.code === 'DEADLINE_EXCEEDED' || failure?.code === 'RESOURCE_EXHAUSTED';
+  const rotated =
+    preview?.warnings?.flatMap(({ code, variables }) => (code === 'ROTATED_VARIABLE' ? variables : [])) ??
+    (write.keepsRotated && isUnchecked ? await rotatedByHistory(client, operations).catch(() => []) : []);
+  if (write.keepsRotated && rotated.length > 0) {
+    const command = preview?.warnings?.find(({ code }) => code === 'ROTATED_VARIABLE')?.command;
+    const state = command ? ` To see its state, run '${command}'.` : '';
+    await printMessage(invocation.io, formatKeptRotated(operations[0]!.environment, rotated) + state);
+    const rest = { ...write, operations: operations.map((each) => keeping(rotated, each)), keepsRotated: false };
+    return { ...(await sendWrite(invocation, client, rest, flags)), rotated };
+  }
+
+  const warnings = await printPreviewWarnings(invocation, preview, operations, flags);
+  if (loss !== undefined) await confirmDeletion(invocation, flags, loss);
+  else if (warnings?.some(({ needsConfirmation }) => needsConfirmation)) await confirmChange(invocation, flags);
+
+  // The option `returns` costs further calls.
+  const { returns: _returns, ...plain } = options;
+  const response =
+    tried ??
+    (await send(warnings === null || preview?.hasTemporaryValues ? options : plain).catch((error: EnvCliError) => {
+      // The refusal of the write would propose a request that is refused too.
+      throw failure?.reason === 'PROTECTION_INCOMPLETE' && !error.outcomeUnknown ? failure : error;
+    }));
+  if (failure) await printWarnings(invocation.io, notesOfFailedCheck('what else this write causes', failure));
+  if (warnings !== null) omitWarnedReturns(response.returns, warnings);
+  return { response, warnings, rotated: [] };
+}
+
+/** For a member that is earlier or busy: the variables of the write that a rotator has written in the newest page of the history. */
+async function rotatedByHistory({ environments }: Client, operations: readonly Operation[]): Promise<string[]> {
+  const page = await environments.history(operations[0]!.environment).pages().next();
+  const isWritten = (name: string): boolean =>
+    operations.some(
+      (each) =>
+        each.kind === 'replace' ||
+        (each.kind === 'set' && name in each.variables) ||
+        (each.kind === 'unset' && each.names.includes(name)),
+    );
+  const rotated = await rotatedAfter(page.value?.items ?? [], 0);
+  return rotated.flatMap(({ name, presentRevision }) => (presentRevision > 0 && isWritten(name) ? name : []));
+}
+
+/** The operation without its changes of these variables. */
+function keeping(names: readonly string[], operation: Operation): Operation {
+  if (operation.kind === 'unset') return { ...operation, names: operation.names.filter((name) => !names.includes(name)) };
+  if (operation.kind !== 'set' && operation.kind !== 'replace') return operation;
+  const entries = Object.entries(operation.variables).filter(([name]) => !names.includes(name));
+  if (operation.kind === 'replace') for (const name of names) entries.push([name, { keepValue: true }]);
+  return { ...operation, variables: Object.fromEntries(entries) };
+}

@@ -1,0 +1,19 @@
+export { tokenNoticeDays } from './access.ts';
+export { blockCommandOf, formatShare, heavyCallerFindings } from './callers.ts';
+export { certificateNoticeDays } from './certificates.ts';
+export { clusterChecks } from './cluster-checks.ts';
+export type { EnvironmentFinding, Facts as DoctorFacts, Gap, MemberStatus, Scan, Seen } from './facts.ts';
+export {
+  type Check,
+  dayMs,
+  type Finding as DoctorFinding,
+  formatDay,
+  notChecked,
+  problem,
+  resultOf,
+  unseen,
+  warning,
+} from './finding.ts';
+export { lostMajorityOf } from './majority.ts';
+export { warningsOf } from './member-warnings.ts';
+export { type LostChanges, lostChangesIn, removalAdviceOf, type RestoredMirror } from './kept-objects.ts';

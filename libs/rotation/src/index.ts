@@ -1,0 +1,16 @@
+export {
+  changeSinceRun,
+  encodeState,
+  findChangeSinceRun,
+  type RotationState,
+  runRecordMs,
+  type StateEnvironment,
+  stateIn,
+  stateLabel,
+  stateVariable,
+  type StopCause,
+  stopTexts,
+  type Trouble,
+  troubleOf,
+} from './rotation-state.ts';
+export { notesAfterRestore, type RotationEnvironment } from './restore-notes.ts';
