@@ -31,7 +31,7 @@ afterAll(() => regions.close());
 test('each command that doctor can propose parses, and the manual lists each finding', () => {
   const files = globSync([
     'apps/cli/src/verbs/doctor/client-checks.ts',
-    'libs/doctor/src/!(facts|*.test).ts',
+    'libs/doctor/src/!(facts|kept-objects|*.test).ts',
     'apps/server/src/features/cluster/health/warnings.ts',
     'libs/identity/src/issuer-advice.ts',
   ]);

@@ -9,14 +9,17 @@ import { build } from 'esbuild';
 import { moduleOptions, packagesOfTools, unusedByClients, withoutAdapters } from './bundling.mjs';
 
 /** The modules that run the verbs `get`, `export` and `run`. apps/cli/bin/env-cli.js has the same verbs. */
-const startModules = /\/(?:get|export|export-manifests|run)\.ts$/;
+const startModules = /\/(?:get|export|export-manifests|run\/index)\.ts$/;
+
+/** The files that load the modules of verbs. */
+const verbLoaders = /\/apps\/cli\/.*(?:-commands?|\/program|\/manifests\/index)\.ts$/;
 
 /** Keeps the declarations of verbs, and omits the modules that run the others. */
 const withoutOtherVerbs = {
   name: 'without-other-verbs',
   setup({ onResolve }) {
     onResolve({ filter: /./ }, ({ kind, importer, path }) => {
-      const isVerb = kind === 'dynamic-import' && /[/\\]apps[/\\]cli[/\\].*(?:-commands?|[/\\]program)\.ts$/.test(importer);
+      const isVerb = kind === 'dynamic-import' && verbLoaders.test(importer.replaceAll('\\', '/'));
       return isVerb && !startModules.test(path) ? { external: true } : undefined;
     });
   },

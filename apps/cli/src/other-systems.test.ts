@@ -8,15 +8,15 @@ import { afterAll, beforeEach, expect, jest, test } from '@jest/globals';
 import { Command } from 'commander';
 
 import { asPlatform } from '../../../test/support/platform.ts';
+import { windowsProgram } from './processes/program-path.ts';
+import { killTreeOnWindows, unsafeBatchArgument } from './processes/windows-process.ts';
 import { ownerOf } from './programs/agent/file-owner.ts';
 import { reloadOf } from './programs/agent/reloader.ts';
-import { openBrowser } from './verbs/identities/open-browser.ts';
 import { commandEnvOf } from './programs/run/command-env.ts';
-import { windowsProgram } from './processes/program-path.ts';
-import { completeRunArguments } from './verbs/run/run-arguments.ts';
 import { SecretFiles } from './programs/run/secret-files.ts';
 import { SignalForwarder } from './programs/run/signal-forwarder.ts';
-import { killTreeOnWindows, unsafeBatchArgument } from './processes/windows-process.ts';
+import { openBrowser } from './verbs/identities/open-browser.ts';
+import { completeRunArguments } from './verbs/run/run-arguments.ts';
 
 /** The forms of id(1) and dscacheutil(1) on macOS. */
 const outputs: Readonly<Record<string, string>> = {

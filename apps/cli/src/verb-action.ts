@@ -7,9 +7,8 @@ import type { Invocation } from './invocation.ts';
 import type { Io } from './output/io.ts';
 import type { Pager } from './output/pager.ts';
 import { proposedNamespaceOf } from './output/proposed-commands.ts';
-import { styleFor } from './output/style.ts';
+import { styleFor, type Color } from './output/style.ts';
 import { dotReplacerOf } from './project/dot-arguments.ts';
-import type { Color } from './settings/global-options.ts';
 import { loginChangesDone } from './settings/logins.ts';
 import { readOwnSettings, readSettings, type Flags } from './settings/settings.ts';
 

@@ -2,6 +2,8 @@ export {
   changeSinceRun,
   encodeState,
   findChangeSinceRun,
+  preparedVariable,
+  type RotationChange,
   type RotationState,
   runRecordMs,
   type StateEnvironment,

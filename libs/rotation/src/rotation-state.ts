@@ -4,6 +4,8 @@ import { durationUnitsMs, formatTime } from '@env-cli/support';
 export const stateLabel = 'rotation/state';
 /** The variable with the state as JSON. It contains no secret, so a masked read shows it. */
 export const stateVariable = 'STATE';
+/** The variable with the password that a rotation has prepared. */
+export const preparedVariable = 'NEXT_PASSWORD';
 
 /** Why a rotation needs an operator. Version 0.5.0 takes a state with any other cause for damaged. */
 export const stopTexts = {

@@ -3,6 +3,9 @@ import { type Reason, reasonTable as fullTable } from './reasons.ts';
 
 type Remedies = { readonly [Name in Reason]: Pick<(typeof fullTable)[Name], 'remedy'> };
 
-export const reasonTable = Object.fromEntries(
-  Object.entries(fullTable).map(([reason, { remedy }]) => [reason, { remedy }]),
-) as Remedies;
+function remedies(): Remedies {
+  return Object.fromEntries(Object.entries(fullTable).map(([reason, { remedy }]) => [reason, { remedy }])) as Remedies;
+}
+
+// Other bundles reach this module through the steps of an adoption. With the annotation, they omit it.
+export const reasonTable: Remedies = /* @__PURE__ */ remedies();

@@ -5,6 +5,7 @@ import { requestBytesMax, tooManyBytes, variablePattern } from '@env-cli/formats
 import { refusedError, usageError } from '../errors/cli-error.ts';
 import { inputLimits, inputName, readInput } from '../formats/bounded-input.ts';
 import type { Io } from '../output/io.ts';
+import { oneLine } from '../output/text.ts';
 import { promptHidden } from './hidden-prompt.ts';
 
 /**
@@ -95,4 +96,12 @@ const lastLineOfKeyPattern = /(?:^|[\r\n])-{4,5} ?END [^\r\n]*-{4,5}$/;
 export function withoutFinalLineBreak(text: string): string {
   const value = text.replace(/\r?\n$/, '');
   return lastLineOfKeyPattern.test(value) ? text : value;
+}
+
+/** The message does not contain the value, because it may be a secret. */
+export function assertOnlyNames(verb: string, names: readonly string[]): void {
+  const assignment = names.find((name) => name.includes('='));
+  if (assignment === undefined) return;
+  const name = oneLine(assignment.slice(0, assignment.indexOf('=')));
+  throw usageError(`'${name}=…' is not a name. ${verb} accepts only names, without values`);
 }

@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
 
 import { ClusterFolder } from './cluster-folder.ts';
+import { unitName } from './member-configuration.ts';
 import { environmentOf } from './member-environment.ts';
-import { unitName } from '../programs/machines/wanted-state.ts';
 
 let folder: ClusterFolder;
 beforeEach(() => {

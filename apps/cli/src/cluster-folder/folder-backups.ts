@@ -2,8 +2,8 @@ import { type BackupKeys, backupKeysOf } from '@env-cli/encryption';
 import { type BackupFacts, BackupRefused, checkBackup } from '@env-cli/snapshot-file';
 import { hexOf } from '@env-cli/support';
 
-import { refusedError, usageError } from '../errors/cli-error.ts';
 import type { SourceOptions } from '../backups/stored-backups.ts';
+import { refusedError, usageError } from '../errors/cli-error.ts';
 import type { ClusterFolder } from './cluster-folder.ts';
 import { type FolderKey, keptKeysFolder, masterKeysIn } from './master-keys.ts';
 import { environmentOf, relocated } from './member-environment.ts';

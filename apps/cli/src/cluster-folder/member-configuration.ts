@@ -66,3 +66,6 @@ export function changedOptions({ options: before }: MemberConfiguration, { optio
     (name) => !isDeepStrictEqual(before.get(name), after.get(name)),
   );
 }
+
+/** The systemd unit of a member. */
+export const unitName = 'env-cli-server.service';

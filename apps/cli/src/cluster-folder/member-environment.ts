@@ -2,7 +2,7 @@ import { LineError, parseSystemd } from '@env-cli/formats';
 
 import { refusedError } from '../errors/cli-error.ts';
 import type { ClusterFolder } from './cluster-folder.ts';
-import { unitName } from '../programs/machines/wanted-state.ts';
+import { unitName } from './member-configuration.ts';
 
 /** The directories in which a running member finds the files of its folder. */
 export const installedDirectories = ['/etc/env-cli/', `/run/credentials/${unitName}/`] as const;

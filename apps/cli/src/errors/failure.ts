@@ -2,10 +2,10 @@ import type { EnvCliError, Reason, StatusName } from '@env-cli/client';
 import { shellWord } from '@env-cli/support';
 
 import { formatAge, oneLine } from '../output/text.ts';
-import { smallestRoles } from '../verbs/access/roles.ts';
 import { CliError, exitCodes, ProtectedError } from './cli-error.ts';
 import { linkAdvice } from './link-advice.ts';
 import { nameAdvice } from './name-advice.ts';
+import { smallestRoles } from './smallest-roles.ts';
 
 const exitCodeByStatus: Partial<Record<StatusName, number>> = {
   NOT_FOUND: exitCodes.notFound,

@@ -1,10 +1,6 @@
 import type { EnvCliError } from '@env-cli/client';
-import { shellWord } from '@env-cli/support';
 
-/** A command for a message, in quotes. */
-export function proposedCommand(namespace: string, ...words: readonly string[]): string {
-  return `'env-cli ${[...words, ...(namespace === 'default' ? [] : ['--namespace', namespace])].map(shellWord).join(' ')}'`;
-}
+import { proposedCommand } from '../output/proposed-commands.ts';
 
 /** The sentences that follow a refusal because of links or schemas. Empty for other errors. */
 export function linkAdvice({ reason, details }: EnvCliError, namespace = 'default'): readonly string[] {

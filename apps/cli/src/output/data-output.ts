@@ -1,9 +1,8 @@
-import type { Invocation } from '../invocation.ts';
-import { printData } from './io.ts';
+import { type Io, printData } from './io.ts';
 import { formatJson, formatJsonLine } from './json.ts';
 
 /** Prints a response if the output format is JSON or YAML. Returns whether it did. */
-export async function printAsData(invocation: Invocation, value: unknown): Promise<boolean> {
+export async function printAsData(invocation: { readonly io: Io; readonly output: string }, value: unknown): Promise<boolean> {
   const text = await formatData(invocation.output, value);
   if (text === null) return false;
   await printData(invocation.io, text);

@@ -1,7 +1,7 @@
 import type { Environment } from '@env-cli/client';
 
-import { proposedCommand } from '../errors/link-advice.ts';
 import { type Io, printMessage } from './io.ts';
+import { proposedCommand } from './proposed-commands.ts';
 
 type Freezable = Pick<Environment, 'namespace' | 'name' | 'links'>;
 

@@ -79,3 +79,6 @@ export function writeTo(sink: Sink, data: string | Uint8Array): Promise<void> {
     });
   });
 }
+
+/** The default pager. It may not be installed. */
+export const pagerDefault = 'less';

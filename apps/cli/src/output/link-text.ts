@@ -1,6 +1,6 @@
 import type { Change, Dependents, LinkGrant, Variable } from '@env-cli/client';
 
-import { proposedCommand } from '../errors/link-advice.ts';
+import { proposedCommand } from './proposed-commands.ts';
 import { formatCount } from './text.ts';
 
 /** The origin of a derived variable: `shop/base`, `template` or `template in shop/base`. Empty for an own value. */

@@ -2,8 +2,7 @@ import { accessSync, constants } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import type { Writable } from 'node:stream';
 
-import { columnsOf, writeTo, type Io } from './io.ts';
-import { pagerDefault } from '../settings/settings.ts';
+import { columnsOf, writeTo, type Io, pagerDefault } from './io.ts';
 import { screenLineCount } from './text.ts';
 
 /** A running pager process. */

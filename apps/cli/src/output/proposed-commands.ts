@@ -23,3 +23,8 @@ export function withNamespace(message: string, namespace: string): string {
     return `${quote}env-cli${own} --namespace ${shellWord(namespace)}${program.join('')}${quote}`;
   });
 }
+
+/** A command for a message, in quotes. */
+export function proposedCommand(namespace: string, ...words: readonly string[]): string {
+  return `'env-cli ${[...words, ...(namespace === 'default' ? [] : ['--namespace', namespace])].map(shellWord).join(' ')}'`;
+}

@@ -1,7 +1,8 @@
 import pc from 'picocolors';
 
 import type { Io, Sink } from './io.ts';
-import type { Color } from '../settings/global-options.ts';
+
+export type Color = 'auto' | 'always' | 'never';
 
 /** Functions that colour text. Without colours they return the text unchanged. */
 export type Style = ReturnType<typeof pc.createColors>;

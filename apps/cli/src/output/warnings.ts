@@ -1,6 +1,5 @@
 import { type CallOptions, EnvCliError } from '@env-cli/client';
 
-import type { Invocation } from '../invocation.ts';
 import { type Io, printMessage } from './io.ts';
 import { oneLine } from './text.ts';
 
@@ -12,7 +11,7 @@ const readMsMax = 5_000;
  * could not answer, and returns null.
  */
 export async function readForWarning<T>(
-  { io, settings }: Invocation,
+  { io, settings }: { readonly io: Io; readonly settings: { readonly timeoutMs: number } },
   question: string,
   read: (options: CallOptions) => Promise<T>,
 ): Promise<T | null> {

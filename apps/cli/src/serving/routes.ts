@@ -14,12 +14,12 @@ import {
   waitMsOf,
 } from '@env-cli/http-api/values-contract';
 
-import { CliError } from '../errors/cli-error.ts';
-import { checkCodeVariables, type CodeVariableRule } from '../consuming/code-variables.ts';
 import { cacheWait } from '../consuming/cache-wait.ts';
-import { requestProblem } from './request-guard.ts';
+import { checkCodeVariables, type CodeVariableRule } from '../consuming/code-variables.ts';
 import type { NoValues, ServedEnvironment, ServedPrefix, Values } from '../consuming/served.ts';
+import { CliError } from '../errors/cli-error.ts';
 import { pollsMax, type LongPolls } from './long-polls.ts';
+import { requestProblem } from './request-guard.ts';
 
 /** What one address serves. */
 export interface Site {

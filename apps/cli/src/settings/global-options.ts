@@ -1,5 +1,7 @@
 import { parseDurationMs } from '@env-cli/support';
 
+import type { Color } from '../output/style.ts';
+
 /** An option that every verb accepts. Precedence: flag, environment variable, context, default. */
 export interface GlobalOption {
   /** Declaration for commander. */
@@ -13,9 +15,7 @@ export interface GlobalOption {
   readonly problem: (value: string) => string | null;
 }
 
-export const colorChoices = ['auto', 'always', 'never'] as const;
-
-export type Color = (typeof colorChoices)[number];
+export const colorChoices = ['auto', 'always', 'never'] as const satisfies readonly Color[];
 
 const isColor = (text: string): text is Color => (colorChoices as readonly string[]).includes(text);
 

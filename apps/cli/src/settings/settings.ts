@@ -14,9 +14,11 @@ import {
 
 import { refusedError, usageError } from '../errors/cli-error.ts';
 import { inputLimits, readFileWithin } from '../formats/bounded-input.ts';
+import { pagerDefault } from '../output/io.ts';
+import type { Color } from '../output/style.ts';
 import { finishReplacement } from './context-files.ts';
 import { findContext, readContexts, type Context } from './contexts.ts';
-import { fileOptionNames, globalOptions, longFlagOf, optionNames, type Color, type OptionName } from './global-options.ts';
+import { fileOptionNames, globalOptions, longFlagOf, optionNames, type OptionName } from './global-options.ts';
 
 /** Maximum time to connect to a member without `--timeout`, in milliseconds. */
 const connectTimeoutMsDefault = 3000;
@@ -246,9 +248,6 @@ function pagerOf(flags: Flags, env: Env, context: Context, name: string | null):
   if (pagerVariable !== undefined) return { value: pagerVariable, from: 'PAGER' };
   return { value: pagerDefault, from: 'default' };
 }
-
-/** The default pager. It may not be installed. */
-export const pagerDefault = 'less';
 
 /** An empty environment variable counts as not set. */
 function nonEmpty(value: string | undefined): string | undefined {

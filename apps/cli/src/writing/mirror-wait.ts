@@ -4,12 +4,12 @@ import { shellWord } from '@env-cli/support';
 import type { ConfirmFlags } from '../arguments/confirm.ts';
 import { CliError, exitCodes } from '../errors/cli-error.ts';
 import type { Invocation } from '../invocation.ts';
+import { formatStuckMirrors, hiddenMirror } from '../mirrors/stuck-mirrors.ts';
 import { printMessage } from '../output/io.ts';
 import { formatDependents } from '../output/link-text.ts';
 import { oneLine } from '../output/text.ts';
-import { formatSent, sentErrorOf } from './sent-text.ts';
-import { formatStuckMirrors, hiddenMirror } from '../mirrors/stuck-mirrors.ts';
 import { printReturnNotes } from './return-notes.ts';
+import { formatSent, sentErrorOf } from './sent-text.ts';
 import { type SubmitFlags, submits } from './submission.ts';
 
 export interface WaitFlags extends SubmitFlags, ConfirmFlags {

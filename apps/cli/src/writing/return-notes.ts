@@ -1,9 +1,9 @@
 import type { ReturnNote, Warning, WriteAnswer } from '@env-cli/client';
 import { unreachable } from '@env-cli/support';
 
-import { proposedCommand } from '../errors/link-advice.ts';
 import { type Invocation, withClient } from '../invocation.ts';
 import { printMessage } from '../output/io.ts';
+import { proposedCommand } from '../output/proposed-commands.ts';
 import { formatTime, oneLine } from '../output/text.ts';
 
 const codeByEffect = {

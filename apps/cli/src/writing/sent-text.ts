@@ -1,7 +1,7 @@
 import type { InstanceBehind, Sent } from '@env-cli/client';
 
 import { CliError, exitCodes } from '../errors/cli-error.ts';
-import { proposedCommand } from '../errors/link-advice.ts';
+import { proposedCommand } from '../output/proposed-commands.ts';
 import { formatCount, oneLine } from '../output/text.ts';
 
 const namedMax = 10;

@@ -1,6 +1,6 @@
+import { type AdoptionChoices, requestedTargetOf } from '@env-cli/adoption';
 import { type FormField, providerForms } from '@env-cli/provider-registry/forms';
 import { parseDurationMs } from '@env-cli/support';
-import { type AdoptionChoices, requestedTargetOf } from '@env-cli/adoption';
 import type { Mirror } from '@env-cli/wire/messages';
 import { type ReactNode, useState } from 'react';
 

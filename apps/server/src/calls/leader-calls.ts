@@ -1,8 +1,8 @@
 import { create, type DescMessage, fromBinary, type MessageShape, toBinary } from '@bufbuild/protobuf';
 import type { Identity } from '@env-cli/access';
+import { targetOf } from '@env-cli/host-lookup';
 import { receiveWindowBytes } from '@env-cli/peers-grpc';
 import { StatusSchema } from '@env-cli/wire';
-import { targetOf } from '@env-cli/host-lookup';
 import {
   type ChannelCredentials,
   type ChannelOptions,

@@ -4,14 +4,14 @@ import type { LiveCacheOptions } from '@env-cli/client';
 import { isLoopbackHost, shownPath } from '@env-cli/support';
 import { randomFileCommand } from '@env-cli/system';
 
+import { ageMsMaxDefault, type CacheFlags, cacheOptionsOf } from '../../consuming/cache-options.ts';
+import type { CodeVariableFlags } from '../../consuming/code-variable-options.ts';
 import { CliError, refusedError, usageError } from '../../errors/cli-error.ts';
 import { inputLimits, readFileWithin } from '../../formats/bounded-input.ts';
-import type { CodeVariableFlags } from '../../consuming/code-variable-options.ts';
 import { addressDefault, parseAddress, type Address } from '../../serving/address.ts';
-import { ageMsMaxDefault, type CacheFlags, cacheOptionsOf } from '../../consuming/cache-options.ts';
+import type { CertificateFiles } from '../../serving/site-certificate.ts';
 import { environmentsOf, type FileFlags, type FileOptions, fileOptionsOf } from './file-options.ts';
 import { type Reload, type ReloadFlags, reloadOf } from './reloader.ts';
-import type { CertificateFiles } from '../../serving/site-certificate.ts';
 
 export interface AgentFlags extends FileFlags, CodeVariableFlags, CacheFlags, ReloadFlags {
   readonly listen?: string | false;

@@ -5,11 +5,11 @@ import { join } from 'node:path';
 
 import { afterAll, expect, test } from '@jest/globals';
 
-import { agentOptionsOf, type AgentFlags } from './agent-options.ts';
-import { listenerWarning } from './listener-warning.ts';
-import { replyTo, type Site } from '../../serving/routes.ts';
 import { waiting } from '../../consuming/served.ts';
 import { LongPolls, pollsMax } from '../../serving/long-polls.ts';
+import { replyTo, type Site } from '../../serving/routes.ts';
+import { agentOptionsOf, type AgentFlags } from './agent-options.ts';
+import { listenerWarning } from './listener-warning.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'env-cli-agent-'));
 afterAll(() => rmSync(folder, { recursive: true }));

@@ -1,25 +1,25 @@
 import { setMaxListeners } from 'node:events';
 
+import { connectAgent, type AgentConnection } from '../../consuming/agent-router.ts';
 import { refusedError } from '../../errors/cli-error.ts';
 import type { Invocation } from '../../invocation.ts';
 import { printMessage, type Io } from '../../output/io.ts';
 import { oneLine } from '../../output/text.ts';
-import { noteIgnoredToken } from '../../settings/credentials.ts';
 import { withInterruption } from '../../processes/interruption.ts';
+import { listen, type Listener } from '../../serving/listener.ts';
+import { LongPolls } from '../../serving/long-polls.ts';
+import { readCertificate } from '../../serving/site-certificate.ts';
+import { noteIgnoredToken } from '../../settings/credentials.ts';
 import { agentOptionsOf, readPassword, type AgentFlags, type AgentOptions } from './agent-options.ts';
 import { FileRemover } from './file-remover.ts';
 import { FollowedEnvironment } from './followed-environment.ts';
+import { FollowedPrefix } from './followed-prefix.ts';
 import { listenerWarning } from './listener-warning.ts';
-import { listen, type Listener } from '../../serving/listener.ts';
 import { originsOf, OutputFile } from './output-file.ts';
 import { Outputs } from './outputs.ts';
 import { Reloader } from './reloader.ts';
-import { writeOnce } from './write-once.ts';
-import { connectAgent, type AgentConnection } from '../../consuming/agent-router.ts';
-import { FollowedPrefix } from './followed-prefix.ts';
-import { LongPolls } from '../../serving/long-polls.ts';
-import { readCertificate } from '../../serving/site-certificate.ts';
 import { keepHeapSmall } from './small-heap.ts';
+import { writeOnce } from './write-once.ts';
 
 /** `env-cli agent ENVIRONMENT…`. Runs until SIGINT or SIGTERM. SIGHUP reads password and certificate again, and checks the files. */
 export async function agent(invocation: Invocation, names: readonly string[], flags: AgentFlags): Promise<void> {

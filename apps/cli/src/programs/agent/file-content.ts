@@ -1,9 +1,9 @@
 import { exportWarnings, formatExport, type RevealedVariable } from '@env-cli/formats';
 import { percentEncoded } from '@env-cli/support';
 
-import { CliError, exitCodes, refusedError } from '../../errors/cli-error.ts';
 import { checkCodeVariables, type CodeVariableRule } from '../../consuming/code-variables.ts';
 import { decodedValue } from '../../consuming/decoded-value.ts';
+import { CliError, exitCodes, refusedError } from '../../errors/cli-error.ts';
 import type { FileOptions } from './file-options.ts';
 import type { FileReference, FileTemplate } from './file-template.ts';
 

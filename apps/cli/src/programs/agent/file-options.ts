@@ -1,11 +1,11 @@
 import { type ExportFormat, exportFormats, foreignFormatOf, formatByEnding } from '@env-cli/formats';
 import { shellWord } from '@env-cli/support';
 
-import { usageError } from '../../errors/cli-error.ts';
 import { assertDecodable } from '../../consuming/decoded-value.ts';
+import { formatNamed } from '../../consuming/served.ts';
+import { usageError } from '../../errors/cli-error.ts';
 import { type Owner, ownerOf } from './file-owner.ts';
 import { type FileTemplate, readTemplate, referencesOf } from './file-template.ts';
-import { formatNamed } from '../../consuming/served.ts';
 
 export interface FileFlags {
   readonly file?: readonly string[];

@@ -4,10 +4,10 @@ import { basename } from 'node:path';
 import type { Client, LiveStatus } from '@env-cli/client';
 import { type ExportFormat, formatExport, type RevealedVariable } from '@env-cli/formats';
 
+import type { NoValues } from '../../consuming/served.ts';
 import { requireRevealed } from '../../formats/require-revealed.ts';
 import type { AgentOptions } from './agent-options.ts';
 import type { OutputFile, Removal } from './output-file.ts';
-import type { NoValues } from '../../consuming/served.ts';
 
 /** Limits of the search for the revision that a file has. The write of the file waits for it. */
 const search = { revisionsMax: 10, timeoutMs: 1000 } as const;

@@ -2,8 +2,6 @@ import { setTimeout } from 'node:timers/promises';
 
 import type { EnvCliError, Live, LiveStatus, TrafficRouter } from '@env-cli/client';
 
-import { refusedError } from '../../errors/cli-error.ts';
-import type { AgentOptions } from './agent-options.ts';
 import {
   describeServed,
   expired,
@@ -14,6 +12,8 @@ import {
   type Served,
   type ServedEnvironment,
 } from '../../consuming/served.ts';
+import { refusedError } from '../../errors/cli-error.ts';
+import type { AgentOptions } from './agent-options.ts';
 
 /** Pause after a refused start. Each attempt without the right counts as a denial in the audit log. */
 const retryMs = { denied: 30_000, other: 2000 } as const;

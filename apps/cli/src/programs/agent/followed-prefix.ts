@@ -2,11 +2,11 @@ import { once } from 'node:events';
 
 import type { EnvCliError, LivePrefix, TrafficRouter } from '@env-cli/client';
 
+import { expired, valuesOf, waiting, type NoValues, type Served, type ServedPrefix } from '../../consuming/served.ts';
+import { UpdateNotices } from '../../consuming/update-notices.ts';
 import { refusedError } from '../../errors/cli-error.ts';
 import { FrozenNotices } from '../../output/frozen-notices.ts';
-import { UpdateNotices } from '../../consuming/update-notices.ts';
 import type { AgentOptions } from './agent-options.ts';
-import { expired, valuesOf, waiting, type NoValues, type Served, type ServedPrefix } from '../../consuming/served.ts';
 
 /** The wait for the cluster at a start. It is shorter than for one environment, because the cache takes longer to load. */
 const cacheAfterMs = 1000;

@@ -5,9 +5,9 @@ import { basename, dirname, join, resolve } from 'node:path';
 
 import { renameOver } from '@env-cli/system';
 
+import type { CodeVariableRule } from '../../consuming/code-variables.ts';
 import { CliError, refusedError } from '../../errors/cli-error.ts';
 import { copyFoldersOf, discardCopy, keepCopy, missingDockerPattern } from '../../settings/kept-copy.ts';
-import type { CodeVariableRule } from '../../consuming/code-variables.ts';
 import { contentOf, type FileContent, type FileValues, isVariableGone } from './file-content.ts';
 import type { FileOptions } from './file-options.ts';
 import type { Owner } from './file-owner.ts';

@@ -1,14 +1,14 @@
 import { FormatError, type RevealedVariable } from '@env-cli/formats';
 
-import { CliError } from '../../errors/cli-error.ts';
+import { cacheWait } from '../../consuming/cache-wait.ts';
 import { codeVariableNotice, type CodeVariableRule } from '../../consuming/code-variables.ts';
 import { UpdateNotices } from '../../consuming/update-notices.ts';
-import { cacheWait } from '../../consuming/cache-wait.ts';
+import { CliError } from '../../errors/cli-error.ts';
 import { environmentsOf } from './file-options.ts';
 import type { FileRemover } from './file-remover.ts';
 import type { FollowedEnvironment } from './followed-environment.ts';
-import { describeRemoval, type OutputFile } from './output-file.ts';
 import type { FollowedPrefix } from './followed-prefix.ts';
+import { describeRemoval, type OutputFile } from './output-file.ts';
 
 /** Interval of the checks without a change. They repeat failed writes, restore files and notice outages. */
 const checkMs = 2000;

@@ -2,10 +2,10 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { statSync } from 'node:fs';
 
+import { Bursts, quietMsDefault } from '../../consuming/bursts.ts';
 import { refusedError, usageError } from '../../errors/cli-error.ts';
 import { type InputLimit, readFileWithin } from '../../formats/bounded-input.ts';
 import type { Io } from '../../output/io.ts';
-import { Bursts, quietMsDefault } from '../../consuming/bursts.ts';
 import { signalNamed } from '../../processes/signal-name.ts';
 import { killTreeOnWindows } from '../../processes/windows-process.ts';
 

@@ -1,18 +1,18 @@
 import type { EnvCliError, LiveStatus } from '@env-cli/client';
 import type { RevealedVariable } from '@env-cli/formats';
 
+import type { AgentConnection } from '../../consuming/agent-router.ts';
+import { requireRecent } from '../../consuming/cache-options.ts';
+import { withdrawalOf } from '../../consuming/served.ts';
 import { requireRevealed } from '../../formats/require-revealed.ts';
 import type { Invocation } from '../../invocation.ts';
 import { noteIfFrozen } from '../../output/frozen-notices.ts';
 import { printMessage } from '../../output/io.ts';
 import { oneLine } from '../../output/text.ts';
 import type { AgentOptions } from './agent-options.ts';
-import { requireRecent } from '../../consuming/cache-options.ts';
 import { environmentsOf } from './file-options.ts';
 import { FileRemover } from './file-remover.ts';
 import { describeRemoval, originsOf, type OutputFile } from './output-file.ts';
-import { withdrawalOf } from '../../consuming/served.ts';
-import type { AgentConnection } from '../../consuming/agent-router.ts';
 
 /** `env-cli agent --once`. Writes no file unless the content of all files is known. */
 export async function writeOnce(

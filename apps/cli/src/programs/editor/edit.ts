@@ -1,12 +1,17 @@
 import type { Client, EnvCliError, Environment, Operation, Reason, WriteAnswer } from '@env-cli/client';
 
 import { CliError, ProtectedError, refusedError } from '../../errors/cli-error.ts';
+import { failureOf } from '../../errors/failure.ts';
+import { withClient, type Invocation } from '../../invocation.ts';
+import { printAsData } from '../../output/data-output.ts';
+import { printMessage } from '../../output/io.ts';
 import { writtenRevision } from '../../output/written-revision.ts';
 import { printDryRun } from '../../writing/dry-run.ts';
 import type { EmptyFlags } from '../../writing/empty-values.ts';
+import { endWrite, type WaitFlags, writeModeOf } from '../../writing/mirror-wait.ts';
 import { sendWrite } from '../../writing/send-write.ts';
+import { printSubmission, submits } from '../../writing/submission.ts';
 import { formatLosses, guardOf } from '../../writing/value-guard.ts';
-import { afterEdit, mergeEdit, type EditConflict, type MergedEdit } from './edit-merge.ts';
 import {
   EditError,
   editOperations,
@@ -18,13 +23,8 @@ import {
   withoutErrors,
   type EditFormat,
 } from './edit-document.ts';
-import { endWrite, type WaitFlags, writeModeOf } from '../../writing/mirror-wait.ts';
+import { afterEdit, mergeEdit, type EditConflict, type MergedEdit } from './edit-merge.ts';
 import { editInEditor } from './editor.ts';
-import { failureOf } from '../../errors/failure.ts';
-import { withClient, type Invocation } from '../../invocation.ts';
-import { printMessage } from '../../output/io.ts';
-import { printAsData } from '../../output/data-output.ts';
-import { printSubmission, submits } from '../../writing/submission.ts';
 
 export interface EditFlags extends WaitFlags, EmptyFlags {
   readonly format: EditFormat;

@@ -1,11 +1,11 @@
 import type { Credentials } from '@env-cli/client';
 import { connectionVariableOf, parseDurationMs } from '@env-cli/support';
 
+import type { CodeVariableRule } from '../../consuming/code-variables.ts';
 import { usageError } from '../../errors/cli-error.ts';
 import type { Io } from '../../output/io.ts';
-import { readSettings, type Settings } from '../../settings/settings.ts';
 import { addressDefault, parseAddress, type Address } from '../../serving/address.ts';
-import type { CodeVariableRule } from '../../consuming/code-variables.ts';
+import { readSettings, type Settings } from '../../settings/settings.ts';
 
 export interface ExtensionOptions {
   readonly environments: readonly string[];

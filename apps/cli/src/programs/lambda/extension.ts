@@ -1,10 +1,10 @@
 import { setTimeout } from 'node:timers/promises';
 
+import { codeVariableNotice } from '../../consuming/code-variables.ts';
+import { describeServed } from '../../consuming/served.ts';
 import { refusedError } from '../../errors/cli-error.ts';
 import { lazyClient } from '../../invocation.ts';
 import { listen } from '../../serving/listener.ts';
-import { describeServed } from '../../consuming/served.ts';
-import { codeVariableNotice } from '../../consuming/code-variables.ts';
 import type { ExtensionOptions } from './extension-options.ts';
 import { PolledEnvironment, type Readers, readersOf } from './polled-environment.ts';
 

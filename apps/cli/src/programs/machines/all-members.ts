@@ -1,5 +1,5 @@
-import { refusedError } from '../../errors/cli-error.ts';
 import type { ClusterFolder } from '../../cluster-folder/cluster-folder.ts';
+import { refusedError } from '../../errors/cli-error.ts';
 import type { Job } from './job.ts';
 
 /** A member that misses a new CA or master key could no longer work with the others. */

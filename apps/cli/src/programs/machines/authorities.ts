@@ -3,11 +3,11 @@ import { createPrivateKey, type X509Certificate } from 'node:crypto';
 import type { Credential } from '@env-cli/certificates';
 import { shellWord } from '@env-cli/support';
 
+import { nextAuthorityName } from '../../certificates/certificate-folder.ts';
+import { certificatesIn } from '../../certificates/pem.ts';
+import type { ClusterFolder } from '../../cluster-folder/cluster-folder.ts';
 import { refusedError } from '../../errors/cli-error.ts';
 import { oneLine } from '../../output/text.ts';
-import { certificatesIn } from '../../verbs/identities/invitation.ts';
-import { nextAuthorityName } from '../../certificates/certificate-folder.ts';
-import type { ClusterFolder } from '../../cluster-folder/cluster-folder.ts';
 
 /** The CA whose key is `certs/NAME-key.pem`, without the other certificates in its file. */
 export function authorityIn(folder: ClusterFolder, name: string): Credential {

@@ -1,7 +1,7 @@
+import type { ClusterFolder } from '../../cluster-folder/cluster-folder.ts';
 import { type Io, printMessage } from '../../output/io.ts';
 import { readContextFile } from '../../settings/context-files.ts';
 import { readContexts, writeContexts } from '../../settings/contexts.ts';
-import type { ClusterFolder } from '../../cluster-folder/cluster-folder.ts';
 import { hostIn } from './moved-member.ts';
 
 export function apiAddressesOf(folder: ClusterFolder): string[] {

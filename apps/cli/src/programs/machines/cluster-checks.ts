@@ -3,13 +3,13 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { keyBytes } from '@env-cli/encryption';
 import { restartObstacle, type RollMember } from '@env-cli/operating';
 
+import type { ClusterFolder } from '../../cluster-folder/cluster-folder.ts';
+import { idOfKey } from '../../cluster-folder/master-keys.ts';
 import { CliError, exitCodes, refusedError } from '../../errors/cli-error.ts';
 import { noMember, orderOf, rollLimitsOf } from '../../rolling-update/rolling-update.ts';
 import { checkCertificates, hasExpired } from './certificate-checks.ts';
-import type { ClusterFolder } from '../../cluster-folder/cluster-folder.ts';
 import type { JobConnections } from './job-connections.ts';
 import { printable } from './machine.ts';
-import { idOfKey } from '../../cluster-folder/master-keys.ts';
 import { requireOpenPort } from './majority.ts';
 import type { MemberPlan, Plan } from './plan.ts';
 

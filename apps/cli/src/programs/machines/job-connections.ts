@@ -4,12 +4,12 @@ import { readdirSync, rmSync } from 'node:fs';
 import type { Client } from '@env-cli/client';
 import { shellWord } from '@env-cli/support';
 
+import { type ClusterFolder, type FolderEdits, journalFile, sshUserFile } from '../../cluster-folder/cluster-folder.ts';
 import { usageError } from '../../errors/cli-error.ts';
 import { type Invocation, lazyClient } from '../../invocation.ts';
+import { ClusterObserver } from '../../rolling-update/cluster-observer.ts';
 import { writePrivateFile } from '../../settings/private-file.ts';
 import type { Settings } from '../../settings/settings.ts';
-import { ClusterObserver } from '../../rolling-update/cluster-observer.ts';
-import { type ClusterFolder, type FolderEdits, journalFile, sshUserFile } from '../../cluster-folder/cluster-folder.ts';
 import type { JobFlags } from './job-options.ts';
 import { Machine } from './machine.ts';
 

@@ -3,6 +3,7 @@ import { gzipSync } from 'node:zlib';
 import { shellWord } from '@env-cli/support';
 
 import { confirm, hasUser } from '../../arguments/confirm.ts';
+import { ClusterFolder, type FolderMember } from '../../cluster-folder/cluster-folder.ts';
 import { CliError, exitCodes, refusedError } from '../../errors/cli-error.ts';
 import { requireFullPackage } from '../../installation.ts';
 import type { Invocation } from '../../invocation.ts';
@@ -10,7 +11,6 @@ import { printData, printMessage } from '../../output/io.ts';
 import { rollLimitsOf } from '../../rolling-update/rolling-update.ts';
 import { hasExpired } from './certificate-checks.ts';
 import { checkCluster, idOf } from './cluster-checks.ts';
-import { ClusterFolder, type FolderMember } from '../../cluster-folder/cluster-folder.ts';
 import { JobConnections } from './job-connections.ts';
 import type { JobFlags } from './job-options.ts';
 import type { Machine } from './machine.ts';

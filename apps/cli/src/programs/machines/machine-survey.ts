@@ -1,6 +1,6 @@
+import { type MemberConfiguration, parseConfiguration } from '../../cluster-folder/member-configuration.ts';
 import type { JobConnections } from './job-connections.ts';
 import { Unreachable } from './machine.ts';
-import { type MemberConfiguration, parseConfiguration } from '../../cluster-folder/member-configuration.ts';
 import type { MachineState } from './plan.ts';
 
 export interface Reached {

@@ -1,8 +1,8 @@
 import { type Client, EnvCliError } from '@env-cli/client';
 
+import type { FolderMember } from '../../cluster-folder/cluster-folder.ts';
 import { CliError, exitCodes } from '../../errors/cli-error.ts';
 import { hasExpired } from './certificate-checks.ts';
-import type { FolderMember } from '../../cluster-folder/cluster-folder.ts';
 import type { JobConnections } from './job-connections.ts';
 import { belongsTo, type Survey, surveyMachines } from './machine-survey.ts';
 import { Unreachable } from './machine.ts';

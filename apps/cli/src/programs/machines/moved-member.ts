@@ -3,13 +3,13 @@ import { isIP } from 'node:net';
 
 import { type Credential, hostsOf, issue, usualFormOf } from '@env-cli/certificates';
 
+import type { ClusterFolder, FolderEdits, FolderMember } from '../../cluster-folder/cluster-folder.ts';
 import { refusedError, usageError } from '../../errors/cli-error.ts';
 import { oneLine } from '../../output/text.ts';
-import { addressOf, isHost } from './init/cluster-plan.ts';
-import { memberEdits } from './init/member-folder.ts';
-import type { ClusterFolder, FolderEdits, FolderMember } from '../../cluster-folder/cluster-folder.ts';
 import { authorityIn } from './authorities.ts';
 import { type OptionChanges, withOptions } from './edited-configuration.ts';
+import { addressOf, isHost } from './init/cluster-plan.ts';
+import { memberEdits } from './init/member-folder.ts';
 
 /** A member of the folder, and the member that takes its settings to another machine. */
 export interface Move {

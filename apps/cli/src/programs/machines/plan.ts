@@ -1,10 +1,15 @@
 import { shellWord } from '@env-cli/support';
 
+import {
+  changedOptions,
+  type MemberConfiguration,
+  parseConfiguration,
+  unitName,
+} from '../../cluster-folder/member-configuration.ts';
 import { CliError, exitCodes, refusedError } from '../../errors/cli-error.ts';
 import { oneLine } from '../../output/text.ts';
-import { changedOptions, type MemberConfiguration, parseConfiguration } from '../../cluster-folder/member-configuration.ts';
 import { buildNameOf, nodeChangeOf } from './node-change.ts';
-import { type Hashes, isSamePackage, type PackageFacts, unitName, type WantedState } from './wanted-state.ts';
+import { type Hashes, isSamePackage, type PackageFacts, type WantedState } from './wanted-state.ts';
 
 /** The result of deploy/machine/inspection.mjs. */
 export interface MachineState {

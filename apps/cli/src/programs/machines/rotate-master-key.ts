@@ -4,15 +4,15 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { EnvCliError } from '@env-cli/client';
 import { keyBytes } from '@env-cli/encryption';
 
+import { printStored, refuseFailures, storeBackups } from '../../backups/store-now.ts';
+import { type ClusterFolder, type FolderEdits, markerEdit } from '../../cluster-folder/cluster-folder.ts';
+import { idOfKey, keptKeysFolder, masterKeysIn } from '../../cluster-folder/master-keys.ts';
 import { CliError, exitCodes, refusedError } from '../../errors/cli-error.ts';
 import type { Invocation } from '../../invocation.ts';
 import { printMessage } from '../../output/io.ts';
-import { printStored, refuseFailures, storeBackups } from '../../backups/store-now.ts';
 import { requireAllMembers } from './all-members.ts';
-import { type ClusterFolder, type FolderEdits, markerEdit } from '../../cluster-folder/cluster-folder.ts';
-import { type Job, runJob } from './job.ts';
 import type { JobFlags } from './job-options.ts';
-import { idOfKey, keptKeysFolder, masterKeysIn } from '../../cluster-folder/master-keys.ts';
+import { type Job, runJob } from './job.ts';
 
 const verb = 'rotate-master-key';
 /** A member reads its keys each second. */

@@ -2,10 +2,10 @@ import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
+import type { ClusterFolder, FolderMember } from '../../cluster-folder/cluster-folder.ts';
+import { checkVariables, type MemberConfiguration, unitName } from '../../cluster-folder/member-configuration.ts';
 import { refusedError } from '../../errors/cli-error.ts';
 import { inputLimits } from '../../formats/bounded-input.ts';
-import type { ClusterFolder, FolderMember } from '../../cluster-folder/cluster-folder.ts';
-import { checkVariables, type MemberConfiguration } from '../../cluster-folder/member-configuration.ts';
 
 /** SHA-256 by file name. */
 export type Hashes = Readonly<Record<string, string>>;
@@ -35,7 +35,6 @@ export interface WantedState {
   readonly hasPermit: boolean;
 }
 
-export const unitName = 'env-cli-server.service';
 const requiredNames = ['member.toml', 'ca.pem', 'member.pem', 'member-key.pem', unitName];
 /** Also the leftovers of editors, of file managers and of an interrupted write. */
 export const unsentNames = /^(install|new-cluster|Thumbs\.db|desktop\.ini)$|^[.#]|(~|\.(bak|orig|swp|\d{2,}))$/;

@@ -2,7 +2,6 @@ import type { Environment, Operation, SecretComparison } from '@env-cli/client';
 import { isDeclaredByOperator, setLabel } from '@env-cli/editing';
 import { shellWord } from '@env-cli/support';
 
-import { linkStepOf } from './link-step.ts';
 import {
   declaresNothing,
   type EnvironmentManifest,
@@ -10,6 +9,7 @@ import {
   providerLabelPrefix,
   refusedAt,
 } from '../../manifest-format/manifest.ts';
+import { linkStepOf } from './link-step.ts';
 import type { Difference, EnvironmentStep, PlanFlags } from './plan.ts';
 import { ownVariables, variableStepOf } from './variable-step.ts';
 

@@ -2,9 +2,9 @@ import { createHash } from 'node:crypto';
 
 import type { Environment, Variable } from '@env-cli/client';
 
-import { providersOf } from './environment-step.ts';
 import { apiVersion, formatScope, sealedPrefix, sopsPrefix } from '../../manifest-format/manifest.ts';
 import { labelPartRule } from '../../manifest-format/name-rules.ts';
+import { providersOf } from './environment-step.ts';
 import { ownVariables } from './variable-step.ts';
 
 /** A valid name of an object and of a namespace in Kubernetes. */

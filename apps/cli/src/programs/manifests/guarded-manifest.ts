@@ -1,9 +1,9 @@
 import type { Client, Environment, Updates } from '@env-cli/client';
 import { placeholderProblem } from '@env-cli/formats';
 
+import { type EnvironmentManifest, formatSource } from '../../manifest-format/manifest.ts';
 import { summarizeNames } from '../../output/name-list.ts';
 import { formatKeptSecrets, formatLosses, guardOf, placeholdersOf } from '../../writing/value-guard.ts';
-import { type EnvironmentManifest, formatSource } from '../../manifest-format/manifest.ts';
 import type { PlanFlags } from './plan.ts';
 
 export interface GuardedManifest {

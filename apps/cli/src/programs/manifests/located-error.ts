@@ -2,8 +2,8 @@ import { EnvCliError } from '@env-cli/client';
 
 import { CliError, exitCodes, ProtectedError, refusedError } from '../../errors/cli-error.ts';
 import { type Attempt, failureOf } from '../../errors/failure.ts';
-import { formatCount } from '../../output/text.ts';
 import { formatSource, type SchemaManifest, type Source } from '../../manifest-format/manifest.ts';
+import { formatCount } from '../../output/text.ts';
 import type { EnvironmentStep } from './plan.ts';
 
 /** Adds the place in the input to a refusal of the cluster. */

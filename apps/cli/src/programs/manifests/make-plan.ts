@@ -2,14 +2,14 @@ import type { Client, Environment } from '@env-cli/client';
 import { isDeclaredByOperator, setLabel } from '@env-cli/editing';
 
 import { refusedError } from '../../errors/cli-error.ts';
+import { type EnvironmentManifest, type Manifest, type MirrorManifest } from '../../manifest-format/manifest.ts';
+import { ifPermitted } from '../../writing/rights.ts';
 import { environmentStepOf } from './environment-step.ts';
 import { type GuardedManifest, guardManifest, lossOf } from './guarded-manifest.ts';
 import { locatedError, locatedSchemaError } from './located-error.ts';
-import { type EnvironmentManifest, type Manifest, type MirrorManifest } from '../../manifest-format/manifest.ts';
 import { mirrorStepOf } from './mirror-step.ts';
 import type { Doubt, MirrorStep, Plan, PlanFlags, SchemaStep } from './plan.ts';
 import { brakeOf, deletionOf, foreignNamesOf } from './prune.ts';
-import { ifPermitted } from '../../writing/rights.ts';
 import { schemaStepOf } from './schema-step.ts';
 import { inLinkOrder } from './step-order.ts';
 import { temporariesOf } from './temporary-step.ts';

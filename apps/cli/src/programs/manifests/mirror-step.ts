@@ -1,7 +1,7 @@
 import type { Mirror, MirrorPreview } from '@env-cli/client';
 
-import { formatTarget } from '../../mirrors/target-options.ts';
 import type { MirrorManifest } from '../../manifest-format/manifest.ts';
+import { formatTarget } from '../../mirrors/target-options.ts';
 import { mirrorFields } from './mirror-manifest.ts';
 import type { MirrorStep, PlanItem } from './plan.ts';
 

@@ -4,9 +4,9 @@ import { writeYaml } from '@env-cli/formats/yaml';
 import { expect, test } from '@jest/globals';
 import { parse } from 'yaml';
 
+import { schemaObjectOf } from '../../manifest-format/schema-object.ts';
 import { run } from '../../testing/run-program.ts';
 import { parseManifests } from './parse-manifests.ts';
-import { schemaObjectOf } from '../../manifest-format/schema-object.ts';
 
 const head = 'apiVersion: env-cli.io/v1\nkind: Environment\nmetadata: { name: a, namespace: shop }\n';
 /** The variable is in line 6. */

@@ -1,9 +1,9 @@
 import { LineError } from '@env-cli/formats';
 import { yamlDocumentsOf, yamlLimits } from '@env-cli/formats/yaml';
 
-import { environmentManifestOf } from './environment-manifest.ts';
 import { Field } from '../../manifest-format/field.ts';
 import { apiVersion, type Manifest, refusedAt } from '../../manifest-format/manifest.ts';
+import { environmentManifestOf } from './environment-manifest.ts';
 import { mirrorManifestOf } from './mirror-manifest.ts';
 import { schemaManifestOf } from './schema-manifest.ts';
 

@@ -1,7 +1,7 @@
 import type { Condition, Mirror, MirrorPreview, Operation, Schema } from '@env-cli/client';
 
-import type { WaitFlags } from '../../writing/mirror-wait.ts';
 import type { EnvironmentManifest, MirrorManifest, SchemaManifest } from '../../manifest-format/manifest.ts';
+import type { WaitFlags } from '../../writing/mirror-wait.ts';
 
 /** A line of a plan. It has no value of any variable, because the output of `sops -d` does not show which ones were encrypted. */
 export interface PlanItem {

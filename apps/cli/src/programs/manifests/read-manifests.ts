@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { refusedError } from '../../errors/cli-error.ts';
 import { inputLimits, InputTotal } from '../../formats/bounded-input.ts';
 import { readText } from '../../formats/read-text.ts';
-import type { Io } from '../../output/io.ts';
 import { declaresNothing, formatSource, type Manifest, refusedAt } from '../../manifest-format/manifest.ts';
+import type { Io } from '../../output/io.ts';
 import { parseManifests } from './parse-manifests.ts';
 
 /** Encrypted manifests are included, so that they are refused and not pruned. */

@@ -1,10 +1,10 @@
 import type { Client, Schema, VariableRule } from '@env-cli/client';
 
-import { differenceOf } from './link-step.ts';
 import { formatScope, type SchemaManifest } from '../../manifest-format/manifest.ts';
-import type { Effect, PlanItem, SchemaStep } from './plan.ts';
-import { ifPermitted } from '../../writing/rights.ts';
 import { ruleObjectOf } from '../../manifest-format/schema-object.ts';
+import { ifPermitted } from '../../writing/rights.ts';
+import { differenceOf } from './link-step.ts';
+import type { Effect, PlanItem, SchemaStep } from './plan.ts';
 
 /** Number of violations of one schema that a plan lists. */
 const violationsMax = 1000;

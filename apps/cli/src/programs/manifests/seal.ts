@@ -7,10 +7,10 @@ import { readValueFrom } from '../../arguments/assignments.ts';
 import { promptHidden } from '../../arguments/hidden-prompt.ts';
 import { refusedError, usageError } from '../../errors/cli-error.ts';
 import type { Invocation } from '../../invocation.ts';
+import { environmentRule, variableRule } from '../../manifest-format/name-rules.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { type Io, printData } from '../../output/io.ts';
 import { formatCount } from '../../output/text.ts';
-import { environmentRule, variableRule } from '../../manifest-format/name-rules.ts';
 import { type KeyFlags, publicKeyOf } from './public-key.ts';
 
 export interface SealFlags extends KeyFlags {

@@ -1,7 +1,7 @@
 import type { Client, EnvCliError, Environment } from '@env-cli/client';
 
-import { formatTime } from '../../output/text.ts';
 import type { EnvironmentManifest } from '../../manifest-format/manifest.ts';
+import { formatTime } from '../../output/text.ts';
 import type { Doubt } from './plan.ts';
 import { ownVariables } from './variable-step.ts';
 

@@ -4,8 +4,8 @@ import { existsSync } from 'node:fs';
 import { CliError } from '../../errors/cli-error.ts';
 import { inputLimits } from '../../formats/bounded-input.ts';
 import { readText } from '../../formats/read-text.ts';
-import type { Io } from '../../output/io.ts';
 import { refusedAt } from '../../manifest-format/manifest.ts';
+import type { Io } from '../../output/io.ts';
 import type { NamedFile, PostgresOptions } from './rotation-file.ts';
 
 /** The defaults of PostgreSQL. */

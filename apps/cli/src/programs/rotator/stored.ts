@@ -7,7 +7,15 @@ import {
   type Operation,
   type WriteAnswer,
 } from '@env-cli/client';
-import { changeSinceRun, encodeState, type RotationState, stateIn, stateLabel, stateVariable } from '@env-cli/rotation';
+import {
+  changeSinceRun,
+  encodeState,
+  preparedVariable,
+  type RotationState,
+  stateIn,
+  stateLabel,
+  stateVariable,
+} from '@env-cli/rotation';
 import { shellWord } from '@env-cli/support';
 
 import { CliError, exitCodes, refusedError } from '../../errors/cli-error.ts';
@@ -15,8 +23,6 @@ import { protectedEnvironmentOf } from '../../errors/failure.ts';
 import { oneLine } from '../../output/text.ts';
 import type { RotationFile } from './rotation-file.ts';
 import type { Stored, Update } from './rotator.ts';
-
-export const preparedVariable = 'NEXT_PASSWORD';
 
 /** Reads the state and the published variables. With `isRepair`, a damaged state counts as none. */
 export async function readStored(client: Client, file: RotationFile, isRepair: boolean): Promise<Stored> {

@@ -2,19 +2,19 @@ import { rm } from 'node:fs/promises';
 
 import type { Client, EnvCliError, Environment, Live, LiveCacheOptions, TrafficRouter } from '@env-cli/client';
 
+import { connectAgent } from '../../consuming/agent-router.ts';
+import { ageMsMaxDefault, requireRecent } from '../../consuming/cache-options.ts';
+import { cacheWait } from '../../consuming/cache-wait.ts';
+import { outdatedNotice, printNotice } from '../../consuming/update-notices.ts';
 import { type Invocation, lazyClient } from '../../invocation.ts';
 import { FrozenNotices } from '../../output/frozen-notices.ts';
 import { formatAge } from '../../output/text.ts';
 import { credentialsOf, noteIgnoredToken } from '../../settings/credentials.ts';
 import { readLogins } from '../../settings/logins.ts';
 import { requireContextFiles } from '../../settings/settings.ts';
-import { connectAgent } from '../../consuming/agent-router.ts';
-import { ageMsMaxDefault, requireRecent } from '../../consuming/cache-options.ts';
-import { cacheWait } from '../../consuming/cache-wait.ts';
 import { liveSource } from './live-source.ts';
 import { OneStateReader } from './one-state.ts';
 import type { Source } from './source.ts';
-import { outdatedNotice, printNotice } from '../../consuming/update-notices.ts';
 
 /**
  * Runs `work` with environments from the cluster, or from the cache if the cluster is unavailable. They follow the cluster until `work`

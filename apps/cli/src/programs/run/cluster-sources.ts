@@ -1,12 +1,12 @@
 import type { Client, GetAnswer, TrafficRouter } from '@env-cli/client';
 
+import { outdatedNotice, printNotice } from '../../consuming/update-notices.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
 import { FrozenNotices } from '../../output/frozen-notices.ts';
 import { withRouter } from '../../routing/router.ts';
 import { liveSource } from './live-source.ts';
 import { OneStateReader } from './one-state.ts';
 import { revealedVariables, type Source, type SourceState } from './source.ts';
-import { outdatedNotice, printNotice } from '../../consuming/update-notices.ts';
 
 /** A user who corrects a grant often waits for the command. */
 const firstDeniedPauseMs = 1000;

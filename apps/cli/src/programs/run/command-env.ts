@@ -1,12 +1,12 @@
 import { caseWarnings, type RevealedVariable } from '@env-cli/formats';
 
-import { CliError, exitCodes, refusedError } from '../../errors/cli-error.ts';
-import type { ProcessEnv } from '../../processes/child.ts';
 import type { CodeVariableFlags } from '../../consuming/code-variable-options.ts';
 import { checkCodeVariables } from '../../consuming/code-variables.ts';
 import { decodedValue } from '../../consuming/decoded-value.ts';
-import type { SecretFile, SecretFileFlags } from './secret-files.ts';
 import { shellNameWarnings, usesShell } from '../../consuming/shell-names.ts';
+import { CliError, exitCodes, refusedError } from '../../errors/cli-error.ts';
+import type { ProcessEnv } from '../../processes/child.ts';
+import type { SecretFile, SecretFileFlags } from './secret-files.ts';
 
 export interface CommandEnvFlags extends CodeVariableFlags, Pick<SecretFileFlags, 'decode'> {
   /** The first word of the command. */

@@ -2,8 +2,8 @@ import { once } from 'node:events';
 
 import type { Environment, Live, Reason } from '@env-cli/client';
 
-import type { FrozenNotices } from '../../output/frozen-notices.ts';
 import { withdrawalOf } from '../../consuming/served.ts';
+import type { FrozenNotices } from '../../output/frozen-notices.ts';
 import { revealedVariables, type Source, type SourceListener } from './source.ts';
 
 /** After these errors, the live environment reads again at once, so that updates do not stop. */

@@ -1,21 +1,21 @@
 import type { LiveCacheOptions } from '@env-cli/client';
 import { shellWord } from '@env-cli/support';
 
+import { quietMsDefault } from '../../consuming/bursts.ts';
+import { cacheOptionsOf, type CacheFlags } from '../../consuming/cache-options.ts';
+import { printNotice } from '../../consuming/update-notices.ts';
 import { usageError } from '../../errors/cli-error.ts';
 import type { Invocation } from '../../invocation.ts';
 import type { Io } from '../../output/io.ts';
-import { cacheOptionsOf, type CacheFlags } from '../../consuming/cache-options.ts';
-import { quietMsDefault } from '../../consuming/bursts.ts';
-import { withCachedSources } from './cached-sources.ts';
 import { Child, type ChildOptions } from '../../processes/child.ts';
+import { isNodeProgram } from '../../processes/node-program.ts';
+import { signalNamed } from '../../processes/signal-name.ts';
+import { withCachedSources } from './cached-sources.ts';
 import { readSources, withLiveSources } from './cluster-sources.ts';
 import { commandEnvOf, type CommandEnv, type CommandEnvFlags } from './command-env.ts';
-import { isNodeProgram } from '../../processes/node-program.ts';
 import { SecretFiles, type SecretFileFlags } from './secret-files.ts';
 import { SignalForwarder } from './signal-forwarder.ts';
-import { signalNamed } from '../../processes/signal-name.ts';
 import type { Source, SourceState } from './source.ts';
-import { printNotice } from '../../consuming/update-notices.ts';
 import { WatchedRun, type ChangeRule } from './watched-run.ts';
 
 export interface RunFlags extends CommandEnvFlags, SecretFileFlags, CacheFlags {

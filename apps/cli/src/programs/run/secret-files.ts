@@ -6,9 +6,9 @@ import { join, resolve } from 'node:path';
 
 import { renameOverSync } from '@env-cli/system';
 
+import { assertDecodable } from '../../consuming/decoded-value.ts';
 import { refusedError, usageError } from '../../errors/cli-error.ts';
 import type { ProcessEnv } from '../../processes/child.ts';
-import { assertDecodable } from '../../consuming/decoded-value.ts';
 
 export interface SecretFileFlags {
   readonly secretFile?: readonly string[];

@@ -2,16 +2,16 @@ import { setMaxListeners } from 'node:events';
 import { setTimeout } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 
+import { Bursts } from '../../consuming/bursts.ts';
+import { printNotice, UpdateNotices } from '../../consuming/update-notices.ts';
 import { CliError } from '../../errors/cli-error.ts';
 import type { Io } from '../../output/io.ts';
-import { Bursts } from '../../consuming/bursts.ts';
 import { assertStartable, Child, type ChildOptions } from '../../processes/child.ts';
 import type { CommandEnv } from './command-env.ts';
 import type { SecretFiles } from './secret-files.ts';
 import { SignalForwarder } from './signal-forwarder.ts';
 import type { Source } from './source.ts';
 import { saveTerminal } from './terminal-settings.ts';
-import { printNotice, UpdateNotices } from '../../consuming/update-notices.ts';
 
 /** How often a postponed restart checks whether the command has outlived a signal. */
 const endingCheckMs = 1000;

@@ -5,9 +5,9 @@ import { printAsData } from '../../output/data-output.ts';
 import { printData, printMessage } from '../../output/io.ts';
 import { oneLine } from '../../output/text.ts';
 import { printWarnings } from '../../output/warnings.ts';
-import { consequencesFor, pendingChangesOf, printConsequences } from './pending-changes.ts';
 import { protectionWarnings } from '../requests/protection-problems.ts';
 import { requireOneIdentity } from './one-identity.ts';
+import { consequencesFor, pendingChangesOf, printConsequences } from './pending-changes.ts';
 import { regionWarnings } from './remaining-access.ts';
 
 /** `env-cli access block SUBJECT` and `env-cli access unblock SUBJECT`. */

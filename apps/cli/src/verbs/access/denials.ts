@@ -1,12 +1,13 @@
 import type { Client, Denial } from '@env-cli/client';
 import { shellWord } from '@env-cli/support';
 
+import { smallestRoles } from '../../errors/smallest-roles.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { printData, printMessage } from '../../output/io.ts';
 import { cell, type Column, formatTable } from '../../output/table.ts';
 import { formatTime, oneLine } from '../../output/text.ts';
-import { isClusterRight, smallestRoles } from './roles.ts';
+import { isClusterRight } from './roles.ts';
 import { scopeArguments } from './scope.ts';
 
 const columns: readonly Column[] = [

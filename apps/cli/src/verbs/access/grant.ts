@@ -3,6 +3,7 @@ import { shellWord, storedSubject } from '@env-cli/support';
 
 import { requireFilled } from '../../arguments/filled-argument.ts';
 import { requireNoToken } from '../../arguments/misplaced-token.ts';
+import { similarWord } from '../../arguments/similar-word.ts';
 import { usageError } from '../../errors/cli-error.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
@@ -10,7 +11,6 @@ import { printMessage } from '../../output/io.ts';
 import { oneLine } from '../../output/text.ts';
 import { isClusterRole } from './roles.ts';
 import { formatGrant, scopeArguments, type ScopeFlags, scopeOf } from './scope.ts';
-import { similarWord } from '../../arguments/similar-word.ts';
 
 export interface GrantFlags extends ScopeFlags {
   /** Milliseconds. */

@@ -2,8 +2,8 @@ import type { ChangeRequest, Client, ServiceToken, TemporaryValue } from '@env-c
 
 import { type Io, printMessage } from '../../output/io.ts';
 import { formatTime, oneLine } from '../../output/text.ts';
-import { principalOf } from './made-tokens.ts';
 import { formatTargets } from '../../writing/request-text.ts';
+import { principalOf } from './made-tokens.ts';
 
 /** The search precedes the removal of a credential, which is urgent. */
 const searchMsMax = 5_000;

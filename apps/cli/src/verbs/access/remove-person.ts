@@ -2,6 +2,7 @@ import type { Client, Grant, ServiceToken } from '@env-cli/client';
 import { shellWord } from '@env-cli/support';
 
 import { type ConfirmFlags, isConfirmed } from '../../arguments/confirm.ts';
+import { similarWord } from '../../arguments/similar-word.ts';
 import { refusedError } from '../../errors/cli-error.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
@@ -9,7 +10,6 @@ import { printData, printMessage } from '../../output/io.ts';
 import { formatCount, oneLine } from '../../output/text.ts';
 import { printWarnings } from '../../output/warnings.ts';
 import { otherRegionsOf } from '../regions/other-regions.ts';
-import { consequencesFor, pendingChangesOf, printConsequences } from './pending-changes.ts';
 import { protectionWarnings } from '../requests/protection-problems.ts';
 import { setBlocked } from './block.ts';
 import { changeInSteps } from './change-in-steps.ts';
@@ -18,9 +18,9 @@ import { grantsMadeBy, lasts } from './made-grants.ts';
 import { linkGrantsMadeBy, printLinkGrants } from './made-link-grants.ts';
 import { formatToken, principalOf, tokensMadeBy, visibleTokens } from './made-tokens.ts';
 import { requireOneIdentity } from './one-identity.ts';
+import { consequencesFor, pendingChangesOf, printConsequences } from './pending-changes.ts';
 import { revealedLines, type RevealedSecrets, secretsRevealedBy } from './revealed-secrets.ts';
 import { formatGrant } from './scope.ts';
-import { similarWord } from '../../arguments/similar-word.ts';
 
 export interface RemoveFlags extends ConfirmFlags {
   /** Also revoke the grants that the person gave to others. */

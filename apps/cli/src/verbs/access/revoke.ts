@@ -3,6 +3,7 @@ import { shellWord, storedSubject } from '@env-cli/support';
 
 import { type ConfirmFlags, isConfirmed } from '../../arguments/confirm.ts';
 import { requireFilled } from '../../arguments/filled-argument.ts';
+import { similarWord } from '../../arguments/similar-word.ts';
 import { CliError, exitCodes, refusedError, usageError } from '../../errors/cli-error.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
@@ -19,7 +20,6 @@ import { formatToken, tokensMadeBy, visibleTokens } from './made-tokens.ts';
 import { modeWarnings, regionWarnings } from './remaining-access.ts';
 import { isClusterRole } from './roles.ts';
 import { formatGrant, type ScopeFlags, scopeOf } from './scope.ts';
-import { similarWord } from '../../arguments/similar-word.ts';
 import { formatStoppedMirror } from './stopped-mirror.ts';
 
 const everywhere = { namespace: '*', environments: '' } as const;

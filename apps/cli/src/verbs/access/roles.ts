@@ -29,19 +29,3 @@ export const rights = ['list', 'read', 'reveal', 'write', 'delete', 'mirror', 'g
 export function isClusterRight(right: string): boolean {
   return (clusterRights as readonly string[]).includes(right);
 }
-
-/** The role with the fewest rights that contains a right. */
-export const smallestRoles = {
-  list: 'viewer',
-  read: 'viewer',
-  reveal: 'consumer',
-  write: 'editor',
-  delete: 'editor',
-  mirror: 'maintainer',
-  grant: 'maintainer',
-  inspect: 'auditor',
-  operate: 'operator',
-  backup: 'backup',
-  audit: 'auditor',
-  administer: 'admin',
-} as const satisfies Readonly<Record<(typeof rights)[number], (typeof roles)[number]>>;

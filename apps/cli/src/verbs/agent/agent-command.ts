@@ -2,10 +2,10 @@ import { type Command, Option } from 'commander';
 
 import { durationArgument, filledNamesArgument, repeatedArgument } from '../../arguments/argument-parsers.ts';
 import { addExamples } from '../../arguments/command-options.ts';
-import { setAction, type ProgramState } from '../../verb-action.ts';
-import { addCodeVariableOptions } from '../../consuming/code-variable-options.ts';
-import type { AgentFlags } from '../../programs/agent/agent-options.ts';
 import { addCacheOptions } from '../../consuming/cache-options.ts';
+import { addCodeVariableOptions } from '../../consuming/code-variable-options.ts';
+import type { AgentFlags } from '../../programs/agent/index.ts';
+import { setAction, type ProgramState } from '../../verb-action.ts';
 
 export function addAgentVerb(program: Command, state: ProgramState): void {
   const agent = program
@@ -60,6 +60,6 @@ Responses and files contain secrets. The formats are those of 'env-cli export'. 
 curl -H 'X-Env-Cli-Agent: true' http://localhost:7370/v1/environments/payments/prod`,
   );
   setAction<AgentFlags>(agent, state, async (invocation, { many }, flags) => {
-    await (await import('../../programs/agent/agent.ts')).agent(invocation, many(0), flags);
+    await (await import('../../programs/agent/index.ts')).agent(invocation, many(0), flags);
   });
 }

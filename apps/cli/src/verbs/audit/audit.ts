@@ -1,10 +1,10 @@
 import type { AuditPage, AuditRecord } from '@env-cli/client';
 
 import { CliError, exitCodes } from '../../errors/cli-error.ts';
-import { proposedCommand } from '../../errors/link-advice.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
 import { formatDataLine } from '../../output/data-output.ts';
 import { printData, printMessage } from '../../output/io.ts';
+import { proposedCommand } from '../../output/proposed-commands.ts';
 import { cell, type Column, TableWriter } from '../../output/table.ts';
 import { formatTime, oneLine } from '../../output/text.ts';
 

@@ -1,17 +1,17 @@
 import { type Backup, type Client, EnvCliError } from '@env-cli/client';
 import { shellWord } from '@env-cli/support';
 
-import { usageError } from '../../errors/cli-error.ts';
 import { similarWord } from '../../arguments/similar-word.ts';
-import { withInterruption } from '../../processes/interruption.ts';
-import { withClient, type Invocation } from '../../invocation.ts';
-import { printBytes, printMessage } from '../../output/io.ts';
 import { createFile } from '../../backups/new-file.ts';
 import { storeNow } from '../../backups/store-now.ts';
-import { byteProgress } from './byte-progress.ts';
+import { usageError } from '../../errors/cli-error.ts';
+import { withClient, type Invocation } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
+import { printBytes, printMessage } from '../../output/io.ts';
 import { formatSize } from '../../output/text.ts';
 import { readForWarning } from '../../output/warnings.ts';
+import { withInterruption } from '../../processes/interruption.ts';
+import { byteProgress } from './byte-progress.ts';
 
 export interface BackupFlags {
   readonly force?: boolean;

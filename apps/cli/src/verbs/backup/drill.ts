@@ -1,12 +1,12 @@
+import { withBackupFile } from '../../backups/stored-backups.ts';
+import { ClusterFolder } from '../../cluster-folder/cluster-folder.ts';
+import { FolderBackups } from '../../cluster-folder/folder-backups.ts';
 import { usageError } from '../../errors/cli-error.ts';
 import { requireFullPackage } from '../../installation.ts';
 import type { Invocation } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { printData, printMessage } from '../../output/io.ts';
 import { formatAge, formatSize, formatTime, oneLine } from '../../output/text.ts';
-import { ClusterFolder } from '../../cluster-folder/cluster-folder.ts';
-import { FolderBackups } from '../../cluster-folder/folder-backups.ts';
-import { withBackupFile } from '../../backups/stored-backups.ts';
 import { type Restored, restoreTemporarily } from './temporary-restore.ts';
 
 /** The variables of a member that the flags stand for. */

@@ -1,13 +1,13 @@
 import type { Visibility } from '@env-cli/provider-registry';
 import { shellWord } from '@env-cli/support';
 
+import { listBackups } from '../../backups/stored-backups.ts';
 import type { Invocation } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { printData, printMessage } from '../../output/io.ts';
 import { type Column, formatTable } from '../../output/table.ts';
 import { formatCount, formatSize, formatTime, oneLine } from '../../output/text.ts';
 import { sourceNamed } from './named-source.ts';
-import { listBackups } from '../../backups/stored-backups.ts';
 
 const columns: readonly Column[] = [{ title: 'NAME' }, { title: 'TAKEN' }, { title: 'SIZE', align: 'right' }];
 

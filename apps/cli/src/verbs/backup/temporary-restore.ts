@@ -10,8 +10,8 @@ import type { BackupFacts } from '@env-cli/snapshot-file';
 import { refusedError } from '../../errors/cli-error.ts';
 import { installationRoot } from '../../installation.ts';
 import { type Io, printMessage } from '../../output/io.ts';
-import { trialModule } from '../program/start.ts';
 import { withInterruption } from '../../processes/interruption.ts';
+import { trialModule } from '../program/start.ts';
 
 /** The output of `env-cli-server internal-drill`. */
 export interface Restored {

@@ -2,6 +2,7 @@ import { type BackupKeys, backupKeysOf, masterKeyFile, MasterKeyProblem, openBac
 import { type BackupFacts, BackupRefused, checkBackup } from '@env-cli/snapshot-file';
 import { hexOf } from '@env-cli/support';
 
+import { withBackupFile } from '../../backups/stored-backups.ts';
 import { refusedError } from '../../errors/cli-error.ts';
 import type { Invocation } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
@@ -9,7 +10,6 @@ import { printData } from '../../output/io.ts';
 import { formatCount, formatSize, formatTime, oneLine } from '../../output/text.ts';
 import { byteProgress } from './byte-progress.ts';
 import { sourceNamed } from './named-source.ts';
-import { withBackupFile } from '../../backups/stored-backups.ts';
 
 export interface VerifyFlags {
   readonly masterKeyFile?: string;

@@ -1,5 +1,5 @@
-import type { Client, CloudAdoption, CloudAdoptOptions, MirrorTarget } from '@env-cli/client';
 import { adoptionNoteOf, withExclusions } from '@env-cli/adoption';
+import type { Client, CloudAdoption, CloudAdoptOptions, MirrorTarget } from '@env-cli/client';
 import type { MirrorProvider } from '@env-cli/provider-common';
 import { mirrorProviders } from '@env-cli/provider-registry';
 import { shellWord } from '@env-cli/support';
@@ -8,6 +8,7 @@ import { type ConfirmFlags, isConfirmed } from '../../arguments/confirm.ts';
 import { requireFilled } from '../../arguments/filled-argument.ts';
 import { CliError, exitCodes, refusedError } from '../../errors/cli-error.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
+import { formatTarget, type TargetFlags } from '../../mirrors/target-options.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { printData, printMessage, writeTo } from '../../output/io.ts';
 import { RateProgress } from '../../output/progress.ts';
@@ -17,7 +18,6 @@ import { connectionFlagsOf } from '../../settings/connection-flags.ts';
 import { targetWithDefault } from '../mirrors/default-provider.ts';
 import { awaitPendingWork } from '../mirrors/pending-work.ts';
 import { remainingTexts } from '../mirrors/probe.ts';
-import { formatTarget, type TargetFlags } from '../../mirrors/target-options.ts';
 import { emptyPlaceText } from './place.ts';
 
 export interface AdoptFlags

@@ -2,10 +2,9 @@ import type { Command } from 'commander';
 
 import { filledNamesArgument } from '../../arguments/argument-parsers.ts';
 import { addExamples } from '../../arguments/command-options.ts';
+import type { FetchFlags, JobFlags, UpgradeFlags } from '../../programs/machines/index.ts';
 import { type ProgramState, setAction } from '../../verb-action.ts';
-import type { FetchFlags } from '../../programs/machines/fetch/fetch.ts';
-import { addConnectionOptions, addJobOptions, type JobFlags } from '../../programs/machines/job-options.ts';
-import type { UpgradeFlags } from '../../programs/machines/upgrade/upgrade.ts';
+import { addConnectionOptions, addJobOptions } from './job-options.ts';
 
 const folderText = "the folder that 'cluster init' wrote";
 
@@ -20,7 +19,7 @@ export function addApplyVerb(cluster: Command, state: ProgramState): void {
     'Members restart one at a time. After an interruption, run the same command again. See docs/maintenance.md.',
   );
   setAction<JobFlags>(apply, state, async (invocation, { one }, flags) => {
-    await (await import('../../programs/machines/apply.ts')).apply(invocation, one(0), flags);
+    await (await import('../../programs/machines/index.ts')).apply(invocation, one(0), flags);
   });
 }
 
@@ -36,7 +35,7 @@ export function addFetchVerb(cluster: Command, state: ProgramState): void {
     'It changes no machine, and keeps a copy of each file that it replaces. See docs/maintenance.md.',
   );
   setAction<FetchFlags>(fetch, state, async (invocation, { one }, flags) => {
-    await (await import('../../programs/machines/fetch/fetch.ts')).fetchFolder(invocation, one(0), flags);
+    await (await import('../../programs/machines/index.ts')).fetchFolder(invocation, one(0), flags);
   });
 }
 
@@ -52,6 +51,6 @@ export function addUpgradeVerb(cluster: Command, state: ProgramState): void {
     'Members restart one at a time. After an interruption, run the same command again. See docs/upgrading.md.',
   );
   setAction<UpgradeFlags>(upgrade, state, async (invocation, { one }, flags) => {
-    await (await import('../../programs/machines/upgrade/upgrade.ts')).upgrade(invocation, one(0), flags);
+    await (await import('../../programs/machines/index.ts')).upgrade(invocation, one(0), flags);
   });
 }

@@ -9,13 +9,13 @@ import {
   sizeArgument,
 } from '../../arguments/argument-parsers.ts';
 import { addExamples, addOutputOption, addDryRunOption, addYesOption } from '../../arguments/command-options.ts';
-import { addValidityOption } from '../../arguments/released-spellings.ts';
 import type { ConfirmFlags } from '../../arguments/confirm.ts';
+import { addValidityOption } from '../../arguments/released-spellings.ts';
+import type { InitFlags } from '../../programs/machines/index.ts';
 import { setAction, type ProgramState } from '../../verb-action.ts';
 import { addSnapshotVerb } from '../backup/backup-commands.ts';
-import type { InitFlags } from '../../programs/machines/init/cluster-plan.ts';
-import { addKeyVerbs } from './key-commands.ts';
 import { addApplyVerb, addFetchVerb, addUpgradeVerb } from './apply-commands.ts';
+import { addKeyVerbs } from './key-commands.ts';
 import { addReplaceVerb, addRestoreVerb } from './rebuild-commands.ts';
 
 /** Registers `env-cli cluster …`. */
@@ -67,7 +67,7 @@ function addInitVerb(cluster: Command, state: ProgramState): void {
     "'env-cli cluster apply' then installs the members. See docs/first-cluster.md and docs/regions.md.",
   );
   setAction<InitFlags>(init, state, async (invocation, { one }, flags) => {
-    await (await import('../../programs/machines/init/init.ts')).init(invocation, one(0), flags);
+    await (await import('../../programs/machines/index.ts')).init(invocation, one(0), flags);
   });
 }
 

@@ -3,9 +3,9 @@ import { type Command, Option } from 'commander';
 import { addExamples, addOutputOption } from '../../arguments/command-options.ts';
 import { addValidityOption } from '../../arguments/released-spellings.ts';
 import { usageError } from '../../errors/cli-error.ts';
+import type { JobFlags, RenewFlags } from '../../programs/machines/index.ts';
 import { setAction, type ProgramState } from '../../verb-action.ts';
-import { addJobOptions, type JobFlags } from '../../programs/machines/job-options.ts';
-import type { RenewFlags } from '../../programs/machines/renew/renew.ts';
+import { addJobOptions } from './job-options.ts';
 
 /** Registers the verbs for the keys that encrypt secrets, and for certificates. */
 export function addKeyVerbs(cluster: Command, state: ProgramState): void {
@@ -79,7 +79,7 @@ function addMasterKeyVerb(cluster: Command, state: ProgramState): void {
       throw usageError(`${misplaced.long} works only ${folder === undefined ? 'with' : 'without'} the folder of the cluster`);
     const { force = false, to = [] } = flags;
     if (folder === undefined) await (await import('./encryption-keys.ts')).rotateMasterKey(invocation, { force, to });
-    else await (await import('../../programs/machines/rotate-master-key.ts')).rotateWithFolder(invocation, folder, flags);
+    else await (await import('../../programs/machines/index.ts')).rotateWithFolder(invocation, folder, flags);
   });
 }
 
@@ -97,6 +97,6 @@ function addRenewVerb(cluster: Command, state: ProgramState): void {
     'It also works after the certificates have expired. See docs/security.md.',
   );
   setAction<RenewFlags>(renew, state, async (invocation, { one }, flags) => {
-    await (await import('../../programs/machines/renew/renew.ts')).renew(invocation, one(0), flags);
+    await (await import('../../programs/machines/index.ts')).renew(invocation, one(0), flags);
   });
 }

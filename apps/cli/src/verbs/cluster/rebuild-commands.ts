@@ -2,10 +2,9 @@ import type { Command } from 'commander';
 
 import { filledNamesArgument, memberIdArgument } from '../../arguments/argument-parsers.ts';
 import { addExamples } from '../../arguments/command-options.ts';
+import type { ReplaceFlags, RestoreFlags } from '../../programs/machines/index.ts';
 import { type ProgramState, setAction } from '../../verb-action.ts';
-import { addJobOptions } from '../../programs/machines/job-options.ts';
-import type { ReplaceFlags } from '../../programs/machines/rebuild/replace.ts';
-import type { RestoreFlags } from '../../programs/machines/rebuild/restore.ts';
+import { addJobOptions } from './job-options.ts';
 
 const folderHelp = "folder of 'env-cli cluster init'";
 
@@ -25,7 +24,7 @@ export function addReplaceVerb(cluster: Command, state: ProgramState): void {
     'The old machine can be running or lost. After an interruption, run the command again. To cancel, name the old host.',
   );
   setAction<ReplaceFlags>(replace, state, async (invocation, { one }, flags) => {
-    await (await import('../../programs/machines/rebuild/replace.ts')).replace(invocation, one(0), Number(one(1)), one(2), flags);
+    await (await import('../../programs/machines/index.ts')).replace(invocation, one(0), Number(one(1)), one(2), flags);
   });
 }
 
@@ -50,6 +49,6 @@ export function addRestoreVerb(cluster: Command, state: ProgramState): void {
     "A machine is empty, or a survivor, whose data is moved aside.\nThe restored cluster takes the targets of all mirrors. For a test, use 'env-cli backup drill'.",
   );
   setAction<RestoreFlags>(restore, state, async (invocation, { one }, flags) => {
-    await (await import('../../programs/machines/rebuild/restore.ts')).restore(invocation, one(0), flags);
+    await (await import('../../programs/machines/index.ts')).restore(invocation, one(0), flags);
   });
 }

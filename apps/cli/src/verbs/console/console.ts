@@ -7,8 +7,8 @@ import { ClientBackend } from '@env-cli/http-api/client-backend';
 import { refusedError } from '../../errors/cli-error.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
 import { printData, printMessage } from '../../output/io.ts';
-import { readContextFile } from '../../settings/context-files.ts';
 import { withInterruption } from '../../processes/interruption.ts';
+import { readContextFile } from '../../settings/context-files.ts';
 
 const host = '127.0.0.1';
 

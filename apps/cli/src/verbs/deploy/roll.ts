@@ -3,10 +3,10 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { CliError, exitCodes, usageError } from '../../errors/cli-error.ts';
 import { lazyClient, withClient, type Invocation } from '../../invocation.ts';
 import { printData, printMessage } from '../../output/io.ts';
-import { credentialsOf } from '../../settings/credentials.ts';
 import { Child, type ProcessEnv } from '../../processes/child.ts';
 import { ClusterObserver } from '../../rolling-update/cluster-observer.ts';
 import { orderOf, rollLimitsOf, rollMembers, type RollPorts } from '../../rolling-update/rolling-update.ts';
+import { credentialsOf } from '../../settings/credentials.ts';
 
 export interface RollFlags {
   readonly members?: readonly number[];

@@ -2,6 +2,7 @@ import { type CallOptions, type Client, type Credentials, EnvCliError, type Mirr
 import type { Gap, Scan, Seen } from '@env-cli/doctor';
 import { findChangeSinceRun, stateLabel } from '@env-cli/rotation';
 
+import { certificatesIn } from '../../certificates/pem.ts';
 import { exitCodes } from '../../errors/cli-error.ts';
 import { failureOf } from '../../errors/failure.ts';
 import { inputLimits, readFileWithin } from '../../formats/bounded-input.ts';
@@ -10,7 +11,6 @@ import { RateProgress } from '../../output/progress.ts';
 import { connectionFlagsOf } from '../../settings/connection-flags.ts';
 import { noteIgnoredToken, readyCredentialsOf } from '../../settings/credentials.ts';
 import { requireContextFiles, type Settings } from '../../settings/settings.ts';
-import { certificatesIn } from '../identities/invitation.ts';
 import { lostChangesOf } from '../mirrors/lost-changes.ts';
 import type { ClusterFacts, Facts } from './facts.ts';
 

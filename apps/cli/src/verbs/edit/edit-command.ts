@@ -8,8 +8,8 @@ import {
   addRevealOption,
   addWaitOption,
 } from '../../arguments/command-options.ts';
+import type { EditFlags } from '../../programs/editor/index.ts';
 import { setAction, type ProgramState } from '../../verb-action.ts';
-import type { EditFlags } from '../../programs/editor/edit.ts';
 
 export function addEditVerb(program: Command, state: ProgramState): void {
   const edit = program.command('edit <environment>').description('Change an environment in your editor');
@@ -34,6 +34,6 @@ opens again with the error in the first line. Without --reveal, secrets are hidd
 readable only by you, and is removed when the editor ends.`,
   );
   setAction<EditFlags>(edit, state, async (invocation, { one }, flags) => {
-    await (await import('../../programs/editor/edit.ts')).edit(invocation, one(0), flags);
+    await (await import('../../programs/editor/index.ts')).edit(invocation, one(0), flags);
   });
 }

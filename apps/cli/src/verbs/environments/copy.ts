@@ -5,16 +5,16 @@ import { shellWord } from '@env-cli/support';
 import { refusedError, usageError } from '../../errors/cli-error.ts';
 import { readOptions, withClient, type Invocation } from '../../invocation.ts';
 import { printMessage } from '../../output/io.ts';
-import { writtenRevision } from '../../output/written-revision.ts';
 import { oneLine } from '../../output/text.ts';
-import { skippedField } from '../../writing/kept-values.ts';
-import type { RotatedFlags } from '../../writing/rotated-values.ts';
-import { submits } from '../../writing/submission.ts';
-import { temporaryNamesOf } from '../requests/temporary-values.ts';
+import { writtenRevision } from '../../output/written-revision.ts';
 import type { EmptyFlags } from '../../writing/empty-values.ts';
+import { skippedField } from '../../writing/kept-values.ts';
 import { writeModeOf } from '../../writing/mirror-wait.ts';
+import type { RotatedFlags } from '../../writing/rotated-values.ts';
 import { sendWrite } from '../../writing/send-write.ts';
-import { confirm, type WriteFlags } from './write.ts';
+import { submits } from '../../writing/submission.ts';
+import { confirm, type WriteFlags } from '../../writing/write.ts';
+import { temporaryNamesOf } from '../requests/temporary-values.ts';
 
 export interface CopyFlags extends WriteFlags, EmptyFlags, RotatedFlags {
   readonly replace?: boolean;

@@ -1,14 +1,14 @@
 import type { DiffAnswer, DiffOptions } from '@env-cli/client';
 import { shellWord } from '@env-cli/support';
 
-import { formatCauses } from '../../output/link-text.ts';
-import { changeLines, labelLines, variableLine } from '../../writing/change-lines.ts';
-import { readOptions, withClient, type Invocation } from '../../invocation.ts';
-import { printData, printMessage } from '../../output/io.ts';
-import { printAsData } from '../../output/data-output.ts';
-import { revisionNumber, revisionRange, wholeNumber } from '../../settings/settings.ts';
 import { refusedError, usageError } from '../../errors/cli-error.ts';
+import { readOptions, withClient, type Invocation } from '../../invocation.ts';
+import { printAsData } from '../../output/data-output.ts';
+import { printData, printMessage } from '../../output/io.ts';
+import { formatCauses } from '../../output/link-text.ts';
 import { formatAge, oneLine } from '../../output/text.ts';
+import { revisionNumber, revisionRange, wholeNumber } from '../../settings/settings.ts';
+import { changeLines, labelLines, variableLine } from '../../writing/change-lines.ts';
 import { neverExistedError } from './history.ts';
 
 /** The two sides of a comparison. */

@@ -2,13 +2,13 @@ import type { Variable } from '@env-cli/client';
 import { type ExportFormat, exportWarnings, formatExport, type RevealedVariable } from '@env-cli/formats';
 import { shellWord } from '@env-cli/support';
 
+import type { CodeVariableFlags } from '../../consuming/code-variable-options.ts';
+import { checkCodeVariables, type CodeVariableRule } from '../../consuming/code-variables.ts';
 import { CliError, exitCodes } from '../../errors/cli-error.ts';
 import { requireRevealed } from '../../formats/require-revealed.ts';
 import { readOptions, withClient, type Invocation } from '../../invocation.ts';
 import { noteIfFrozen } from '../../output/frozen-notices.ts';
 import { printData, printMessage } from '../../output/io.ts';
-import type { CodeVariableFlags } from '../../consuming/code-variable-options.ts';
-import { checkCodeVariables, type CodeVariableRule } from '../../consuming/code-variables.ts';
 
 export interface ExportFlags extends CodeVariableFlags {
   readonly only?: readonly string[];

@@ -2,13 +2,13 @@ import type { Change } from '@env-cli/client';
 import { shellWord } from '@env-cli/support';
 
 import { CliError, exitCodes } from '../../errors/cli-error.ts';
-import { changeSummary } from '../../writing/change-lines.ts';
 import { readOptions, withClient, type Invocation } from '../../invocation.ts';
 import { printData, printMessage } from '../../output/io.ts';
 import { PagedData } from '../../output/paged-data.ts';
 import type { Style } from '../../output/style.ts';
 import { cell, TableWriter, type Column } from '../../output/table.ts';
 import { formatTime, oneLine } from '../../output/text.ts';
+import { changeSummary } from '../../writing/change-lines.ts';
 
 const columns: readonly Column[] = [
   { title: 'REVISION', align: 'right' },

@@ -1,15 +1,17 @@
 import type { Updates } from '@env-cli/client';
 
+import { assertOnlyNames } from '../../arguments/assignments.ts';
 import { usageError } from '../../errors/cli-error.ts';
-import { proposedCommand } from '../../errors/link-advice.ts';
 import type { Invocation } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { printMessage } from '../../output/io.ts';
+import { proposedCommand } from '../../output/proposed-commands.ts';
 import { writtenRevision } from '../../output/written-revision.ts';
-import { printSubmission, submits } from '../../writing/submission.ts';
 import { printDryRun } from '../../writing/dry-run.ts';
 import { endWrite } from '../../writing/mirror-wait.ts';
-import { assertOnlyNames, propertiesOf, type PropertyFlags, type WriteFlags, writeOne } from './write.ts';
+import { printSubmission, submits } from '../../writing/submission.ts';
+import { type WriteFlags, writeOne } from '../../writing/write.ts';
+import { propertiesOf, type PropertyFlags } from './write.ts';
 
 export type MarkFlags = PropertyFlags & WriteFlags;
 

@@ -2,12 +2,12 @@ import { type Command, Option } from 'commander';
 
 import { filledNamesArgument, positiveArgument, revisionArgument } from '../../arguments/argument-parsers.ts';
 import { addExamples, addOutputOption, addReadOptions, addRevealOption } from '../../arguments/command-options.ts';
+import { addCodeVariableOptions } from '../../consuming/code-variable-options.ts';
 import { usageError } from '../../errors/cli-error.ts';
 import { dotAdvice } from '../../errors/name-advice.ts';
+import { loadApply, loadExport, type ManifestFlags } from '../../programs/manifests/index.ts';
 import { setAction, type ProgramState } from '../../verb-action.ts';
-import type { ManifestFlags } from '../../programs/manifests/apply.ts';
 import { fileOption } from '../manifests/manifest-commands.ts';
-import { addCodeVariableOptions } from '../../consuming/code-variable-options.ts';
 import type { ExportFlags } from './export.ts';
 import type { ListFlags } from './list.ts';
 import type { WatchFlags } from './watch.ts';
@@ -99,7 +99,7 @@ export function addDiffVerb(program: Command, state: ProgramState): void {
       const environment = optional(0);
       if (file !== undefined) {
         if (environment !== undefined) throw usageError('-f cannot be used with an environment. For several files, repeat -f');
-        return (await import('../../programs/manifests/apply.ts')).diffManifests(invocation, { ...flags, file });
+        return (await loadApply()).diffManifests(invocation, { ...flags, file });
       }
       if (flags.set !== undefined || flags.prune === true) throw usageError('--set and --prune need -f');
       if (environment === undefined) throw usageError(`missing required argument 'environment'. ${dotAdvice}.`);
@@ -182,9 +182,7 @@ all of them, use 'env-cli copy'.`,
     async (invocation, { one }, flags) => {
       if (flags.manifest === true) {
         const output = exportVerb.getOptionValueSource('output') === 'default' ? 'yaml' : invocation.output;
-        await (
-          await import('../../programs/manifests/export-manifests.ts')
-        ).exportManifests(invocation, one(0), { ...flags, output });
+        await (await loadExport()).exportManifests(invocation, one(0), { ...flags, output });
         return;
       }
       if (flags.publicKey !== undefined || flags.firstKey === true)

@@ -3,19 +3,19 @@ import { rotatedNotice, type RotatedVariable } from '@env-cli/editing';
 
 import { CliError, exitCodes } from '../../errors/cli-error.ts';
 import { withClient, type Invocation } from '../../invocation.ts';
-import { printMessage } from '../../output/io.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { noteIfFrozen } from '../../output/frozen-notices.ts';
+import { printMessage } from '../../output/io.ts';
 import { writtenRevision } from '../../output/written-revision.ts';
-import { expiryWarnings } from '../lifecycle/expiry.ts';
-import { keepRotated, readRotated, type RotatedFlags } from '../../writing/rotated-values.ts';
-import { printReturnNotes } from '../../writing/return-notes.ts';
-import { printSubmission, submits } from '../../writing/submission.ts';
-import { printDiff } from './diff.ts';
 import { printDryRun } from '../../writing/dry-run.ts';
 import { endWrite, type WaitFlags, writeModeOf } from '../../writing/mirror-wait.ts';
+import { printReturnNotes } from '../../writing/return-notes.ts';
+import { keepRotated, readRotated, type RotatedFlags } from '../../writing/rotated-values.ts';
 import { sendWrite, type SentWrite } from '../../writing/send-write.ts';
-import { revisionConditions } from './write.ts';
+import { printSubmission, submits } from '../../writing/submission.ts';
+import { revisionConditions } from '../../writing/write.ts';
+import { expiryWarnings } from '../lifecycle/expiry.ts';
+import { printDiff } from './diff.ts';
 
 export interface RollbackFlags extends WaitFlags, RotatedFlags {
   readonly ifRevision?: number;

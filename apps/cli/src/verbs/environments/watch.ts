@@ -1,11 +1,11 @@
 import type { Change, EnvCliError, WatchEvent } from '@env-cli/client';
 
-import { changeSummary } from '../../writing/change-lines.ts';
-import { withClient, type Invocation } from '../../invocation.ts';
-import { printData, printMessage } from '../../output/io.ts';
-import { formatDataLine } from '../../output/data-output.ts';
-import { formatTime, oneLine } from '../../output/text.ts';
 import { UpdateNotices } from '../../consuming/update-notices.ts';
+import { withClient, type Invocation } from '../../invocation.ts';
+import { formatDataLine } from '../../output/data-output.ts';
+import { printData, printMessage } from '../../output/io.ts';
+import { formatTime, oneLine } from '../../output/text.ts';
+import { changeSummary } from '../../writing/change-lines.ts';
 
 export interface WatchFlags {
   readonly prefix?: string;

@@ -21,10 +21,11 @@ import {
 } from '../../arguments/command-options.ts';
 import { TimeOption } from '../../arguments/time-option.ts';
 import { setAction, type ProgramState } from '../../verb-action.ts';
+import type { WriteFlags } from '../../writing/write.ts';
 import type { CopyFlags } from './copy.ts';
 import type { MarkFlags } from './mark.ts';
 import type { RollbackFlags } from './rollback.ts';
-import type { CreateFlags, SetFlags, WriteFlags } from './write.ts';
+import type { CreateFlags, SetFlags } from './write.ts';
 
 const typeNames = ['string', 'number', 'boolean', 'json', 'url', 'duration', 'bytes'];
 

@@ -1,34 +1,16 @@
-import type {
-  Condition,
-  Operation,
-  TemplateUpdate,
-  Updates,
-  VariableType,
-  VariableUpdate,
-  WriteAnswer,
-  WriteOptions,
-} from '@env-cli/client';
+import type { Operation, TemplateUpdate, Updates, VariableType, VariableUpdate } from '@env-cli/client';
 
-import { readAssignments } from '../../arguments/assignments.ts';
+import { readAssignments, assertOnlyNames } from '../../arguments/assignments.ts';
 import { withNamespace } from '../../arguments/confirm.ts';
-import { withClient, type Invocation } from '../../invocation.ts';
-import { printMessage } from '../../output/io.ts';
-import { printAsData } from '../../output/data-output.ts';
 import { usageError } from '../../errors/cli-error.ts';
-import { formatTime, oneLine } from '../../output/text.ts';
+import { withClient, type Invocation } from '../../invocation.ts';
+import { formatTime } from '../../output/text.ts';
 import { writtenRevision } from '../../output/written-revision.ts';
-import { expiryChangeOf } from '../lifecycle/expiry.ts';
-import { printSubmission, submits } from '../../writing/submission.ts';
-import { printDryRun } from '../../writing/dry-run.ts';
 import { type EmptyFlags, warnOfEmptyValues, withGuard } from '../../writing/empty-values.ts';
-import { generatedValues } from './generated-values.ts';
-import { endWrite, type WaitFlags, writeModeOf } from '../../writing/mirror-wait.ts';
 import { sendWrite } from '../../writing/send-write.ts';
-
-export interface WriteFlags extends WaitFlags {
-  readonly ifRevision?: number;
-  readonly reason?: string;
-}
+import { type WriteFlags, writeOne, writeOptionsOf, revisionConditions, confirm } from '../../writing/write.ts';
+import { expiryChangeOf } from '../lifecycle/expiry.ts';
+import { generatedValues } from './generated-values.ts';
 
 export interface PropertyFlags {
   readonly secret?: boolean;
@@ -95,18 +77,6 @@ export async function set(
   await warnOfEmptyValues(invocation, assignments, variables, flags);
 }
 
-/** Connects, and sends a write of one operation. */
-export async function writeOne(
-  invocation: Invocation,
-  operation: Operation,
-  flags: WriteFlags,
-  loss?: string,
-): Promise<WriteAnswer> {
-  const conditions = revisionConditions(operation.environment, flags);
-  const write = { operations: [operation], conditions, options: writeOptionsOf(flags), ...(loss !== undefined && { loss }) };
-  return (await withClient(invocation, (client) => sendWrite(invocation, client, write, flags))).response;
-}
-
 /** `env-cli unset ENVIRONMENT NAME…`. */
 export async function unset(
   invocation: Invocation,
@@ -118,14 +88,6 @@ export async function unset(
   invocation.attempt = { environment, ifRevision: flags.ifRevision, variables: names };
   const response = await writeOne(invocation, { kind: 'unset', environment, names }, flags);
   await confirm(invocation, response, flags, `${environment} is at revision ${writtenRevision(response)}`);
-}
-
-/** The message does not contain the value, because it may be a secret. */
-export function assertOnlyNames(verb: string, names: readonly string[]): void {
-  const assignment = names.find((name) => name.includes('='));
-  if (assignment === undefined) return;
-  const name = oneLine(assignment.slice(0, assignment.indexOf('=')));
-  throw usageError(`'${name}=…' is not a name. ${verb} accepts only names, without values`);
 }
 
 /** `env-cli create ENVIRONMENT [NAME=value…]`. */
@@ -197,33 +159,4 @@ export function propertiesOf({ secret, type, comment, expires }: PropertyFlags):
     ...(comment === undefined ? {} : { comment }),
     ...(expires === undefined ? {} : { expireTime: expires }),
   };
-}
-
-export function writeOptionsOf(flags: WriteFlags): WriteOptions {
-  return { ...(flags.reason !== undefined && { reason: flags.reason }), ...writeModeOf(flags) };
-}
-
-/** The condition of `--if-revision`. */
-export function revisionConditions(environment: string, { ifRevision }: WriteFlags): Condition[] {
-  return ifRevision === undefined ? [] : [{ kind: 'at-revision', environment, revision: ifRevision }];
-}
-
-/** Prints the response of a write as data, or `sentence` for a user. After `printNotes`, it throws if the write waited in vain. */
-export async function confirm(
-  invocation: Invocation,
-  response: WriteAnswer & { readonly skippedVariables?: number },
-  flags: WaitFlags,
-  sentence: string,
-  printNotes?: () => Promise<void>,
-): Promise<void> {
-  if (response.preview !== undefined) return await printDryRun(invocation, response, flags);
-  if (submits(flags)) return await printSubmission(invocation, response);
-  const values = response.skippedVariables === undefined ? 'these values' : 'the other values';
-  if (!(await printAsData(invocation, response)))
-    await printMessage(
-      invocation.io,
-      response.changed ? `${sentence}.` : `Nothing was changed, because the environment already has ${values}.`,
-    );
-  await printNotes?.();
-  await endWrite(invocation, response, flags);
 }

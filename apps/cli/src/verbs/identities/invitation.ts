@@ -1,7 +1,6 @@
-import { X509Certificate } from 'node:crypto';
-
 import { connectionPrefix, InvalidConnection, parseConnection } from '@env-cli/support';
 
+import { certificatesIn } from '../../certificates/pem.ts';
 import { type CliError, refusedError } from '../../errors/cli-error.ts';
 
 /** The public facts that a person needs for the first login. */
@@ -29,16 +28,6 @@ const patterns = {
   clientId: /^[!-~]{1,256}$/,
   ca: /-----BEGIN CERTIFICATE-----/,
 } as const satisfies Record<keyof Invitation, RegExp>;
-
-/** The certificates in a PEM file, without its keys. Empty if one is damaged. */
-export function certificatesIn(pem: string): readonly X509Certificate[] {
-  try {
-    const blocks = pem.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? [];
-    return blocks.map((block) => new X509Certificate(block));
-  } catch {
-    return [];
-  }
-}
 
 /** Throws for an invitation that {@link parseInvitation} would refuse. */
 export function formatInvitation(invitation: Invitation): string {

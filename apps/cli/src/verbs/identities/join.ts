@@ -5,6 +5,7 @@ import { resolve } from 'node:path';
 import { shellWord } from '@env-cli/support';
 
 import { confirm } from '../../arguments/confirm.ts';
+import { certificatesIn } from '../../certificates/pem.ts';
 import { refusedError, usageError } from '../../errors/cli-error.ts';
 import { inputLimits, inputName } from '../../formats/bounded-input.ts';
 import { readText } from '../../formats/read-text.ts';
@@ -17,7 +18,7 @@ import { readLogins } from '../../settings/logins.ts';
 import { addContext, overridingVariables, requireFreeContextName } from '../../settings/new-context.ts';
 import { writePrivateFile } from '../../settings/private-file.ts';
 import { type Flags, readOwnSettings } from '../../settings/settings.ts';
-import { certificatesIn, type Invitation, parseInvitation, summaryOf } from './invitation.ts';
+import { type Invitation, parseInvitation, summaryOf } from './invitation.ts';
 import { type LoginFlags, loginWith } from './login.ts';
 
 export interface JoinFlags extends Flags, Omit<LoginFlags, 'issuer'> {

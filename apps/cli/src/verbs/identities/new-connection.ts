@@ -1,10 +1,10 @@
 import { parseAddresses } from '@env-cli/client';
 import { type Connection, formatConnection, httpAddressOf, InvalidConnection, isLoopbackHost } from '@env-cli/support';
 
+import { certificatesIn } from '../../certificates/pem.ts';
 import { usageError } from '../../errors/cli-error.ts';
 import { inputLimits, readInput } from '../../formats/bounded-input.ts';
 import { type Invocation, lazyClient } from '../../invocation.ts';
-import { certificatesIn } from './invitation.ts';
 
 export interface ConnectionFlags {
   readonly programEndpoint?: string;

@@ -2,8 +2,6 @@ import type { Client, Condition, Environment, Operation, Updates, Variable, Writ
 import { type ResolvedVariable, withContainers } from '@env-cli/formats';
 
 import type { Invocation } from '../../invocation.ts';
-import { sendWrite, type SentWrite } from '../../writing/send-write.ts';
-import type { ImportFlags } from './import-flags.ts';
 import {
   type FileContent,
   type KeptValues,
@@ -13,8 +11,10 @@ import {
   readIfAllowed,
   withoutKept,
 } from '../../writing/kept-values.ts';
-import { detectedSecrets } from './secret-marks.ts';
+import { sendWrite, type SentWrite } from '../../writing/send-write.ts';
 import { untilUnchanged } from '../../writing/value-guard.ts';
+import type { ImportFlags } from './import-flags.ts';
+import { detectedSecrets } from './secret-marks.ts';
 
 export interface FileWrite extends SentWrite {
   /** The variables that became secrets because of their names or values. */

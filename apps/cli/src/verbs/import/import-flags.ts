@@ -1,8 +1,8 @@
 import type { ImportFormat, StructureOptions } from '@env-cli/formats';
 
-import type { WriteFlags } from '../environments/write.ts';
-import type { RotatedFlags } from '../../writing/rotated-values.ts';
 import type { EmptyFlags } from '../../writing/kept-values.ts';
+import type { RotatedFlags } from '../../writing/rotated-values.ts';
+import type { WriteFlags } from '../../writing/write.ts';
 
 export interface ImportFlags extends WriteFlags, EmptyFlags, RotatedFlags, StructureOptions {
   readonly create?: boolean;

@@ -16,18 +16,18 @@ import { printMessage } from '../../output/io.ts';
 import { inputBytesOf, RateProgress } from '../../output/progress.ts';
 import { formatCount, oneLine } from '../../output/text.ts';
 import { printWarnings } from '../../output/warnings.ts';
-import { untilAborted } from '../../until-aborted.ts';
 import { withInterruption } from '../../processes/interruption.ts';
+import { untilAborted } from '../../until-aborted.ts';
 import { endDryRuns, printPreview } from '../../writing/dry-run.ts';
+import { skippedField } from '../../writing/kept-values.ts';
 import { MirrorWait } from '../../writing/mirror-wait.ts';
 import { formatKeptRotated } from '../../writing/rotated-values.ts';
+import { placeholdersOf } from '../../writing/value-guard.ts';
 import type { ImportFlags } from './import-flags.ts';
 import { folderOfPrefix } from './import-folder.ts';
-import { skippedField } from '../../writing/kept-values.ts';
 import { LineWriter, type FailedLine } from './line-writer.ts';
 import { rotatedByEnvironment } from './rotated-lines.ts';
 import { BulkHints } from './secret-marks.ts';
-import { placeholdersOf } from '../../writing/value-guard.ts';
 
 /** Time limit of a write without --timeout, in milliseconds. An import continues after the election of a leader. */
 const writeTimeoutMs = 60_000;

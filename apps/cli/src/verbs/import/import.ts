@@ -12,27 +12,27 @@ import {
 import { shellWord } from '@env-cli/support';
 
 import { hasUser } from '../../arguments/confirm.ts';
+import { shellNameWarnings } from '../../consuming/shell-names.ts';
 import { CliError, exitCodes, refusedError, usageError } from '../../errors/cli-error.ts';
 import { inputLimits, inputName, InputTotal, readInput } from '../../formats/bounded-input.ts';
 import { withClient, type Invocation } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { printMessage } from '../../output/io.ts';
+import { listNames, summarizeNames } from '../../output/name-list.ts';
 import { Progress } from '../../output/progress.ts';
 import { formatCount } from '../../output/text.ts';
 import { writtenRevision } from '../../output/written-revision.ts';
 import { endDryRuns, printPreview } from '../../writing/dry-run.ts';
+import { keptValuesOf, lossError, needsGuard, readIfAllowed, skippedField } from '../../writing/kept-values.ts';
 import { MirrorWait, writeModeOf } from '../../writing/mirror-wait.ts';
-import { confirm, writeOptionsOf } from '../environments/write.ts';
-import { shellNameWarnings } from '../../consuming/shell-names.ts';
 import { printRequests, submits } from '../../writing/submission.ts';
+import { placeholdersOf } from '../../writing/value-guard.ts';
+import { confirm, writeOptionsOf } from '../../writing/write.ts';
 import { type FileWrite, writeFileVariables } from './file-write.ts';
 import type { ImportFlags } from './import-flags.ts';
 import { readFolder } from './import-folder.ts';
-import { keptValuesOf, lossError, needsGuard, readIfAllowed, skippedField } from '../../writing/kept-values.ts';
 import { layerWarnings } from './layered-files.ts';
-import { listNames, summarizeNames } from '../../output/name-list.ts';
 import { BulkHints, hintsOfFolder, markAdvice, noDetectionNote, undeclaredNames } from './secret-marks.ts';
-import { placeholdersOf } from '../../writing/value-guard.ts';
 
 /** Maximum number of concurrent writes. */
 const concurrentWritesMax = 16;

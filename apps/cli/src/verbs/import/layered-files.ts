@@ -1,7 +1,7 @@
 import { shellWord } from '@env-cli/support';
 
-import type { FileContent } from '../../writing/kept-values.ts';
 import { summarizeNames } from '../../output/name-list.ts';
+import type { FileContent } from '../../writing/kept-values.ts';
 
 /** Next.js and Vite load `.env.MODE` on top of `.env`. In other projects, `.env` is for development, so the import links nothing. */
 export function layerWarnings(

@@ -2,7 +2,6 @@ import type { Client, EnvCliError, Operation, WriteAnswer, WriteOptions } from '
 
 import { CliError } from '../../errors/cli-error.ts';
 import type { EnvironmentLine } from '../../formats/environment-line.ts';
-import type { MirrorWait } from '../../writing/mirror-wait.ts';
 import {
   type EmptyFlags,
   keptValuesOf,
@@ -12,8 +11,9 @@ import {
   readIfAllowed,
   withoutKept,
 } from '../../writing/kept-values.ts';
-import { TemporaryNames } from './temporary-names.ts';
+import type { MirrorWait } from '../../writing/mirror-wait.ts';
 import { untilUnchanged } from '../../writing/value-guard.ts';
+import { TemporaryNames } from './temporary-names.ts';
 
 export const lineWriterLimits = {
   /** Maximum number of environments in one write. Measured: 10 need a quarter less processor time than 1, and 100 not less than 10. */

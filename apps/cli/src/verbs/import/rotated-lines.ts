@@ -2,9 +2,9 @@ import type { Client, Operation, Updates } from '@env-cli/client';
 import { stateVariable } from '@env-cli/rotation';
 
 import type { Invocation } from '../../invocation.ts';
-import { readRotated } from '../../writing/rotated-values.ts';
-import { listRotations } from '../../writing/listed-rotations.ts';
 import { readIfAllowed } from '../../writing/kept-values.ts';
+import { listRotations } from '../../writing/listed-rotations.ts';
+import { readRotated } from '../../writing/rotated-values.ts';
 
 interface ImportedLine {
   readonly variables: Updates;

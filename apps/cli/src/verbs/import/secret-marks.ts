@@ -2,13 +2,13 @@ import type { Client, Environment, Updates, Variable } from '@env-cli/client';
 import { looksLikeSecret, proposesSecret } from '@env-cli/editing';
 
 import { agrees, hasUser } from '../../arguments/confirm.ts';
-import { proposedCommand } from '../../errors/link-advice.ts';
 import type { Invocation } from '../../invocation.ts';
 import { printMessage } from '../../output/io.ts';
-import { oneLine } from '../../output/text.ts';
-import type { ImportFlags } from './import-flags.ts';
-import type { FileContent } from '../../writing/kept-values.ts';
 import { listNames } from '../../output/name-list.ts';
+import { proposedCommand } from '../../output/proposed-commands.ts';
+import { oneLine } from '../../output/text.ts';
+import type { FileContent } from '../../writing/kept-values.ts';
+import type { ImportFlags } from './import-flags.ts';
 
 /** The one page of a folder that is searched for marks. */
 const folderPage = { pageSize: 100, timeoutMs: 2000 };

@@ -12,7 +12,7 @@ import { formatCount, formatTime, oneLine } from '../../output/text.ts';
 import { endDryRun } from '../../writing/dry-run.ts';
 import { MirrorWait } from '../../writing/mirror-wait.ts';
 import { sendWrite } from '../../writing/send-write.ts';
-import { revisionConditions, type WriteFlags } from '../environments/write.ts';
+import { revisionConditions, type WriteFlags } from '../../writing/write.ts';
 import { folderOfPrefix } from '../import/import-folder.ts';
 import { expiryObstacle } from './expiry.ts';
 

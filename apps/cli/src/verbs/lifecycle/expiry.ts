@@ -2,9 +2,9 @@ import type { Client, EnvCliError, Environment } from '@env-cli/client';
 import { expiryLabel } from '@env-cli/editing';
 
 import { refusedError } from '../../errors/cli-error.ts';
-import { proposedCommand } from '../../errors/link-advice.ts';
 import { expiryLabelValue, expiryOf } from '../../formats/expiry-label.ts';
 import type { Invocation } from '../../invocation.ts';
+import { proposedCommand } from '../../output/proposed-commands.ts';
 import { formatTime } from '../../output/text.ts';
 
 export interface ExpiryChange {

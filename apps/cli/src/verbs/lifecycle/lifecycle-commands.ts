@@ -9,7 +9,7 @@ import {
 } from '../../arguments/command-options.ts';
 import { usageError } from '../../errors/cli-error.ts';
 import { setAction, type ProgramState } from '../../verb-action.ts';
-import type { WriteFlags } from '../environments/write.ts';
+import type { WriteFlags } from '../../writing/write.ts';
 
 export function addRenameVerb(program: Command, state: ProgramState): void {
   const rename = program

@@ -7,8 +7,8 @@ import { printMessage } from '../../output/io.ts';
 import { oneLine } from '../../output/text.ts';
 import { writeModeOf } from '../../writing/mirror-wait.ts';
 import { sendWrite } from '../../writing/send-write.ts';
-import { confirm, revisionConditions, type WriteFlags } from '../environments/write.ts';
 import { submits } from '../../writing/submission.ts';
+import { confirm, revisionConditions, type WriteFlags } from '../../writing/write.ts';
 import { changedError, tooManyError } from './linked-reader.ts';
 
 export interface LinkedWrite {

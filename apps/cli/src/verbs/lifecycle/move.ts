@@ -6,7 +6,7 @@ import { type Invocation, withClient } from '../../invocation.ts';
 import { oneLine } from '../../output/text.ts';
 import { writtenRevision } from '../../output/written-revision.ts';
 import { isEnvironmentName } from '../../project/choices.ts';
-import type { WriteFlags } from '../environments/write.ts';
+import type { WriteFlags } from '../../writing/write.ts';
 import { expiryWarnings } from './expiry.ts';
 import { LinkedReader } from './linked-reader.ts';
 import { assertNoTemporaryValue, confirmWithNotes, writeLinked } from './linked-write.ts';

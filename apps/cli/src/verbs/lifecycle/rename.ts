@@ -2,12 +2,13 @@ import type { Client } from '@env-cli/client';
 import { familyOf, listNote, planRename, readRename, type RenameObstacle } from '@env-cli/editing';
 import { shellWord, unreachable } from '@env-cli/support';
 
+import { assertOnlyNames } from '../../arguments/assignments.ts';
 import { CliError, exitCodes, refusedError, usageError } from '../../errors/cli-error.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
 import { formatLinkScope } from '../../output/link-text.ts';
 import { oneLine } from '../../output/text.ts';
 import { writtenRevision } from '../../output/written-revision.ts';
-import { assertOnlyNames, type WriteFlags } from '../environments/write.ts';
+import type { WriteFlags } from '../../writing/write.ts';
 import { LinkedReader } from './linked-reader.ts';
 import { assertNoTemporaryValue, confirmWithNotes, writeLinked } from './linked-write.ts';
 import { notesOfRunningPrograms } from './running-programs.ts';

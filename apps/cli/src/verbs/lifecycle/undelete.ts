@@ -3,13 +3,13 @@ import { listNote, partialUndelete, planClone } from '@env-cli/editing';
 import { shellWord } from '@env-cli/support';
 
 import { CliError, exitCodes } from '../../errors/cli-error.ts';
-import { proposedCommand } from '../../errors/link-advice.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
 import { formatLinkScope } from '../../output/link-text.ts';
+import { proposedCommand } from '../../output/proposed-commands.ts';
 import { writtenRevision } from '../../output/written-revision.ts';
 import { writeModeOf } from '../../writing/mirror-wait.ts';
 import { sendWrite } from '../../writing/send-write.ts';
-import type { WriteFlags } from '../environments/write.ts';
+import type { WriteFlags } from '../../writing/write.ts';
 import { expiryWarnings } from './expiry.ts';
 import { confirmWithNotes } from './linked-write.ts';
 

@@ -1,14 +1,15 @@
 import type { Condition, Environment, View } from '@env-cli/client';
 import { planVariableRollback, rotatedProblem } from '@env-cli/editing';
 
+import { assertOnlyNames } from '../../arguments/assignments.ts';
 import { CliError, exitCodes, refusedError } from '../../errors/cli-error.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
 import { writtenRevision } from '../../output/written-revision.ts';
 import { writeModeOf } from '../../writing/mirror-wait.ts';
-import { sendWrite } from '../../writing/send-write.ts';
-import { assertOnlyNames, revisionConditions, type WriteFlags } from '../environments/write.ts';
-import { confirmWithNotes } from './linked-write.ts';
 import { readRotated, type RotatedFlags } from '../../writing/rotated-values.ts';
+import { sendWrite } from '../../writing/send-write.ts';
+import { revisionConditions, type WriteFlags } from '../../writing/write.ts';
+import { confirmWithNotes } from './linked-write.ts';
 
 /** `env-cli rollback ENVIRONMENT REVISION NAME…`. */
 export async function rollbackVariables(

@@ -1,13 +1,13 @@
 import type { EnvCliError } from '@env-cli/client';
 
+import { assertOnlyNames } from '../../arguments/assignments.ts';
 import { CliError, exitCodes } from '../../errors/cli-error.ts';
-import { proposedCommand } from '../../errors/link-advice.ts';
 import { type Invocation, readOptions, withClient } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { printData, printMessage } from '../../output/io.ts';
+import { proposedCommand } from '../../output/proposed-commands.ts';
 import { cell, type Column, formatTable } from '../../output/table.ts';
 import { formatAge, oneLine } from '../../output/text.ts';
-import { assertOnlyNames } from '../environments/write.ts';
 
 const columns: readonly Column[] = [
   { title: 'NAME' },

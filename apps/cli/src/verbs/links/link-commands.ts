@@ -11,7 +11,7 @@ import {
   addWriteOptions,
 } from '../../arguments/command-options.ts';
 import { type ProgramState, setAction } from '../../verb-action.ts';
-import type { WriteFlags } from '../environments/write.ts';
+import type { WriteFlags } from '../../writing/write.ts';
 import type { GrantFlags } from './link.ts';
 
 const scopeText = 'the dependents: payments/prod for one, payments/ for all below it, / for all';

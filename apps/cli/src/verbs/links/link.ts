@@ -1,22 +1,16 @@
+import { assertOnlyNames } from '../../arguments/assignments.ts';
 import { CliError, exitCodes, refusedError, usageError } from '../../errors/cli-error.ts';
-import { proposedCommand } from '../../errors/link-advice.ts';
 import { type Invocation, readOptions, withClient } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { noteIfFrozen } from '../../output/frozen-notices.ts';
 import { printData, printMessage } from '../../output/io.ts';
 import { formatLinkGrant, formatLinkScope } from '../../output/link-text.ts';
+import { proposedCommand } from '../../output/proposed-commands.ts';
 import { cell, formatTable } from '../../output/table.ts';
 import { oneLine } from '../../output/text.ts';
 import { writtenRevision } from '../../output/written-revision.ts';
 import { sendWrite } from '../../writing/send-write.ts';
-import {
-  assertOnlyNames,
-  confirm,
-  revisionConditions,
-  type WriteFlags,
-  writeOne,
-  writeOptionsOf,
-} from '../environments/write.ts';
+import { confirm, revisionConditions, type WriteFlags, writeOne, writeOptionsOf } from '../../writing/write.ts';
 
 export interface GrantFlags extends WriteFlags {
   readonly only?: readonly string[];

@@ -1,12 +1,12 @@
 import type { Client, EnvCliError, UsesPage } from '@env-cli/client';
 
+import { assertOnlyNames } from '../../arguments/assignments.ts';
 import { CliError, exitCodes, usageError } from '../../errors/cli-error.ts';
 import { type Invocation, readOptions, withClient } from '../../invocation.ts';
 import { printMessage } from '../../output/io.ts';
 import { PagedOutput } from '../../output/paged-output.ts';
 import type { Column } from '../../output/table.ts';
 import { formatCount } from '../../output/text.ts';
-import { assertOnlyNames } from '../environments/write.ts';
 
 const columns: readonly Column[] = [
   { title: 'ENVIRONMENT' },

@@ -2,9 +2,8 @@ import { type Command, Option } from 'commander';
 
 import { percentArgument, repeatedArgument } from '../../arguments/argument-parsers.ts';
 import { addExamples, addOutputOption, addWaitOption } from '../../arguments/command-options.ts';
+import { type ApplyFlags, loadApply, loadSeal, type SealFlags } from '../../programs/manifests/index.ts';
 import { type ProgramState, setAction } from '../../verb-action.ts';
-import type { ApplyFlags } from '../../programs/manifests/apply.ts';
-import type { SealFlags } from '../../programs/manifests/seal.ts';
 
 /** The option of `apply` and `diff` that names manifests. */
 export function fileOption(): Option {
@@ -35,9 +34,7 @@ export function addApplyVerb(program: Command, state: ProgramState): void {
 Schemas are written before them, and mirrors after them. A plan shows no values.
 'env-cli export --manifest' prints a manifest.`,
   );
-  setAction<ApplyFlags>(apply, state, async (invocation, _operands, flags) =>
-    (await import('../../programs/manifests/apply.ts')).apply(invocation, flags),
-  );
+  setAction<ApplyFlags>(apply, state, async (invocation, _operands, flags) => (await loadApply()).apply(invocation, flags));
 }
 
 export function addSealVerb(program: Command, state: ProgramState): void {
@@ -61,7 +58,7 @@ export function addSealVerb(program: Command, state: ProgramState): void {
     'The result opens only for this cluster, namespace, environment and variable.',
   );
   setAction<SealFlags>(seal, state, async (invocation, _operands, flags) => {
-    const { printKey, sealValue } = await import('../../programs/manifests/seal.ts');
+    const { printKey, sealValue } = await loadSeal();
     await (flags.printKey === true ? printKey : sealValue)(invocation, seal.args, flags);
   });
 }

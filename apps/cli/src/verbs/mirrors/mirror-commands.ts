@@ -4,10 +4,10 @@ import { InvalidArgumentError, Option, type Command } from 'commander';
 
 import { percentArgument, revisionArgument } from '../../arguments/argument-parsers.ts';
 import { addDryRunOption, addExamples, addOutputOption, addReadOptions, addYesOption } from '../../arguments/command-options.ts';
+import { addTargetOptions, addTargetUpdateOptions } from '../../mirrors/target-options.ts';
 import { setAction, type ProgramState } from '../../verb-action.ts';
 import type { MirrorFlags } from './mirror-definition.ts';
 import type { DeletionFlags } from './mirror-deletion.ts';
-import { addTargetOptions, addTargetUpdateOptions } from '../../mirrors/target-options.ts';
 
 const deliveryFilters: readonly DeliveryFilter[] = [
   'dead-letter',

@@ -14,10 +14,6 @@ import { confirm, type ConfirmFlags, hasUser, withNamespace } from '../../argume
 import { requireFilled } from '../../arguments/filled-argument.ts';
 import { CliError, exitCodes, usageError } from '../../errors/cli-error.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
-import { printAsData } from '../../output/data-output.ts';
-import { printMessage } from '../../output/io.ts';
-import { printWarnings, readForWarning } from '../../output/warnings.ts';
-import { targetWithDefault } from './default-provider.ts';
 import { formatForecast, readForecast } from '../../mirrors/forecast.ts';
 import {
   definitionWarnings,
@@ -25,8 +21,12 @@ import {
   interruptsDowngrade,
   type Redefinition,
 } from '../../mirrors/mirror-warnings.ts';
-import { awaitPendingWork } from './pending-work.ts';
 import { changesTarget, formatTarget, type TargetFlags, updatedTargetOf } from '../../mirrors/target-options.ts';
+import { printAsData } from '../../output/data-output.ts';
+import { printMessage } from '../../output/io.ts';
+import { printWarnings, readForWarning } from '../../output/warnings.ts';
+import { targetWithDefault } from './default-provider.ts';
+import { awaitPendingWork } from './pending-work.ts';
 
 export interface MirrorFlags extends TargetFlags, ConfirmFlags {
   /** False removes the filter. */

@@ -2,8 +2,8 @@ import { type Command, Option } from 'commander';
 
 import { durationArgument } from '../../arguments/argument-parsers.ts';
 import { addExamples } from '../../arguments/command-options.ts';
+import type { NotifyFlags } from '../../programs/notifier/index.ts';
 import { setAction, type ProgramState } from '../../verb-action.ts';
-import type { NotifyFlags } from '../../programs/notifier/notify-options.ts';
 
 export function addNotifyVerb(program: Command, state: ProgramState): void {
   const notify = program
@@ -30,6 +30,6 @@ export function addNotifyVerb(program: Command, state: ProgramState): void {
 Messages contain names, principals and reasons, but no values. See docs/notifications.md.`,
   );
   setAction<NotifyFlags>(notify, state, async (invocation, { optional }, flags) => {
-    await (await import('../../programs/notifier/notify.ts')).notify(invocation, optional(0) ?? '', flags);
+    await (await import('../../programs/notifier/index.ts')).notify(invocation, optional(0) ?? '', flags);
   });
 }

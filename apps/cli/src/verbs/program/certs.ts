@@ -4,11 +4,12 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { type Credential, issue, usualFormOf } from '@env-cli/certificates';
 import { shellWord } from '@env-cli/support';
 
+import { CertificateFolder } from '../../certificates/certificate-folder.ts';
+import { userNameRule, isUserName } from '../../certificates/names.ts';
 import { refusedError, usageError } from '../../errors/cli-error.ts';
 import type { Invocation } from '../../invocation.ts';
 import { type Io, printMessage } from '../../output/io.ts';
 import { oneLine } from '../../output/text.ts';
-import { CertificateFolder } from '../../certificates/certificate-folder.ts';
 
 interface CommonFlags {
   readonly days: number;
@@ -154,12 +155,6 @@ async function printHosts(io: Io, plans: readonly MemberPlan[]): Promise<void> {
     const lost = dropped.length === 0 ? '' : ` They can no longer use ${dropped.join(', ')}.`;
     await printMessage(io, `Clients can connect to member ${memberId} as ${hosts.join(', ')}.${lost}`);
   }
-}
-
-export const userNameRule = 'Use at most 128 letters, digits and ._@+-';
-
-export function isUserName(name: string): boolean {
-  return /^[A-Za-z0-9._@+-]{1,128}$/.test(name);
 }
 
 function isMemberId(id: number): boolean {

@@ -1,11 +1,11 @@
 import { issue } from '@env-cli/certificates';
 import { shellWord } from '@env-cli/support';
 
+import { CertificateFolder } from '../../certificates/certificate-folder.ts';
+import { requireRegionNames } from '../../certificates/names.ts';
 import { refusedError, usageError } from '../../errors/cli-error.ts';
 import type { Invocation } from '../../invocation.ts';
 import { printMessage } from '../../output/io.ts';
-import { oneLine } from '../../output/text.ts';
-import { CertificateFolder } from '../../certificates/certificate-folder.ts';
 
 export interface RegionCertsFlags {
   readonly directory: string;
@@ -14,25 +14,8 @@ export interface RegionCertsFlags {
   readonly renew?: boolean;
 }
 
-const namePattern = /^[a-z0-9](?:[a-z0-9-]{0,30}[a-z0-9])?$/;
-const jurisdictionsMax = 16;
 /** Not `region-ca`, which is the certificate of a region in Canada. */
 const authorityName = 'federation-ca';
-
-export function isRegionName(name: string): boolean {
-  return namePattern.test(name);
-}
-
-/** Throws a usage error unless a certificate can have these names. */
-export function requireRegionNames(region: string, jurisdictions: readonly string[]): void {
-  const invalid = [region, ...jurisdictions].find((each) => !isRegionName(each));
-  if (invalid !== undefined)
-    throw usageError(`invalid name '${oneLine(invalid)}'. Use 1 to 32 characters of a-z and 0-9, with - between them`);
-  if (region.endsWith('-key'))
-    throw usageError('the name of a region cannot end with -key, like the file of a key. Choose another name');
-  if (jurisdictions.length > jurisdictionsMax)
-    throw usageError(`a region has at most ${jurisdictionsMax} jurisdictions. Name fewer`);
-}
 
 /** `env-cli certs region`. The first call also creates the CA of the federation. */
 export async function createRegion({ io }: Invocation, region: string, flags: RegionCertsFlags): Promise<void> {

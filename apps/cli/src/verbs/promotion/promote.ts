@@ -2,6 +2,7 @@ import type { Client, Condition, EnvCliError, Environment, Operation, Updates, V
 import { planPromotion, planSelection, type PromotionStep, promotionWrite } from '@env-cli/editing';
 import { shellWord } from '@env-cli/support';
 
+import { assertOnlyNames } from '../../arguments/assignments.ts';
 import { CliError, exitCodes, refusedError, usageError } from '../../errors/cli-error.ts';
 import { type Invocation, readOptions, withClient } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
@@ -9,13 +10,13 @@ import { printData, printMessage } from '../../output/io.ts';
 import { oneLine } from '../../output/text.ts';
 import { writtenRevision } from '../../output/written-revision.ts';
 import { variableLine } from '../../writing/change-lines.ts';
-import { haveSameParents, readTarget } from '../environments/copy.ts';
 import { endDryRun, printPreview } from '../../writing/dry-run.ts';
 import type { EmptyFlags } from '../../writing/empty-values.ts';
 import { endWrite, writeModeOf } from '../../writing/mirror-wait.ts';
 import { sendWrite } from '../../writing/send-write.ts';
-import { assertOnlyNames, type WriteFlags } from '../environments/write.ts';
 import { printSubmission, submits } from '../../writing/submission.ts';
+import type { WriteFlags } from '../../writing/write.ts';
+import { haveSameParents, readTarget } from '../environments/copy.ts';
 import { temporaryNamesOf } from '../requests/temporary-values.ts';
 import { type LastPromotion, lastPromotion } from './last-promotion.ts';
 

@@ -1,13 +1,13 @@
 import type { Client, RedactAnswer } from '@env-cli/client';
+import { preparedVariable } from '@env-cli/rotation';
 
+import { assertOnlyNames } from '../../arguments/assignments.ts';
 import { confirm, type ConfirmFlags, withNamespace } from '../../arguments/confirm.ts';
-import { proposedCommand } from '../../errors/link-advice.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { printMessage } from '../../output/io.ts';
+import { proposedCommand } from '../../output/proposed-commands.ts';
 import { oneLine } from '../../output/text.ts';
-import { assertOnlyNames } from '../environments/write.ts';
-import { preparedVariable } from '../../programs/rotator/stored.ts';
 import { earlierPlacesOf } from './earlier-places.ts';
 import { rotationStatesOf } from './rotation-states.ts';
 

@@ -1,10 +1,9 @@
-import type { AddRegionAnswer, CallOptions, Placement } from '@env-cli/client';
+import type { CallOptions, Placement } from '@env-cli/client';
 import { shellWord } from '@env-cli/support';
 
 import type { Invocation } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { printMessage } from '../../output/io.ts';
-import { oneLine } from '../../output/text.ts';
 
 /** Changes of a federation have a longer default timeout than other calls. A chosen one applies as it is. */
 export function changeOptions({ settings }: Invocation): CallOptions {
@@ -13,13 +12,6 @@ export function changeOptions({ settings }: Invocation): CallOptions {
 
 export async function printChange(invocation: Invocation, response: object, message: string): Promise<void> {
   if (!(await printAsData(invocation, response))) await printMessage(invocation.io, message);
-}
-
-/** Names the homes that have not accepted a new region. */
-export function pendingHomeLines(name: string, { pendingHomes }: AddRegionAnswer): readonly string[] {
-  return pendingHomes.map(({ region, problem }) =>
-    oneLine(`${name} gets no copies from ${region} until you run 'env-cli region add ${shellWord(name)}' there (${problem}).`),
-  );
 }
 
 /** Names a placement in a proposed command. */

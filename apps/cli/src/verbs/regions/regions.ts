@@ -2,9 +2,10 @@ import { requireFilled } from '../../arguments/filled-argument.ts';
 import { withClient, type Invocation } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { printData, printMessage } from '../../output/io.ts';
+import { pendingHomeLines } from '../../output/pending-homes.ts';
 import { cell, type Column, formatTable } from '../../output/table.ts';
 import { oneLine } from '../../output/text.ts';
-import { changeOptions, pendingHomeLines, printChange } from './federation-change.ts';
+import { changeOptions, printChange } from './federation-change.ts';
 import { copiesMessage, formatStatus } from './status-tables.ts';
 
 const columns: readonly Column[] = [

@@ -1,11 +1,11 @@
 import type { Client, Protection } from '@env-cli/client';
 
 import { CliError, exitCodes, usageError } from '../../errors/cli-error.ts';
-import { proposedCommand } from '../../errors/link-advice.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { printData, printMessage } from '../../output/io.ts';
 import { formatLinkScope } from '../../output/link-text.ts';
+import { proposedCommand } from '../../output/proposed-commands.ts';
 import { cell, type Column, formatTable } from '../../output/table.ts';
 import { formatCount, oneLine } from '../../output/text.ts';
 import { printWarnings } from '../../output/warnings.ts';

@@ -1,8 +1,8 @@
 import { type Command, Option } from 'commander';
 
 import { addExamples, addOutputOption } from '../../arguments/command-options.ts';
+import type { RotateFlags } from '../../programs/rotator/index.ts';
 import { setAction, type ProgramState } from '../../verb-action.ts';
-import type { RotateFlags } from '../../programs/rotator/rotate.ts';
 
 function option(flags: string, text: string, ...conflicts: string[]): Option {
   return new Option(flags, text).conflicts(conflicts);
@@ -33,6 +33,6 @@ export function addRotateVerb(program: Command, state: ProgramState): void {
 The exit code is 1 if the rotation has stopped or is stuck. See docs/rotation.md.`,
   );
   setAction<RotateFlags>(rotate, state, async (invocation, _operands, flags) => {
-    await (await import('../../programs/rotator/rotate.ts')).rotate(invocation, flags);
+    await (await import('../../programs/rotator/index.ts')).rotate(invocation, flags);
   });
 }

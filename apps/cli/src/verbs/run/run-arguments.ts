@@ -5,8 +5,8 @@ import type { Command, Option } from 'commander';
 
 import { usageError } from '../../errors/cli-error.ts';
 import type { Io } from '../../output/io.ts';
-import { isEnvironmentName, nearestOf, readChoices } from '../../project/choices.ts';
 import { programProblem } from '../../processes/program-path.ts';
+import { isEnvironmentName, nearestOf, readChoices } from '../../project/choices.ts';
 
 export interface RunArguments {
   readonly words: readonly string[];

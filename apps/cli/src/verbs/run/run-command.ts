@@ -2,10 +2,10 @@ import { type Command, Option } from 'commander';
 
 import { durationArgument, filledNamesArgument, repeatedArgument } from '../../arguments/argument-parsers.ts';
 import { addExamples, addReadOptions } from '../../arguments/command-options.ts';
-import { setAction, type ProgramState } from '../../verb-action.ts';
 import { addCacheOptions } from '../../consuming/cache-options.ts';
 import { addCodeVariableOptions } from '../../consuming/code-variable-options.ts';
-import type { RunFlags } from '../../programs/run/run.ts';
+import type { RunFlags } from '../../programs/run/index.ts';
+import { setAction, type ProgramState } from '../../verb-action.ts';
 
 export function addRunVerb(program: Command, state: ProgramState): void {
   const run = program
@@ -53,6 +53,8 @@ the command must read the new values itself. Write -- before a command that has 
 A restart also ends the processes that the command started.`,
   );
   setAction<RunFlags>(run, state, async (invocation, { one, many }, flags) => {
-    return await (await import('../../programs/run/run.ts')).run(invocation, one(0), many(1), { ...flags, program: many(1)[0]! });
+    return await (
+      await import('../../programs/run/index.ts')
+    ).run(invocation, one(0), many(1), { ...flags, program: many(1)[0]! });
   });
 }

@@ -6,9 +6,9 @@ import { shellWord } from '@env-cli/support';
 import { refusedError, usageError } from '../../errors/cli-error.ts';
 import { inputLimits, inputName, readInput } from '../../formats/bounded-input.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
+import { schemaObjectOf } from '../../manifest-format/schema-object.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { printMessage } from '../../output/io.ts';
-import { schemaObjectOf } from '../../manifest-format/schema-object.ts';
 
 export interface InitFlags extends StructureOptions {
   readonly format?: ImportFormat;

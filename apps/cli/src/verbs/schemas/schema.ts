@@ -2,6 +2,7 @@ import type { Schema } from '@env-cli/client';
 
 import { CliError, exitCodes, refusedError } from '../../errors/cli-error.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
+import { schemaObjectOf } from '../../manifest-format/schema-object.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { printData, printMessage } from '../../output/io.ts';
 import { formatLinkScope } from '../../output/link-text.ts';
@@ -9,7 +10,6 @@ import { PagedOutput } from '../../output/paged-output.ts';
 import type { Column } from '../../output/table.ts';
 import { oneLine } from '../../output/text.ts';
 import { endDryRun } from '../../writing/dry-run.ts';
-import { schemaObjectOf } from '../../manifest-format/schema-object.ts';
 import { typesModuleOf } from './types-module.ts';
 
 const columns: readonly Column[] = [

@@ -1,10 +1,10 @@
 import { type CommandBody, memberIdStepMax, membersMax } from '@env-cli/environments';
+import { namesPendingLookup } from '@env-cli/host-lookup';
 import { type MemberIdentity, readRoster, type Roster } from '@env-cli/keyspace';
 import { endedSurvival, type LocatedMember, loseRedundancyConfirmation } from '@env-cli/operating';
 import type { MemberId, MembershipChange } from '@env-cli/raft';
 import type { MemberLocation } from '@env-cli/replica';
 import { equalBytes, unreachable } from '@env-cli/support';
-import { namesPendingLookup } from '@env-cli/host-lookup';
 import { Inject, Injectable } from '@nestjs/common';
 
 import type { CallContext } from '../../calls/admission/call-context.ts';

@@ -1,3 +1,4 @@
+import { namesPendingLookup } from '@env-cli/host-lookup';
 import type { GrpcPeers, SnapshotLease, PeersHost, SnapshotSink } from '@env-cli/peers-grpc';
 import {
   type Hello,
@@ -7,7 +8,6 @@ import {
   noDiskClaims,
   type DiskClaims,
 } from '@env-cli/replica';
-import { namesPendingLookup } from '@env-cli/host-lookup';
 
 import type { TlsPaths } from '../../base/tls/tls-files.ts';
 import { TlsIdentity } from '../../base/tls/tls-identity.ts';

@@ -1,13 +1,13 @@
 import { join } from 'node:path';
 
 import { featureLevelMax } from '@env-cli/environments';
+import { pendingLookups } from '@env-cli/host-lookup';
 import type { MemberIdentity } from '@env-cli/keyspace';
 import { LogFile } from '@env-cli/log-file';
 import type { GrpcPeers } from '@env-cli/peers-grpc';
 import type { Entry, Index, MemberId, Raft } from '@env-cli/raft';
 import { type FirstEntry, Replica, type ReplicaView } from '@env-cli/replica';
 import { markBootstrapped } from '@env-cli/store-lmdb';
-import { pendingLookups } from '@env-cli/host-lookup';
 
 import { TlsIdentity } from '../../base/tls/tls-identity.ts';
 import { readFirstEntry } from '../bootstrap/first-entry.ts';

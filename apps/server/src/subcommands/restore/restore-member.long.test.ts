@@ -5,8 +5,8 @@ import { join } from 'node:path';
 
 import { afterEach, beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
 import { readAccessRules } from '@env-cli/access';
-import { encodeState, stateLabel, stateVariable } from '@env-cli/rotation';
 import { type MemoryTables, readProgress } from '@env-cli/keyspace';
+import { encodeState, stateLabel, stateVariable } from '@env-cli/rotation';
 import { checkBackup } from '@env-cli/snapshot-file';
 import { DataDirectory, DataDirectoryRefused, openState, spool } from '@env-cli/store-lmdb';
 

@@ -1,10 +1,10 @@
 import { createHash, randomBytes } from 'node:crypto';
 
-import type { RotationEnvironment } from '@env-cli/rotation';
 import { featureLevelMax, RestoredState } from '@env-cli/environments';
 import type { ReadTables } from '@env-cli/keyspace';
 import { type MirrorRow, readMirrors } from '@env-cli/mirroring';
 import type { RegionIdentity } from '@env-cli/regions';
+import type { RotationEnvironment } from '@env-cli/rotation';
 import { type BackupFacts, BackupReader, BackupRefused } from '@env-cli/snapshot-file';
 import { restoreDirectory } from '@env-cli/store-lmdb';
 import { assert, notesAboutAccess } from '@env-cli/support';

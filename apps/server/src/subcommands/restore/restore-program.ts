@@ -1,6 +1,6 @@
-import { notesAfterRestore } from '@env-cli/rotation';
 import type { MirrorRow } from '@env-cli/mirroring';
 import { BackupStoreError, withStoredBackup } from '@env-cli/provider-registry';
+import { notesAfterRestore } from '@env-cli/rotation';
 import { BackupRefused } from '@env-cli/snapshot-file';
 import { DataDirectoryRefused, StoreFailed } from '@env-cli/store-lmdb';
 

@@ -1,5 +1,5 @@
-import { type RotationEnvironment, stateLabel, stateVariable } from '@env-cli/rotation';
 import { nameOfKey, namespaceOfKey, readLive } from '@env-cli/keyspace';
+import { type RotationEnvironment, stateLabel, stateVariable } from '@env-cli/rotation';
 
 /** The state of a rotation, if this row of the table `environments` has one. */
 export function rotationIn(key: Uint8Array, row: Uint8Array): RotationEnvironment | null {

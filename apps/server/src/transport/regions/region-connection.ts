@@ -3,8 +3,8 @@ import { type ClientHttp2Session, connect as connectHttp2, constants } from 'nod
 import type { LookupFunction } from 'node:net';
 import { connect, type TLSSocket } from 'node:tls';
 import { type Received, RegionError } from '@env-cli/federation';
-import type { RegionIdentity } from '@env-cli/regions';
 import { addressesOfHost } from '@env-cli/host-lookup';
+import type { RegionIdentity } from '@env-cli/regions';
 import { address as addressKind } from '../../base/options/kinds.ts';
 import { endWithFrame, errorIn, messagesIn, pathPrefix, printable, type Reply } from './frames.ts';
 import { certificateProblemOf, type RegionTls, type VerifiedPeer } from './region-tls.ts';

@@ -4,19 +4,19 @@ import { gunzipSync } from 'node:zlib';
 
 import { shellWord } from '@env-cli/support';
 
+import { nextAuthorityName } from '../../../certificates/certificate-folder.ts';
+import { certificatesIn } from '../../../certificates/pem.ts';
+import { ClusterFolder, type FolderMember } from '../../../cluster-folder/cluster-folder.ts';
 import { CliError, exitCodes, refusedError, usageError } from '../../../errors/cli-error.ts';
 import { requireFullPackage } from '../../../installation.ts';
 import type { Invocation } from '../../../invocation.ts';
 import { printMessage } from '../../../output/io.ts';
 import { oneLine } from '../../../output/text.ts';
 import { writePrivateFile } from '../../../settings/private-file.ts';
-import { certificatesIn } from '../../../verbs/identities/invitation.ts';
-import { nextAuthorityName } from '../../../certificates/certificate-folder.ts';
-import { ClusterFolder, type FolderMember } from '../../../cluster-folder/cluster-folder.ts';
+import { containsAny, describeAuthority } from '../authorities.ts';
 import type { JobFlags } from '../job-options.ts';
 import { Job } from '../job.ts';
 import { checkedHost } from '../moved-member.ts';
-import { containsAny, describeAuthority } from '../authorities.ts';
 import { writePackage } from '../upgrade/folder-packages.ts';
 import { decoded, type Files, isSamePackage, readPackage } from '../wanted-state.ts';
 import { type FetchedFiles, fetchedFiles, formerMembers, installedFiles, sampleOf, textsOf } from './fetched-files.ts';

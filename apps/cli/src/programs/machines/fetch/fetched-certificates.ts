@@ -1,11 +1,11 @@
 import type { Credential } from '@env-cli/certificates';
 
+import { nextAuthorityName } from '../../../certificates/certificate-folder.ts';
+import { certificatesIn } from '../../../certificates/pem.ts';
+import type { ClusterFolder, FolderEdits } from '../../../cluster-folder/cluster-folder.ts';
 import type { Io } from '../../../output/io.ts';
 import { readContextFile } from '../../../settings/context-files.ts';
 import { readContexts } from '../../../settings/contexts.ts';
-import { certificatesIn } from '../../../verbs/identities/invitation.ts';
-import { nextAuthorityName } from '../../../certificates/certificate-folder.ts';
-import type { ClusterFolder, FolderEdits } from '../../../cluster-folder/cluster-folder.ts';
 import { canSign, containsAny, endMsOf, isSignedBy } from '../authorities.ts';
 import { credentialEdits } from '../renew/certificate-edits.ts';
 

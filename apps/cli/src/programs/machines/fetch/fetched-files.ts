@@ -3,11 +3,11 @@ import { existsSync, readdirSync } from 'node:fs';
 
 import { createAuthority } from '@env-cli/certificates';
 
-import type { Io } from '../../../output/io.ts';
 import type { ClusterFolder, FolderEdits, FolderMember } from '../../../cluster-folder/cluster-folder.ts';
 import { keptKeysFolder, masterKeysIn } from '../../../cluster-folder/master-keys.ts';
-import { machinesEdit, movedMemberEdits } from '../moved-member.ts';
+import type { Io } from '../../../output/io.ts';
 import { isSignedBy } from '../authorities.ts';
+import { machinesEdit, movedMemberEdits } from '../moved-member.ts';
 import { unsentNames } from '../wanted-state.ts';
 import { administratorEdits, authorityEdits } from './fetched-certificates.ts';
 import type { FoundMembers, InstalledMember } from './member-search.ts';

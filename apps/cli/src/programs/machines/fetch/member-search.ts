@@ -1,16 +1,16 @@
 import { EnvCliError } from '@env-cli/client';
 
+import { certificatesIn } from '../../../certificates/pem.ts';
+import type { ClusterFolder, FolderMember } from '../../../cluster-folder/cluster-folder.ts';
+import type { MemberConfiguration } from '../../../cluster-folder/member-configuration.ts';
 import { CliError, exitCodes, refusedError } from '../../../errors/cli-error.ts';
 import { oneLine } from '../../../output/text.ts';
-import { certificatesIn } from '../../../verbs/identities/invitation.ts';
+import { isSignedBy } from '../authorities.ts';
 import { isHost } from '../init/cluster-plan.ts';
-import type { ClusterFolder, FolderMember } from '../../../cluster-folder/cluster-folder.ts';
 import type { Job } from '../job.ts';
 import { configurationOn, type Reached, surveyMachines } from '../machine-survey.ts';
-import type { MemberConfiguration } from '../../../cluster-folder/member-configuration.ts';
-import type { MachineState } from '../plan.ts';
 import { hostIn } from '../moved-member.ts';
-import { isSignedBy } from '../authorities.ts';
+import type { MachineState } from '../plan.ts';
 import { decoded, fileBytesMax, type Files, unsentNames } from '../wanted-state.ts';
 
 export interface InstalledMember extends FolderMember {

@@ -4,9 +4,9 @@ import { isIP } from 'node:net';
 import { usualFormOf } from '@env-cli/certificates';
 import { parseStoreUrl, storeUrlForms } from '@env-cli/provider-registry';
 
+import { isUserName, userNameRule } from '../../../certificates/names.ts';
 import { usageError } from '../../../errors/cli-error.ts';
 import { oneLine } from '../../../output/text.ts';
-import { isUserName, userNameRule } from '../../../verbs/program/certs.ts';
 import { type LocationFlags, locationsOf } from './locations.ts';
 import { type RegionFlags, type RegionPlan, regionPlanOf } from './region-plan.ts';
 

@@ -5,10 +5,10 @@ import { join } from 'node:path';
 import { hostsOf } from '@env-cli/certificates';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
 
+import { parseConfiguration } from '../../../cluster-folder/member-configuration.ts';
 import { readContexts } from '../../../settings/contexts.ts';
 import { temporaryPathOf } from '../../../settings/private-file.ts';
 import { run, type RunResult } from '../../../testing/run-program.ts';
-import { parseConfiguration } from '../../../cluster-folder/member-configuration.ts';
 import { neededSite } from './locations.ts';
 
 let home: string;

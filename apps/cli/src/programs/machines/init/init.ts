@@ -5,12 +5,12 @@ import { dirname, join, resolve } from 'node:path';
 import { createAuthority, type Credential, issue } from '@env-cli/certificates';
 import { shellWord } from '@env-cli/support';
 
+import { CertificateFolder } from '../../../certificates/certificate-folder.ts';
+import type { FolderEdits } from '../../../cluster-folder/cluster-folder.ts';
 import { CliError, exitCodes, refusedError } from '../../../errors/cli-error.ts';
 import type { Invocation } from '../../../invocation.ts';
 import { printMessage } from '../../../output/io.ts';
 import { addContext, overridingVariables, requireFreeContextName } from '../../../settings/new-context.ts';
-import { CertificateFolder } from '../../../certificates/certificate-folder.ts';
-import type { FolderEdits } from '../../../cluster-folder/cluster-folder.ts';
 import {
   addressOf,
   certifiedHostsOf,

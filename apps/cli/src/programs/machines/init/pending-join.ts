@@ -4,12 +4,12 @@ import { setTimeout } from 'node:timers/promises';
 import type { Client } from '@env-cli/client';
 import { shellWord } from '@env-cli/support';
 
+import { ClusterFolder, type FolderEdits } from '../../../cluster-folder/cluster-folder.ts';
 import { CliError, exitCodes, refusedError } from '../../../errors/cli-error.ts';
 import type { Invocation } from '../../../invocation.ts';
 import { printMessage } from '../../../output/io.ts';
+import { pendingHomeLines } from '../../../output/pending-homes.ts';
 import { oneLine } from '../../../output/text.ts';
-import { pendingHomeLines } from '../../../verbs/regions/federation-change.ts';
-import { ClusterFolder, type FolderEdits } from '../../../cluster-folder/cluster-folder.ts';
 import { addressOf } from './cluster-plan.ts';
 import { regionIn } from './region-plan.ts';
 

@@ -4,10 +4,10 @@ import type { Credential } from '@env-cli/certificates';
 import { shellWord } from '@env-cli/support';
 
 import { requireFilled } from '../../../arguments/filled-argument.ts';
+import { isRegionName, requireRegionNames } from '../../../certificates/names.ts';
+import { ClusterFolder } from '../../../cluster-folder/cluster-folder.ts';
 import { refusedError, usageError } from '../../../errors/cli-error.ts';
 import { oneLine } from '../../../output/text.ts';
-import { isRegionName, requireRegionNames } from '../../../verbs/program/region-certs.ts';
-import { ClusterFolder } from '../../../cluster-folder/cluster-folder.ts';
 
 export interface RegionFlags {
   readonly region?: string;

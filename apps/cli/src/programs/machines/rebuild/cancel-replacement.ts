@@ -1,13 +1,13 @@
 import type { Client, MembersAnswer } from '@env-cli/client';
 import { shellWord } from '@env-cli/support';
 
+import { type ClusterFolder, type FolderEdits, markerEdit } from '../../../cluster-folder/cluster-folder.ts';
 import { CliError, exitCodes } from '../../../errors/cli-error.ts';
 import { printMessage } from '../../../output/io.ts';
-import { type ClusterFolder, type FolderEdits, markerEdit } from '../../../cluster-folder/cluster-folder.ts';
-import type { Job } from '../job.ts';
 import { withOptions } from '../edited-configuration.ts';
-import { leftoverEdits, moveInheritedFiles } from './inherited-files.ts';
+import type { Job } from '../job.ts';
 import { machinesEdit, regionAddressChanges } from '../moved-member.ts';
+import { leftoverEdits, moveInheritedFiles } from './inherited-files.ts';
 import { hasVote } from './replacement-checks.ts';
 import type { Replacement } from './replacement-plan.ts';
 import { retireMachine } from './retire-machine.ts';

@@ -4,10 +4,10 @@ import { pipeline } from 'node:stream/promises';
 import { BackupReader } from '@env-cli/snapshot-file';
 import { renameOverSync } from '@env-cli/system';
 
-import { CliError, refusedError } from '../../../errors/cli-error.ts';
-import { printMessage } from '../../../output/io.ts';
 import { withBackupFile } from '../../../backups/stored-backups.ts';
 import type { FolderBackups } from '../../../cluster-folder/folder-backups.ts';
+import { CliError, refusedError } from '../../../errors/cli-error.ts';
+import { printMessage } from '../../../output/io.ts';
 import type { Job } from '../job.ts';
 import { configurationOn, type Reached } from '../machine-survey.ts';
 import { printable } from '../machine.ts';

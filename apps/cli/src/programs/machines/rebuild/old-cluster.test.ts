@@ -8,8 +8,8 @@ import { createServer, type Server } from 'node:tls';
 import { createAuthority, issue } from '@env-cli/certificates';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 
-import type { Invocation } from '../../../invocation.ts';
 import { ClusterFolder } from '../../../cluster-folder/cluster-folder.ts';
+import type { Invocation } from '../../../invocation.ts';
 import { Job } from '../job.ts';
 import { belongsTo, type Reached } from '../machine-survey.ts';
 import { type Machine, Unreachable } from '../machine.ts';

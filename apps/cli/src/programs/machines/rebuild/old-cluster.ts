@@ -1,8 +1,8 @@
 import { shellWord } from '@env-cli/support';
 
+import type { ClusterFolder } from '../../../cluster-folder/cluster-folder.ts';
 import { CliError, exitCodes } from '../../../errors/cli-error.ts';
 import { oneLine } from '../../../output/text.ts';
-import type { ClusterFolder } from '../../../cluster-folder/cluster-folder.ts';
 import type { Job } from '../job.ts';
 import { belongsTo, type Reached, type Survey, surveyMachines } from '../machine-survey.ts';
 import { isMajority, strongReadFailure } from '../majority.ts';

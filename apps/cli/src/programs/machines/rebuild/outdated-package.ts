@@ -1,5 +1,5 @@
-import { refusedError } from '../../../errors/cli-error.ts';
 import type { ClusterFolder } from '../../../cluster-folder/cluster-folder.ts';
+import { refusedError } from '../../../errors/cli-error.ts';
 import { readOwnPackage, writeMemberPackages } from '../upgrade/folder-packages.ts';
 import { unitEdits, unitOf } from '../upgrade/unit-merge.ts';
 import { levelOf } from '../upgrade/way-back.ts';

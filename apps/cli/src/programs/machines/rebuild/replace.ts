@@ -1,20 +1,20 @@
 import type { Client, MemberInfo, MemberListAnswer } from '@env-cli/client';
 import { shellWord } from '@env-cli/support';
 
+import { type ClusterFolder, type FolderEdits, type FolderMember, markerEdit } from '../../../cluster-folder/cluster-folder.ts';
 import { CliError, exitCodes, refusedError } from '../../../errors/cli-error.ts';
 import type { Invocation } from '../../../invocation.ts';
 import { printMessage } from '../../../output/io.ts';
+import { updateClients } from '../client-addresses.ts';
+import { withOptions } from '../edited-configuration.ts';
 import { locationsOf } from '../init/locations.ts';
-import { type ClusterFolder, type FolderEdits, type FolderMember, markerEdit } from '../../../cluster-folder/cluster-folder.ts';
 import type { JobFlags } from '../job-options.ts';
 import { type Job, runJob } from '../job.ts';
 import { surveyMachines } from '../machine-survey.ts';
 import { requireMajority } from '../majority.ts';
-import { cancel, isCancellation } from './cancel-replacement.ts';
-import { updateClients } from '../client-addresses.ts';
-import { withOptions } from '../edited-configuration.ts';
-import { leftoverEdits, moveInheritedFiles, withInheritedFiles } from './inherited-files.ts';
 import { checkedHost, machinesEdit } from '../moved-member.ts';
+import { cancel, isCancellation } from './cancel-replacement.ts';
+import { leftoverEdits, moveInheritedFiles, withInheritedFiles } from './inherited-files.ts';
 import { packageUpdateFor } from './outdated-package.ts';
 import { hasVote, requireCompleteFolder, requireMasterKey, requireSurvival } from './replacement-checks.ts';
 import { begunReplacement, locationChanges, planReplacement, type Replacement } from './replacement-plan.ts';

@@ -2,12 +2,12 @@ import type { Client, MembersAnswer } from '@env-cli/client';
 import { endedSurvival, type LocatedMember, loseRedundancyConfirmation } from '@env-cli/operating';
 import { shellWord } from '@env-cli/support';
 
+import type { ClusterFolder, FolderMember } from '../../../cluster-folder/cluster-folder.ts';
+import { idOfKey } from '../../../cluster-folder/master-keys.ts';
 import { CliError, exitCodes, refusedError } from '../../../errors/cli-error.ts';
 import { oneLine } from '../../../output/text.ts';
-import type { ClusterFolder, FolderMember } from '../../../cluster-folder/cluster-folder.ts';
 import type { JobConnections } from '../job-connections.ts';
 import { belongsTo, type Reached } from '../machine-survey.ts';
-import { idOfKey } from '../../../cluster-folder/master-keys.ts';
 import { packagePathOf, readPackage, wantedStateOf } from '../wanted-state.ts';
 import type { Replacement } from './replacement-plan.ts';
 

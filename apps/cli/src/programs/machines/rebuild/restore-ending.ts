@@ -2,14 +2,14 @@ import { type Client, EnvCliError } from '@env-cli/client';
 import { notesAfterRestore, stateLabel } from '@env-cli/rotation';
 import { notesAboutAccess, readRestoredAccess } from '@env-cli/support';
 
+import { markerEdit } from '../../../cluster-folder/cluster-folder.ts';
 import { CliError, exitCodes } from '../../../errors/cli-error.ts';
 import { printMessage } from '../../../output/io.ts';
 import { oneLine } from '../../../output/text.ts';
 import { replaceContextFiles } from '../../../settings/context-files.ts';
-import { markerEdit } from '../../../cluster-folder/cluster-folder.ts';
+import { updateClients } from '../client-addresses.ts';
 import type { Job } from '../job.ts';
 import { contextTasks, distrustingContexts, outdatedContexts } from '../renew/own-contexts.ts';
-import { updateClients } from '../client-addresses.ts';
 import { recoveredFile } from './newest-data.ts';
 import type { Restore } from './restore-marker.ts';
 

@@ -1,7 +1,7 @@
 import type { BackupFacts } from '@env-cli/snapshot-file';
 
-import { formatAge, formatCount, oneLine } from '../../../output/text.ts';
 import type { ClusterFolder } from '../../../cluster-folder/cluster-folder.ts';
+import { formatAge, formatCount, oneLine } from '../../../output/text.ts';
 import { describeAuthority, presentAuthority } from '../authorities.ts';
 import type { OldCluster } from './old-cluster.ts';
 

@@ -3,11 +3,11 @@ import { Readable } from 'node:stream';
 
 import { isShellName } from '@env-cli/formats';
 
+import type { FolderMember } from '../../../cluster-folder/cluster-folder.ts';
+import { environmentOf, installedDirectories } from '../../../cluster-folder/member-environment.ts';
 import { refusedError } from '../../../errors/cli-error.ts';
 import { printMessage } from '../../../output/io.ts';
-import type { FolderMember } from '../../../cluster-folder/cluster-folder.ts';
 import type { Job } from '../job.ts';
-import { environmentOf, installedDirectories } from '../../../cluster-folder/member-environment.ts';
 
 const staged = { files: '/etc/env-cli.next', program: '/opt/env-cli.next' } as const;
 const work = '/var/lib/env-cli-restore';

@@ -1,11 +1,11 @@
-import { refusedError, usageError } from '../../../errors/cli-error.ts';
-import { hasExpired } from '../certificate-checks.ts';
 import type { ClusterFolder, FolderEdits } from '../../../cluster-folder/cluster-folder.ts';
 import { type FolderKey, keptKeysFolder, masterKeysIn } from '../../../cluster-folder/master-keys.ts';
+import { refusedError, usageError } from '../../../errors/cli-error.ts';
 import { authorityIn } from '../authorities.ts';
+import { hasExpired } from '../certificate-checks.ts';
+import { checkedHost, machinesEdit, type Move, movedMemberEdits, peerAddressOf, regionAddressChanges } from '../moved-member.ts';
 import { adminEdits, regionCertificatesIn, regionEdits } from '../renew/certificate-edits.ts';
 import { replacementAtOnce } from '../renew/stages.ts';
-import { checkedHost, machinesEdit, type Move, movedMemberEdits, peerAddressOf, regionAddressChanges } from '../moved-member.ts';
 
 const renewedDays = 365;
 

@@ -1,19 +1,19 @@
+import { withBackupFile } from '../../../backups/stored-backups.ts';
+import type { ClusterFolder, FolderEdits } from '../../../cluster-folder/cluster-folder.ts';
+import { FolderBackups } from '../../../cluster-folder/folder-backups.ts';
 import { CliError, exitCodes, refusedError } from '../../../errors/cli-error.ts';
 import type { Invocation } from '../../../invocation.ts';
 import { printMessage } from '../../../output/io.ts';
 import { oneLine } from '../../../output/text.ts';
-import { withBackupFile } from '../../../backups/stored-backups.ts';
-import type { ClusterFolder, FolderEdits } from '../../../cluster-folder/cluster-folder.ts';
-import { FolderBackups } from '../../../cluster-folder/folder-backups.ts';
+import { presentAuthority } from '../authorities.ts';
+import { apiAddressesOf } from '../client-addresses.ts';
 import type { JobFlags } from '../job-options.ts';
 import { type Job, runJob } from '../job.ts';
 import { belongsTo } from '../machine-survey.ts';
-import type { Plan } from '../plan.ts';
-import { presentAuthority } from '../authorities.ts';
-import { distrustingContexts } from '../renew/own-contexts.ts';
-import { apiAddressesOf } from '../client-addresses.ts';
-import { leftoverEdits, moveInheritedFiles, withInheritedFiles } from './inherited-files.ts';
 import type { Move } from '../moved-member.ts';
+import type { Plan } from '../plan.ts';
+import { distrustingContexts } from '../renew/own-contexts.ts';
+import { leftoverEdits, moveInheritedFiles, withInheritedFiles } from './inherited-files.ts';
 import { newestData, recoveredFile } from './newest-data.ts';
 import {
   examineOldCluster,

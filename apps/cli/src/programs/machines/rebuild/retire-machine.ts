@@ -1,7 +1,7 @@
-import { CliError } from '../../../errors/cli-error.ts';
 import type { FolderMember } from '../../../cluster-folder/cluster-folder.ts';
-import type { Job } from '../job.ts';
 import { parseConfiguration } from '../../../cluster-folder/member-configuration.ts';
+import { CliError } from '../../../errors/cli-error.ts';
+import type { Job } from '../job.ts';
 import { quoted } from './restore-machine.ts';
 
 /** The configuration stays, because it tells a repeated job whose machine this is. */

@@ -1,7 +1,7 @@
-import { CliError, exitCodes, refusedError } from '../../../errors/cli-error.ts';
 import type { FolderMember } from '../../../cluster-folder/cluster-folder.ts';
-import type { Job } from '../job.ts';
 import { parseConfiguration } from '../../../cluster-folder/member-configuration.ts';
+import { CliError, exitCodes, refusedError } from '../../../errors/cli-error.ts';
+import type { Job } from '../job.ts';
 
 /** Whether the machine still has the installation of a member that has lost its data. Refuses if the member has data. */
 export async function hasInstallationOf(job: Job, { id, host }: FolderMember): Promise<boolean> {

@@ -1,8 +1,8 @@
 import { type Credential, hostsOf, issue, jurisdictionsOf, needsRenewal } from '@env-cli/certificates';
 
-import { refusedError } from '../../../errors/cli-error.ts';
-import { certificatesIn } from '../../../verbs/identities/invitation.ts';
+import { certificatesIn } from '../../../certificates/pem.ts';
 import type { ClusterFolder, FolderEdits } from '../../../cluster-folder/cluster-folder.ts';
+import { refusedError } from '../../../errors/cli-error.ts';
 import { authorityIn, isSignedBy } from '../authorities.ts';
 
 export interface Renewal {

@@ -1,5 +1,5 @@
-import { hasExpired } from '../certificate-checks.ts';
 import type { FolderMember } from '../../../cluster-folder/cluster-folder.ts';
+import { hasExpired } from '../certificate-checks.ts';
 import type { Job } from '../job.ts';
 import { belongsTo, surveyMachines } from '../machine-survey.ts';
 

@@ -2,13 +2,13 @@ import { basename } from 'node:path';
 
 import { shellWord } from '@env-cli/support';
 
+import { certificatesIn } from '../../../certificates/pem.ts';
+import type { ClusterFolder } from '../../../cluster-folder/cluster-folder.ts';
 import type { Io } from '../../../output/io.ts';
 import { type ContextFiles, readContextFile } from '../../../settings/context-files.ts';
 import { contextNameProblem, readContexts } from '../../../settings/contexts.ts';
-import { certificatesIn } from '../../../verbs/identities/invitation.ts';
-import type { ClusterFolder } from '../../../cluster-folder/cluster-folder.ts';
-import { apiAddressesOf } from '../client-addresses.ts';
 import { changedTrust, containsAny, isSignedBy } from '../authorities.ts';
+import { apiAddressesOf } from '../client-addresses.ts';
 
 /** The new files for each local context that trusts a CA of the folder and differs from it. A context keeps its identity. */
 export function outdatedContexts(

@@ -1,16 +1,16 @@
 import { shellWord } from '@env-cli/support';
 
+import { nextAuthorityName } from '../../../certificates/certificate-folder.ts';
+import { ClusterFolder, markerEdit } from '../../../cluster-folder/cluster-folder.ts';
 import { refusedError } from '../../../errors/cli-error.ts';
 import type { Invocation } from '../../../invocation.ts';
 import { printMessage } from '../../../output/io.ts';
 import { replaceContextFiles } from '../../../settings/context-files.ts';
-import { nextAuthorityName } from '../../../certificates/certificate-folder.ts';
 import { requireAllMembers } from '../all-members.ts';
-import { ClusterFolder, markerEdit } from '../../../cluster-folder/cluster-folder.ts';
-import { type Job, runJob } from '../job.ts';
-import type { JobFlags } from '../job-options.ts';
-import { omissionWarnings } from '../plan.ts';
 import { endMsOf } from '../authorities.ts';
+import type { JobFlags } from '../job-options.ts';
+import { type Job, runJob } from '../job.ts';
+import { omissionWarnings } from '../plan.ts';
 import type { Renewal } from './certificate-edits.ts';
 import { lostMembers } from './lost-members.ts';
 import { contextTasks, outdatedContexts } from './own-contexts.ts';

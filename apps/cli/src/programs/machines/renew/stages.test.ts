@@ -5,10 +5,10 @@ import { join } from 'node:path';
 import { createAuthority, hostsOf, issue, jurisdictionsOf } from '@env-cli/certificates';
 import { afterEach, beforeEach, expect, jest, test } from '@jest/globals';
 
+import { ClusterFolder } from '../../../cluster-folder/cluster-folder.ts';
 import { addContext } from '../../../settings/new-context.ts';
 import { writePrivateFile } from '../../../settings/private-file.ts';
 import { run } from '../../../testing/run-program.ts';
-import { ClusterFolder } from '../../../cluster-folder/cluster-folder.ts';
 import { isSignedBy } from '../authorities.ts';
 import { credentialEdits, type Renewal } from './certificate-edits.ts';
 import { outdatedContexts } from './own-contexts.ts';

@@ -11,9 +11,9 @@
 import { createAuthority, type Credential } from '@env-cli/certificates';
 import { shellWord } from '@env-cli/support';
 
-import { refusedError } from '../../../errors/cli-error.ts';
 import { nextAuthorityName } from '../../../certificates/certificate-folder.ts';
 import type { ClusterFolder, FolderEdits } from '../../../cluster-folder/cluster-folder.ts';
+import { refusedError } from '../../../errors/cli-error.ts';
 import { authorityIn, changedTrust, containsAny, endMsOf, presentAuthority } from '../authorities.ts';
 import { adminEdits, credentialEdits, memberEdits, regionEdits, type Renewal } from './certificate-edits.ts';
 

@@ -4,9 +4,9 @@ import { dirname, join } from 'node:path';
 
 import { renameOverSync } from '@env-cli/system';
 
+import type { ClusterFolder } from '../../../cluster-folder/cluster-folder.ts';
 import { refusedError } from '../../../errors/cli-error.ts';
 import { OwnPackage } from '../init/own-package.ts';
-import type { ClusterFolder } from '../../../cluster-folder/cluster-folder.ts';
 import { type Package, readPackage } from '../wanted-state.ts';
 
 export function readOwnPackage(): Package {

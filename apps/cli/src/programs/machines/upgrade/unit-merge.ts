@@ -1,5 +1,6 @@
 import type { ClusterFolder, FolderEdits } from '../../../cluster-folder/cluster-folder.ts';
-import { type Package, unitName } from '../wanted-state.ts';
+import { unitName } from '../../../cluster-folder/member-configuration.ts';
+import type { Package } from '../wanted-state.ts';
 
 export interface MergedUnit {
   readonly text: string;

@@ -1,9 +1,9 @@
 import { shellWord } from '@env-cli/support';
 
+import { type ClusterFolder, type FolderEdits, markerEdit } from '../../../cluster-folder/cluster-folder.ts';
 import { CliError, exitCodes, refusedError } from '../../../errors/cli-error.ts';
 import type { Invocation } from '../../../invocation.ts';
 import { printMessage } from '../../../output/io.ts';
-import { type ClusterFolder, type FolderEdits, markerEdit } from '../../../cluster-folder/cluster-folder.ts';
 import type { JobFlags } from '../job-options.ts';
 import { type Job, runJob } from '../job.ts';
 import { buildNameOf } from '../node-change.ts';

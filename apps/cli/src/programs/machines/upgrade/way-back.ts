@@ -5,11 +5,11 @@ import { type BackupKeys, backupKeysOf, masterKeyFile, MasterKeyProblem, openBac
 import { BackupRefused, checkBackup } from '@env-cli/snapshot-file';
 import { hexOf, shellWord } from '@env-cli/support';
 
-import { refusedError } from '../../../errors/cli-error.ts';
 import { createFile } from '../../../backups/new-file.ts';
 import type { ClusterFolder } from '../../../cluster-folder/cluster-folder.ts';
-import type { Job } from '../job.ts';
 import { masterKeysIn } from '../../../cluster-folder/master-keys.ts';
+import { refusedError } from '../../../errors/cli-error.ts';
+import type { Job } from '../job.ts';
 import { buildNameOf } from '../node-change.ts';
 import type { PackageFacts } from '../wanted-state.ts';
 

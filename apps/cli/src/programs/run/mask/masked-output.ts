@@ -3,17 +3,17 @@ import { closeSync, fstatSync } from 'node:fs';
 import type { Readable } from 'node:stream';
 import { isDeepStrictEqual } from 'node:util';
 
+import { formsOf, maskedBytesMin } from '../../../consuming/secret-forms.ts';
+import { secretsOf } from '../../../consuming/secret-parts.ts';
+import { printNotice } from '../../../consuming/update-notices.ts';
 import { refusedError } from '../../../errors/cli-error.ts';
-import { type Io, type Sink, writeTo } from '../../../output/io.ts';
 import type { Invocation } from '../../../invocation.ts';
+import { type Io, type Sink, writeTo } from '../../../output/io.ts';
 import { inheritedSecretsOf } from '../../../settings/credentials.ts';
 import type { CommandEnv } from '../command-env.ts';
 import { openOutputPipe } from '../output-pipe.ts';
 import type { SourceState } from '../source.ts';
-import { printNotice } from '../../../consuming/update-notices.ts';
 import { PatternSet } from './pattern-set.ts';
-import { formsOf, maskedBytesMin } from '../../../consuming/secret-forms.ts';
-import { secretsOf } from '../../../consuming/secret-parts.ts';
 import { StreamMasker } from './stream-masker.ts';
 
 /** With `--watch`, the secrets of the first state and of this many recent ones are masked. */

@@ -1,6 +1,6 @@
+import { maskedBytesMin } from '../../../consuming/secret-forms.ts';
 import { Branch } from './branch.ts';
 import { specialBytes, startsOf } from './escapes.ts';
-import { maskedBytesMin } from '../../../consuming/secret-forms.ts';
 
 const filterBits = 24;
 /** A longer pattern is divided into pieces that overlap. This bounds the work for one byte of output, and the output that waits. */

@@ -1,9 +1,9 @@
 import { expect, test } from '@jest/globals';
 import * as fc from 'fast-check';
 
-import { patternBytesMax, PatternSet } from './pattern-set.ts';
 import { formsOf } from '../../../consuming/secret-forms.ts';
 import { secretsOf } from '../../../consuming/secret-parts.ts';
+import { patternBytesMax, PatternSet } from './pattern-set.ts';
 import { StreamMasker } from './stream-masker.ts';
 
 function masked(patterns: PatternSet, chunks: readonly Uint8Array[]): Buffer {

@@ -1,6 +1,5 @@
 import { everyNamespace } from '@env-cli/access';
 import { notesOfRotations, notesOfWriters } from '@env-cli/editing';
-import { type StateEnvironment, stateIn, stateLabel, stateVariable } from '@env-cli/rotation';
 import {
   type ChangeRequest,
   isInScope,
@@ -14,6 +13,7 @@ import {
 import type { ChangeReader, Label } from '@env-cli/keyspace';
 import { type MirrorRow, readMirrors, selects } from '@env-cli/mirroring';
 import { type Federation, placedAt } from '@env-cli/regions';
+import { type StateEnvironment, stateIn, stateLabel, stateVariable } from '@env-cli/rotation';
 import { decodeUtf8 } from '@env-cli/support';
 
 import type { Snapshot } from '../../../calls/reads/snapshot.ts';

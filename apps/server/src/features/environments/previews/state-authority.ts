@@ -1,7 +1,7 @@
 /** Any editor can create the state of a rotation, and can name any environment in it. */
-import { type RotationState, stateVariable } from '@env-cli/rotation';
 import { getEnvironment } from '@env-cli/environments';
 import { readProgress, type ReadTables, toRevision } from '@env-cli/keyspace';
+import { type RotationState, stateVariable } from '@env-cli/rotation';
 
 import type { Snapshot } from '../../../calls/reads/snapshot.ts';
 

@@ -1,0 +1,2 @@
+export type { AgentFlags } from './agent-options.ts';
+export { agent } from './agent.ts';

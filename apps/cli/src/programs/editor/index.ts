@@ -1,0 +1,1 @@
+export { edit, type EditFlags } from './edit.ts';

@@ -1,0 +1,10 @@
+export { apply } from './apply.ts';
+export { type FetchFlags, fetchFolder } from './fetch/fetch.ts';
+export type { InitFlags } from './init/cluster-plan.ts';
+export { init } from './init/init.ts';
+export type { JobFlags } from './job-options.ts';
+export { replace, type ReplaceFlags } from './rebuild/replace.ts';
+export { restore, type RestoreFlags } from './rebuild/restore.ts';
+export { renew, type RenewFlags } from './renew/renew.ts';
+export { rotateWithFolder } from './rotate-master-key.ts';
+export { upgrade, type UpgradeFlags } from './upgrade/upgrade.ts';

@@ -1,0 +1,11 @@
+/** The parts are loaded separately, so that the bundle of tools/build/bundle-start.mjs contains only the export. */
+import type * as apply from './apply.ts';
+import type * as exporting from './export-manifests.ts';
+import type * as seal from './seal.ts';
+
+export type { ApplyFlags, ManifestFlags } from './apply.ts';
+export type { SealFlags } from './seal.ts';
+
+export const loadApply = (): Promise<typeof apply> => import('./apply.ts');
+export const loadExport = (): Promise<typeof exporting> => import('./export-manifests.ts');
+export const loadSeal = (): Promise<typeof seal> => import('./seal.ts');

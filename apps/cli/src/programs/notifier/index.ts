@@ -1,0 +1,2 @@
+export type { NotifyFlags } from './notify-options.ts';
+export { notify } from './notify.ts';

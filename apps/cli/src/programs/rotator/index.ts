@@ -1,0 +1,1 @@
+export { rotate, type RotateFlags } from './rotate.ts';

@@ -1,0 +1,1 @@
+export { run, type RunFlags } from './run.ts';
