@@ -26,7 +26,10 @@ const steps = {
       '.',
     ],
   ],
-  imports: [['depcruise', '--cache', '--cache-strategy', 'content', 'libs', 'apps']],
+  imports: [
+    ['depcruise', '--cache', '--cache-strategy', 'content', 'libs', 'apps'],
+    [node, 'tools/checks/check-folders.mjs'],
+  ],
   unused: [['knip']],
   bundles: [[node, 'tools/build/bundle.mjs']],
   wording: [[node, 'tools/checks/check-wording.mjs']],

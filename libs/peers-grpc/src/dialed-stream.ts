@@ -1,8 +1,8 @@
 import type { Writable } from 'node:stream';
 import { type ChannelCredentials, type Client, type ClientDuplexStream, Metadata, type ServiceError } from '@grpc/grpc-js';
+import { pendingLookupOf } from '@env-cli/host-lookup';
 import type { Hello, HelloRefusal, Introduction, MemberLocation } from '@env-cli/replica';
 import { MalformedBytes } from '@env-cli/support';
-import { pendingLookupOf } from '@env-cli/host-lookup';
 
 import { writeFrame } from './frames.ts';
 import { decodeHelloReply, encodeHello } from './hello-bytes.ts';

@@ -1,6 +1,6 @@
 import type { ChannelCredentials, Metadata } from '@grpc/grpc-js';
-import type { Hello, HelloReply, MemberLocation } from '@env-cli/replica';
 import { pendingLookupOf } from '@env-cli/host-lookup';
+import type { Hello, HelloReply, MemberLocation } from '@env-cli/replica';
 
 import { decodeHelloReply, encodeHello } from './hello-bytes.ts';
 import { locationIn } from './location-metadata.ts';

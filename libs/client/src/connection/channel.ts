@@ -8,8 +8,8 @@ import type {
   DescMethodBiDiStreaming,
   DescMethodServerStreaming,
 } from '@bufbuild/protobuf';
-import { grpcService, type Reason } from '@env-cli/wire';
 import { pendingLookupOf, targetOf } from '@env-cli/host-lookup';
+import { grpcService, type Reason } from '@env-cli/wire';
 import {
   Client,
   connectivityState,

@@ -1,6 +1,6 @@
 import { create } from '@bufbuild/protobuf';
-import { Consistency, Environments } from '@env-cli/wire';
 import { lookUpAhead, pendingLookupOf } from '@env-cli/host-lookup';
+import { Consistency, Environments } from '@env-cli/wire';
 
 import { backoffMs, type BackoffOptions } from './backoff.ts';
 import { boundsFrom, expiredError, within, type Bounds } from '../calls/bounds.ts';
