@@ -2,9 +2,15 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
+import { nextPatchOf } from '../../../tools/setup/version.ts';
+import { version } from '../../readme/installation.ts';
+
 export const sandboxImage = 'registry.example.com/sandbox:1';
+export const upgradeTag: string = nextPatchOf(version);
 /** The tags of docs/kubernetes.md. */
-export const productImages: readonly string[] = ['0.8.0', '0.8.1'].map((tag) => `registry.example.com/env-cli/operator:${tag}`);
+export const productImages: readonly string[] = [version, upgradeTag].map(
+  (tag) => `registry.example.com/env-cli/operator:${tag}`,
+);
 
 const defaultPath = 'PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 

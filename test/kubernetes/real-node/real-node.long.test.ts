@@ -7,6 +7,7 @@ import type { Store } from '../../../apps/operator/src/stores/store-access.ts';
 import type { Condition } from '../../../apps/operator/src/stores/store-spec.ts';
 import { describeWhere } from '../../support/capability.ts';
 import { goMissing } from '../../support/go-checks.ts';
+import { upgradeTag } from './images.ts';
 import { isolationMissing } from './isolation.ts';
 import { RealNode } from './real-node.ts';
 
@@ -139,7 +140,7 @@ describeWhere('the manual on a real kubelet', isolationMissing() ?? goMissing, (
     const reasons = await reasonsOfRoll('main', `${command!} ${option}`);
     expect(reasons.filter((reason) => reason !== 'Applying')).toEqual(['Running', 'Rolling', 'Running']);
     const images = await node.run(`kubectl get pods -l env-cli.io/role=voter -o jsonpath='{.items[*].spec.containers[0].image}'`);
-    expect(images.split(' ').map((image) => image.split(':')[1])).toEqual(['0.8.1', '0.8.1', '0.8.1']);
+    expect(images.split(' ').map((image) => image.split(':')[1])).toEqual([upgradeTag, upgradeTag, upgradeTag]);
   });
 
   test('the sidecar delivers a variable and its change with the token of a service account', async () => {
