@@ -9,7 +9,7 @@ import { bootstrapOf, bytesOf, input, setOf, writeOf } from '../../libs/environm
  * Prints how many bytes of the heap the state machine allocates for each variable that it writes. Run it with a young generation that
  * never fills, because a garbage collection would hide allocations.
  *
- * The first argument is the number of variables in a write. With `warm-up` as the second one, the measured writes are not applied.
+ * The argument is the number of variables in a write.
  */
 
 /** Tables that keep the rows without copies, so that only the state machine allocates memory. */
@@ -78,7 +78,7 @@ const warm = entriesOf(0, warmWrites);
 const measured = entriesOf(warm.length * writesPerEntry, measuredWrites);
 for (const commands of warm) apply(commands);
 const before = memoryUsage().heapUsed;
-if (argv[3] !== 'warm-up') for (const commands of measured) apply(commands);
+for (const commands of measured) apply(commands);
 const bytes = memoryUsage().heapUsed - before;
 const variables = measured.length * writesPerEntry * variablesPerWrite;
-stdout.write(JSON.stringify({ variables, bytesPerVariable: Math.round(bytes / variables) }));
+stdout.write(String(Math.round(bytes / variables)));

@@ -1,6 +1,19 @@
+import { execFile } from 'node:child_process';
+import { execPath } from 'node:process';
+import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
+
 import { expect, test } from '@jest/globals';
 
-import { allocatedBytes } from './counters.ts';
+const program = fileURLToPath(new URL('./allocations-child.ts', import.meta.url));
+/** Without a garbage collection, the size of the heap shows all allocations. */
+const flags = ['--disable-warning=ExperimentalWarning', '--min-semi-space-size=1024', '--max-semi-space-size=1024'];
+
+/** Bytes that the state machine allocates for each variable of a write. */
+async function allocatedBytes(variablesPerWrite: number): Promise<number> {
+  const args = ['--conditions=@env-cli/source', ...flags, program, String(variablesPerWrite)];
+  return Number((await promisify(execFile)(execPath, args)).stdout);
+}
 
 /**
  * The memory that the state machine allocates is a measure of its work that does not depend on the speed of the machine. If a change

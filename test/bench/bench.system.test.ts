@@ -3,25 +3,16 @@ import { describe, expect, test } from '@jest/globals';
 
 import { WriteRequestSchema } from '@env-cli/wire';
 
-import type { AccessRound } from './access-cost.ts';
-import { accessLines } from './access-lines.ts';
-import type { Slice } from './access-messages.ts';
-import { decisionsRatio, formatAccessCosts, membersRatio } from './access-report.ts';
-import { accessRules } from './access-rules.ts';
 import { benchmarkFigures, partOf } from './benchmark-figures.ts';
 import { threadOf, threadTime, type CpuProfile } from './cpu-profile.ts';
 import { writtenBytes } from './cost-watch.ts';
 import { busyTicks, processTicks } from './cpu-watch.ts';
-import { ticksAround } from './chart-panel.ts';
-import { curveChart } from './curve-chart.ts';
 import { Deliveries } from './deliveries.ts';
 import { flameGraph, flameOf } from './flame-graph.ts';
-import { estimate, ordersOf } from './interleaved.ts';
 import { LatencyHistogram } from './latency-histogram.ts';
 import { joined, type Measurement, median, summary } from './measurement.ts';
 import { readBenchOptions } from './options.ts';
 import { unaryRequests } from './requests.ts';
-import { scaleChart } from './scale-chart.ts';
 import { figure, textTable } from './text-table.ts';
 import { etcdRuns, ourRuns, watchRuns } from './workloads.ts';
 
@@ -187,88 +178,6 @@ describe('parsers for the output of other programs', () => {
   });
 });
 
-function slice(membersUs: number, apiUs: number): Slice {
-  return { membersUs, apiUs, elapsedUs: 100, firstFailure: '' };
-}
-
-describe('the cost of access control', () => {
-  /** Access control takes 1 µs, and other programs slow down a part of the rounds. */
-  const rounds: readonly AccessRound[] = Array.from({ length: 40 }, (_, n) => {
-    const disturbance = n % 4 === 0 ? 3 : 1;
-    const [off, on] = [slice(50 * disturbance, 20 * disturbance), slice(51 * disturbance, 21 * disturbance)];
-    return { off, 'dry-run': off, on };
-  });
-
-  test('both ratios compare a mode with access control off, whatever other programs do', () => {
-    for (const ratio of [membersRatio, decisionsRatio]) {
-      expect(ratio(rounds, 'dry-run')).toBe(1);
-      expect(ratio(rounds, 'on')).toBeCloseTo(1.02);
-    }
-  });
-
-  test('the range of an estimate contains the value, and is small if the rounds agree', () => {
-    const { low, value, high } = estimate([1, 2, 3, 4, 5, 6, 7, 8, 9], median);
-    expect([low < value, value, high > value]).toEqual([true, 5, true]);
-    expect(estimate([3, 3, 3], median)).toEqual({ low: 3, value: 3, high: 3 });
-  });
-
-  test('each mode is measured in each position of a round', () => {
-    expect(ordersOf(['off', 'on'])).toEqual([
-      ['off', 'on'],
-      ['on', 'off'],
-    ]);
-    expect(new Set(ordersOf([1, 2, 3]).map(String)).size).toBe(6);
-  });
-
-  test('the report has a line for each load', () => {
-    const report = formatAccessCosts(accessLines.map((line) => ({ line, rounds })));
-    for (const { id } of accessLines) expect(report).toContain(`\n${id} `);
-    expect(report).toContain('+2.0 % (+2.0 to +2.0)');
-  });
-
-  test('the rules are about a thousand different grants', () => {
-    const grants = new Set(accessRules().map((edit) => JSON.stringify(edit)));
-    expect(grants.size).toBe(accessRules().length);
-    expect(Math.round(grants.size / 100)).toBe(10);
-  });
-});
-
-describe('throughput against latency', () => {
-  test.each([
-    [
-      [3, 40],
-      [2, 5, 10, 20, 50],
-    ],
-    [[0.7], [0.5, 1]],
-    [
-      [1, 10],
-      [1, 2, 5, 10, 20],
-    ],
-  ])('the ticks for %j are %j', (values, ticks) => {
-    expect(ticksAround(values)).toEqual(ticks);
-  });
-
-  test('the picture names both systems and the calls in flight of each point', () => {
-    const points = [{ inFlight: 128, ratePerSecond: 1000, p50Ms: 2, p99Ms: 5 }];
-    const curves = ['env-cli', 'a & b'].map((system) => ({ system, points }));
-    const svg = curveChart([{ title: 'Writes', curves }]);
-    for (const text of ['>Writes<', '>env-cli<', '>a &amp; b<', '>128<']) expect(svg).toContain(text);
-  });
-});
-
-test('the picture of the scale names both systems and their lines, without the first import', () => {
-  const speeds = [10_000, 1_000_000].map((environments) => ({
-    environments,
-    writes: { perSecond: 9000, cost: null },
-    reads: null,
-  }));
-  const parts = [10_000, 500_000, 1_000_000].map((environments) => ({ environments, perSecond: environments / 100, cost: null }));
-  const svg = scaleChart(['env-cli', 'etcd 3.7.4'].map((system) => ({ system, speeds, parts, rows: [] })));
-  for (const text of ['>env-cli<', '>etcd<', '>random writes<', '>1,000,000<']) expect(svg).toContain(text);
-  expect(svg).not.toContain('random reads');
-  expect(svg.match(/<circle/g)).toHaveLength(8);
-});
-
 describe('options and reports', () => {
   test('each of our loads is compared with a load of etcd, or with nothing', () => {
     const known = etcdRuns.map((run) => run.id);
@@ -286,13 +195,9 @@ describe('options and reports', () => {
   });
 
   test('--only selects workloads, and unknown workloads are rejected', () => {
-    expect([...readBenchOptions(['--only', 'W1,W3', '--quick']).only]).toEqual(['W1', 'W3']);
-    expect(readBenchOptions(['--quick']).rounds).toBe(1);
-    expect(readBenchOptions(['--due', '500']).environments).toBe(500);
-    expect([...readBenchOptions(['--access', '--only', 'R3']).only]).toEqual(['R3']);
-    expect(() => readBenchOptions(['--access', '--only', 'M1'])).toThrow(/M1/);
+    expect([...readBenchOptions(['--only', 'W1,W3']).only]).toEqual(['W1', 'W3']);
+    expect(readBenchOptions(['--rounds', '1']).rounds).toBe(1);
     expect(() => readBenchOptions(['--only', 'W9'])).toThrow(/W9/);
-    expect(() => readBenchOptions(['--curve', '--only', 'W1'])).toThrow(/W1/);
     expect(() => readBenchOptions(['--rounds', '0'])).toThrow(/--rounds/);
     expect(() => readBenchOptions(['--against', 'docs'])).toThrow(/npm run build/);
   });

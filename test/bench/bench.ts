@@ -1,22 +1,15 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { type LineCost, measureAccessCost } from './access-cost.ts';
-import { formatAccessCosts } from './access-report.ts';
 import { compare } from './comparison.ts';
 import { measureConsole } from './console.ts';
-import { measureCounters } from './counters.ts';
-import { measureCurves } from './curve.ts';
-import { curveChart } from './curve-chart.ts';
 import { measureFleet } from './fleet.ts';
 import { buildGoPrograms, type GoPrograms } from './go-programs.ts';
 import { measureHttp } from './http.ts';
 import { measureInstances } from './instances.ts';
 import { measureIsolation } from './isolation.ts';
 import { measureLinks } from './links.ts';
-import { machine } from './machine.ts';
 import { measureManyWatches } from './many-watches.ts';
-import type { Measurement } from './measurement.ts';
 import { measureDeliveries } from './mirror-deliveries.ts';
 import { helpText, readBenchOptions, type BenchOptions } from './options.ts';
 import { killDescendants } from '../support/descendants.ts';
@@ -24,12 +17,10 @@ import { profileOf } from './profile-run.ts';
 import { measureRegions } from './regions.ts';
 import { formatReport } from './report.ts';
 import { Results } from './results.ts';
-import { measureRecovery } from './scale-recovery.ts';
 import { measureScale } from './scale.ts';
 import { measureSdks } from './sdks.ts';
 import { measureSizing } from './sizing.ts';
 import { measureStretched } from './stretched.ts';
-import { figure } from './text-table.ts';
 import { ourRuns, productionRuns, timesOf } from './workloads.ts';
 
 const cache = '.cache/bench';
@@ -45,12 +36,6 @@ function printLine(text: string): void {
 
 function note(text: string): void {
   process.stderr.write(`bench: ${text}\n`);
-}
-
-function noteLine(id: string, measured: Measurement): void {
-  const { ratePerSecond, p50Ms, failures, firstFailure } = measured;
-  const failed = failures === 0 ? '' : `; ${failures} failed, the first with: ${firstFailure}`;
-  process.stderr.write(`bench: ${id}: ${figure(ratePerSecond)} per second, p50 ${figure(p50Ms)} ms${failed}\n`);
 }
 
 async function requireGoPrograms(): Promise<GoPrograms> {
@@ -78,32 +63,9 @@ async function profile(data: string, options: BenchOptions): Promise<void> {
   }
 }
 
-async function curve(data: string, options: BenchOptions): Promise<void> {
-  const panels = await measureCurves(await requireGoPrograms(), data, options, noteLine);
-  writeFileSync(join(results, 'curve.json'), `${JSON.stringify({ machine: machine(), panels }, null, 2)}\n`);
-  writeFileSync(join(results, 'curve.svg'), curveChart(panels));
-  printLine(`The picture is in ${join(results, 'curve.svg')}.`);
-}
-
-async function accessCost(data: string, options: BenchOptions): Promise<void> {
-  const costs: LineCost[] = [];
-  await measureAccessCost(join(data, 'ours'), options, (cost) => {
-    costs.push(cost);
-    process.stderr.write(`bench: ${cost.line.id} is measured\n`);
-  });
-  printLine(formatAccessCosts(costs));
-  writeFileSync(join(results, 'access.json'), `${JSON.stringify({ machine: machine(), costs }, null, 2)}\n`);
-}
-
-async function scale(data: string, { scale: environments, pauseMs, withEtcd }: BenchOptions): Promise<void> {
-  printLine(await measureScale({ environments: environments!, pauseMs, withEtcd, data, results: join(results, 'scale.json') }));
-}
-
 const options = readBenchOptions(process.argv.slice(2));
 if (options.help) {
   printLine(helpText);
-} else if (options.counters) {
-  printLine(await measureCounters());
 } else {
   mkdirSync(cache, { recursive: true });
   mkdirSync(results, { recursive: true });
@@ -125,7 +87,6 @@ if (options.help) {
   try {
     if (options.regions !== null) await measureRegions(data, options, join(results, 'regions.json'));
     else if (options.stretched) printLine(await measureStretched(data));
-    else if (options.recovery !== null) printLine(await measureRecovery(data, { ...options, ...options.recovery }));
     else if (options.sizing) await measureSizing((await requireGoPrograms()).unary, data, options, printLine);
     else if (options.isolation) printLine(await measureIsolation(data, options, note));
     else if (options.http) printLine(await measureHttp(data));
@@ -136,10 +97,9 @@ if (options.help) {
     else if (options.watches) printLine(await measureManyWatches(data, options));
     else if (options.fleet !== null) printLine(await measureFleet(data, options));
     else if (options.console) printLine(await measureConsole(data));
-    else
-      await (
-        options.scale !== null ? scale : options.access ? accessCost : options.curve ? curve : options.profile ? profile : measure
-      )(data, options);
+    else if (options.scale !== null)
+      printLine(await measureScale({ environments: options.scale, data, results: join(results, 'scale.json') }));
+    else await (options.profile ? profile : measure)(data, options);
   } finally {
     remove();
   }

@@ -7,7 +7,6 @@ import {
   largeEnvironmentsCount,
   smallVariableBytes,
   randomValues,
-  secretEnvironmentName,
   valuesCount,
   variableBytes,
 } from './payload.ts';
@@ -68,18 +67,16 @@ function maker(client: Client, operation: OperationName, clientIndex: number): (
         createIfAbsent: true,
       });
   }
-  const isSecret = operation === 'write-secret' || operation === 'reveal';
-  const nameOf = isSecret ? secretEnvironmentName : environmentName;
-  const names = Array.from({ length: environmentsCount }, (_, n) => nameOf(clientIndex, n));
-  if (operation === 'write' || operation === 'write-plain' || operation === 'write-secret') {
+  if (operation === 'write-secret' || operation === 'reveal') throw new TypeError(`only the production lines make ${operation}`);
+  const names = Array.from({ length: environmentsCount }, (_, n) => environmentName(clientIndex, n));
+  if (operation === 'write' || operation === 'write-plain') {
     const values = randomValues(valuesCount, variableBytes).map((value) => ({
-      VALUE: operation === 'write' ? value : { value, secret: isSecret },
+      VALUE: operation === 'write' ? value : { value, secret: false },
     }));
     return (n) =>
       environments.set(names[n % environmentsCount]!, values[Math.floor(n / environmentsCount) % valuesCount]!, {
         createIfAbsent: true,
       });
   }
-  if (operation === 'reveal') return (n) => environments.get(names[n % environmentsCount]!, { view: 'full' });
   return (n) => environments.get(names[n % environmentsCount]!, { consistency: operation });
 }

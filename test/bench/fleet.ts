@@ -14,7 +14,7 @@ const environments = Array.from({ length: 100 }, (_, n) => `watched/${n}`);
 const columns = ['', 'clients', 'failed', 'p50 s', 'last s', 'elections', 'CPU s: members', 'clients'];
 
 /** Line C3: clients with default options start together, and later lose their member together. Returns the report. */
-export function measureFleet(directory: string, options: Pick<BenchOptions, 'fleet' | 'heapMib' | 'against'>): Promise<string> {
+export function measureFleet(directory: string, options: Pick<BenchOptions, 'fleet' | 'against'>): Promise<string> {
   return measureWatched(directory, { ...options, services: options.fleet! }, async (watched) => {
     const start = { addresses: watched.cluster.addresses, caFile: watched.caFile, build: watched.build } satisfies FleetStart;
     const children = Array.from({ length: processesCount }, () => startClient('./fleet-child.ts', start));

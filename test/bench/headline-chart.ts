@@ -1,8 +1,11 @@
-import { colors, smallText } from './chart-panel.ts';
 import { median, summary } from './measurement.ts';
 import { type BenchReport, ratiosOf, sideName } from './report.ts';
 import { svgDocument, svgText } from './svg.ts';
 import type { LineResult } from './turns.ts';
+
+/** The colors of env-cli and of the other system. */
+const colors = ['#1d4ed8', '#c2410c'] as const;
+const smallText = 'font-size="11" fill="#374151"';
 
 /** In pixels. */
 const layout = {

@@ -6,13 +6,11 @@ import { type Client, connect } from '@env-cli/client';
 import { freePorts } from '../../apps/server/src/testing/free-ports.ts';
 import { FaultyDisk } from '../faults/faulty-disk.ts';
 import { type ClusterOptions, type LocalCluster, loopback } from '../support/cluster.ts';
-import { tlsOf } from './access-cost.ts';
-import { adminName } from './access-rules.ts';
 import type { Build } from './build.ts';
 import type { IsolationCase } from './isolation-cases.ts';
 import { environmentsCount, folder, nameOf, secretsOf } from './greedy-loads.ts';
 import { startWithTls } from './production-ours.ts';
-import { createCertificates } from './production.ts';
+import { adminName, createCertificates, tlsOf } from './production.ts';
 
 export const serviceEnvironment = 'shop/prod';
 

@@ -23,12 +23,13 @@ import { figure, textTable } from './text-table.ts';
 import { leaderTerm, measureWatched, replyMsMax, type WatchedCluster } from './watchers.ts';
 
 const connections = 1000;
+const changesPerSecond = 100;
 const watchesPerChange = connections / groupsCount;
 const environmentsCount = groupsCount * watchesPerConnection;
 /** The writes continue for this time after the loss of the member. */
 const lossMs = 45_000;
 
-type Load = Pick<BenchOptions, 'warmMs' | 'measureMs' | 'changesPerSecond'>;
+type Load = Pick<BenchOptions, 'warmMs' | 'measureMs'>;
 
 /** The result of line C2. */
 interface ManyWatches {
@@ -49,10 +50,7 @@ interface ManyWatches {
  * Changes secrets of random environments at a fixed rate, while many connections watch them, in the production configuration. Returns the
  * report. Rejects if an event is missing.
  */
-export function measureManyWatches(
-  directory: string,
-  options: Load & Pick<BenchOptions, 'heapMib' | 'against'>,
-): Promise<string> {
+export function measureManyWatches(directory: string, options: Load & Pick<BenchOptions, 'against'>): Promise<string> {
   return measureWatched(directory, { ...options, services: connections }, async (watched) =>
     format(await measure(watched, options)),
   );
@@ -78,10 +76,10 @@ async function measure({ build, cluster, admin, caFile, tokens }: WatchedCluster
     await nextEvent(child, 'watching', replyMsMax);
     const startSeconds = (performance.now() - beganMs) / 1000;
 
-    await deliver(admin, child, times.warmMs, times);
+    await deliver(admin, child, times.warmMs);
     memory.push(memoryAt('at the start'));
     const cpuWatch = new CpuWatch(pids, [child.pid!]);
-    const { counts, interruptions } = await deliver(admin, child, times.measureMs, times);
+    const { counts, interruptions } = await deliver(admin, child, times.measureMs);
     const cpu = cpuWatch.end();
     memory.push(memoryAt('at the end'));
     await consensus.sample();
@@ -89,7 +87,7 @@ async function measure({ build, cluster, admin, caFile, tokens }: WatchedCluster
     const term = await leaderTerm(admin);
     const lostMs = machineTimeMs();
     await cluster.end(leaderId, 'SIGKILL');
-    const after = await deliver(admin, child, lossMs, times);
+    const after = await deliver(admin, child, lossMs);
     const loss = {
       seconds: (after.caughtUpMs - lostMs) / 1000,
       interruptions: after.interruptions - interruptions,
@@ -111,7 +109,6 @@ async function deliver(
   writer: Client,
   child: ChildProcess,
   durationMs: number,
-  { changesPerSecond }: Load,
 ): Promise<Extract<ManyWatchesEvent, { readonly kind: 'collected' }>> {
   const writes = Array.from({ length: Math.ceil((durationMs * changesPerSecond) / 1000) }, async (_, n) => {
     const delayMs = (n * 1000) / changesPerSecond;

@@ -11,6 +11,8 @@ import { startSlowConsul } from './slow-consul.ts';
 import { figure } from './text-table.ts';
 import { ourRuns, type Times, timesOf } from './workloads.ts';
 
+/** Number of environments that are due at the same time. */
+const dueCount = 100_000;
 const responseMs = 50;
 const seedInFlight = 512;
 const waitMsMax = 600_000;
@@ -38,16 +40,15 @@ export interface MirrorBurst {
 /** Delivers many environments to a target that responds after 50 ms, while clients write. */
 export async function measureMirrorBurst(
   start: (env: Readonly<Record<string, string>>) => Promise<OurCluster>,
-  times: Times & { readonly environments: number },
+  times: Times,
 ): Promise<MirrorBurst> {
-  const { environments } = times;
   const run = ourRuns.find(({ id }) => id === 'W3 SDK')!;
   const target = await startSlowConsul(responseMs);
   const ours = await start({ CONSUL_HTTP_ADDR: target.url });
   const { connect } = await sdkOf(ours.build);
   const client = await connect(ours.cluster.addresses, { timeoutMs: 60_000 });
   try {
-    await seed(client, environments);
+    await seed(client, dueCount);
     await client.mirrors.create({
       name: 'burst',
       prefix: 'burst/',
@@ -55,7 +56,7 @@ export async function measureMirrorBurst(
     });
     // The members add all environments to the outbox before the measurement.
     await client.mirrors.pause('burst');
-    await allPending(client, environments);
+    await allPending(client, dueCount);
     // The second load needs no long warm-up, because the members have just run the first one.
     const alone = await loadBySdk(ours, run, timesOf(run, times));
     const leader = ours.cluster.member(ours.leaderId).process!.pid!;
@@ -66,14 +67,14 @@ export async function measureMirrorBurst(
     const { behind } = await client.mirrors.wait({ names: ['burst'], timeoutMs: waitMsMax });
     const seconds = (performance.now() - beganMs) / 1_000;
     const { values, inFlightMax } = await target.stats(
-      Array.from({ length: environments }, (_, index) => `env-cli/${nameOf(index)}/VALUE`),
+      Array.from({ length: dueCount }, (_, index) => `env-cli/${nameOf(index)}/VALUE`),
     );
     const delivered = values.filter((value) => value !== null).length;
-    if (behind.length > 0 || delivered < environments)
-      throw new Error(`only ${delivered} of ${environments} environments were delivered`);
+    if (behind.length > 0 || delivered < dueCount)
+      throw new Error(`only ${delivered} of ${dueCount} environments were delivered`);
     return {
-      environments,
-      ratePerSecond: environments / seconds,
+      environments: dueCount,
+      ratePerSecond: dueCount / seconds,
       inFlightMax,
       memoryMib: peakMemoryMib(leader) - memoryBefore,
       writeShare: together.ratePerSecond / alone.ratePerSecond,

@@ -28,11 +28,6 @@ export function environmentName(clientIndex: number, n: number): string {
   return `bench/p${clientIndex}/${scatteredDigits(n, environmentsCount)}`;
 }
 
-/** The name of the n-th environment with a secret of a client. */
-export function secretEnvironmentName(clientIndex: number, n: number): string {
-  return `bench/s${clientIndex}/${scatteredDigits(n, environmentsCount)}`;
-}
-
 /** The name of the n-th environment that a client watches. */
 export function watchedEnvironmentName(clientIndex: number, n: number): string {
   return `watched/p${clientIndex}/${String(n).padStart(3, '0')}`;

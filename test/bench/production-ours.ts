@@ -8,16 +8,27 @@ import { Consistency, View } from '@env-cli/wire';
 import { freePorts } from '../../apps/server/src/testing/free-ports.ts';
 import { type ClusterOptions, LocalCluster } from '../support/cluster.ts';
 import { buildEnvCliRun } from '../support/env-cli-run.ts';
-import { tlsOf } from './access-cost.ts';
-import { adminName, callerName } from './access-rules.ts';
 import { type Build, sdkOf } from './build.ts';
 import { type Command, commandLoad } from './command-load.ts';
 import type { System } from './load.ts';
 import type { OurCluster } from './our-cluster.ts';
-import { checkAudit, checkedValue, createCertificates, markedOf, type Secrets, secretWrites, seeder } from './production.ts';
+import {
+  adminName,
+  checkAudit,
+  checkedValue,
+  createCertificates,
+  markedOf,
+  type Secrets,
+  secretWrites,
+  seeder,
+  tlsOf,
+} from './production.ts';
 import { environmentsMethod, type HttpsRequests, httpsRequest, withLength } from './requests.ts';
 import { type UnaryGenerator, unaryLoad } from './unary-load.ts';
 import { isWrite, type OurRun } from './workloads.ts';
+
+/** The service that makes the calls. */
+const callerName = 'app';
 
 /** Starts three members with TLS and access control. Encryption and the audit log are on by default. Loads use the token of a service. */
 export async function startProduction(
@@ -120,7 +131,7 @@ export function startWithTls(
     certs,
     httpAddresses,
   }: { readonly directory: string; readonly certs: string; readonly httpAddresses?: readonly string[] },
-  nodeFlags: (memberId: number) => readonly string[],
+  nodeFlags: (memberId: number) => readonly string[] = () => [],
   further: ClusterOptions = {},
 ): Promise<LocalCluster> {
   return LocalCluster.start({

@@ -4,10 +4,13 @@ import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
 
-import { adminName } from './access-rules.ts';
+import type { TlsOptions } from '@env-cli/client';
+
 import { ownBuild } from './build.ts';
 import { randomValues } from './payload.ts';
 import type { OurRun } from './workloads.ts';
+
+export const adminName = 'root';
 
 const environmentsCount = 1000;
 const secretBytes = 64;
@@ -59,6 +62,14 @@ export async function createCertificates(directory: string): Promise<{ readonly 
   const certs = resolve(directory, 'certs');
   await promisify(execFile)(process.execPath, [ownBuild.cli, 'certs', 'create', certs, '--user', adminName]);
   return { certs, ca: readFileSync(join(certs, 'ca.pem'), 'utf8') };
+}
+
+export function tlsOf(certs: string, user: string): TlsOptions {
+  return {
+    caFile: join(certs, 'ca.pem'),
+    certFile: join(certs, `user-${user}.pem`),
+    keyFile: join(certs, `user-${user}-key.pem`),
+  };
 }
 
 /** Rejects if the audit files contain fewer than `reads` reveals. `revealsOf` counts those of one line. */

@@ -12,6 +12,7 @@ import { figure } from './text-table.ts';
 
 const callsPerSecond = 50;
 const environmentsCount = 100;
+const moves = 10;
 
 function percentiles(latencies: LatencyHistogram, ...shares: readonly number[]): string {
   return `${shares.map((share) => figure(latencies.percentileMs(share))).join(' / ')} ms`;
@@ -87,7 +88,7 @@ export async function measureCalls(federation: LocalFederation, { durationMs }: 
 }
 
 /** Planned moves from region to region. Throws if a history is not linearizable. */
-export async function measureMoves(federation: LocalFederation, { moves }: RegionSizes): Promise<RegionRow[]> {
+export async function measureMoves(federation: LocalFederation): Promise<RegionRow[]> {
   const porcupine = await buildPorcupine();
   if (typeof porcupine !== 'string') throw new Error(porcupine.missing);
   const { names } = federation;

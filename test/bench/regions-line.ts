@@ -9,14 +9,6 @@ export type RegionLineName = (typeof regionLineNames)[number];
 export interface RegionSizes {
   /** Replaces the duration of each line. */
   readonly durationMs: number | null;
-  readonly memberCount: number;
-  /** Whether some chunks are late. */
-  readonly hasLoss: boolean;
-  /** Writes per second of `backlog`. */
-  readonly rate: number;
-  readonly moves: number;
-  /** The numbers of environments of `fill`. */
-  readonly fills: readonly number[];
 }
 
 export type RegionRow = readonly [figure: string, measured: string, goal: string];

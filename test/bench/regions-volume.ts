@@ -16,6 +16,8 @@ const sampleMs = 250;
 const catchUpMsMax = 900_000;
 const fillMsMax = 3_600_000;
 const environmentsCount = 10_000;
+const backlogWritesPerSecond = 2000;
+const fillCount = 100_000;
 
 /** Runs `work`. Returns the private memory of the largest member of each region, before it and at its peak. */
 async function memoryDuring(federation: LocalFederation, line: string, work: () => Promise<void>): Promise<RegionRow[]> {
@@ -42,12 +44,12 @@ function shareRow(when: string, { offered, succeeded }: Offered): RegionRow {
 }
 
 /** A copy returns after a cut, while the load at its home continues. */
-export async function measureBacklog(federation: LocalFederation, { durationMs, rate }: RegionSizes): Promise<RegionRow[]> {
+export async function measureBacklog(federation: LocalFederation, { durationMs }: RegionSizes): Promise<RegionRow[]> {
   await place(federation, 'backlog/', 'eu');
   const writer = await federation.connect('eu');
   let count = 0;
   const load = (over: AbortSignal): Promise<Offered> =>
-    offer(rate, over, () => write(writer, `backlog/${++count % environmentsCount}`, String(count)));
+    offer(backlogWritesPerSecond, over, () => write(writer, `backlog/${++count % environmentsCount}`, String(count)));
   federation.cut('us');
   const rows = [shareRow('during the cut', await load(AbortSignal.timeout(durationMs ?? 600_000)))];
   const isCurrent = async (): Promise<boolean> => {
@@ -70,17 +72,17 @@ export async function measureBacklog(federation: LocalFederation, { durationMs, 
 }
 
 /** A new copy of existing environments. */
-export async function measureFill(federation: LocalFederation, count: number): Promise<RegionRow[]> {
+export async function measureFill(federation: LocalFederation): Promise<RegionRow[]> {
   const file = join(federation.directory, 'environments.jsonl');
-  writeEnvironments(file, 0, count);
+  writeEnvironments(file, 0, fillCount);
   await importFile(federation.cluster('eu'), file, '--no-secret');
-  const line = `fill of ${count.toLocaleString('en')}`;
+  const line = `fill of ${fillCount.toLocaleString('en')}`;
   let seconds = 0;
   const memory = await memoryDuring(federation, line, async () => {
     seconds = await secondsOf(() => place(federation, 'tenants/', 'eu', fillMsMax));
   });
   // Only the copy itself can serve this read.
   federation.cut('us');
-  await read(federation.client('us'), environmentName(count - 1), 'eventual');
+  await read(federation.client('us'), environmentName(fillCount - 1), 'eventual');
   return [[`${line}: time`, `${figure(seconds)} s`, 'linear'], ...memory];
 }

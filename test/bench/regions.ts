@@ -13,8 +13,8 @@ import { measureBacklog, measureFill } from './regions-volume.ts';
 import { textTable } from './text-table.ts';
 
 /** 100 ms in each direction. One chunk in a hundred is 200 ms late, like a lost packet. */
-function delayMs(hasLoss: boolean): number {
-  return hasLoss && Math.random() < 0.01 ? 300 : 100;
+function delayMs(): number {
+  return Math.random() < 0.01 ? 300 : 100;
 }
 
 type Measure = (federation: LocalFederation, sizes: RegionSizes) => Promise<RegionRow[]>;
@@ -31,8 +31,8 @@ export async function measureRegions(data: string, { only, regions, against }: B
   ): Promise<void> => {
     const federation = await LocalFederation.start({
       regions: names,
-      memberCount: sizes.memberCount,
-      delayMs: () => delayMs(sizes.hasLoss),
+      memberCount: 1,
+      delayMs,
       parent: data,
       cluster: (name) => ({ flags: [], node: build.node, program: () => build.member, ...cluster?.(name) }),
     });
@@ -63,5 +63,5 @@ export async function measureRegions(data: string, { only, regions, against }: B
   await run('capacity', ['eu', 'us', 'ap', 'sa'], measureCapacity);
   await run('site', ['eu', 'us'], measureLostSites, stretchedHome);
   await run('backlog', ['eu', 'us'], measureBacklog);
-  for (const count of sizes.fills) await run('fill', ['eu', 'us'], (federation) => measureFill(federation, count));
+  await run('fill', ['eu', 'us'], measureFill);
 }

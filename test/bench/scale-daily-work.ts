@@ -15,10 +15,7 @@ const commands = [
 ];
 
 /** The times include the start of the command line. */
-export async function measureDailyWork({ build, cluster }: ScaleCluster, steps: ScaleSteps): Promise<void> {
+export async function measureDailyWork({ cluster }: ScaleCluster, steps: ScaleSteps): Promise<void> {
   for (const words of commands)
-    await steps.run(
-      `env-cli ${words.join(' ')}`,
-      async () => `${figure(await secondsOf(() => envCli(build, cluster, words)))} s`,
-    );
+    await steps.run(`env-cli ${words.join(' ')}`, async () => `${figure(await secondsOf(() => envCli(cluster, words)))} s`);
 }

@@ -6,11 +6,11 @@ import { figure } from './text-table.ts';
 const rounds = 101;
 
 /** The median and the highest duration of some work, without a warm-up. */
-export async function timesOf(work: (round: number) => unknown): Promise<string> {
+async function timesOf(work: () => unknown): Promise<string> {
   const timesMs: number[] = [];
   for (let round = 0; round < rounds; round++) {
     const beganMs = performance.now();
-    await work(round);
+    await work();
     timesMs.push(performance.now() - beganMs);
   }
   timesMs.sort((a, b) => a - b);

@@ -8,12 +8,11 @@ import { until } from '@env-cli/support/testing';
 
 import { LocalCluster } from '../support/cluster.ts';
 import { restoreInto } from '../support/restore.ts';
-import type { Build } from './build.ts';
+import { ownBuild } from './build.ts';
 import { secondsOf } from './scale-steps.ts';
 
-/** Three running members of one build. */
+/** Three running members. */
 export interface ScaleCluster {
-  readonly build: Build;
   readonly cluster: LocalCluster;
   readonly client: Client;
 }
@@ -23,9 +22,9 @@ export const quotaBytes = 32 * 2 ** 30;
 export const readyMsMax = 7_200_000;
 const logCharactersMax = 1000;
 
-export async function withCluster<T>(directory: string, build: Build, use: (started: ScaleCluster) => Promise<T>): Promise<T> {
-  const cluster = await LocalCluster.start({ node: build.node, program: () => build.member, directory });
-  return await withClient(cluster, (client) => use({ build, cluster, client }));
+export async function withCluster<T>(directory: string, use: (started: ScaleCluster) => Promise<T>): Promise<T> {
+  const cluster = await LocalCluster.start({ node: ownBuild.node, program: () => ownBuild.member, directory });
+  return await withClient(cluster, (client) => use({ cluster, client }));
 }
 
 /** Stops and deletes the cluster afterwards. */
@@ -55,26 +54,25 @@ export function requireRunning(cluster: LocalCluster, id: number): number {
 }
 
 /** Runs the command line like a user. Its progress appears on the terminal. */
-export async function envCli(build: Build, cluster: LocalCluster, args: readonly string[]): Promise<void> {
+export async function envCli(cluster: LocalCluster, args: readonly string[]): Promise<void> {
   const env = { ...process.env, ENV_CLI_ENDPOINT: cluster.addresses };
-  const program = join(build.directory, 'apps/cli/bin/env-cli.js');
+  const program = join(ownBuild.directory, 'apps/cli/bin/env-cli.js');
   const child = spawn(process.execPath, [program, ...args], { stdio: ['ignore', 'ignore', 'inherit'], env });
   const [code] = (await once(child, 'exit')) as [number | null];
   if (code !== 0) throw new Error(`env-cli ${args[0]} failed`);
 }
 
 export async function timeBackup({
-  build,
   cluster,
 }: ScaleCluster): Promise<{ readonly file: string; readonly seconds: number; readonly bytes: number }> {
   const file = join(cluster.directory, 'backup');
-  const seconds = await secondsOf(() => envCli(build, cluster, ['backup', file]));
+  const seconds = await secondsOf(() => envCli(cluster, ['backup', file]));
   return { file, seconds, bytes: statSync(file).size };
 }
 
 /** Restores a backup as a cluster of one member, and deletes the file. `use` also gets the time until that member has served. */
 export async function withRestored(
-  { build, cluster: original }: ScaleCluster,
+  { cluster: original }: ScaleCluster,
   file: string,
   use: (restored: ScaleCluster, seconds: number) => Promise<void>,
 ): Promise<void> {
@@ -87,28 +85,19 @@ export async function withRestored(
       cluster.startMember(1);
       await cluster.ready(readyMsMax);
     });
-    await use({ build, cluster, client }, seconds);
+    await use({ cluster, client }, seconds);
   });
 }
 
-export interface Replacement {
-  /** From the start of the new process until the cluster has accepted the replacement. */
-  readonly startSeconds: number;
-  /** From then until the new member votes and serves. */
-  readonly seconds: number;
-  /** False if the log still had all entries. */
-  readonly usedSnapshot: boolean;
-}
-
-/** Replaces a member whose machine was lost. */
-export async function timeReplacement(run: ScaleCluster): Promise<Replacement> {
+/** Replaces a member whose machine was lost. Returns the seconds from the start of the new process until it votes and serves. */
+export async function timeReplacement(run: ScaleCluster): Promise<number> {
   const { cluster, client } = run;
   const id = await followerOf(run);
   const { memberId, dataDir, peerAddress } = cluster.member(id);
   await cluster.end(id);
   rmSync(dataDir, { recursive: true });
   const newMemberId = Math.max(...cluster.members.map((member) => member.memberId)) + 1;
-  const joined = cluster.joinMember(id, newMemberId);
+  cluster.joinMember(id, newMemberId);
   const isAccepted = async (): Promise<boolean> => {
     requireRunning(cluster, id);
     try {
@@ -126,10 +115,9 @@ export async function timeReplacement(run: ScaleCluster): Promise<Replacement> {
     const isVoter = members.some((member) => member.memberId === newMemberId && member.role !== 'learner');
     return isVoter && !members.some((member) => member.memberId === memberId);
   };
-  const startSeconds = await secondsOf(() => until(isAccepted, readyMsMax));
-  const seconds = await secondsOf(async () => {
+  return await secondsOf(async () => {
+    await until(isAccepted, readyMsMax);
     await cluster.ready(readyMsMax);
     await until(isReplaced, readyMsMax);
   });
-  return { startSeconds, seconds, usedSnapshot: joined.log.includes('installing a snapshot') };
 }

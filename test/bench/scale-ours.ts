@@ -1,9 +1,7 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as pause } from 'node:timers/promises';
 
 import type { LocalCluster } from '../support/cluster.ts';
-import { ownBuild } from './build.ts';
 import { CostWatch } from './cost-watch.ts';
 import { processTicks, statOf, ticksPerSecond } from './cpu-watch.ts';
 import { measureDailyWork } from './scale-daily-work.ts';
@@ -22,7 +20,6 @@ import {
   withRestored,
 } from './scale-operations.ts';
 import { anonymousBytes, diskBytes, gib } from './scale-result.ts';
-import { measureQuota } from './scale-quota.ts';
 import { compareSpeeds } from './scale-speeds.ts';
 import { type ScaleSteps, secondsOf } from './scale-steps.ts';
 import { figure } from './text-table.ts';
@@ -31,15 +28,13 @@ export interface ScaleSizes {
   readonly environments: number;
   /** The number of environments for the comparison. */
   readonly few: number;
-  /** Pause after each part of the import, in milliseconds. */
-  readonly pauseMs: number;
 }
 
 const partsCount = 10;
 
 /** Measures three members of env-cli. */
 export async function measureOurScale(data: string, sizes: ScaleSizes, steps: ScaleSteps): Promise<void> {
-  await withCluster(join(data, 'ours'), ownBuild, (started) => measure({ ...started, data, sizes, steps }));
+  await withCluster(join(data, 'ours'), (started) => measure({ ...started, data, sizes, steps }));
 }
 
 interface Run extends ScaleCluster {
@@ -56,7 +51,6 @@ async function measure(run: Run): Promise<void> {
   for (let part = 0, from = few; part < partsCount; part++) {
     const to = few + Math.round(((environments - few) * (part + 1)) / partsCount);
     await importPart(run, from, to);
-    await pause(sizes.pauseMs);
     from = to;
   }
   const { stateBytes, storeBytes } = await client.cluster.status();
@@ -71,7 +65,6 @@ async function measure(run: Run): Promise<void> {
   await measureDailyWork(run, steps);
   await steps.run('backup and restore', () => backUpAndRestore(run));
   await steps.run('empty member until it has replaced another one', () => replace(run));
-  await measureQuota(client, steps);
 }
 
 async function restart(run: Run, signal: NodeJS.Signals): Promise<string> {
@@ -102,14 +95,14 @@ function writtenFile(data: string, from: number, to: number): string {
 }
 
 export async function importFile(cluster: LocalCluster, file: string, ...flags: readonly string[]): Promise<void> {
-  await envCli(ownBuild, cluster, ['import', file, '--create', ...flags]);
+  await envCli(cluster, ['import', file, '--create', ...flags]);
   rmSync(file);
 }
 
 /** Compares random calls with those to a second cluster, which has few environments. */
 async function measureCalls(run: Run): Promise<void> {
   const { data, sizes, steps } = run;
-  await withCluster(join(data, 'few'), ownBuild, async ({ cluster, client }) => {
+  await withCluster(join(data, 'few'), async ({ cluster, client }) => {
     await importFile(cluster, writtenFile(data, 0, sizes.few));
     const few = { client, pids: pidsOf(cluster), environments: sizes.few };
     await compareSpeeds(few, { client: run.client, pids: pidsOf(run.cluster), environments: sizes.environments }, steps);
@@ -138,8 +131,7 @@ async function backUpAndRestore(run: Run): Promise<void> {
 }
 
 async function replace(run: Run): Promise<string> {
-  const { startSeconds, seconds } = await timeReplacement(run);
-  return `${figure(startSeconds + seconds)} s`;
+  return `${figure(await timeReplacement(run))} s`;
 }
 
 function pidsOf(cluster: LocalCluster): readonly number[] {

@@ -14,8 +14,7 @@ export interface Speed {
 export interface SpeedAt {
   readonly environments: number;
   readonly writes: Speed;
-  /** Null if the reads were not measured. */
-  readonly reads: Speed | null;
+  readonly reads: Speed;
 }
 
 /** The import of a part of the environments. */
@@ -24,9 +23,8 @@ export interface Part extends Speed {
   readonly environments: number;
 }
 
-/** The measurements of one system. A measurement is missing until it is made. */
+/** The results of `--scale`. A measurement is missing until it is made. */
 export interface ScaleResult {
-  readonly system: string;
   /** With 10,000 environments, and with all. */
   readonly speeds: SpeedAt[];
   readonly parts: Part[];
@@ -34,23 +32,16 @@ export interface ScaleResult {
   readonly rows: (readonly [string, string])[];
 }
 
-/** Formats the results of all systems. */
-export function formatScale(results: readonly ScaleResult[]): string {
-  return results.map(formatOne).join('\n\n');
-}
-
-function formatOne({ system, speeds, parts, rows }: ScaleResult): string {
+export function formatScale({ speeds, parts, rows }: ScaleResult): string {
   const [few, many] = speeds;
   const heading = ['', 'environments', 'per second', 'members µs each', 'written KiB each'];
   const lines = [
     ...parts.map((part) => ['import', part.environments.toLocaleString('en'), ...speedCells(part)]),
     ...speeds.map(({ environments, writes }) => ['random writes', environments.toLocaleString('en'), ...speedCells(writes)]),
-    ...speeds.flatMap(({ environments, reads }) =>
-      reads === null ? [] : [['random reads', environments.toLocaleString('en'), ...speedCells(reads)]],
-    ),
+    ...speeds.map(({ environments, reads }) => ['random reads', environments.toLocaleString('en'), ...speedCells(reads)]),
   ];
   const ratio = (kind: 'writes' | 'reads'): string =>
-    figure((many?.[kind]?.perSecond ?? Number.NaN) / (few?.[kind]?.perSecond ?? 1));
+    figure((many?.[kind].perSecond ?? Number.NaN) / (few?.[kind].perSecond ?? 1));
   const ratios =
     many === undefined
       ? []
@@ -58,7 +49,7 @@ function formatOne({ system, speeds, parts, rows }: ScaleResult): string {
           [`rate with all environments ÷ with few: writes`, ratio('writes')],
           ['the same: reads', ratio('reads')],
         ];
-  return [system, '', textTable(heading, lines), '', textTable(['', 'result'], [...rows, ...ratios])].join('\n');
+  return [textTable(heading, lines), '', textTable(['', 'result'], [...rows, ...ratios])].join('\n');
 }
 
 function speedCells({ perSecond, cost }: Speed): string[] {

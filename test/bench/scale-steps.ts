@@ -2,13 +2,12 @@ import type { ScaleResult } from './scale-result.ts';
 
 /** Records the steps of a long measurement. A failed step becomes a row of the report, and the next steps still run. */
 export class ScaleSteps {
-  readonly result: ScaleResult;
+  readonly result: ScaleResult = { speeds: [], parts: [], rows: [] };
   readonly #store: (progress: string) => void;
   #hasFailed = false;
 
   /** `store` saves the results so far and shows a line of progress. */
-  constructor(system: string, store: (progress: string) => void) {
-    this.result = { system, speeds: [], parts: [], rows: [] };
+  constructor(store: (progress: string) => void) {
     this.#store = store;
   }
 
@@ -18,7 +17,7 @@ export class ScaleSteps {
 
   /** Call it after each change of `result`. */
   note(progress: string): void {
-    this.#store(`${this.result.system}: ${progress}`);
+    this.#store(progress);
   }
 
   row(what: string, text: string): void {

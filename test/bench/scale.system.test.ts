@@ -34,17 +34,14 @@ test('the file of the scale benchmark has one environment of four variables per 
 const speed = (perSecond: number) => ({ perSecond, cost: { cpuSeconds: 120, writtenMib: 2000 } });
 
 test('the scale report compares the rates with few and with all environments', () => {
-  const report = formatScale([
-    {
-      system: 'env-cli',
-      parts: [{ environments: 10, ...speed(500) }],
-      speeds: [
-        { environments: 10, writes: speed(1000), reads: speed(4000) },
-        { environments: 100, writes: speed(900), reads: speed(2000) },
-      ],
-      rows: [['size of the state', gib(3 * 2 ** 30)]],
-    },
-  ]);
+  const report = formatScale({
+    parts: [{ environments: 10, ...speed(500) }],
+    speeds: [
+      { environments: 10, writes: speed(1000), reads: speed(4000) },
+      { environments: 100, writes: speed(900), reads: speed(2000) },
+    ],
+    rows: [['size of the state', gib(3 * 2 ** 30)]],
+  });
   expect(report).toMatch(/^import +10 +500 +120 +2\.05$/m);
   expect(report).toMatch(/^size of the state +3\.00 GiB$/m);
   expect(report).toMatch(/writes +0\.90$/m);
@@ -53,18 +50,17 @@ test('the scale report compares the rates with few and with all environments', (
 
 test('a failed step of the scale benchmark is reported, and the results before and after it are stored', async () => {
   const stored: string[] = [];
-  const steps = new ScaleSteps('etcd', (progress) => void stored.push(progress));
+  const steps = new ScaleSteps((progress) => void stored.push(progress));
   await steps.run('start', () => Promise.resolve('1 s'));
   await steps.run('backup', () => Promise.reject(new Error('no space')));
   await steps.run('compaction', () => Promise.resolve('2 s'));
-  expect(stored).toEqual(['etcd: start: 1 s', 'etcd: backup: FAILED: no space', 'etcd: compaction: 2 s']);
+  expect(stored).toEqual(['start: 1 s', 'backup: FAILED: no space', 'compaction: 2 s']);
   expect(steps.result.rows).toHaveLength(3);
   expect(steps.hasFailed).toBe(true);
 });
 
-test('--scale and --pause are numbers, and the scale benchmark is off by default', () => {
-  expect(readBenchOptions([])).toMatchObject({ scale: null, pauseMs: 0, withEtcd: true });
-  expect(readBenchOptions(['--scale', '100000', '--pause', '5'])).toMatchObject({ scale: 100_000, pauseMs: 5000 });
-  expect(readBenchOptions(['--scale', '100000', '--no-etcd']).withEtcd).toBe(false);
+test('--scale is a number, and the scale benchmark is off by default', () => {
+  expect(readBenchOptions([]).scale).toBeNull();
+  expect(readBenchOptions(['--scale', '100000']).scale).toBe(100_000);
   expect(() => readBenchOptions(['--scale', 'many'])).toThrow('--scale must be an integer');
 });

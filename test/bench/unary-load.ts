@@ -45,7 +45,7 @@ export function unaryLoad(
   const file = join(directory, `requests-${randomUUID()}`);
   writeFileSync(file, 'ca' in calls ? JSON.stringify(calls) : Buffer.concat(calls.requests), { mode: 0o600 });
   const target = [`-address=${leaderAddress}`, 'ca' in calls ? '-https' : `-method=${calls.method}`, `-requests=${file}`];
-  const child = spawn(generator, [...target, `-clients=${inFlight}`, `-conns=${connections}`, '-slices'], {
+  const child = spawn(generator, [...target, `-clients=${inFlight}`, `-conns=${connections}`], {
     stdio: ['pipe', 'pipe', 'inherit'],
   });
   // `measure` reports a generator that has exited.

@@ -3,12 +3,10 @@ import { join } from 'node:path';
 import { type Client, connect } from '@env-cli/client';
 
 import type { LocalCluster } from '../support/cluster.ts';
-import { tlsOf } from './access-cost.ts';
-import { adminName } from './access-rules.ts';
 import { type Build, ownBuild } from './build.ts';
 import type { BenchOptions } from './options.ts';
 import { startWithTls } from './production-ours.ts';
-import { createCertificates } from './production.ts';
+import { adminName, createCertificates, tlsOf } from './production.ts';
 
 export const replyMsMax = 240_000;
 const tokensAtOnce = 50;
@@ -24,26 +22,23 @@ export interface WatchedCluster {
   readonly tokens: readonly string[];
 }
 
-type Size = Pick<BenchOptions, 'heapMib'> & { readonly services: number };
 type Measure = (watched: WatchedCluster) => Promise<string>;
 
 /** Measures this build, and then the other one, each on a new cluster. Returns their reports. */
 export async function measureWatched(
   data: string,
-  options: Size & Pick<BenchOptions, 'against'>,
+  { services, against }: Pick<BenchOptions, 'against'> & { readonly services: number },
   work: Measure,
 ): Promise<string> {
-  const { against } = options;
-  const own = await withWatchedCluster(join(data, 'ours'), ownBuild, options, work);
+  const own = await withWatchedCluster(join(data, 'ours'), ownBuild, services, work);
   if (against === null) return own;
-  return `${own}\n\nThe build in ${against.directory}:\n${await withWatchedCluster(join(data, 'other'), against, options, work)}`;
+  return `${own}\n\nThe build in ${against.directory}:\n${await withWatchedCluster(join(data, 'other'), against, services, work)}`;
 }
 
-async function withWatchedCluster(directory: string, build: Build, { services, heapMib }: Size, work: Measure): Promise<string> {
+async function withWatchedCluster(directory: string, build: Build, services: number, work: Measure): Promise<string> {
   const { certs } = await createCertificates(directory);
   const tls = tlsOf(certs, adminName);
-  const nodeFlags = heapMib === null ? [] : [`--max-old-space-size=${heapMib}`];
-  const cluster = await startWithTls(build, { directory, certs }, () => nodeFlags);
+  const cluster = await startWithTls(build, { directory, certs });
   try {
     const admin = await connect(cluster.addresses, { tls, timeoutMs: replyMsMax, connectTimeoutMs: replyMsMax });
     try {

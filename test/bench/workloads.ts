@@ -8,21 +8,13 @@ export type WorkloadName = (typeof workloadNames)[number];
  *
  * - `write` writes one variable of 256 B to its own environment, `write-secret` a secret, and `write-100` 100 variables of 16 B.
  * - `write-plain` and `write-100-plain` do the same, but declare that the variables are not secret. The members encrypt all others.
- * - `strong`, `eventual` and `read-your-writes` read an environment with this consistency.
+ * - `strong` and `eventual` read an environment with this consistency.
  * - `reveal` is a strong read of the secret that `write-secret` has written.
  * - `batch` reads {@link batchedEnvironments} environments with 100 variables each.
  * - `batch-reveal` does the same with the environments of `write-100-mixed`, and reveals their {@link secretsPerMixedWrite} secrets.
  */
 export type OperationName =
-  | UnaryOperation
-  | 'write-secret'
-  | 'write-100'
-  | 'write-100-plain'
-  | 'read-your-writes'
-  | 'reveal'
-  | 'batch'
-  | 'batch-reveal'
-  | 'write-100-mixed';
+  UnaryOperation | 'write-secret' | 'write-100' | 'write-100-plain' | 'reveal' | 'batch' | 'batch-reveal' | 'write-100-mixed';
 
 /** The operations that the load generators for single gRPC calls support. */
 const unaryOperations = ['write', 'write-plain', 'strong', 'eventual'] as const;

@@ -11,9 +11,7 @@ import { Consistency, View } from '@env-cli/wire';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 
 import { freePorts } from '../../apps/server/src/testing/free-ports.ts';
-import { tlsOf } from '../bench/access-cost.ts';
-import { adminName } from '../bench/access-rules.ts';
-import { createCertificates } from '../bench/production.ts';
+import { adminName, createCertificates, tlsOf } from '../bench/production.ts';
 import { environmentsMethod, withLength } from '../bench/requests.ts';
 import { describeWhere, linuxMissing } from '../support/capability.ts';
 import { LocalCluster } from '../support/cluster.ts';

@@ -6,10 +6,8 @@ import { type Client, connect } from '@env-cli/client';
 import { until } from '@env-cli/support/testing';
 import { afterAll, expect, test } from '@jest/globals';
 
-import { tlsOf } from '../bench/access-cost.ts';
-import { adminName } from '../bench/access-rules.ts';
 import { ownBuild } from '../bench/build.ts';
-import { createCertificates } from '../bench/production.ts';
+import { adminName, createCertificates, tlsOf } from '../bench/production.ts';
 import { startWithTls } from '../bench/production-ours.ts';
 import type { LocalCluster } from '../support/cluster.ts';
 

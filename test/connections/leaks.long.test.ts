@@ -7,9 +7,7 @@ import { join } from 'node:path';
 import { type Client, connect } from '@env-cli/client';
 import { afterAll, afterEach, beforeAll, expect, test } from '@jest/globals';
 
-import { tlsOf } from '../bench/access-cost.ts';
-import { adminName } from '../bench/access-rules.ts';
-import { createCertificates } from '../bench/production.ts';
+import { adminName, createCertificates, tlsOf } from '../bench/production.ts';
 import { describeWhere } from '../support/capability.ts';
 import { LocalCluster, loopback } from '../support/cluster.ts';
 

@@ -1,5 +1,6 @@
 // Command unary makes one unary call again and again, from many goroutines over few connections, and prints what it
 // measured as JSON. Requests are bytes that were made before, and answers are not decoded: what it costs is the call.
+// It measures once for each duration that it reads from the standard input, and keeps its connections.
 //
 // It reaches env-cli and etcd alike, and with -https env-cli and Vault.
 // Why not ghz: measured side by side at 128 in flight, ghz takes 53 µs of CPU a call and
@@ -45,9 +46,6 @@ func main() {
 	file := flag.String("requests", "", "file of requests, each after its length (u32, big-endian); used in turn")
 	clients := flag.Int("clients", 1, "calls in flight")
 	conns := flag.Int("conns", 1, "connections")
-	warm := flag.Duration("warm", time.Second, "time before the measurement")
-	measure := flag.Duration("measure", 5*time.Second, "time of the measurement")
-	sliced := flag.Bool("slices", false, "keep the connections, and measure for each duration that is read from the standard input")
 	https := flag.Bool("https", false, "use the HTTP/2 client of Go with TLS; the file of requests is JSON, see https.go")
 	flag.Parse()
 
@@ -60,11 +58,6 @@ func main() {
 		calls.call = httpsCall(*address, requests, *conns)
 	} else {
 		calls.call = grpcCall(*address, *method, split(requests), *conns)
-	}
-	if !*sliced {
-		calls.run(*warm)
-		write(calls.run(*measure))
-		return
 	}
 	for lines := bufio.NewScanner(os.Stdin); lines.Scan(); {
 		duration, err := time.ParseDuration(lines.Text())
