@@ -1,10 +1,11 @@
-import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { rmSync, writeFileSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
 
 import { compiledBuild } from './build.ts';
-import { threadOf, threadTime, type CpuProfile, type Window } from './cpu-profile.ts';
+import { threadTime, type Window } from './cpu-profile.ts';
 import { flameGraph, flameOf } from './flame-graph.ts';
 import type { Load } from './load.ts';
+import { nowUs, profileFlags, type ThreadProfile, threadProfiles } from './member-profiles.ts';
 import { startOurs } from './our-cluster.ts';
 import { ourSystem } from './plain-systems.ts';
 import { startProduction } from './production-ours.ts';
@@ -14,7 +15,6 @@ import { warmUp } from './turns.ts';
 import type { UnaryGenerator } from './unary-load.ts';
 import type { OurRun, Times } from './workloads.ts';
 
-const samplingUs = 500;
 const hottestCount = 10;
 const ownersCount = 9;
 
@@ -31,10 +31,7 @@ export async function profileOf(
   const directory = resolve(directories.profiles, run.id.replaceAll(/,? /g, '-'));
   rmSync(directory, { recursive: true, force: true });
   const of = (memberId: number): string => join(directory, `member-${memberId}`);
-  const nodeFlags = (id: number): string[] => {
-    mkdirSync(of(id), { recursive: true });
-    return ['--cpu-prof', `--cpu-prof-dir=${of(id)}`, `--cpu-prof-interval=${samplingUs}`];
-  };
+  const nodeFlags = (id: number): string[] => profileFlags(of(id));
   const build = compiledBuild();
   const system = await (run.against === 'vault' && generator !== null
     ? startProduction(build, generator, nodeFlags)
@@ -56,15 +53,17 @@ export async function profileOf(
     const figures =
       `${run.id}, profiled: ${figure(ratePerSecond)} per second, p50 ${figure(p50Ms)} ms, p99 ${figure(p99Ms)} ms; ` +
       `members ${figure(cost?.cpuSeconds)} µs each; cores: members ${figure(cpu?.members)}, clients ${figure(cpu?.clients)}, others ${figure(cpu?.others)}`;
+    const leader = threadProfiles(of(leaderId), window);
+    const follower = threadProfiles(of(followerId), window);
     const flames = join(directory, 'leader.svg');
-    writeFileSync(flames, flamesOf(of(leaderId), window));
+    writeFileSync(flames, flamesOf(leader, window));
     return [
       figures,
       `flame graph of the leader: ${relative(process.cwd(), flames)}`,
       `\nleader (member ${leaderId})`,
-      ...threads(of(leaderId), window),
+      ...leader.map((one) => formatThread(one, window)),
       `\nfollower (member ${followerId})`,
-      ...threads(of(followerId), window),
+      ...follower.map((one) => formatThread(one, window)),
     ].join('\n');
   } finally {
     await load?.close();
@@ -72,32 +71,11 @@ export async function profileOf(
   }
 }
 
-function nowUs(): number {
-  return Number(process.hrtime.bigint() / 1000n);
-}
-
-/** Returns the profiles of a member, by thread. */
-function profilesIn(directory: string): { readonly thread: string; readonly profile: CpuProfile | undefined }[] {
-  const files = readdirSync(directory).filter((name) => name.endsWith('.cpuprofile'));
-  const profiles = files.map((name) => JSON.parse(readFileSync(join(directory, name), 'utf8')) as CpuProfile);
-  return (['API', 'consensus', 'apply'] as const).map((thread) => ({
-    thread,
-    profile: profiles.find((candidate) => threadOf(candidate) === thread),
-  }));
-}
-
-function threads(directory: string, window: Window): string[] {
-  return profilesIn(directory).map(({ thread, profile }) =>
-    profile === undefined ? `\n${thread}: no profile was written` : formatThread(thread, profile, window),
-  );
-}
-
-function flamesOf(directory: string, window: Window): string {
-  const flames = profilesIn(directory).flatMap(({ thread, profile }) => {
-    if (profile === undefined) return [];
+function flamesOf(profiles: readonly ThreadProfile[], window: Window): string {
+  const flames = profiles.map(({ thread, profile }) => {
     const { windowUs, idleUs } = threadTime(profile, window);
     const title = `${thread} thread: busy ${(((windowUs - idleUs) / windowUs) * 100).toFixed(1)} % of the time`;
-    return [{ title, root: flameOf(profile, window) }];
+    return { title, root: flameOf(profile, window) };
   });
   return flameGraph(flames, ({ url, lineNumber, columnNumber }) => {
     const location = sourceLocation({ url, line: lineNumber, column: columnNumber });
@@ -105,7 +83,7 @@ function flamesOf(directory: string, window: Window): string {
   });
 }
 
-function formatThread(thread: string, profile: CpuProfile, window: Window): string {
+function formatThread({ thread, profile }: ThreadProfile, window: Window): string {
   const { windowUs, idleUs, functions } = threadTime(profile, window);
   const share = (us: number): string => `${((us / windowUs) * 100).toFixed(1)} %`;
   const rows = functions.slice(0, hottestCount).map((one) => [`${one.name}  ${sourceLocation(one)}`, share(one.selfUs)]);

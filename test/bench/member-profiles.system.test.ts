@@ -1,0 +1,41 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+import { afterAll, beforeAll, expect, test } from '@jest/globals';
+
+import { connect } from '@env-cli/client';
+
+import { LocalCluster } from '../support/cluster.ts';
+import { type CpuProfile, threadTime, type Window } from './cpu-profile.ts';
+import { nowUs, profileFlags, threadProfiles } from './member-profiles.ts';
+
+const directory = mkdtempSync(join(tmpdir(), 'env-cli-profiles-'));
+let window: Window;
+
+beforeAll(async () => {
+  const cluster = await LocalCluster.start({ memberCount: 1, nodeFlags: () => profileFlags(directory) });
+  try {
+    const client = await connect(cluster.addresses);
+    const fromUs = nowUs();
+    for (let n = 0; n < 50; n++) await client.environments.set('profiled', { N: String(n) }, { createIfAbsent: true });
+    window = { fromUs, toUs: nowUs() };
+    await client.close();
+    await cluster.end(1, 'SIGTERM');
+  } finally {
+    await cluster.close();
+  }
+});
+afterAll(() => rmSync(directory, { recursive: true }));
+
+test('each thread of a member has a profile of the load, also beside a profile from before its restart', () => {
+  // The names of the files contain the second of the start. After a fast restart, the second profile replaces the first one.
+  const earlier: CpuProfile = { startTime: 0, nodes: [], samples: [1, 1], timeDeltas: [0, 500] };
+  writeFileSync(join(directory, 'CPU.0.cpuprofile'), JSON.stringify(earlier));
+  const busy = threadProfiles(directory, window).filter(({ profile }) => threadTime(profile, window).functions.length > 0);
+  expect(busy.map(({ thread }) => thread)).toEqual(['API', 'consensus', 'apply']);
+});
+
+test('a profile without samples of the load is an error', () => {
+  expect(() => threadProfiles(directory, { fromUs: nowUs(), toUs: Infinity })).toThrow('samples of the API thread');
+});
