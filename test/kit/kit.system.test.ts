@@ -48,7 +48,7 @@ test('a failed wait for a program shows both of its outputs', async () => {
 
 test('a failed test shows the output of its programs, and leaves no process and no folder behind', () => {
   const kit = resolve('test/kit');
-  using project = new SampleProject(
+  const project = new SampleProject(
     {
       failing: `import { spawn } from 'node:child_process';
         import { useFolder } from '${kit}/folder.ts';

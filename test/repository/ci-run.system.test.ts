@@ -54,9 +54,9 @@ function run(variables: Readonly<Record<string, string>>, ...args: readonly stri
   return { status, result: /^\d+ passed.*/ms.exec(stdout)?.[0].trim(), steps: read('steps').match(/\S+/g) ?? [] };
 }
 
-test('a green run of CI has the checks, three tiers and a turn that must end at minute 74', () => {
+test('a green run of CI has the checks, three tiers and a turn that must end at minute 84', () => {
   expect(run({})).toEqual({ status: 0, result: '12 passed, 0 failed', steps: allSteps });
-  expect(read('options')).toMatch(/--minutes-max=74 .*--turn=abcdef0/);
+  expect(read('options')).toMatch(/--minutes-max=84 .*--turn=abcdef0/);
   expect([has('packages.done'), has('tools.done')]).toEqual([true, true]);
 });
 

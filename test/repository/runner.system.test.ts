@@ -20,7 +20,7 @@ test('each kind of failure fails its own suite and the run, and the next suite s
   };
   // A suite that passes comes before each one, so that it fails in a process that was used before.
   const suites = Object.entries(failing).flatMap((suite) => [[`before-${suite[0]}`, "test('a', () => {});"], suite]);
-  using project = new SampleProject(Object.fromEntries(suites) as Record<string, string>);
+  const project = new SampleProject(Object.fromEntries(suites) as Record<string, string>);
   const { status, output } = project.run();
   expect([...new Set(output.match(/(?<=^FAIL \W*)[\w-]+/gm))]).toEqual(Object.keys(failing));
   for (const text of [
@@ -41,7 +41,7 @@ const seeing = (count: number): string =>
   `import { shared } from './shared.ts'; test('a', () => expect([++shared.count, shared.name()]).toEqual([${count}, 'real']));`;
 
 test('suites share their modules, but not their spies, hooks, clock, timers or working directory', () => {
-  using project = new SampleProject({
+  const project = new SampleProject({
     spy: `${seeing(1)} afterAll(() => void jest.spyOn(shared, 'name').mockReturnValue('spy'));`,
     second: seeing(2),
     clock: `${seeing(1)} jest.useFakeTimers();`,
@@ -53,15 +53,23 @@ test('suites share their modules, but not their spies, hooks, clock, timers or w
   expect(project.run()).toMatchObject({ status: 0, output: expect.stringContaining('6 passed, 6 total') });
 });
 
+test('a suite that stops a child process in its last hook leaves its process to the next suite', () => {
+  const stopping = `import { spawn } from 'node:child_process'; import { once } from 'node:events';
+    afterAll(async () => { const child = spawn('sleep', ['600'], { stdio: 'ignore' }); child.kill(); await once(child, 'exit'); });`;
+  const project = new SampleProject({ first: seeing(1) + stopping, second: seeing(2) });
+  project.write('shared.ts', "export const shared = { count: 0, name: (): string => 'real' };");
+  expect(project.run()).toMatchObject({ status: 0 });
+});
+
 test('a suite that hangs outside of its tests fails by its name', () => {
-  using project = new SampleProject({ hang: 'await new Promise(() => {});' });
+  const project = new SampleProject({ hang: 'await new Promise(() => {});' });
   const output = expect.stringMatching(/FAIL \S*hang.test.ts.*had not ended at minute 0.02/s);
   expect(project.run('--minutes-max=0.02')).toMatchObject({ status: 1, output });
 });
 
 test('no shared module registers a test or a hook when it is loaded, because only the first suite would get it', () => {
   const files = globSync('{apps,libs,test}/**/*.ts', { exclude: (path) => /\b(node_modules|dist)$/.test(path) });
-  const registration = /^((before|after)(All|Each)|describe\w*|test|jest)[.(]/m;
+  const registration = /^((before|after)(All|Each)|describe\w*|test|jest|(export )?const .* = (await )?use(Cluster|Folder))[.(]/m;
   const registering = files.filter((file) => registration.test(readFileSync(file, 'utf8')));
   expect(registering).toContain('test/repository/runner.system.test.ts');
   expect(registering.filter((file) => !file.endsWith('.test.ts'))).toEqual([]);

@@ -1,7 +1,8 @@
 import { execFileSync, spawnSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+
+import { useFolder, writeIn } from '../kit/folder.ts';
 
 export interface SampleRun {
   readonly status: number | null;
@@ -11,8 +12,8 @@ export interface SampleRun {
 }
 
 /** A repository with small suites, on which the tools of `npm test` run with one worker. */
-export class SampleProject implements Disposable {
-  readonly #folder = realpathSync(mkdtempSync(join(tmpdir(), 'env-cli-suites-')));
+export class SampleProject {
+  readonly #folder = useFolder();
 
   /** Takes the code of each suite by its name. Without durations, Jest starts with the largest file, which is the first one here. */
   constructor(suites: Readonly<Record<string, string>>, config: object = {}) {
@@ -27,17 +28,17 @@ export class SampleProject implements Disposable {
   }
 
   write(file: string, text: string): void {
-    writeFileSync(join(this.#folder, file), text);
+    writeIn(this.#folder, file, text);
+  }
+
+  read(file: string): string {
+    return readFileSync(join(this.#folder, file), 'utf8');
   }
 
   run(...options: readonly string[]): SampleRun {
     this.write('started.log', '');
     const args = [resolve('tools/tests/test.mjs'), 'test.ts', '--maxWorkers=1', '--reporters=default', '--no-colors', ...options];
     const { status, stderr } = spawnSync(process.execPath, args, { cwd: this.#folder, encoding: 'utf8' });
-    return { status, output: stderr, started: readFileSync(join(this.#folder, 'started.log'), 'utf8').match(/\S+/g) ?? [] };
-  }
-
-  [Symbol.dispose](): void {
-    rmSync(this.#folder, { recursive: true, force: true });
+    return { status, output: stderr, started: this.read('started.log').match(/\S+/g) ?? [] };
   }
 }

@@ -1,13 +1,15 @@
 import { expect, test } from '@jest/globals';
 
+import type { Cost } from '../../tools/tests/costs.ts';
 import { readsPages } from '../../tools/tests/page-readers.ts';
+import { attemptProgram } from '../kit/program.ts';
 import { SampleProject } from './sample-project.ts';
 
 const passing = "test('a', () => {});";
 const failing = "test('a', () => expect(1).toBe(2));";
 
 test('a turn runs exactly five suites from the place of its commit, and can be repeated although they have passed', () => {
-  using project = new SampleProject({ a: passing, b: passing, c: passing, d: passing, e: passing, bad: failing });
+  const project = new SampleProject({ a: passing, b: passing, c: passing, d: passing, e: passing, bad: failing });
   const failed = project.run('--turn=bad.test.ts', '--minutes', '60');
   expect([failed.status, failed.started[0], failed.started.length]).toEqual([1, 'bad', 5]);
 
@@ -19,8 +21,42 @@ test('a turn runs exactly five suites from the place of its commit, and can be r
   expect(project.run(`--turn=${failed.started[1]}.test.ts`).status).toBe(0);
 });
 
+test('a turn passes over the suites whose recorded cost does not fit into its time', () => {
+  const project = new SampleProject({ a: passing, b: passing, slow: passing, busy: passing });
+  const costs = { 'slow.test.ts': { processor: 1, duration: 300 }, 'busy.test.ts': { processor: 600, duration: 1 } };
+  project.write('test/costs.json', JSON.stringify(costs));
+  expect(project.run('--turn=0000000', '--minutes-max=10').started.toSorted()).toEqual(['a', 'b']);
+  expect(project.run('--turn=0000000', '--minutes-max=30').started).toHaveLength(4);
+});
+
+test('a run records the processor time of the programs that a suite starts, and nothing for a suite that fails', () => {
+  const busy = 'while (process.cpuUsage().user < 2e6);';
+  const starting = `import { execFileSync } from 'node:child_process'; ${passing} execFileSync(process.execPath, ['-e', '${busy}']);`;
+  const project = new SampleProject({ starting, bad: failing });
+  project.write('test/costs.json', '{ "deleted.test.ts": { "processor": 1, "duration": 1 } }');
+  project.run('--record-costs');
+  const costs = JSON.parse(project.read('test/costs.json')) as Record<string, Cost>;
+  expect(Object.keys(costs)).toEqual(['starting.test.ts']);
+  expect(costs['starting.test.ts']!.processor).toBeGreaterThan(2);
+});
+
+const list = (...args: string[]) =>
+  attemptProgram([process.execPath, 'tools/tests/test.mjs', '--changed', '--listTests', ...args]);
+
+test('test:changed prints its choice, and refuses an unknown commit', async () => {
+  expect(await Promise.all([list(), list('--since=no-such-commit'), list('main')])).toMatchObject([
+    {
+      exitCode: 0,
+      stdout: expect.stringContaining('libs/raft/src/writes.test.ts'),
+      stderr: expect.stringContaining('Expected time'),
+    },
+    { exitCode: 2, stderr: expect.stringContaining('--since=no-such-commit is no commit') },
+    { exitCode: 2, stderr: expect.stringContaining('use --since=COMMIT') },
+  ]);
+});
+
 test('a run continues after its time limit or a kill with the suites that have not passed, until a source changes', () => {
-  using project = new SampleProject({
+  const project = new SampleProject({
     a: passing,
     b: passing,
     skipping: `${passing} test.skip('b', () => {});`,
@@ -46,7 +82,7 @@ test('after a change of only Markdown, a run repeats the suites that read, copy 
     cloning: `${passing} ${exec} execSync('git ls-files');`,
     packing: `${passing} ${exec} execSync('sh archive.sh');`,
   };
-  using project = new SampleProject({ plain: `${passing}\n// See README.md.`, ...readers });
+  const project = new SampleProject({ plain: `${passing}\n// See README.md.`, ...readers });
   project.write('outer.ts', "import './inner.ts';");
   project.write('inner.ts', "import './outer.ts'; import fs from 'node:fs'; fs.readFileSync(`${'README'}.md`);");
   project.write('archive.sh', 'tar cf archive.log *.md');
@@ -69,7 +105,7 @@ test.each([
 });
 
 test('a run that can be continued is not complete while a test is skipped', () => {
-  using project = new SampleProject({ a: `${passing} test.skip('b', () => {});` });
+  const project = new SampleProject({ a: `${passing} test.skip('b', () => {});` });
   expect(project.run('--continue')).toMatchObject({
     status: 3,
     output: expect.stringContaining('skipped tests: 1\n  a.test.ts'),
@@ -79,7 +115,7 @@ test('a run that can be continued is not complete while a test is skipped', () =
 test.each(['--minutes=soon', '--minutes=', '--tier=slow', '--turn=missing.test.ts'])(
   '%s is refused before a suite starts',
   (option) => {
-    using project = new SampleProject({ a: passing });
+    const project = new SampleProject({ a: passing });
     const { status, started, output } = project.run(option);
     expect([status === 0, started]).toEqual([false, []]);
     expect(output).toContain(option.split('=')[0]);

@@ -17,9 +17,25 @@ function readCosts(): Record<string, Cost> {
 
 const costs = readCosts();
 
+export const recordedSuites: readonly string[] = Object.keys(costs);
+
 /** `suite` is a path relative to the repository. */
 export function costOf(suite: string): Cost {
   return costs[suite] ?? defaultCost;
+}
+
+/** The time of a run on two cores with three workers. The processors, the workers or the longest suite limit it. */
+export function expectedMinutesOf(suites: readonly string[]): number {
+  const all = suites.map((suite) => costOf(suite));
+  const sum = (field: keyof Cost): number => all.reduce((total, cost) => total + cost[field], 0);
+  return Math.max(sum('processor') / 2, sum('duration') / 3, ...all.map(({ duration }) => duration)) / 60;
+}
+
+/** Adds each candidate, in their order, with which the expected time stays within the limit. */
+export function suitesThatFit(required: readonly string[], candidates: readonly string[], minutesMax: number): string[] {
+  const chosen = [...required];
+  for (const suite of candidates) if (expectedMinutesOf([...chosen, suite]) <= minutesMax) chosen.push(suite);
+  return chosen;
 }
 
 /** Writes the file at once, so that an interrupted run keeps its results. Removes the suites that no longer exist. */

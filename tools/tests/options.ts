@@ -11,6 +11,8 @@ const options = {
   minutes: { type: 'string' },
   'minutes-max': { type: 'string' },
   continue: { type: 'boolean' },
+  changed: { type: 'boolean' },
+  since: { type: 'string' },
   'record-costs': { type: 'boolean' },
 } as const;
 const { values, tokens } = parseArgs({ args, options, strict: false, tokens: true });
@@ -29,6 +31,8 @@ export const testOptions = {
   /** A turn also runs the suites that have passed before. */
   continues: values.continue === true && values.turn === undefined,
   recordsCosts: values['record-costs'] === true,
+  /** The commit that `--changed` compares the files with. */
+  changedSince: values.since?.toString() ?? (values.changed === true ? 'HEAD' : undefined),
   jestArgs: args.filter((_, index) => !ownIndexes.includes(index)),
 };
 

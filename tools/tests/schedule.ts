@@ -3,11 +3,15 @@ import { createHash } from 'node:crypto';
 import { appendFileSync, existsSync, mkdirSync, readFileSync, statSync } from 'node:fs';
 import { dirname, relative } from 'node:path';
 
+import { suitesThatFit } from './costs.ts';
 import { testOptions } from './options.ts';
 import { readsPages } from './page-readers.ts';
 
 /** The number of suites in a turn. The nightly workflow runs all suites. */
 const turnSuiteCount = 5;
+
+/** A turn must also fit on a machine that is this many times slower, or that must install the tools of its suites first. */
+const slownessMax = 3;
 
 const hashOf = (text: string): string => createHash('sha256').update(text).digest('hex');
 
@@ -27,7 +31,8 @@ export class Schedule {
     this.#pending = turn === undefined ? left : suitesOfTurn(suites, turn);
     const passedCount = suites.length - left.length;
     if (passedCount > 0) print(`Suites that have already passed: ${passedCount}. To repeat them, delete ${this.#record}.`);
-    if (turn !== undefined && this.#pending.length > 0) print(`To repeat this turn, pass --turn=${this.#pending[0]}.`);
+    if (turn !== undefined && this.#pending.length > 0)
+      print(`To repeat this turn, pass --turn=${this.#pending[0]} --minutes-max=${testOptions.minutesMax}.`);
   }
 
   next(): string | undefined {
@@ -54,14 +59,18 @@ export class Schedule {
   }
 }
 
-/** The suites form a ring in the order of their hashes, which mixes the subjects. `turn` is the first suite, or a commit that chooses it. */
+/**
+ * The suites form a ring in the order of their hashes, which mixes the subjects. `turn` is the first suite, or a commit that chooses it.
+ * The turn passes over a suite whose recorded cost does not fit into `--minutes-max`.
+ */
 function suitesOfTurn(suites: readonly string[], turn: string): string[] {
   const ring = suites.toSorted((a, b) => (hashOf(a) < hashOf(b) ? -1 : 1));
   const first = /^[\da-f]{7,}$/.test(turn)
     ? Number.parseInt(turn.slice(0, 7), 16) % ring.length
     : ring.indexOf(relative('.', turn));
   if (first < 0) throw new Error(`--turn=${turn} is neither a commit nor a suite of this run. --listTests prints the suites.`);
-  return [...ring.slice(first), ...ring.slice(0, first)].slice(0, turnSuiteCount);
+  const candidates = [...ring.slice(first), ...ring.slice(0, first)];
+  return suitesThatFit([], candidates, testOptions.minutesMax / slownessMax).slice(0, turnSuiteCount);
 }
 
 /** Covers all matching files that Git does not ignore, because tests also read the deployment files. */

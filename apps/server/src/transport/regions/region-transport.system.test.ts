@@ -199,8 +199,8 @@ test('a connection refuses calls above its limit, and survives the cancellation 
 
 async function proxyTo(port: number) {
   const sockets: Socket[] = [];
-  const proxy = createServer({ allowHalfOpen: true }, (inward) => {
-    const outward = connect({ port, host: '127.0.0.1', allowHalfOpen: true });
+  const proxy = createServer({ allowHalfOpen: true, noDelay: true }, (inward) => {
+    const outward = connect({ port, host: '127.0.0.1', allowHalfOpen: true, noDelay: true });
     for (const socket of [inward, outward]) sockets.push(socket.on('error', () => undefined));
     inward.pipe(outward).pipe(inward);
   });
