@@ -197,6 +197,7 @@ test('a connection refuses calls above its limit, and survives the cancellation 
   await Promise.all([us.close(), expect(calls[0]!.next()).rejects.toThrow(/^ended$/)]);
 });
 
+/** Without `noDelay`, TCP can hold the response to a ping for 40 ms. A fake clock passes many checks in that time. */
 async function proxyTo(port: number) {
   const sockets: Socket[] = [];
   const proxy = createServer({ allowHalfOpen: true, noDelay: true }, (inward) => {
