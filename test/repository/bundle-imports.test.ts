@@ -1,9 +1,10 @@
 import { spawnSync } from 'node:child_process';
-import { globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 
 import { expect, test } from '@jest/globals';
+
+import { useFolder } from '../kit/folder.ts';
 
 const bundler = `
   import { build } from 'esbuild';
@@ -15,19 +16,15 @@ const bundler = `
 
 /** Bundles `main.mjs` with the options of the project, and runs the bundle. */
 function bundled(files: Readonly<Record<string, string>>): { readonly stdout: string; readonly stderr: string } {
-  const folder = mkdtempSync(join(tmpdir(), 'env-cli-bundle-'));
-  try {
-    for (const [path, text] of Object.entries(files)) {
-      mkdirSync(dirname(join(folder, path)), { recursive: true });
-      writeFileSync(join(folder, path), text);
-    }
-    const { stdout, stderr } = spawnSync(process.execPath, ['--input-type=module', '--eval', bundler, folder], {
-      encoding: 'utf8',
-    });
-    return { stdout, stderr };
-  } finally {
-    rmSync(folder, { recursive: true });
+  const folder = useFolder();
+  for (const [path, text] of Object.entries(files)) {
+    mkdirSync(dirname(join(folder, path)), { recursive: true });
+    writeFileSync(join(folder, path), text);
   }
+  const { stdout, stderr } = spawnSync(process.execPath, ['--input-type=module', '--eval', bundler, folder], {
+    encoding: 'utf8',
+  });
+  return { stdout, stderr };
 }
 
 test('in a bundle, import() of a package has the exports that it has in Node.js, also inside another package', () => {

@@ -1,10 +1,11 @@
 import { spawnSync } from 'node:child_process';
-import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 
 import { eventually } from '@env-cli/support/testing';
-import { afterEach, beforeEach, expect, test } from '@jest/globals';
+import { beforeEach, expect, test } from '@jest/globals';
+
+import { useFolder } from '../kit/folder.ts';
 
 /** Each tier has three tests that pass. The variables FAILS, SKIPS, CRASHES and EXITS name the step that goes wrong. */
 const npm = `
@@ -31,7 +32,7 @@ const has = (file: string): boolean => existsSync(join(folder, file));
 const read = (file: string): string => (has(file) ? readFileSync(join(folder, file), 'utf8').trim() : '');
 
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'env-cli-ci-'));
+  folder = useFolder();
   for (const [file, script] of Object.entries({
     'bin/npm': npm,
     'bin/git': 'echo abcdef0',
@@ -44,7 +45,6 @@ beforeEach(() => {
   }
   cpSync('.ci/run', join(folder, '.ci/run'));
 });
-afterEach(() => rmSync(folder, { recursive: true, maxRetries: 5 }));
 
 function run(variables: Readonly<Record<string, string>>, ...args: readonly string[]) {
   const env = { ...variables, PATH: `${folder}/bin:${process.env['PATH']}` };

@@ -1,12 +1,12 @@
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { afterAll, expect, test } from '@jest/globals';
+import { expect, test } from '@jest/globals';
 
-const folder = mkdtempSync(join(tmpdir(), 'env-cli-count-'));
-afterAll(() => rmSync(folder, { recursive: true }));
+import { useFolder } from '../kit/folder.ts';
+
+const folder = useFolder();
 
 const passing = {
   success: true,

@@ -1,12 +1,12 @@
 import { execFileSync } from 'node:child_process';
-import { cpSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { cpSync, globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
 import { createFileRegistry, type DescFile, fromBinary, toJsonString } from '@bufbuild/protobuf';
 import { FileDescriptorProtoSchema, FileDescriptorSetSchema } from '@bufbuild/protobuf/wkt';
 import { expect, test } from '@jest/globals';
 
+import { useFolder } from '../kit/folder.ts';
 import { copyFolder, javaProtoFiles } from '../../tools/setup/java-proto.ts';
 import { replaced } from '../support/examples.ts';
 import { javaClashes } from './java-clashes.ts';
@@ -18,18 +18,14 @@ function textsIn(cwd: string, pattern: string): Texts {
 }
 
 function compiled(texts: Texts): DescFile[] {
-  const folder = mkdtempSync(join(tmpdir(), 'env-cli-proto-'));
-  try {
-    cpSync('proto/google', join(folder, 'google'), { recursive: true });
-    for (const [path, text] of Object.entries(texts)) {
-      mkdirSync(dirname(join(folder, path)), { recursive: true });
-      writeFileSync(join(folder, path), text);
-    }
-    const set = execFileSync('node_modules/.bin/buf', ['build', folder, '--exclude-source-info', '-o', '-']);
-    return [...createFileRegistry(fromBinary(FileDescriptorSetSchema, set)).files].filter(({ proto }) => proto.name in texts);
-  } finally {
-    rmSync(folder, { recursive: true });
+  const folder = useFolder();
+  cpSync('proto/google', join(folder, 'google'), { recursive: true });
+  for (const [path, text] of Object.entries(texts)) {
+    mkdirSync(dirname(join(folder, path)), { recursive: true });
+    writeFileSync(join(folder, path), text);
   }
+  const set = execFileSync('node_modules/.bin/buf', ['build', folder, '--exclude-source-info', '-o', '-']);
+  return [...createFileRegistry(fromBinary(FileDescriptorSetSchema, set)).files].filter(({ proto }) => proto.name in texts);
 }
 
 const withoutFieldName = (_key: string, value: unknown): unknown =>

@@ -1,27 +1,25 @@
 import { once } from 'node:events';
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { connect, createServer, type Server } from 'node:net';
 import { randomBytes } from 'node:crypto';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseEnv } from 'node:util';
 
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { DeliveryState, Environments, Health, Mirrors, PlanAction } from '@env-cli/wire';
 
+import { useFolder } from '../../../test/kit/folder.ts';
 import { freePorts } from './testing/free-ports.ts';
 import { setOperation } from './testing/operations.ts';
 import { Program } from './testing/program.ts';
 import { TestClient } from './testing/test-server.ts';
 
-let folder: string;
+const folder = useFolder();
 let ports: number[];
 
 beforeAll(async () => {
-  folder = mkdtempSync(join(tmpdir(), 'env-cli-main-'));
   ports = await freePorts(3);
 });
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 /** Flags of a member of its own cluster. */
 function alone(name: string, [api, peers, metrics] = ports): string[] {

@@ -1,5 +1,4 @@
-import { chmodSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { chmodSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { until } from '@env-cli/support/testing';
@@ -7,6 +6,7 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { readSeenDisks } from '@env-cli/store-lmdb';
 import { Environments } from '@env-cli/wire';
 
+import { useFolder } from '../../../test/kit/folder.ts';
 import { copyDirectory } from './testing/copy-directory.ts';
 import { freePorts } from './testing/free-ports.ts';
 import { setOperation } from './testing/operations.ts';
@@ -14,7 +14,7 @@ import { Program } from './testing/program.ts';
 import { TestClient } from './testing/test-server.ts';
 
 const ids = [1, 2, 3];
-let folder: string;
+const folder = useFolder();
 let ports: number[];
 const running = new Map<number, Program>();
 
@@ -57,14 +57,10 @@ function remembersMore(id: number): boolean {
 }
 
 beforeAll(async () => {
-  folder = mkdtempSync(join(tmpdir(), 'env-cli-older-'));
   ports = await freePorts(9);
   await Promise.all(ids.map((id) => start(id).ready()));
 });
-afterAll(async () => {
-  await Promise.all(ids.map(stop));
-  rmSync(folder, { recursive: true, force: true });
-});
+afterAll(() => Promise.all(ids.map(stop)));
 
 test('a member that starts with an older copy of its data directory ends with the reason and the next step, while the others continue', async () => {
   await write('1');

@@ -1,14 +1,13 @@
 import { randomBytes } from 'node:crypto';
-import { chmodSync, chownSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { chmodSync, chownSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { afterAll, describe, expect, test } from '@jest/globals';
+import { describe, expect, test } from '@jest/globals';
 
+import { useFolder } from '../../../test/kit/folder.ts';
 import { masterKeyCommand, masterKeyFile, readRecoveryKey } from './master-key.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'env-cli-keys-'));
-afterAll(() => rmSync(folder, { recursive: true }));
+const folder = useFolder();
 
 let count = 0;
 function file(content: string | Buffer, mode = 0o600): string {

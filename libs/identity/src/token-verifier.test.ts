@@ -1,12 +1,12 @@
 import { createHmac, createPublicKey, type JsonWebKey } from 'node:crypto';
-import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
 
 import type { JWTPayload } from 'jose';
 
+import { useFolder } from '../../../test/kit/folder.ts';
 import type { IssuerSettings } from './issuer.ts';
 import { issuerPresets } from './issuer-presets.ts';
 import { TestIssuer } from './testing/test-issuer.ts';
@@ -22,12 +22,11 @@ const verifiers: TokenVerifier[] = [];
 
 beforeEach(() => {
   nowMs = startMs;
-  folder = mkdtempSync(join(tmpdir(), 'env-cli-issuer-'));
+  folder = useFolder();
   logged = [];
 });
 afterEach(() => {
   for (const verifier of verifiers.splice(0)) verifier.stop();
-  rmSync(folder, { recursive: true });
 });
 
 async function verifierOf(issuer: TestIssuer, settings: readonly IssuerSettings[] = [issuer.settings()]): Promise<TokenVerifier> {

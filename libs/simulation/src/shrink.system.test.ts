@@ -1,9 +1,8 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { expect, test } from '@jest/globals';
 
+import { useFolder } from '../../../test/kit/folder.ts';
 import { pageOf } from './page.ts';
 import { Recorder } from './recording.ts';
 import { readProgress, sourcesDigest, writeProgress } from './saved-progress.ts';
@@ -49,17 +48,13 @@ test('the HTML page of a run contains its data and loads no other files', () => 
 });
 
 test('a run of seeds continues only with the same sources and the same first seed', () => {
-  const folder = mkdtempSync(join(tmpdir(), 'simulation-'));
-  try {
-    const file = join(folder, 'progress', 'from-5.json');
-    const sources = sourcesDigest();
-    expect(readProgress(file, sources, 5)).toBeNull();
-    const progress = { sources, firstSeed: 5, nextSeed: 25, runs: 20, events: 1000, virtualMs: 2000, seconds: 3 };
-    writeProgress(file, progress);
-    expect(readProgress(file, sources, 5)).toEqual(progress);
-    expect(readProgress(file, sources, 6)).toBeNull();
-    expect(readProgress(file, 'other sources', 5)).toBeNull();
-  } finally {
-    rmSync(folder, { recursive: true });
-  }
+  const folder = useFolder();
+  const file = join(folder, 'progress', 'from-5.json');
+  const sources = sourcesDigest();
+  expect(readProgress(file, sources, 5)).toBeNull();
+  const progress = { sources, firstSeed: 5, nextSeed: 25, runs: 20, events: 1000, virtualMs: 2000, seconds: 3 };
+  writeProgress(file, progress);
+  expect(readProgress(file, sources, 5)).toEqual(progress);
+  expect(readProgress(file, sources, 6)).toBeNull();
+  expect(readProgress(file, 'other sources', 5)).toBeNull();
 });

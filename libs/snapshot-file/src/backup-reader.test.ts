@@ -1,16 +1,14 @@
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync, zstdCompressSync } from 'node:zlib';
 
-import { afterAll, expect, test } from '@jest/globals';
+import { expect, test } from '@jest/globals';
 
+import { useFolder } from '../../../test/kit/folder.ts';
 import { checkBackup } from './backup-reader.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'env-cli-backup-reader-'));
-
-afterAll(() => rmSync(folder, { recursive: true }));
+const folder = useFolder();
 
 test.each([
   ['gzip', gzipSync],

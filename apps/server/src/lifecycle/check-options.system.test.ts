@@ -1,9 +1,9 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { beforeAll, describe, expect, test } from '@jest/globals';
 
+import { useFolder } from '../../../../test/kit/folder.ts';
 import { readOptions } from '../base/options/read.ts';
 import { checkOptions } from './check-options.ts';
 
@@ -31,13 +31,12 @@ describe('files for the export of audit records are checked at the start, and no
   let folder: string;
   const endpoint = '--audit-otlp-endpoint=http://127.0.0.1:4318';
   beforeAll(() => {
-    folder = mkdtempSync(join(tmpdir(), 'env-cli-options-'));
+    folder = useFolder();
     writeFileSync(join(folder, 'open'), 'X-API-Key: hunter2\n', { mode: 0o644 });
     writeFileSync(join(folder, 'own'), '\nContent-Length: 1\n', { mode: 0o600 });
     writeFileSync(join(folder, 'value'), 'X-API-Key: hunter2\u0001\n', { mode: 0o600 });
     writeFileSync(join(folder, 'correct'), 'X-API-Key: hunter2\n', { mode: 0o600 });
   });
-  afterAll(() => rmSync(folder, { recursive: true }));
 
   test.each([
     ['a missing file with headers', 'headers', 'none', /none: it cannot be read \(ENOENT\)\. Check the path/],

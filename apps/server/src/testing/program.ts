@@ -3,6 +3,8 @@ import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 
+import { smallFiles } from '../../../../test/support/cluster.ts';
+
 const programs = {
   member: fileURLToPath(new URL('../../../../dist/lib/main.js', import.meta.url)),
   cluster: fileURLToPath(new URL('../../../../dist/lib/local-cluster.js', import.meta.url)),
@@ -23,7 +25,7 @@ export class Program {
     if (!existsSync(program)) throw new Error(`${program} does not exist. Run npm run build first`);
     this.child = spawn(process.execPath, ['--disable-warning=ExperimentalWarning', program, ...args], {
       stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
-      env: { PATH: process.env['PATH'], NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'], ...env },
+      env: { PATH: process.env['PATH'], NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'], ...smallFiles, ...env },
     });
     for (const stream of [this.child.stdout!, this.child.stderr!]) {
       stream.setEncoding('utf8').on('data', (text: string) => {

@@ -1,19 +1,18 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { createServer, type IncomingMessage, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { TestProxy } from '@env-cli/http/testing';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 
+import { useFolder } from '../../../../test/kit/folder.ts';
 import type { Credentials } from './credentials.ts';
 import { tokenFunctionOf } from './token-source.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'env-cli-token-'));
+const folder = useFolder();
 const file = join(folder, 'token');
 writeFileSync(file, 'from-the-file\n');
-afterAll(() => rmSync(folder, { recursive: true }));
 
 function tokenOf(credentials: Credentials, environment: NodeJS.ProcessEnv = {}, certFile?: string) {
   const source = tokenFunctionOf(credentials, certFile === undefined ? {} : { certFile }, environment);

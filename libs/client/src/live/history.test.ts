@@ -1,11 +1,10 @@
 import { randomBytes } from 'node:crypto';
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { readdirSync } from 'node:fs';
 
 import { until } from '@env-cli/support/testing';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
 
+import { useFolder } from '../../../../test/kit/folder.ts';
 import { connect } from '../client.ts';
 import { connectRegions } from '../router/connect-regions.ts';
 import { DeviceFaults } from '../testing/device-faults.ts';
@@ -23,7 +22,7 @@ let member: FakeHistoryMember;
 let device: DeviceFaults;
 
 beforeEach(async () => {
-  directory = mkdtempSync(join(tmpdir(), 'env-cli-history-'));
+  directory = useFolder();
   device = await DeviceFaults.install();
   member = await new FakeHistoryMember().connect();
   member.set('1');
@@ -33,7 +32,6 @@ afterEach(async () => {
   for (const end of ended.splice(0)) await end();
   member.close();
   device.restore();
-  rmSync(directory, { recursive: true });
 });
 
 async function start(options: LiveOptions = {}, addresses = member.address): Promise<Till> {

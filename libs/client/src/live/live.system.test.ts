@@ -1,11 +1,11 @@
 import { randomBytes } from 'node:crypto';
-import { chmodSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { chmodSync, readdirSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { afterEach, beforeEach, describe, expect, jest, test } from '@jest/globals';
 import * as fc from 'fast-check';
 
+import { useFolder } from '../../../../test/kit/folder.ts';
 import { connect, type Client, type ClientOptions } from '../client.ts';
 import type { EnvCliError } from '../errors/error.ts';
 import type { LiveCacheOptions, LiveChange } from './live-options.ts';
@@ -19,11 +19,10 @@ const ended: (() => unknown)[] = [];
 let folder: string;
 
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'env-cli-live-'));
+  folder = useFolder();
 });
 afterEach(async () => {
   for (const end of ended.splice(0).toReversed()) await end();
-  rmSync(folder, { recursive: true });
 });
 
 async function memberOf(values: Readonly<Record<string, string | { readonly secret: string }>>): Promise<FakeEnvironmentMember> {

@@ -1,11 +1,10 @@
 import { randomBytes } from 'node:crypto';
-import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { readdirSync, readFileSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 
 import { until } from '@env-cli/support/testing';
 import { afterEach, beforeEach, expect, jest, test } from '@jest/globals';
 
+import { useFolder } from '../../../../test/kit/folder.ts';
 import type { Environment } from '../environments/environment.ts';
 import { PrefixJournal } from './prefix-journal.ts';
 
@@ -16,12 +15,11 @@ let folder: string;
 let all: Map<string, Environment>;
 
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'env-cli-journal-'));
+  folder = useFolder();
   all = new Map();
 });
 afterEach(() => {
   jest.useRealTimers();
-  rmSync(folder, { recursive: true });
 });
 
 const opened = (given: Uint8Array = key): PrefixJournal =>

@@ -1,20 +1,19 @@
 import { once } from 'node:events';
-import { chmodSync, copyFileSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { chmodSync, copyFileSync, readFileSync } from 'node:fs';
 import { get as getPlain, type IncomingMessage } from 'node:http';
 import { get as getSecure } from 'node:https';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import type { TLSSocket } from 'node:tls';
 
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 
+import { useFolder } from '../../../../../test/kit/folder.ts';
 import { TestAuthority } from '../../testing/certificates.ts';
 import type { TlsPaths } from '../tls/tls-files.ts';
 import { TlsIdentity } from '../tls/tls-identity.ts';
 import { HttpListener } from './http.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'env-cli-http-'));
+const folder = useFolder();
 let authority: TestAuthority;
 let paths: TlsPaths;
 let identity: TlsIdentity;
@@ -39,7 +38,6 @@ beforeAll(async () => {
 afterAll(async () => {
   await listener.close();
   identity.stop();
-  rmSync(folder, { recursive: true, force: true });
 });
 
 /** Sends a request over HTTPS on a new connection without a client certificate. */

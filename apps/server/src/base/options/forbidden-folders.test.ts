@@ -1,19 +1,18 @@
-import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { beforeAll, describe, expect, test } from '@jest/globals';
 import { fileDefinition, openFileTarget, problemOfFileTarget } from '@env-cli/provider-file';
 
+import { useFolder } from '../../../../../test/kit/folder.ts';
 import { forbiddenFolders } from './forbidden-folders.ts';
 
-let root: string;
+const root = useFolder();
 /** The data directories of this member, and of another on the same machine. */
 let own: string;
 let other: string;
 
 beforeAll(() => {
-  root = realpathSync(mkdtempSync(join(tmpdir(), 'env-cli-forbidden-')));
   own = join(root, 'data', 'member-1');
   other = join(root, 'data', 'member-2');
   for (const directory of [own, other]) {
@@ -23,7 +22,6 @@ beforeAll(() => {
   symlinkSync(own, join(root, 'link'));
   symlinkSync(join(own, 'not-there-yet'), join(root, 'dangling'));
 });
-afterAll(() => rmSync(root, { recursive: true, force: true }));
 
 const problemAt = (directory: string, dataDir = own) =>
   problemOfFileTarget(fileDefinition(directory, 'dotenv'), forbiddenFolders(dataDir));

@@ -1,14 +1,12 @@
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { readFileSync } from 'node:fs';
 
-import { afterAll, expect, test } from '@jest/globals';
+import { expect, test } from '@jest/globals';
 
+import { useFolder } from '../../../../../test/kit/folder.ts';
 import { TestAuthority } from '../../testing/certificates.ts';
 import { certificatesIn, withRoot } from './certificate-chain.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'env-cli-chain-'));
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
+const folder = useFolder();
 
 const [root, other] = [new TestAuthority(folder, 'root'), new TestAuthority(folder, 'other')];
 const intermediate = new TestAuthority(folder, 'intermediate', { by: root });

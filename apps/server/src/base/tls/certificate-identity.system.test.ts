@@ -1,15 +1,15 @@
 import { X509Certificate } from 'node:crypto';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdtempSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { beforeAll, expect, test } from '@jest/globals';
 
+import { useFolder } from '../../../../../test/kit/folder.ts';
 import { TestAuthority } from '../../testing/certificates.ts';
 import { certificatesIn } from './certificate-chain.ts';
 import { type Authorities, type CertificateIdentity, identityIn } from './certificate-identity.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'env-cli-names-'));
+const folder = useFolder();
 const [member, alice] = ['URI:env-cli://member/2', 'URI:env-cli://principal/alice'];
 const [web, foreign] = ['URI:spiffe://shop.example/web', 'URI:spiffe://bank.example/web'];
 const certificateOf = (authority: TestAuthority): X509Certificate => certificatesIn(readFileSync(authority.caFile))[0]!;
@@ -27,7 +27,6 @@ beforeAll(() => {
     ]),
   };
 });
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 /** What a certificate with these names proves, whose common name is `bob`. */
 function provedBy(by: TestAuthority, names: string, more: readonly string[] = []): CertificateIdentity {

@@ -1,14 +1,14 @@
 import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
-import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { type ClientHttp2Session, connect, type ServerHttp2Session } from 'node:http2';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { connect as tlsConnect, type TLSSocket } from 'node:tls';
 
 import { Server } from '@grpc/grpc-js';
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
+import { afterEach, beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
 
+import { useFolder } from '../../../../../test/kit/folder.ts';
 import { TestAuthority } from '../../testing/certificates.ts';
 import { certificatesIn, trustedUntilMs } from './certificate-chain.ts';
 import type { Authorities } from './certificate-identity.ts';
@@ -16,7 +16,7 @@ import { InboundConnections } from './inbound-connections.ts';
 import type { TlsPaths } from './tls-files.ts';
 import { TlsIdentity } from './tls-identity.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'env-cli-standing-'));
+const folder = useFolder();
 let own: TestAuthority;
 let other: TestAuthority;
 let member: TlsPaths;
@@ -38,7 +38,6 @@ beforeAll(() => {
   chmodSync(member.keyFile, 0o600);
   writeFileSync(both, Buffer.concat([own, other].map(({ caFile }) => readFileSync(caFile))));
 });
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 describe('the trust in a certificate chain', () => {
   test('a certificate chain is trusted until the first certificate expires, including that of the CA', () => {

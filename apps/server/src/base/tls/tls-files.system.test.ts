@@ -1,17 +1,17 @@
 import { execFileSync } from 'node:child_process';
-import { chmodSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { chmodSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { beforeAll, describe, expect, test } from '@jest/globals';
 
+import { useFolder } from '../../../../../test/kit/folder.ts';
 import { TestAuthority } from '../../testing/certificates.ts';
 import { readOptions } from '../options/read.ts';
 import type { TlsPaths } from './tls-files.ts';
 import { TlsIdentity } from './tls-identity.ts';
 import { checkTls } from './tls-options.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'env-cli-tls-files-'));
+const folder = useFolder();
 const names = 'URI:env-cli://member/1,IP:127.0.0.1';
 let root: TestAuthority;
 let intermediate: TestAuthority;
@@ -21,7 +21,6 @@ beforeAll(() => {
   root = new TestAuthority(folder, 'root');
   intermediate = new TestAuthority(folder, 'intermediate', { by: root });
 });
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 /** Concatenates files. */
 function joined(...paths: readonly string[]): string {

@@ -1,9 +1,6 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-
 import { expect, test } from '@jest/globals';
 
+import { useFolder } from '../../../../../test/kit/folder.ts';
 import { changeAccess, grantOf, switchAccessOn } from '../../testing/access-rules.ts';
 import { FakeMember } from '../../testing/fake-member.ts';
 import { AccessControl } from '../rights/access-control.ts';
@@ -15,7 +12,7 @@ test('a refusal names the epoch until an administrator has removed a grant of th
   const member = FakeMember.alone();
   const grant = grantOf('eve', 'consumer', 'shop/');
   await switchAccessOn(member, [grant]);
-  const dataDir = mkdtempSync(join(tmpdir(), 'env-cli-refusals-'));
+  const dataDir = useFolder();
   const access = new AccessControl(member);
   const proofs = new TokenProofs(member, access, { dataDir, log: () => undefined });
   const demand = { verb: 'reveal', namespace: 'default', name: 'hr/prod', reach: 'one' } as const;
@@ -39,6 +36,5 @@ test('a refusal names the epoch until an administrator has removed a grant of th
   } finally {
     proofs.close();
     access.close();
-    rmSync(dataDir, { recursive: true });
   }
 });

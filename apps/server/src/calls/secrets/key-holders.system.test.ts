@@ -1,6 +1,5 @@
 import { generateKeyPairSync, type KeyObject, randomBytes } from 'node:crypto';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { masterKeyFile, type MasterKeySource, noLocalMasterKeys } from '@env-cli/encryption';
@@ -11,6 +10,7 @@ import { hexOf } from '@env-cli/support';
 import { Cluster, Environments, View } from '@env-cli/wire';
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
 
+import { useFolder } from '../../../../../test/kit/folder.ts';
 import { FakeMember } from '../../testing/fake-member.ts';
 import { type CallFailed, TestClient, TestServer } from '../../testing/test-server.ts';
 import { KeyHolderChecks } from './key-holder-checks.ts';
@@ -52,14 +52,13 @@ let services: Record<string, FakeKeyService>;
 let ends: (() => void | Promise<void>)[];
 
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'env-cli-holders-'));
+  folder = useFolder();
   member = FakeMember.alone();
   services = { [first]: new FakeKeyService(), [second]: new FakeKeyService() };
   ends = [];
 });
 afterEach(async () => {
   for (const end of ends.toReversed()) await end();
-  rmSync(folder, { recursive: true });
 });
 
 function keyFile(): MasterKeySource {

@@ -1,6 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { appendFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { cipherNames, masterKeyFile } from '@env-cli/encryption';
@@ -10,6 +9,7 @@ import { until } from '@env-cli/support/testing';
 import { Cluster, Environments, VariableType, View } from '@env-cli/wire';
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
 
+import { useFolder } from '../../../../../test/kit/folder.ts';
 import { MemberUnavailable } from '../../member/member.ts';
 import { FakeMember } from '../../testing/fake-member.ts';
 import { setOperation } from '../../testing/operations.ts';
@@ -28,7 +28,7 @@ let member: FakeMember;
 let ends: (() => void | Promise<void>)[];
 
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'env-cli-keyring-'));
+  folder = useFolder();
   keyFile = join(folder, 'master.key');
   addMasterKey();
   member = FakeMember.alone();
@@ -36,7 +36,6 @@ beforeEach(() => {
 });
 afterEach(async () => {
   for (const end of ends.toReversed()) await end();
-  rmSync(folder, { recursive: true });
 });
 
 function addMasterKey(path = keyFile): void {

@@ -1,6 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { create } from '@bufbuild/protobuf';
@@ -8,9 +7,10 @@ import { masterKeyFile } from '@env-cli/encryption';
 import { encodeCommand, getEnvironment } from '@env-cli/environments';
 import { variableTypes } from '@env-cli/keyspace';
 import { WriteRequestSchema } from '@env-cli/wire';
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { beforeAll, expect, test } from '@jest/globals';
 import * as fc from 'fast-check';
 
+import { useFolder } from '../../../../../test/kit/folder.ts';
 import { FakeMember } from '../../testing/fake-member.ts';
 import type { CallContext } from '../admission/call-context.ts';
 import { AccessControl } from '../rights/access-control.ts';
@@ -22,14 +22,10 @@ const variables = ['A', 'B'] as const;
 /** The type `string` and no type. Every value conforms to them. */
 const types = [0, 1] as const;
 
-let folder: string;
+const folder = useFolder();
 
 beforeAll(() => {
-  folder = mkdtempSync(join(tmpdir(), 'env-cli-interleavings-'));
   writeFileSync(join(folder, 'master.key'), `${randomBytes(32).toString('base64')}\n`, { mode: 0o600 });
-});
-afterAll(() => {
-  rmSync(folder, { recursive: true });
 });
 
 /** A write of one variable, at the leader or at a lagging follower. */

@@ -1,6 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { create, type MessageInitShape } from '@bufbuild/protobuf';
@@ -11,6 +10,7 @@ import { WriteRequestSchema } from '@env-cli/wire';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
 import * as fc from 'fast-check';
 
+import { useFolder } from '../../../../../test/kit/folder.ts';
 import type { Member } from '../../member/member.ts';
 import { FakeMember } from '../../testing/fake-member.ts';
 import type { CallContext } from '../admission/call-context.ts';
@@ -78,14 +78,13 @@ let keyrings: Keyring[];
 let sequence: number;
 
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'env-cli-retries-'));
+  folder = useFolder();
   writeFileSync(join(folder, 'master.key'), `${randomBytes(32).toString('base64')}\n`, { mode: 0o600 });
   keyrings = [];
   sequence = 0;
 });
 afterEach(() => {
   for (const keyring of keyrings) keyring.stop();
-  rmSync(folder, { recursive: true });
 });
 
 async function openKeyring(): Promise<Keyring> {

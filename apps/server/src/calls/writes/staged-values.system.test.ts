@@ -1,6 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { create } from '@bufbuild/protobuf';
@@ -8,6 +7,7 @@ import { masterKeyFile } from '@env-cli/encryption';
 import { WriteRequestSchema } from '@env-cli/wire';
 import { expect, test } from '@jest/globals';
 
+import { useFolder } from '../../../../../test/kit/folder.ts';
 import { FakeMember } from '../../testing/fake-member.ts';
 import type { CallContext } from '../admission/call-context.ts';
 import { AccessControl } from '../rights/access-control.ts';
@@ -22,7 +22,7 @@ test.each([
   ['an undeclared write', undefined, false],
   ['a secret', true, false],
 ])('an undeclared write with the value of %s that is still staged changes nothing', async (_earlier, secret, isAwaited) => {
-  const folder = mkdtempSync(join(tmpdir(), 'env-cli-staged-values-'));
+  const folder = useFolder();
   writeFileSync(join(folder, 'master.key'), `${randomBytes(32).toString('base64')}\n`, { mode: 0o600 });
   const member = FakeMember.alone();
   const keyring = await Keyring.open(member, { masterKeys: masterKeyFile(join(folder, 'master.key')), log });
@@ -54,6 +54,5 @@ test.each([
     expect(commits).toBe(Number(isAwaited));
   } finally {
     keyring.stop();
-    rmSync(folder, { recursive: true });
   }
 });

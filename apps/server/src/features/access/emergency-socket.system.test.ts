@@ -1,11 +1,9 @@
-import { mkdtempSync, rmSync } from 'node:fs';
 import { connect } from 'node:net';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
 
+import { useFolder } from '../../../../../test/kit/folder.ts';
 import type { Log } from '../../base/observability/log.ts';
 import type { EmergencyRequest } from './emergency-access.ts';
 import { EmergencySocket, emergencySocketOf } from './emergency-socket.ts';
@@ -16,7 +14,7 @@ let requests: EmergencyRequest[];
 let logged: unknown[];
 
 beforeEach(async () => {
-  dataDir = mkdtempSync(join(tmpdir(), 'env-cli-emergency-'));
+  dataDir = useFolder();
   requests = [];
   logged = [];
   const log = { error: (fields: unknown) => void logged.push(fields) } as unknown as Log;
@@ -26,10 +24,7 @@ beforeEach(async () => {
     return { problem: null };
   });
 });
-afterEach(async () => {
-  await socket?.stop();
-  rmSync(dataDir, { recursive: true });
-});
+afterEach(() => socket?.stop());
 
 async function responseTo(line: string): Promise<unknown> {
   const client = connect(emergencySocketOf(dataDir));

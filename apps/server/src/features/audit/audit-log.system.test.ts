@@ -1,12 +1,12 @@
-import { appendFileSync, mkdtempSync, readdirSync, readFileSync, rmSync, truncateSync, utimesSync, writeFileSync } from 'node:fs';
+import { appendFileSync, readdirSync, readFileSync, rmSync, truncateSync, utimesSync, writeFileSync } from 'node:fs';
 import { open } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
 import { type AuditRecord, FilesCheck, recordOf } from '@env-cli/audit';
 import { until } from '@env-cli/support/testing';
 
+import { useFolder } from '../../../../../test/kit/folder.ts';
 import { sha256Of } from './audit-files.ts';
 import { AuditLog, type AuditLogOptions } from './audit-log.ts';
 
@@ -54,15 +54,12 @@ function gap(): unknown {
 }
 
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'env-cli-audit-'));
+  folder = useFolder();
   nowMs = Date.now();
   messages.length = 0;
   start();
 });
-afterEach(async () => {
-  await audit.stop();
-  rmSync(folder, { recursive: true });
-});
+afterEach(() => audit.stop());
 
 test('a member continues if it cannot delete old files', async () => {
   await audit.stop();

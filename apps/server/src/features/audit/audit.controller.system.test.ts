@@ -1,7 +1,6 @@
 import { once } from 'node:events';
-import { mkdtempSync, rmSync, symlinkSync } from 'node:fs';
+import { rmSync, symlinkSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { timestampFromMs } from '@bufbuild/protobuf/wkt';
@@ -10,13 +9,14 @@ import { Client, credentials } from '@grpc/grpc-js';
 import { create, type MessageInitShape } from '@bufbuild/protobuf';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 
+import { useFolder } from '../../../../../test/kit/folder.ts';
 import { FakeMember } from '../../testing/fake-member.ts';
 import { setOperation } from '../../testing/operations.ts';
 import { peer } from '../../testing/peer.ts';
 import { TestClient, TestServer } from '../../testing/test-server.ts';
 import { AuditLog } from './audit-log.ts';
 
-let folder: string;
+const folder = useFolder();
 let leader: FakeMember;
 let servers: TestServer[];
 let logs: AuditLog[];
@@ -46,7 +46,6 @@ async function audited(filter: MessageInitShape<typeof AccessAuditRequestSchema>
 }
 
 beforeAll(async () => {
-  folder = mkdtempSync(join(tmpdir(), 'env-cli-audit-'));
   const options = (memberId: number) => ({
     folder: join(folder, String(memberId)),
     clusterId: 'c',
@@ -78,7 +77,6 @@ beforeAll(async () => {
 afterAll(async () => {
   for (const server of servers) await server.close();
   for (const log of logs) await log.stop();
-  rmSync(folder, { recursive: true });
 });
 
 test('the records of all members and the history are merged by time', async () => {

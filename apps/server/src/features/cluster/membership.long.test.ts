@@ -1,10 +1,9 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { Cluster, Consistency, Environments, MemberRole } from '@env-cli/wire';
 
+import { useFolder } from '../../../../../test/kit/folder.ts';
 import { freePorts } from '../../testing/free-ports.ts';
 import { setOperation } from '../../testing/operations.ts';
 import { Program } from '../../testing/program.ts';
@@ -14,7 +13,7 @@ import { type CallFailed, TestClient } from '../../testing/test-server.ts';
 const numbers = [1, 2, 3, 4, 5, 6];
 const initialMembers = numbers.slice(0, 3);
 
-let folder: string;
+const folder = useFolder();
 let apis: string[];
 let peers: string[];
 let clients: TestClient[];
@@ -85,7 +84,6 @@ async function written(memberId: number, value: string): Promise<string> {
 }
 
 beforeAll(async () => {
-  folder = mkdtempSync(join(tmpdir(), 'env-cli-membership-'));
   const ports = await freePorts(2 * numbers.length);
   apis = numbers.map((_, at) => `127.0.0.1:${ports[at]}`);
   peers = numbers.map((_, at) => `127.0.0.1:${ports[numbers.length + at]}`);
@@ -96,7 +94,6 @@ beforeAll(async () => {
 afterAll(async () => {
   for (const client of clients) client.close();
   await Promise.all([...programs.values()].map((program) => program.stop('SIGKILL')));
-  rmSync(folder, { recursive: true });
 });
 
 describe('membership changes', () => {

@@ -1,15 +1,14 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { Cluster } from '@env-cli/wire';
 
+import { useFolder } from '../../../../../test/kit/folder.ts';
 import { freePorts } from '../../testing/free-ports.ts';
 import { Program } from '../../testing/program.ts';
 import { type CallFailed, TestClient } from '../../testing/test-server.ts';
 
-let folder: string;
+const folder = useFolder();
 let ports: readonly number[];
 let programs: Program[];
 let client: TestClient;
@@ -27,7 +26,6 @@ function start(memberId: number, ...flags: string[]): Program {
 }
 
 beforeAll(async () => {
-  folder = mkdtempSync(join(tmpdir(), 'env-cli-without-leader-'));
   ports = await freePorts(7);
   const members = `--members=1=127.0.0.1:${ports[4]},2=127.0.0.1:${ports[5]}`;
   programs = [1, 2].map((memberId) => start(memberId, '--bootstrap', members));
@@ -40,7 +38,6 @@ beforeAll(async () => {
 afterAll(async () => {
   client.close();
   await Promise.all(programs.map((program) => program.stop('SIGKILL')));
-  rmSync(folder, { recursive: true });
 });
 
 test.each([

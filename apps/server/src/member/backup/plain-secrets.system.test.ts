@@ -1,18 +1,16 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import type { CommandBody } from '@env-cli/environments';
 import { bytesOfBinaryString } from '@env-cli/keyspace';
 import { encodeSharedRow, registerValueOf, sharedKeys } from '@env-cli/regions';
-import { afterAll, expect, test } from '@jest/globals';
+import { expect, test } from '@jest/globals';
 
+import { useFolder } from '../../../../../test/kit/folder.ts';
 import { proposeKeyringCommand } from '../../calls/secrets/keyring-proposals.ts';
 import { FakeMember } from '../../testing/fake-member.ts';
 import { refusePlainSecrets } from './plain-secrets.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'env-cli-plain-secrets-'));
-afterAll(() => rmSync(folder, { recursive: true }));
+const folder = useFolder();
 
 test('a backup is refused while an environment or its history has a secret in plain text', async () => {
   const member = FakeMember.alone();

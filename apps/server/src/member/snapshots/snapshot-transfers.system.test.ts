@@ -1,11 +1,11 @@
-import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { afterEach, beforeEach, describe, expect, jest, test } from '@jest/globals';
 import type { SnapshotOffer } from '@env-cli/peers-grpc';
 import type { Index, MemberId, Term } from '@env-cli/raft';
 
+import { useFolder } from '../../../../../test/kit/folder.ts';
 import type { SnapshotRequest } from '../threads/thread-messages.ts';
 import { SnapshotTransfers } from './snapshot-transfers.ts';
 
@@ -32,16 +32,13 @@ let transfers: SnapshotTransfers;
 let reported: Promise<string>;
 
 beforeEach(() => {
-  dataDir = mkdtempSync(join(tmpdir(), 'envcli-spools-'));
+  dataDir = useFolder();
   reported = new Promise((report) => {
     const peers = { sendSnapshot: () => null };
     transfers = new SnapshotTransfers({ dataDir, peers, request: () => undefined, report, incompleteSilenceMsMax: 50 });
   });
 });
-afterEach(async () => {
-  await transfers.close();
-  rmSync(dataDir, { recursive: true, force: true });
-});
+afterEach(() => transfers.close());
 
 test('an incomplete snapshot is deleted after a timeout, with a log message', async () => {
   const sink = await transfers.offered(sender, offer);

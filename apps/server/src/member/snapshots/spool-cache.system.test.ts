@@ -1,10 +1,10 @@
-import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
 import type { MemberId } from '@env-cli/raft';
 
+import { useFolder } from '../../../../../test/kit/folder.ts';
 import { SpoolCache } from './spool-cache.ts';
 
 const [member2, member3, member4, member5] = [2, 3, 4, 5] as [MemberId, MemberId, MemberId, MemberId];
@@ -16,12 +16,11 @@ let appliedIndex: number;
 let requestCount: number;
 
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'envcli-shelf-'));
+  folder = useFolder();
   createCache(60_000);
 });
 afterEach(() => {
   cache.close();
-  rmSync(folder, { recursive: true });
 });
 
 function createCache(retentionMs: number): void {

@@ -1,12 +1,12 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { afterEach, beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
+import { beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
 import { positionOf } from '@env-cli/environments';
 import { type MemoryTables, readMembers } from '@env-cli/keyspace';
 import { spool } from '@env-cli/store-lmdb';
 
+import { useFolder } from '../../../../../test/kit/folder.ts';
 import { storePositionOf } from '../../member/snapshots/store-position.ts';
 import { setProposal, testDeadline } from '../../member/testing/test-members.ts';
 import { FakeMember } from '../../testing/fake-member.ts';
@@ -26,10 +26,9 @@ beforeAll(async () => {
   wanted = { clusterId: clusterId!, epoch, memberId, diskId, from: 2, indexMin: 1, repairedIndex: 0 };
 });
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'env-cli-fetched-'));
+  folder = useFolder();
   path = join(folder, 'spool');
 });
-afterEach(() => rmSync(folder, { recursive: true }));
 
 async function copied(tables: MemoryTables = member.tables): Promise<void> {
   await spool(path, tables, { clusterId: wanted.clusterId, position: storePositionOf(tables), backup: null });

@@ -1,20 +1,19 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { afterEach, beforeEach, expect, test } from '@jest/globals';
+import { beforeEach, expect, test } from '@jest/globals';
 import { readRepaired } from '@env-cli/store-lmdb';
 
+import { useFolder } from '../../../../../test/kit/folder.ts';
 import { installRepaired } from './install-repaired.ts';
 import { RepairUnfinished } from './repair-refused.ts';
 
 let dataDir: string;
 
 beforeEach(() => {
-  dataDir = mkdtempSync(join(tmpdir(), 'env-cli-put-in-place-'));
+  dataDir = useFolder();
   switchTo('the state before');
 });
-afterEach(() => rmSync(dataDir, { recursive: true }));
 
 function switchTo(state: string): void {
   writeFileSync(join(dataDir, 'CURRENT'), state);

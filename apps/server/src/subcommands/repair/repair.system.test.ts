@@ -1,10 +1,10 @@
-import { chmodSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { chmodSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { AlarmKind, Cluster, Consistency, Environments, MemberRole } from '@env-cli/wire';
 
+import { useFolder } from '../../../../../test/kit/folder.ts';
 import { copyDirectory } from '../../testing/copy-directory.ts';
 import { corruptState } from '../../testing/corrupt-state.ts';
 import { freePorts } from '../../testing/free-ports.ts';
@@ -14,7 +14,7 @@ import { TestClient } from '../../testing/test-server.ts';
 
 const numbers = [1, 2, 3];
 
-let folder: string;
+const folder = useFolder();
 /** An earlier copy of the data directory of member 3. */
 let older: string;
 let apis: string[];
@@ -80,7 +80,6 @@ async function hashesAtOneIndex(one: number, other: number): Promise<readonly [u
 }
 
 beforeAll(async () => {
-  folder = mkdtempSync(join(tmpdir(), 'env-cli-repair-'));
   older = join(folder, 'older');
   const ports = await freePorts(9);
   apis = ports.slice(0, 3).map((port) => `127.0.0.1:${port}`);
@@ -99,7 +98,6 @@ beforeAll(async () => {
 afterAll(async () => {
   for (const client of clients) client.close();
   await Promise.all([...programs.values()].map((program) => program.stop('SIGKILL')));
-  rmSync(folder, { recursive: true });
 });
 
 describe('repairs of a member', () => {

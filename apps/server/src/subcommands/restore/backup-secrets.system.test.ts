@@ -1,19 +1,17 @@
 import { randomBytes } from 'node:crypto';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { backupKeysOf, masterKeyOf, openBackupSecrets } from '@env-cli/encryption';
 import type { Row } from '@env-cli/keyspace';
 import { checkBackup } from '@env-cli/snapshot-file';
-import { afterAll, expect, test } from '@jest/globals';
+import { expect, test } from '@jest/globals';
 
+import { useFolder } from '../../../../../test/kit/folder.ts';
 import { Keyring } from '../../calls/secrets/keyring.ts';
 import { proposeKeyringCommand } from '../../calls/secrets/keyring-proposals.ts';
 import { FakeMember } from '../../testing/fake-member.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'env-cli-backup-secrets-'));
-afterAll(() => rmSync(folder, { recursive: true }));
+const folder = useFolder();
 
 test('a value that does not decrypt is found in a backup whose checksums match', async () => {
   const [member, master, path] = [FakeMember.alone(), masterKeyOf(randomBytes(32)), join(folder, 'a.backup')];

@@ -1,5 +1,4 @@
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 
@@ -13,18 +12,18 @@ import {
   trailerPayload,
 } from '@env-cli/snapshot-file';
 import { metaKeys } from '@env-cli/keyspace';
-import { afterAll, expect, test } from '@jest/globals';
+import { expect, test } from '@jest/globals';
 import * as fc from 'fast-check';
 
+import { useFolder } from '../../../../../test/kit/folder.ts';
 import { fuzz, mutated } from '../../../../../test/support/fuzz.ts';
 import { setProposal, testDeadline } from '../../member/testing/test-members.ts';
 import { FakeMember } from '../../testing/fake-member.ts';
 import { restoreMember } from './restore-member.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'env-cli-backup-fuzz-'));
+const folder = useFolder();
 const path = join(folder, 'backup');
 const dataDir = join(folder, 'data');
-afterAll(() => rmSync(folder, { recursive: true }));
 
 const member = FakeMember.alone();
 for (let at = 0; at < 3; at++) await member.propose(setProposal(`shop/${at % 2}`, `V${at}`, 'value'), testDeadline());

@@ -1,22 +1,21 @@
 import { randomBytes } from 'node:crypto';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { masterKeyFile } from '@env-cli/encryption';
-import { afterAll, expect, test } from '@jest/globals';
+import { expect, test } from '@jest/globals';
 
+import { useFolder } from '../../../../../test/kit/folder.ts';
 import { readOptions } from '../../base/options/read.ts';
 import { Keyring } from '../../calls/secrets/keyring.ts';
 import { proposeKeyringCommand } from '../../calls/secrets/keyring-proposals.ts';
 import { FakeMember } from '../../testing/fake-member.ts';
 import { runDrill } from './drill-program.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'env-cli-drill-test-'));
+const folder = useFolder();
 const newPath = (): string => join(folder, randomBytes(8).toString('hex'));
 const [keyFile, otherKeyFile] = [newPath(), newPath()];
 for (const file of [keyFile, otherKeyFile]) writeFileSync(file, randomBytes(32), { mode: 0o600 });
-afterAll(() => rmSync(folder, { recursive: true }));
 
 /** Writes one value of `app` after the other. A value that was sealed for another environment does not decrypt. */
 async function backupWith(sealedFor: readonly string[]): Promise<string> {

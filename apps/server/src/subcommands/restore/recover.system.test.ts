@@ -1,18 +1,18 @@
 import assert from 'node:assert/strict';
-import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { checkBackup } from '@env-cli/snapshot-file';
 import { Cluster, Consistency, Environments, MemberRole } from '@env-cli/wire';
 
+import { useFolder } from '../../../../../test/kit/folder.ts';
 import { freePorts } from '../../testing/free-ports.ts';
 import { setOperation } from '../../testing/operations.ts';
 import { Program } from '../../testing/program.ts';
 import { type CallFailed, TestClient } from '../../testing/test-server.ts';
 
-let folder: string;
+const folder = useFolder();
 let programs: Program[];
 /** The index of the leader among the two members. */
 let at: number;
@@ -39,7 +39,6 @@ function member(place: number, dataDir: string, ...flags: string[]): Program {
 
 /** Starts two members. The leader gets one acknowledged write, and one that exists only on its disk. */
 beforeAll(async () => {
-  folder = mkdtempSync(join(tmpdir(), 'env-cli-recover-'));
   const ports = await freePorts(4);
   apis = ports.slice(0, 2).map((port) => `127.0.0.1:${port}`);
   peers = ports.slice(2).map((port) => `127.0.0.1:${port}`);
@@ -61,10 +60,7 @@ beforeAll(async () => {
   await assert.rejects(alone, { code: 'DEADLINE_EXCEEDED' });
   for (const client of clients) client.close();
 });
-afterAll(async () => {
-  await Promise.all(programs.map((program) => program.stop('SIGKILL')));
-  rmSync(folder, { recursive: true, force: true });
-});
+afterAll(() => Promise.all(programs.map((program) => program.stop('SIGKILL'))));
 
 describe('recovery after the loss of a majority', () => {
   test('the recovery of a running member is refused', async () => {

@@ -1,25 +1,23 @@
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { beforeAll, expect, test } from '@jest/globals';
 import { setPlacement } from '@env-cli/federation';
 import type { RegionIdentity } from '@env-cli/regions';
 
+import { useFolder } from '../../../../../test/kit/folder.ts';
 import { TestRegions } from '../../testing/test-regions.ts';
 import { restoreMember, type RestoreResult } from './restore-member.ts';
 
-let folder: string;
+const folder = useFolder();
 
 beforeAll(async () => {
-  folder = mkdtempSync(join(tmpdir(), 'env-cli-restore-'));
   const regions = await TestRegions.federated(['eu', 'us']);
   await setPlacement(regions.get('eu').operation, { namespace: 'default', prefix: 'customers/', stay: ['eu'], force: false });
   await regions.get('us').until(({ placements }) => placements.length > 0);
   for (const name of ['eu', 'us']) await regions.get(name).member.backUp(join(folder, `${name}.backup`));
   await regions.close();
 });
-afterAll(() => rmSync(folder, { recursive: true }));
 
 function restore(name: string, directory: string, region: RegionIdentity | null): Promise<RestoreResult> {
   const member = { memberId: 1, members: [{ memberId: 1, address: '127.0.0.1:1' }], mapBytes: 2 ** 28 };

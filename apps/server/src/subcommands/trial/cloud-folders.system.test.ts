@@ -1,10 +1,10 @@
 import { spawnSync } from 'node:child_process';
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { afterEach, beforeEach, expect, test } from '@jest/globals';
+import { beforeEach, expect, test } from '@jest/globals';
 
+import { useFolder } from '../../../../../test/kit/folder.ts';
 import { newCloudFolder } from './cloud-folders.ts';
 import { cloudsDirectory, cloudsMark } from './settings.ts';
 import { serveControl } from './trial-control.ts';
@@ -12,8 +12,7 @@ import { serveControl } from './trial-control.ts';
 const endedPid = spawnSync(process.execPath, ['--version']).pid;
 let dataDir: string;
 
-beforeEach(() => void (dataDir = mkdtempSync(join(tmpdir(), 'env-cli-cloud-folders-'))));
-afterEach(() => rmSync(dataDir, { recursive: true, force: true }));
+beforeEach(() => void (dataDir = useFolder()));
 
 function markedFolder(name: string): string {
   const folder = join(cloudsDirectory(dataDir), name);

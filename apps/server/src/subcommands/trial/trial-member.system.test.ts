@@ -1,14 +1,13 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { afterAll, expect, jest, test } from '@jest/globals';
+import { expect, jest, test } from '@jest/globals';
 
+import { useFolder } from '../../../../../test/kit/folder.ts';
 import { asPlatform } from '../../../../../test/support/platform.ts';
 import { type End, TrialMember } from './trial-member.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'env-cli-trial-member-'));
-afterAll(() => rmSync(folder, { recursive: true }));
+const folder = useFolder();
 
 test.each([
   ['stops after a message', 'process.exit(0)', 0, false],

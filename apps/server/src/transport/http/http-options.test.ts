@@ -1,15 +1,14 @@
-import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { chmodSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { afterAll, expect, test } from '@jest/globals';
+import { expect, test } from '@jest/globals';
 
+import { useFolder } from '../../../../../test/kit/folder.ts';
 import { checkAddresses } from '../../base/addresses.ts';
 import { readOptions } from '../../base/options/read.ts';
 import { httpOptionsOf } from './http-options.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'env-cli-http-options-'));
-afterAll(() => rmSync(folder, { recursive: true }));
+const folder = useFolder();
 
 const secure = '--http-listen=127.0.0.1:0 --tls-ca=a --tls-cert=b --tls-key=c';
 

@@ -1,9 +1,9 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
 
+import { useFolder } from '../../../../../../test/kit/folder.ts';
 import { OtlpReceiver, type ReceiverOptions } from '../../../base/otlp/otlp-receiver.ts';
 import { signals } from '../../../base/otlp/signals.ts';
 import { TestAuthority } from '../../../testing/certificates.ts';
@@ -91,7 +91,7 @@ const sizes = (): number[] => receiver.requests.map(({ records }) => records.len
 const upTo = (last: number, first = 1): number[] => Array.from({ length: last - first + 1 }, (_, at) => first + at);
 
 beforeEach(async () => {
-  folder = mkdtempSync(join(tmpdir(), 'env-cli-export-'));
+  folder = useFolder();
   nowMs = Date.now();
   messages = [];
   receiver = await FakeOtlpReceiver.start();
@@ -102,7 +102,6 @@ afterEach(async () => {
   await exporter.stop();
   await audit.stop();
   await receiver.close();
-  rmSync(folder, { recursive: true });
 });
 
 test('records are sent in order and only once, also after a restart', async () => {

@@ -1,11 +1,11 @@
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, mkdirSync, readdirSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
 import { backupName, backupsIn, DirectoryStore, expiredBackups } from '@env-cli/provider-registry';
 import { checkBackup } from '@env-cli/snapshot-file';
 
+import { useFolder } from '../../../../../../test/kit/folder.ts';
 import { proposeKeyringCommand } from '../../../calls/secrets/keyring-proposals.ts';
 import { FakeMember } from '../../../testing/fake-member.ts';
 import { directoryDestination } from './backup-schedules.ts';
@@ -24,7 +24,7 @@ let schedules: ScheduledBackups[];
 let errors: string[];
 
 beforeEach(() => {
-  parent = mkdtempSync(join(tmpdir(), 'env-cli-scheduled-'));
+  parent = useFolder();
   folder = join(parent, 'backups');
   member = FakeMember.alone();
   nowMs = begin;
@@ -33,7 +33,6 @@ beforeEach(() => {
 });
 afterEach(async () => {
   for (const schedule of schedules) await schedule.stop();
-  rmSync(parent, { recursive: true });
 });
 
 /** Creates a schedule with a simulated clock. `waits` returns the delay until the next check and advances the clock by it. */

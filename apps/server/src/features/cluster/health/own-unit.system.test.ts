@@ -1,9 +1,9 @@
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
 import { expect, test } from '@jest/globals';
 
+import { useFolder } from '../../../../../../test/kit/folder.ts';
 import { ownUnit } from './own-unit.ts';
 
 const system = '0::/system.slice/a.service';
@@ -18,14 +18,10 @@ test.each([
   ['hidden folders of systemd', system, 'other/a.service', 'unknown'],
   ['a manager of a user', '0::/user.slice/user-1.slice/user@1.service/app.slice/a.service', enabled, ''],
 ])('a member with %s knows the state of its unit', (_title, group, link, state) => {
-  const root = mkdtempSync(join(tmpdir(), 'env-cli-unit-'));
-  try {
-    for (const folder of ['proc/self', dirname(link)]) mkdirSync(join(root, folder), { recursive: true });
-    writeFileSync(join(root, 'proc/self/cgroup'), `${group}\n`);
-    symlinkSync('/nowhere', join(root, link));
-    expect(ownUnit(root, { SYSTEMD_EXEC_PID: String(process.pid) })).toEqual({ unit: state && 'a.service', unitState: state });
-    expect(ownUnit(root, { SYSTEMD_EXEC_PID: String(process.ppid) }).unit).toBe('');
-  } finally {
-    rmSync(root, { recursive: true });
-  }
+  const root = useFolder();
+  for (const folder of ['proc/self', dirname(link)]) mkdirSync(join(root, folder), { recursive: true });
+  writeFileSync(join(root, 'proc/self/cgroup'), `${group}\n`);
+  symlinkSync('/nowhere', join(root, link));
+  expect(ownUnit(root, { SYSTEMD_EXEC_PID: String(process.pid) })).toEqual({ unit: state && 'a.service', unitState: state });
+  expect(ownUnit(root, { SYSTEMD_EXEC_PID: String(process.ppid) }).unit).toBe('');
 });
