@@ -1,5 +1,7 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 
+import { type Tier, tierOf } from './tier.ts';
+
 /** What one run of a suite takes on two cores, beside two other suites. Both numbers are seconds. */
 export interface Cost {
   /** The processor time of the suite, with the programs that it starts. */
@@ -8,8 +10,13 @@ export interface Cost {
 }
 
 const costsFile = 'test/costs.json';
-/** The cost of a suite that has no record yet. */
-const defaultCost: Cost = { processor: 5, duration: 10 };
+/** The costs of suites that have no record yet. */
+const defaultCosts: Readonly<Record<Tier, Cost>> = {
+  quick: { processor: 0.5, duration: 1 },
+  system: { processor: 5, duration: 10 },
+  platforms: { processor: 10, duration: 20 },
+  long: { processor: 30, duration: 60 },
+};
 
 function readCosts(): Record<string, Cost> {
   return existsSync(costsFile) ? (JSON.parse(readFileSync(costsFile, 'utf8')) as Record<string, Cost>) : {};
@@ -21,7 +28,7 @@ export const recordedSuites: readonly string[] = Object.keys(costs);
 
 /** `suite` is a path relative to the repository. */
 export function costOf(suite: string): Cost {
-  return costs[suite] ?? defaultCost;
+  return costs[suite] ?? defaultCosts[tierOf(suite)];
 }
 
 /** The time of a run on two cores with three workers. The processors, the workers or the longest suite limit it. */

@@ -19,7 +19,12 @@ export interface SuiteRequest {
 }
 
 export type SuiteResponse =
-  | { readonly kind: 'suite-result'; readonly result: TestResult; readonly isReusable: boolean; readonly processorSeconds: number }
+  | {
+      readonly kind: 'suite-result';
+      readonly result: TestResult;
+      readonly isReusable: boolean;
+      readonly processorSeconds: number;
+    }
   | { readonly kind: 'suite-error'; readonly stack: string };
 
 /** A worker with a larger heap gets no further suite. */
