@@ -144,7 +144,7 @@ describe('run', () => {
     ['env-cli alone', (pid: number) => pid],
   ])('the command of env-cli run receives each signal that servers use once, if it is sent to %s', async (_to, target) => {
     const signals = ['SIGWINCH', 'SIGTTIN', 'SIGTTOU', 'SIGTSTP', 'SIGCONT', 'SIGALRM', 'SIGABRT', 'SIGUSR1', 'SIGTERM'];
-    const script = `for (const name of ${JSON.stringify(signals)}) process.on(name, () => console.log(name))`;
+    const script = `for (const name of ${JSON.stringify([...signals, 'SIGUSR2'])}) process.on(name, () => console.log(name))`;
     const ran = start('run', 'e', ...reportingCommand(script));
     const next = linesOf(ran);
     const pid = Number.parseInt(await next());
@@ -153,8 +153,9 @@ describe('run', () => {
         process.kill(target(ran.pid!), signal);
         expect(await next()).toBe(signal);
         // Signals are forwarded in order, so a second one would arrive before this one.
-        ran.kill('SIGUSR1');
-        expect(await next()).toBe('SIGUSR1');
+        // It must differ from all of them, because the kernel merges equal signals that are pending.
+        ran.kill('SIGUSR2');
+        expect(await next()).toBe('SIGUSR2');
       }
     } finally {
       process.kill(pid, 'SIGKILL');
