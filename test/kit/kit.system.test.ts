@@ -1,9 +1,10 @@
-import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 
+import { until } from '@env-cli/support/testing';
 import { expect, test } from '@jest/globals';
 
 import { SampleProject } from '../repository/sample-project.ts';
+import { isAlive } from '../support/descendants.ts';
 import { useCluster } from './cluster.ts';
 import { Program } from './program.ts';
 import { wordsOf } from './user.ts';
@@ -46,13 +47,12 @@ test('a failed wait for a program shows both of its outputs', async () => {
   await expect(program.waitFor('third')).rejects.toThrow(/third did not appear.*stdout: first\n\nstderr: second/s);
 });
 
-test('a failed test shows the output of its programs, and leaves no process and no folder behind', () => {
+test('a failed test shows the output of its programs, and leaves no process and no folder behind', async () => {
   const kit = resolve('test/kit');
   const project = new SampleProject(
     {
       failing: `import { spawn } from 'node:child_process';
-        import { useFolder } from '${kit}/folder.ts';
-        import { Program } from '${kit}/program.ts';
+        const [{ useFolder }, { Program }] = await Promise.all(['folder', 'program'].map((name) => import('${kit}/' + name + '.ts')));
         const isRunning = (pid) => fs.existsSync('/proc/' + pid + '/cwd');
         let pids, folder;
         test('fails', async () => {
@@ -68,5 +68,6 @@ test('a failed test shows the output of its programs, and leaves no process and 
   );
   const { output } = project.run();
   expect(output).toMatch(/planned.*stdout: child \d+.*1 failed, 1 passed/s);
-  expect(existsSync(`/proc/${/outside the kit (\d+)/.exec(output)![1]}/cwd`)).toBe(false);
+  const outside = Number(/outside the kit (\d+)/.exec(output)![1]);
+  await until(() => !isAlive(outside));
 });

@@ -3,7 +3,7 @@ import { constants } from 'node:os';
 
 import { until } from '@env-cli/support/testing';
 
-import { killDescendants } from '../support/descendants.ts';
+import { isAlive, killDescendants } from '../support/descendants.ts';
 import { atEnd } from './lifetime.ts';
 
 const outputCharactersMax = 32 * 2 ** 20;
@@ -115,10 +115,11 @@ export class Program {
 
   /** Kills the program with its descendants. */
   async kill(): Promise<void> {
-    if (this.isRunning) killDescendants(this.pid);
+    const descendants = this.isRunning ? killDescendants(this.pid) : [];
     // A descendant that has lost its parent would keep the pipes open.
     for (const stream of this.process.stdio) stream?.destroy();
     await this.stop('SIGKILL');
+    await until(() => !descendants.some(isAlive));
   }
 
   #describe(): string {

@@ -5,7 +5,13 @@ import { expect, test } from '@jest/globals';
 /** A size such as `40`, `2 * limit` or `seedsMin`, or a new seed. Zero is no size, because it would omit a step. */
 const number = String.raw`(?:[1-9][\d_]*(?: (?:\*\*?|[+/-]) \w+)*|\w+Min|Date\.now\(\))`;
 const allowed = new RegExp(String.raw`import \{ isFullRun \}|isFullRun\s+\? ${number}\s+: ${number}(?=\s*[,;)}\]])`, 'g');
-const exceptions = ['test/support/full-run.ts', 'test/repository/full-run.test.ts'];
+/** With `--full`, the kit runs the same tests on processes with the settings of production. */
+const exceptions = [
+  'test/kit/cluster.ts',
+  'test/support/cluster.ts',
+  'test/support/full-run.ts',
+  'test/repository/full-run.test.ts',
+];
 
 function otherUses(source: string): string[] {
   return source.replaceAll(allowed, '').match(/^.*(isFullRun|env\W+ENV_CLI_TEST_FULL).*/gm) ?? [];

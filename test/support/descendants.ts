@@ -1,17 +1,24 @@
-import { readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 
 /**
- * Kills the children of a process, and theirs. Code that waits for one of them then sees its exit and cleans up.
+ * Kills the children of a process, and theirs, and returns their ids. Code that waits for one of them then sees its exit and cleans up.
  * Works only on Linux. On other systems, the terminal sends Ctrl-C to all processes.
  */
-export function killDescendants(parent: number = process.pid): void {
-  for (const pid of descendantsOf(parent)) {
+export function killDescendants(parent: number = process.pid): number[] {
+  const pids = descendantsOf(parent);
+  for (const pid of pids) {
     try {
       process.kill(pid, 'SIGKILL');
     } catch {
       // The process has already exited.
     }
   }
+  return pids;
+}
+
+/** False for a process that has ended, also if its parent has not collected it. Works only on Linux. */
+export function isAlive(pid: number): boolean {
+  return existsSync(`/proc/${pid}/cwd`);
 }
 
 function descendantsOf(parent: number): number[] {

@@ -52,7 +52,7 @@ export const subjects: Readonly<Record<string, Subject>> = {
   'the Java example': { folders: ['sdk/java'], suites: ['test/sdks/java.*'] },
   'the Terraform provider': { folders: ['sdk/terraform', 'test/terraform'], suites: [] },
   'the agent': { folders: [`${programs}/agent`, 'test/agent'], suites: [] },
-  'the editor': { folders: [`${programs}/editor`], suites: ['apps/cli/src/verbs/edit/*', 'test/cluster/promotion.*'] },
+  'the editor': { folders: [`${programs}/editor`], suites: ['test/cluster/promotion.*'] },
   'the Lambda extension': { folders: [`${programs}/lambda`, 'deploy/lambda'], suites: ['test/agent/lambda*'] },
   'jobs on machines': {
     folders: [`${programs}/machines`, 'deploy/machine', 'test/machines'],
