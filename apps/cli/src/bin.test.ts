@@ -10,29 +10,27 @@ import {
   statSync,
   writeFileSync,
 } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 
+import { useFolder } from '../../../test/kit/folder.ts';
 import { globalOptions } from './settings/global-options.ts';
 import { softwareVersion } from './version.ts';
 import { FakeMember } from './testing/fake-member.ts';
 
 const program = fileURLToPath(new URL('../bin/env-cli.js', import.meta.url));
-let folder: string;
+const folder = useFolder();
 let fakeMember: FakeMember;
 beforeAll(async () => {
-  folder = mkdtempSync(join(tmpdir(), 'env-cli-'));
   fakeMember = await FakeMember.start({
     'Environments.Get': () => ({ environment: { name: 'e', variables: [{ name: 'A', value: 'ü', valueBytes: 2n }] } }),
   });
 });
 afterAll(() => {
   fakeMember.stop();
-  rmSync(folder, { recursive: true });
 });
 
 /** Runs the installed program, which is the bundle. */

@@ -1,7 +1,6 @@
 import { fork, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
@@ -9,6 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { ChangeKind } from '@env-cli/wire';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
 
+import { useFolder } from '../../../test/kit/folder.ts';
 import { describeWhere, linuxMissing } from '../../../test/support/capability.ts';
 import { FakeMember, FakeRefusal } from './testing/fake-member.ts';
 
@@ -183,14 +183,10 @@ describe('run', () => {
   });
 
   test('run gives the channel of its parent to a script whose first line names Node.js', async () => {
-    const folder = mkdtempSync(join(tmpdir(), 'env-cli-script-'));
-    try {
-      writeFileSync(join(folder, 'serve'), "#!/usr/bin/env node\nprocess.send('ready')", { mode: 0o700 });
-      const { ran, messages } = startWithChannel('run', 'e', '--', join(folder, 'serve'));
-      expect([await ended(ran as ReturnType<typeof start>), messages]).toEqual([{ code: 0, stdout: '', stderr: '' }, ['ready']]);
-    } finally {
-      rmSync(folder, { recursive: true });
-    }
+    const folder = useFolder();
+    writeFileSync(join(folder, 'serve'), "#!/usr/bin/env node\nprocess.send('ready')", { mode: 0o700 });
+    const { ran, messages } = startWithChannel('run', 'e', '--', join(folder, 'serve'));
+    expect([await ended(ran as ReturnType<typeof start>), messages]).toEqual([{ code: 0, stdout: '', stderr: '' }, ['ready']]);
   });
 
   test('the command of run notices when the parent closes its channel', async () => {

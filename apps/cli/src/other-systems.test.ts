@@ -1,12 +1,12 @@
 import childProcess from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
-import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 
-import { afterAll, beforeEach, expect, jest, test } from '@jest/globals';
+import { beforeEach, expect, jest, test } from '@jest/globals';
 import { Command } from 'commander';
 
+import { useFolder } from '../../../test/kit/folder.ts';
 import { asPlatform } from '../../../test/support/platform.ts';
 import { windowsProgram } from './processes/program-path.ts';
 import { killTreeOnWindows, unsafeBatchArgument } from './processes/windows-process.ts';
@@ -31,11 +31,10 @@ function start(program: string, args: readonly string[]): object {
 Object.assign(childProcess, { spawn: start, spawnSync: start });
 syncBuiltinESMExports();
 
-const folder = mkdtempSync(join(tmpdir(), 'env-cli-systems-'));
+const folder = useFolder();
 for (const name of ['npm', 'npm.js', 'npm.cmd', 'docker.exe', 'prod.cmd']) writeFileSync(join(folder, name), '');
 const env = { Path: `/nowhere;"${folder}"`, PathExt: '.JS;.EXE;.CMD' };
 beforeEach(() => void started.splice(0));
-afterAll(() => rmSync(folder, { recursive: true }));
 
 test('on Windows, npm is its batch file, and neither the script for sh nor a document', () => {
   expect(windowsProgram('npm', env)).toBe(join(folder, 'npm.cmd'));

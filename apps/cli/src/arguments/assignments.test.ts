@@ -1,9 +1,9 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { beforeAll, describe, expect, test } from '@jest/globals';
 
+import { useFolder } from '../../../../test/kit/folder.ts';
 import { readAssignments, withoutFinalLineBreak } from './assignments.ts';
 import type { Io } from '../output/io.ts';
 
@@ -33,9 +33,8 @@ describe('a value from a file or from standard input loses one line break at its
 describe('assignments', () => {
   let folder: string;
   beforeAll(() => {
-    folder = mkdtempSync(join(tmpdir(), 'env-cli-'));
+    folder = useFolder();
   });
-  afterAll(() => rmSync(folder, { recursive: true }));
 
   test('a key has the same value from a file as from standard input', async () => {
     const path = join(folder, 'key');

@@ -1,9 +1,9 @@
-import { mkdtempSync, readFileSync, existsSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, existsSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from '@jest/globals';
+import { afterAll, beforeAll, beforeEach, expect, test } from '@jest/globals';
 
+import { useFolder } from '../../../../test/kit/folder.ts';
 import { run as runHere, type RunResult, type RunOptions } from '../testing/run-program.ts';
 import { FakeMember } from '../testing/fake-member.ts';
 
@@ -22,10 +22,9 @@ beforeAll(async () => {
 });
 afterAll(() => fakeMember.stop());
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'env-cli-'));
+  folder = useFolder();
   paged = join(folder, 'paged');
 });
-afterEach(() => rmSync(folder, { recursive: true }));
 
 function run(line: string, options: RunOptions = {}): Promise<RunResult> {
   const env = {

@@ -1,9 +1,9 @@
-import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { chmodSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 
-import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
+import { beforeEach, describe, expect, test } from '@jest/globals';
 
+import { useFolder } from '../../../../test/kit/folder.ts';
 import { run as runHere, type RunResult } from '../testing/run-program.ts';
 import { readSettings, requireContextFiles } from './settings.ts';
 
@@ -11,11 +11,10 @@ let home: string;
 let file: string;
 let env: Record<string, string>;
 beforeEach(() => {
-  home = mkdtempSync(join(tmpdir(), 'env-cli-'));
+  home = useFolder();
   file = join(home, 'env-cli', 'contexts.json');
   env = { XDG_CONFIG_HOME: home };
 });
-afterEach(() => rmSync(home, { recursive: true }));
 
 function run(line: string, more: Readonly<Record<string, string>> = {}): Promise<RunResult> {
   return runHere(line.split(' '), { env: { ...env, ...more } });

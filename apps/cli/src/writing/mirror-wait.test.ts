@@ -1,14 +1,14 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { StuckReason } from '@env-cli/wire';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 
+import { useFolder } from '../../../../test/kit/folder.ts';
 import { FakeMember, FakeRefusal } from '../testing/fake-member.ts';
 import { run } from '../testing/run-program.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'env-cli-wait-'));
+const folder = useFolder();
 const manifest = '{apiVersion: env-cli.io/v1, kind: Environment, spec: {name: a, variables: [{name: A, value: x}]}}';
 let member: FakeMember;
 
@@ -24,7 +24,6 @@ beforeAll(async () => {
 });
 afterAll(() => {
   member.stop();
-  rmSync(folder, { recursive: true });
 });
 
 const writes = [

@@ -1,18 +1,17 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import type { IncomingHttpHeaders } from 'node:http';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { afterAll, expect, test } from '@jest/globals';
+import { expect, test } from '@jest/globals';
 
+import { useFolder } from '../../../../../test/kit/folder.ts';
 import { waiting } from '../../consuming/served.ts';
 import { LongPolls, pollsMax } from '../../serving/long-polls.ts';
 import { replyTo, type Site } from '../../serving/routes.ts';
 import { agentOptionsOf, type AgentFlags } from './agent-options.ts';
 import { listenerWarning } from './listener-warning.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'env-cli-agent-'));
-afterAll(() => rmSync(folder, { recursive: true }));
+const folder = useFolder();
 
 const site: Site = {
   environments: [

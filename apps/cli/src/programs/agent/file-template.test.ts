@@ -1,15 +1,14 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { afterAll, expect, test } from '@jest/globals';
+import { expect, test } from '@jest/globals';
 
+import { useFolder } from '../../../../../test/kit/folder.ts';
 import { agentOptionsOf } from './agent-options.ts';
 import { contentOf } from './file-content.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'env-cli-template-'));
+const folder = useFolder();
 const source = join(folder, 'in');
-afterAll(() => rmSync(folder, { recursive: true }));
 
 const values = new Map([
   ['a', [{ name: 'A', value: '$& ${A}' }]],

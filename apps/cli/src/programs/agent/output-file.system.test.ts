@@ -2,7 +2,6 @@ import { execFileSync } from 'node:child_process';
 import {
   chmodSync,
   chownSync,
-  mkdtempSync,
   readdirSync,
   readFileSync,
   rmSync,
@@ -11,11 +10,11 @@ import {
   utimesSync,
   writeFileSync,
 } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 
-import { afterEach, beforeEach, expect, test } from '@jest/globals';
+import { beforeEach, expect, test } from '@jest/globals';
 
+import { useFolder } from '../../../../../test/kit/folder.ts';
 import { describeWhere, rootMissing } from '../../../../../test/support/capability.ts';
 import { type FileOptions, fileOptionsOf } from './file-options.ts';
 import { describeRemoval, OutputFile } from './output-file.ts';
@@ -23,10 +22,9 @@ import { describeRemoval, OutputFile } from './output-file.ts';
 let folder: string;
 let path: string;
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'env-cli-file-'));
+  folder = useFolder();
   path = join(folder, 'run', 'shop', 'a.env');
 });
-afterEach(() => rmSync(folder, { recursive: true }));
 
 /** The file of a new agent. */
 async function prepared(options: Partial<FileOptions> = {}): Promise<OutputFile> {

@@ -1,10 +1,10 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setImmediate as turn } from 'node:timers/promises';
 
-import { afterAll, describe, expect, test } from '@jest/globals';
+import { describe, expect, test } from '@jest/globals';
 
+import { useFolder } from '../../../../../test/kit/folder.ts';
 import type { Event } from './event.ts';
 import { EventQueue, queuedEventsMax } from './event-queue.ts';
 import { type Format, slackFormat, teamsFormat, webhookFormat } from './formats.ts';
@@ -174,9 +174,8 @@ test('the notifier is unhealthy until each source has worked, and while a part h
 });
 
 describe('the state file', () => {
-  const folder = mkdtempSync(join(tmpdir(), 'env-cli-notify-'));
+  const folder = useFolder();
   const path = join(folder, 'notify.json');
-  afterAll(() => rmSync(folder, { recursive: true }));
 
   function edited(edit: (text: string) => string): string {
     rmSync(path, { force: true });

@@ -1,18 +1,17 @@
 import { once } from 'node:events';
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 
 import { until } from '@env-cli/support/testing';
-import { afterAll, expect, test } from '@jest/globals';
+import { expect, test } from '@jest/globals';
 
+import { useFolder } from '../../../../../test/kit/folder.ts';
 import { SecretFiles } from './secret-files.ts';
 import type { SourceListener } from './source.ts';
 import { WatchedRun } from './watched-run.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'env-cli-burst-'));
-afterAll(() => rmSync(folder, { recursive: true }));
+const folder = useFolder();
 
 test('run --watch restarts once for a burst of changes and for a change during the stop', async () => {
   const starts = join(folder, 'starts');

@@ -1,11 +1,11 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { timestampFromDate } from '@bufbuild/protobuf/wkt';
 import { AccessMode, ChangeKind, MemberRole } from '@env-cli/wire';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
 
+import { useFolder } from '../../../../../test/kit/folder.ts';
 import { FakeMember, FakeRefusal } from '../../testing/fake-member.ts';
 import { run, type RunResult } from '../../testing/run-program.ts';
 import { similarWord } from '../../arguments/similar-word.ts';
@@ -27,13 +27,12 @@ const denial = {
 const notEnforced = (subject: string): string =>
   `Access control is not on, so ${subject} can still do everything. To enforce the grants, run 'env-cli access on'.\n`;
 
-let folder: string;
+const folder = useFolder();
 let member: FakeMember;
 let rules: { mode: AccessMode; grants: readonly object[] };
 let denials: readonly object[];
 
 beforeAll(async () => {
-  folder = mkdtempSync(join(tmpdir(), 'env-cli-access-'));
   member = await FakeMember.start({
     'Access.Show': ({ subject }) => ({
       mode: rules.mode,
@@ -54,7 +53,6 @@ beforeAll(async () => {
 });
 afterAll(() => {
   member.stop();
-  rmSync(folder, { recursive: true });
 });
 beforeEach(() => {
   member.requests.length = 0;

@@ -1,22 +1,20 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { createHash } from 'node:crypto';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { AuditChain, type ChainPosition, chainStart, headerLineOf } from '@env-cli/audit';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 
+import { useFolder } from '../../../../../test/kit/folder.ts';
 import { FakeMember } from '../../testing/fake-member.ts';
 import { run, type RunResult } from '../../testing/run-program.ts';
 
 let member: FakeMember;
-let folder: string;
+const folder = useFolder();
 beforeAll(async () => {
   member = await FakeMember.start({});
-  folder = mkdtempSync(join(tmpdir(), 'env-cli-audit-'));
 });
 afterAll(() => {
   member.stop();
-  rmSync(folder, { recursive: true });
 });
 
 const audit = (...flags: readonly string[]): Promise<RunResult> =>

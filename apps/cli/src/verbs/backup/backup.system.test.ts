@@ -1,10 +1,10 @@
 import { createHash } from 'node:crypto';
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
+import { afterAll, beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
 
+import { useFolder } from '../../../../../test/kit/folder.ts';
 import { run } from '../../testing/run-program.ts';
 import { FakeMember, FakeRefusal } from '../../testing/fake-member.ts';
 
@@ -24,10 +24,9 @@ beforeAll(async () => {
 });
 afterAll(() => fakeMember.stop());
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'env-cli-cli-backup-'));
+  folder = useFolder();
   file = join(folder, 'a.backup');
 });
-afterEach(() => rmSync(folder, { recursive: true }));
 
 function respondWith(responses: readonly object[]): void {
   fakeMember.handlers['Cluster.Backup'] = () => ({ responses });

@@ -1,12 +1,12 @@
 import { execFile, spawnSync } from 'node:child_process';
-import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { chmodSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 
+import { useFolder } from '../../../../../test/kit/folder.ts';
 import { describeWhere } from '../../../../../test/support/capability.ts';
 import { shells, type Shell } from './shell-scripts.ts';
 import { run } from '../../testing/run-program.ts';
@@ -17,10 +17,9 @@ const names = ['payments/dev', 'payments/prod', 'shop/prod'];
 const longTimeout = { ENV_CLI_COMPLETION_TIMEOUT: '1m' };
 
 let fakeMember: FakeMember;
-let folder: string;
+const folder = useFolder();
 
 beforeAll(async () => {
-  folder = mkdtempSync(join(tmpdir(), 'env-cli-'));
   fakeMember = await FakeMember.start({
     'Environments.List': ({ prefix, namespace }) => ({
       environments: names.filter((name) => namespace !== 'empty' && name.startsWith(prefix)).map((name) => ({ name })),
@@ -40,7 +39,6 @@ beforeAll(async () => {
 });
 afterAll(() => {
   fakeMember.stop();
-  rmSync(folder, { recursive: true });
 });
 
 /** `words`: the command line without the program name. The last word is incomplete. */

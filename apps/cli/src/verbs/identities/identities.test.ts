@@ -1,11 +1,11 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { timestampFromDate } from '@bufbuild/protobuf/wkt';
 import { issuerPresets } from '@env-cli/identity';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
 
+import { useFolder } from '../../../../../test/kit/folder.ts';
 import { FakeMember, FakeRefusal } from '../../testing/fake-member.ts';
 import { run, type RunResult } from '../../testing/run-program.ts';
 
@@ -14,15 +14,13 @@ const expireTime = timestampFromDate(new Date('2026-12-23T08:02:00Z'));
 const createTime = timestampFromDate(new Date('2026-11-23T08:02:00Z'));
 const listed = { id: '7', service: 'payments/api', createdBy: 'alice', reason: 'for CI', expireTime, createTime };
 
-let folder: string;
+const folder = useFolder();
 let member: FakeMember;
 beforeAll(async () => {
-  folder = mkdtempSync(join(tmpdir(), 'env-cli-identities-'));
   member = await FakeMember.start({});
 });
 afterAll(() => {
   member.stop();
-  rmSync(folder, { recursive: true });
 });
 beforeEach(() => {
   member.requests.length = 0;

@@ -1,5 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import type { MirrorProvider } from '@env-cli/provider-common';
@@ -7,6 +6,7 @@ import { mirrorProviders } from '@env-cli/provider-registry';
 import { DriftPolicy } from '@env-cli/wire';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
 
+import { useFolder } from '../../../../../test/kit/folder.ts';
 import { FakeMember, FakeRefusal } from '../../testing/fake-member.ts';
 import { run, type RunOptions } from '../../testing/run-program.ts';
 
@@ -159,7 +159,7 @@ test.each([
 test('a terminal asks before a mirror shows secrets, unless the user adds --yes', async () => {
   const warnings = [{ message: 'It shows secrets.', needsConfirmation: true }];
   member.handlers['Mirrors.Preview'] = ({ mirror }) => ({ mirror, checked: true, warnings });
-  const folder = mkdtempSync(join(tmpdir(), 'env-cli-mirror-'));
+  const folder = useFolder();
   const spec = { target: { provider: 'aws-ssm' } };
   writeFileSync(
     join(folder, 'm.json'),
@@ -174,7 +174,6 @@ test('a terminal asks before a mirror shows secrets, unless the user adds --yes'
         !!flag,
       ]);
     }
-  rmSync(folder, { recursive: true });
 });
 
 test('mirror create succeeds if its preview fails, and says so', async () => {

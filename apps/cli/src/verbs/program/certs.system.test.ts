@@ -1,18 +1,17 @@
 import { X509Certificate } from 'node:crypto';
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { afterEach, beforeEach, expect, test } from '@jest/globals';
+import { beforeEach, expect, test } from '@jest/globals';
 
+import { useFolder } from '../../../../../test/kit/folder.ts';
 import { run, type RunResult } from '../../testing/run-program.ts';
 
 let folder: string;
 beforeEach(async () => {
-  folder = mkdtempSync(join(tmpdir(), 'env-cli-certs-'));
+  folder = useFolder();
   await certs('create DIR --host env.internal 10.0.0.1 fd00::1 --user alice');
 });
-afterEach(() => rmSync(folder, { recursive: true }));
 
 const certs = (line: string): Promise<RunResult> => run(['certs', ...line.split(' ').map((word) => word.replace('DIR', folder))]);
 const certificateOf = (name: string): X509Certificate => new X509Certificate(readFileSync(join(folder, `${name}.pem`)));

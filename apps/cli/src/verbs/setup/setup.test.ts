@@ -1,9 +1,9 @@
-import { chmodSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { chmodSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from '@jest/globals';
 
+import { useFolder } from '../../../../../test/kit/folder.ts';
 import { FakeMember, FakeRefusal } from '../../testing/fake-member.ts';
 import { run, type RunResult } from '../../testing/run-program.ts';
 
@@ -30,7 +30,7 @@ beforeAll(async () => {
 });
 afterAll(() => member.stop());
 beforeEach(async () => {
-  home = mkdtempSync(join(tmpdir(), 'env-cli-setup-'));
+  home = useFolder();
   mkdirSync(join(home, 'project/apps/web/src'), { recursive: true });
   process.chdir(join(home, 'project'));
   save(project);
@@ -39,7 +39,6 @@ beforeEach(async () => {
 });
 afterEach(() => {
   process.chdir(repository);
-  rmSync(home, { recursive: true });
 });
 
 test('a project file selects nothing until the user accepts it, and then the nearest folder applies', async () => {

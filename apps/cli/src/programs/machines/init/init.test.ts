@@ -1,10 +1,10 @@
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { hostsOf } from '@env-cli/certificates';
-import { afterEach, beforeEach, expect, test } from '@jest/globals';
+import { beforeEach, expect, test } from '@jest/globals';
 
+import { useFolder } from '../../../../../../test/kit/folder.ts';
 import { parseConfiguration } from '../../../cluster-folder/member-configuration.ts';
 import { readContexts } from '../../../settings/contexts.ts';
 import { temporaryPathOf } from '../../../settings/private-file.ts';
@@ -13,9 +13,8 @@ import { neededSite } from './locations.ts';
 
 let home: string;
 beforeEach(() => {
-  home = mkdtempSync(join(tmpdir(), 'env-cli-init-'));
+  home = useFolder();
 });
-afterEach(() => rmSync(home, { recursive: true }));
 
 const init = (line: string, directory = 'prod'): Promise<RunResult> =>
   run(['cluster', 'init', '--admin=alice', `--directory=${join(home, directory)}`, ...line.split(' ')], { env: { HOME: home } });

@@ -1,16 +1,16 @@
 import { execFile } from 'node:child_process';
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 
 import { exportFormats } from '@env-cli/formats';
 import { afterAll, beforeAll, beforeEach, expect, test } from '@jest/globals';
 
+import { useFolder } from '../../../../../../test/kit/folder.ts';
 import { FakeMember } from '../../../testing/fake-member.ts';
 import { FakeRunner, variablesOfEnvFile } from '../../../testing/fake-runner.ts';
 import { run, type RunOptions, type RunResult } from '../../../testing/run-program.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'env-cli-github-'));
+const folder = useFolder();
 const envFile = join(folder, 'env');
 const secret = (name: string, value: string, more = {}) => ({ name, value, secret: true, ...more });
 let member: FakeMember;
@@ -57,7 +57,6 @@ beforeEach(() => {
 });
 afterAll(() => {
   member.stop();
-  rmSync(folder, { recursive: true });
 });
 
 test('export for GitHub Actions prints the masks before it appends the variables, and needs no --reveal', async () => {
