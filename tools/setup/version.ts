@@ -16,7 +16,6 @@ const imageOrPackage = /env-cli[a-z/-]*[:/-]/;
 const places: readonly Place[] = [
   { files: 'apps/{cli,server}/package.json', after: /^ {2}"version": "/ },
   { files: 'package-lock.json', after: /"name": "(?:env-cli|@env-cli\/\w+)",\s+"version": "/ },
-  { files: 'apps/cli/src/__snapshots__/program.test.ts.snap', after: /^\{\s+"version": "/ },
   { files: 'sdk/python/pyproject.toml', after: /^version = "/ },
   { files: 'deploy/chart/Chart.yaml', after: /^(?:version|appVersion): / },
   { files: 'deploy/**/*.{yaml,hcl}', after: imageOrPackage },

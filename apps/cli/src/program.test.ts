@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -915,7 +915,8 @@ describe('output for programs', () => {
   ])('env-cli %s -o json prints only JSON', async (line) => {
     const { exitCode, stdout, stderr } = await run([...line.split(' '), '-o', 'json']);
     expect({ exitCode, stderr }).toEqual({ exitCode: 0, stderr: '' });
-    expect(JSON.parse(stdout)).toMatchSnapshot();
+    const { version } = JSON.parse(await readFile('package.json', 'utf8')) as { readonly version: string };
+    expect(JSON.parse(stdout.replace(`"${version}"`, '"VERSION"'))).toMatchSnapshot();
   });
 
   test.each([
