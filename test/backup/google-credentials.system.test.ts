@@ -1,21 +1,21 @@
 import { generateKeyPairSync } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdtempDisposableSync, readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { expect, test } from '@jest/globals';
 
 import { TestAuthority } from '../../apps/server/src/testing/certificates.ts';
+import { useFolder } from '../kit/folder.ts';
 import { onOldestNode } from './oldest-command-line.ts';
 
 // The emulator of Cloud Storage gets no credentials, so its tests do not run this code.
 test('on Node.js 20, the command line sends the token of a service account to Cloud Storage', async () => {
-  using folder = mkdtempDisposableSync(join(tmpdir(), 'env-cli-google-'));
-  const { caFile, certFile, keyFile } = new TestAuthority(folder.path, 'storage').issue('server', 'IP:127.0.0.1');
-  const [accountFile, email] = [join(folder.path, 'account.json'), 'backups@example.iam.gserviceaccount.com'];
+  const folder = useFolder();
+  const { caFile, certFile, keyFile } = new TestAuthority(folder, 'storage').issue('server', 'IP:127.0.0.1');
+  const [accountFile, email] = [join(folder, 'account.json'), 'backups@example.iam.gserviceaccount.com'];
   const key = generateKeyPairSync('rsa', { modulusLength: 2048 }).privateKey.export({ type: 'pkcs8', format: 'pem' });
   writeFileSync(
     accountFile,

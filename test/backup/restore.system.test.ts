@@ -1,17 +1,13 @@
-import { execFile } from 'node:child_process';
-import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { promisify } from 'node:util';
 
-import { type Change, type Client, connect } from '@env-cli/client';
-import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import type { Change } from '@env-cli/client';
+import { describe, expect, test } from '@jest/globals';
 
-import { bundledMember, LocalCluster } from '../support/cluster.ts';
+import { useCluster } from '../kit/cluster.ts';
 import { isFullRun } from '../support/full-run.ts';
-
-const execute = promisify(execFile);
+import { restoreInto } from '../support/restore.ts';
 
 /** Number of environments that the load writes, deletes and creates again. */
 const environmentCount = isFullRun ? 40 : 8;
@@ -20,22 +16,8 @@ const writesBefore = isFullRun ? 300 : 150;
 /** Pause of a writer during the backup. Without it, the history grows by thousands of changes while the command starts. */
 const loadPauseMs = 20;
 
-let cluster: LocalCluster;
-let client: Client;
-let folder: string;
-let backup: string;
-
-beforeAll(async () => {
-  folder = mkdtempSync(join(tmpdir(), 'env-cli-backup-'));
-  backup = join(folder, 'a.backup');
-  cluster = await LocalCluster.start();
-  client = await connect(cluster.addresses);
-});
-afterAll(async () => {
-  await client.close();
-  await cluster.close();
-  rmSync(folder, { recursive: true });
-});
+const { admin, client, folder, processes: cluster, restore } = await useCluster({ members: 3 });
+const backup = join(folder, 'a.backup');
 
 const nameOf = (place: number): string => `shop/${String(place % environmentCount).padStart(2, '0')}`;
 
@@ -100,11 +82,6 @@ async function readEverything(revision: number, past: number): Promise<Record<st
   return found;
 }
 
-const cli = (...args: readonly string[]) =>
-  execute(process.execPath, ['apps/cli/bin/env-cli.js', ...args], {
-    env: { ...process.env, NODE_OPTIONS: '', ENV_CLI_ENDPOINT: cluster.addresses },
-  });
-
 describe('a restore from a backup that was taken under load', () => {
   test('a restored cluster has all environments and their history, and clients detect the new epoch', async () => {
     const mirrored = join(folder, 'mirrored');
@@ -116,11 +93,11 @@ describe('a restore from a backup that was taken under load', () => {
     });
     const load = new Load();
     await load.hasWritten(writesBefore);
-    await cli('backup', backup);
+    await admin.run(['backup', backup]);
     await load.stop();
     expect(statSync(backup).mode & 0o777).toBe(0o600);
     expect(readFileSync(backup).toString('latin1', 10, 20)).toBe('envcliBK\x00\x02');
-    const facts = JSON.parse((await cli('backup', 'verify', backup, '-o', 'json')).stdout) as {
+    const facts = JSON.parse((await admin.run(['backup', 'verify', backup, '-o', 'json'])).stdout) as {
       readonly revision: number;
       readonly environments: number;
     };
@@ -139,21 +116,7 @@ describe('a restore from a backup that was taken under load', () => {
     await watch.started;
 
     await Promise.all(cluster.members.map((member) => cluster.end(member.id, 'SIGTERM')));
-    for (const member of cluster.members) {
-      rmSync(member.dataDir, { recursive: true });
-      const members = cluster.members.map((other) => `${other.id}=${other.peerAddress}`).join(',');
-      await execute(process.execPath, [
-        '--disable-warning=ExperimentalWarning',
-        bundledMember,
-        'restore',
-        `--from=${backup}`,
-        `--member-id=${member.id}`,
-        `--data-dir=${member.dataDir}`,
-        `--members=${members}`,
-      ]);
-    }
-    for (const member of cluster.members) cluster.startMember(member.id);
-    await cluster.ready();
+    await restore(backup);
 
     // The same client continues, without its stored token and in a new session.
     const newest = facts.revision + 2 ** 32;
@@ -189,51 +152,36 @@ describe('a restore from a backup that was taken under load', () => {
 describe('a backup with encrypted secrets', () => {
   test('a backup with encrypted secrets can only be used with the master key of its cluster', async () => {
     const flags: string[] = [];
-    const restored = await LocalCluster.create({ memberCount: 1, directory: join(folder, 'restored'), flags });
+    const { client: one, processes: restored } = await useCluster({ flags, starts: false });
     const [member] = restored.members;
     const other = readFileSync(restored.masterKeyFile);
-    let one: Client | undefined;
     const refusal = async (): Promise<string> => {
       member!.log = '';
       restored.startMember(1);
       expect(await restored.exited(1)).toBe(5);
       return member!.log;
     };
-    try {
-      await execute(process.execPath, [
-        '--disable-warning=ExperimentalWarning',
-        bundledMember,
-        'restore',
-        `--from=${backup}`,
-        `--data-dir=${member!.dataDir}`,
-        `--members=1=${member!.peerAddress}`,
-      ]);
-      expect(await refusal()).toMatch(
-        /is the wrong master key for this cluster\. The keys of the cluster are wrapped with the master key [0-9a-f]{16}/,
-      );
-      flags.push('--master-key-file=');
-      expect(await refusal()).toMatch(/this cluster encrypts secrets, and this member has no master key/);
+    await restoreInto(restored, backup);
+    expect(await refusal()).toMatch(
+      /is the wrong master key for this cluster\. The keys of the cluster are wrapped with the master key [0-9a-f]{16}/,
+    );
+    flags.push('--master-key-file=');
+    expect(await refusal()).toMatch(/this cluster encrypts secrets, and this member has no master key/);
 
-      flags.length = 0;
-      writeFileSync(restored.masterKeyFile, readFileSync(cluster.masterKeyFile));
-      restored.startMember(1);
-      await restored.ready();
-      one = await connect(restored.addresses);
-      const opened: string[] = [];
-      for await (const { name } of one.environments.list({ prefix: 'shop/' })) {
-        const { environment } = await one.environments.get(name, { view: 'full' });
-        for (const { secret, value } of environment.variables) if (secret) opened.push(value!);
-      }
-      expect(opened.length).toBeGreaterThan(environmentCount / 2);
-      expect(opened.filter((text) => !/^hush \d+$/.test(text))).toEqual([]);
-      const history: Change[] = [];
-      for await (const change of one.environments.history(nameOf(0), { view: 'full' })) history.push(change);
-      const past = history.flatMap(({ variables }) => variables.flatMap(({ before, after }) => [before, after]));
-      expect(past.filter((side) => side?.secret === true && !/^hush \d+$/.test(side.value ?? ''))).toEqual([]);
-      expect(readFileSync(restored.masterKeyFile)).not.toEqual(other);
-    } finally {
-      await one?.close();
-      await restored.close();
+    flags.length = 0;
+    writeFileSync(restored.masterKeyFile, readFileSync(cluster.masterKeyFile));
+    await restored.startStopped();
+    const opened: string[] = [];
+    for await (const { name } of one.environments.list({ prefix: 'shop/' })) {
+      const { environment } = await one.environments.get(name, { view: 'full' });
+      for (const { secret, value } of environment.variables) if (secret) opened.push(value!);
     }
+    expect(opened.length).toBeGreaterThan(environmentCount / 2);
+    expect(opened.filter((text) => !/^hush \d+$/.test(text))).toEqual([]);
+    const history: Change[] = [];
+    for await (const change of one.environments.history(nameOf(0), { view: 'full' })) history.push(change);
+    const past = history.flatMap(({ variables }) => variables.flatMap(({ before, after }) => [before, after]));
+    expect(past.filter((side) => side?.secret === true && !/^hush \d+$/.test(side.value ?? ''))).toEqual([]);
+    expect(readFileSync(restored.masterKeyFile)).not.toEqual(other);
   });
 });

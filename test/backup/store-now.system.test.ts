@@ -2,25 +2,31 @@ import { randomBytes } from 'node:crypto';
 import { appendFileSync, copyFileSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { type Client, connect } from '@env-cli/client';
 import { eventually } from '@env-cli/support/testing';
-import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
+import { beforeAll, expect, jest, test } from '@jest/globals';
 
-import { run } from '../../apps/cli/src/testing/run-program.ts';
-import { LocalCluster } from '../support/cluster.ts';
+import { useCluster } from '../kit/cluster.ts';
+import { userAt } from '../kit/user.ts';
 
 const waitMs = 90_000;
 jest.setTimeout(2 * waitMs);
 
-let cluster: LocalCluster;
-let client: Client;
+const {
+  admin,
+  client,
+  folder,
+  processes: cluster,
+} = await useCluster({
+  members: 2,
+  memberFlags: (_id, site) => [`--backup-dir=${join(site.folder, 'backups')}`],
+});
 
-const path = (name: string): string => join(cluster.directory, name);
+const path = (name: string): string => join(folder, name);
 const names = (): string[] => readdirSync(path('backups')).filter((name) => name.endsWith('.backup'));
-const cli = (...words: string[]) => run([...words, '-e', cluster.member(2).apiAddress, '--timeout=90s']);
-const drill = (key: string) => run(['backup', 'drill', '--from', path('backups'), '--master-key-file', path(key)]);
+const atFollower = userAt(cluster.member(2).apiAddress);
+const drill = (key: string) => admin.attempt(['backup', 'drill', '--from', path('backups'), '--master-key-file', path(key)]);
 const newestKey = async (): Promise<string> =>
-  JSON.parse((await run(['backup', 'verify', path('backups'), '-o', 'json'])).stdout).masterKey;
+  JSON.parse((await admin.attempt(['backup', 'verify', path('backups'), '-o', 'json'])).stdout).masterKey;
 const ofLeader = async () =>
   (await client.cluster.statusOfAll()).members.find(({ status }) => status?.role === 'leader')?.status?.health;
 
@@ -31,22 +37,14 @@ function rotate(): Promise<{ readonly masterKey: string }> {
 
 // The tests are the steps of one story.
 beforeAll(async () => {
-  cluster = await LocalCluster.create({ memberCount: 2, memberFlags: () => [`--backup-dir=${path('backups')}`] });
-  for (const id of [1, 2]) cluster.startMember(id);
-  await cluster.ready();
-  client = await connect(cluster.addresses, { timeoutMs: waitMs });
   await client.cluster.transferLeader(1);
   await client.cluster.storeBackup();
-});
-afterAll(async () => {
-  await client?.close();
-  await cluster?.close();
 });
 
 test('a drill of the empty first backup warns, and backup --now at a follower stores the acknowledged writes', async () => {
   await client.environments.create('app', { variables: { KEY: { value: 'hush', secret: true } } });
   expect(await drill('master.key')).toMatchObject({ exitCode: 0, stderr: expect.stringContaining("run 'env-cli backup --now'") });
-  const { exitCode, stdout } = await cli('backup', '--now', '-o', 'json');
+  const { exitCode, stdout } = await atFollower.attempt('backup --now -o json');
   expect([exitCode, JSON.parse(stdout)]).toMatchObject([0, [{ outcome: 'stored', destination: path('backups'), revision: 1 }]]);
   expect((await ofLeader())?.backups).toMatchObject([{ newestRevision: 1 }]);
   const { masterKey } = await client.cluster.keys();
@@ -66,7 +64,7 @@ test('if the backup of a new master key fails, the leader warns, and the next le
   renameSync(path('backups'), path('away'));
   writeFileSync(path('backups'), '');
   const { masterKey } = await rotate();
-  expect(await cli('backup', '--now')).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('ENOTDIR') });
+  expect(await atFollower.attempt('backup --now')).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('ENOTDIR') });
   expect((await ofLeader())?.warnings.map(({ kind }) => kind)).toContain('backups-earlier-key');
   for (const id of [1, 2]) await cluster.end(id, 'SIGKILL');
   rmSync(path('backups'));

@@ -1,33 +1,16 @@
-import { spawnSync } from 'node:child_process';
 import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 
-import { type Client, connect } from '@env-cli/client';
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { expect, test } from '@jest/globals';
 
-import { run, type RunResult } from '../../apps/cli/src/testing/run-program.ts';
-import { bundledMember, LocalCluster } from '../support/cluster.ts';
+import { useCluster } from '../kit/cluster.ts';
+import { attemptProgram, type Result } from '../kit/program.ts';
+import { bundledMember } from '../support/cluster.ts';
 
-let cluster: LocalCluster;
-let client: Client;
+const { admin, client, folder } = await useCluster();
 
-beforeAll(async () => {
-  cluster = await LocalCluster.start({ memberCount: 1 });
-  client = await connect(cluster.addresses);
-});
-afterAll(async () => {
-  await client.close();
-  await cluster.close();
-});
-
-/** Runs the command line, and checks that it prints no secret. */
-async function cli(line: string, stdin: string | Uint8Array = '', ...more: string[]): Promise<RunResult> {
-  const env = { ENV_CLI_ENDPOINT: cluster.addresses, XDG_CONFIG_HOME: cluster.directory, PATH: process.env['PATH']! };
-  const result = await run([...line.split(' '), ...more], { env, stdin });
-  expect(result.stdout + result.stderr).not.toContain('hush');
-  return result;
-}
+const cli = (line: string, stdin: string | Uint8Array = ''): Promise<Result> => admin.attempt(line, { stdin, hides: 'hush' });
 
 const ends = (exitCode: number, message = '') => ({ exitCode, stderr: expect.stringContaining(message) });
 
@@ -109,7 +92,7 @@ test('import and run name the variables that sh drops, but not for a program tha
 });
 
 test('run and the agent write the bytes of a base64 value only with --decode', async () => {
-  const [bytes, path] = [Buffer.from('feedfeed0002', 'hex'), join(cluster.directory, 'store.jks')];
+  const [bytes, path] = [Buffer.from('feedfeed0002', 'hex'), join(folder, 'store.jks')];
   await cli('create binary --secret STORE=- OTHER=hush!', '/u3+\r\n7QAC\n');
   const agent = `agent binary --once --variable-file STORE:${path}`;
   await cli(`${agent} --decode STORE`);
@@ -117,12 +100,12 @@ test('run and the agent write the bytes of a base64 value only with --decode', a
   await cli(`${agent} --decode STORE`);
   expect([readFileSync(path), statSync(path).ino]).toEqual([bytes, ino]);
   // Only Linux has a folder in memory by default.
-  const verb = process.platform === 'linux' ? 'run binary' : `run binary --secret-dir ${cluster.directory}`;
+  const verb = process.platform === 'linux' ? 'run binary' : `run binary --secret-dir ${folder}`;
   const compare = `cmp -s ${path} "$STORE_FILE"`;
-  expect(await cli(`${verb} --secret-file STORE --decode STORE -- sh -c`, '', compare)).toMatchObject(ends(0));
+  expect(await cli(`${verb} --secret-file STORE --decode STORE -- sh -c '${compare}'`)).toMatchObject(ends(0));
   await cli(agent);
   expect(readFileSync(path, 'utf8')).toBe('/u3+\r\n7QAC');
-  expect(await cli(`${verb} --secret-file STORE -- sh -c`, '', compare)).toMatchObject(ends(0));
+  expect(await cli(`${verb} --secret-file STORE -- sh -c '${compare}'`)).toMatchObject(ends(0));
   expect(await cli(`${verb} --secret-file OTHER --decode OTHER -- true`)).toMatchObject(ends(1, 'OTHER is not base64'));
   expect(await cli('run binary --decode STORE -- true')).toMatchObject(ends(2, 'needs a --secret-file'));
   expect(await cli(`${agent} --decode OTHER`)).toMatchObject(ends(2, 'needs a --variable-file'));
@@ -183,8 +166,7 @@ test('a URL without a scheme and a long number are stored, and check warns of th
   });
 });
 
-test('env-cli-server warns of a repeated list', () => {
+test('env-cli-server warns of a repeated list', async () => {
   const args = ['--print-config', '--members', '1=a:1', '--members=2=b:1'];
-  const { status, stderr } = spawnSync(process.execPath, [bundledMember, ...args], { encoding: 'utf8' });
-  expect({ exitCode: status, stderr }).toEqual(ends(0, '--members is repeated'));
+  expect(await attemptProgram([process.execPath, bundledMember, ...args])).toMatchObject(ends(0, '--members is repeated'));
 });

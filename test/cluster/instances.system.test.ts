@@ -1,34 +1,17 @@
 import { once } from 'node:events';
 import { get, type IncomingMessage } from 'node:http';
 
-import { type Client, connect } from '@env-cli/client';
 import { until } from '@env-cli/support/testing';
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { expect, test } from '@jest/globals';
 
-import { run } from '../../apps/cli/src/testing/run-program.ts';
-import { freePorts } from '../../apps/server/src/testing/free-ports.ts';
-import { LocalCluster } from '../support/cluster.ts';
+import { useCluster } from '../kit/cluster.ts';
 
-let cluster: LocalCluster;
-let client: Client;
-let httpPorts: readonly number[];
-
-beforeAll(async () => {
-  httpPorts = await freePorts(3);
-  cluster = await LocalCluster.start({ memberFlags: (id) => [`--http-listen=127.0.0.1:${httpPorts[id - 1]}`] });
-  client = await connect(cluster.addresses);
-});
-afterAll(async () => {
-  await client.close();
-  await cluster.close();
-});
-
-const cli = (line: string) => run(line.split(' '), { env: { ENV_CLI_ENDPOINT: cluster.addresses } });
+const { admin, client, origins, processes: cluster } = await useCluster({ members: 3, http: true });
 
 /** Linux accepts each address of 127.0.0.0/8 as a source. */
 async function fetchFrom(localAddress: string, memberId: number, path: string, etag = ''): Promise<IncomingMessage> {
   const headers = { 'x-env-cli': 'true', 'x-vault-token': 'trial', 'if-none-match': etag };
-  const request = get({ host: '127.0.0.1', port: httpPorts[memberId - 1], path, headers, localAddress });
+  const request = get(origins[memberId - 1] + path, { headers, localAddress });
   const [response] = (await once(request, 'response')) as [IncomingMessage];
   await once(response.resume(), 'end');
   return response;
@@ -38,7 +21,7 @@ test('--wait sent reaches a live environment and a long poll of a dependent, and
   await client.environments.create('base', { variables: { KEY: { value: 'first', secret: true } } });
   await client.links.grant('base', { scope: 'app' });
   await client.environments.create('app', { parents: ['base'] });
-  expect(await cli('set base LEVEL=1 --wait sent')).toMatchObject({
+  expect(await admin.attempt('set base LEVEL=1 --wait sent')).toMatchObject({
     exitCode: 5,
     stderr: expect.stringContaining('no instance'),
   });
@@ -48,10 +31,13 @@ test('--wait sent reaches a live environment and a long poll of a dependent, and
   const { etag } = (await fetchFrom('127.0.0.2', 2, '/v1/environments/app')).headers;
   const poll = fetchFrom('127.0.0.2', 2, '/v1/environments/app?wait=50', etag);
   await until(async () => (await client.instances.list('app')).instances.filter((each) => each.subscribed).length === 2);
-  expect(await cli('set base LEVEL=2 --wait sent')).toMatchObject({ exitCode: 0, stderr: expect.stringContaining('Sent to 2') });
+  expect(await admin.attempt('set base LEVEL=2 --wait sent')).toMatchObject({
+    exitCode: 0,
+    stderr: expect.stringContaining('Sent to 2'),
+  });
   expect((await poll).statusCode).toBe(200);
 
-  const { exitCode, stdout } = await cli('instances app');
+  const { exitCode, stdout } = await admin.attempt('instances app');
   expect(exitCode).toBe(0);
   expect(stdout).toMatch(/127\.0\.0\.1 +\d+ +current +yes[^]*127\.0\.0\.2 +\d+ +current[^]*127\.0\.0\.3 +\d+ +behind +no/);
   await live.close();
@@ -65,5 +51,8 @@ test('the list is incomplete while a member is down, and after its restart', asy
   expect((await client.instances.list('restart')).incomplete).toEqual([`member ${id} does not respond`]);
   cluster.startMember(id);
   await until(async () => (await client.instances.list('restart')).incomplete.join().includes(`member ${id} has restarted`));
-  expect(await cli('set restart A=1 --wait sent')).toMatchObject({ exitCode: 5, stderr: expect.stringContaining('incomplete') });
+  expect(await admin.attempt('set restart A=1 --wait sent')).toMatchObject({
+    exitCode: 5,
+    stderr: expect.stringContaining('incomplete'),
+  });
 });

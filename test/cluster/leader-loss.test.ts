@@ -1,47 +1,22 @@
-import { execFile } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 
-import { type Client, connect } from '@env-cli/client';
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { expect, test } from '@jest/globals';
 
-import { LocalCluster } from '../support/cluster.ts';
+import { useCluster } from '../kit/cluster.ts';
 import { fileDifferences, hashDifferences, settled } from '../support/equality.ts';
 import { Ledger } from '../support/ledger.ts';
 
 const waitMs = 90_000;
 const ledger = new Ledger();
-let cluster: LocalCluster;
-let client: Client;
-let directory: string;
 let firstLeaderId: number;
 
-beforeAll(async () => {
-  directory = mkdtempSync(join(tmpdir(), 'env-cli-mirror-'));
-  cluster = await LocalCluster.start();
-  client = await connect(cluster.addresses, { timeoutMs: waitMs });
-  await client.mirrors.create({ name: 'files', target: { provider: 'file', directory, format: 'dotenv' } });
-});
-afterAll(async () => {
-  await client?.close();
-  await cluster?.close();
-  rmSync(directory, { recursive: true, force: true });
-});
+const { admin, client, folder, processes: cluster } = await useCluster({ members: 3, needs: 'disks' });
+const directory = join(folder, 'mirrored');
+await client.mirrors.create({ name: 'files', target: { provider: 'file', directory, format: 'dotenv' } });
 
-/** Runs the built command line, and returns its output. */
-async function cli(args: readonly string[], input: string = ''): Promise<string> {
-  const running = promisify(execFile)(process.execPath, [
-    'apps/cli/bin/env-cli.js',
-    ...args,
-    '-e',
-    cluster.addresses,
-    '--timeout=90s',
-  ]);
-  running.child.stdin?.end(input);
-  return (await running).stdout;
-}
+/** Runs the built command line, and returns its standard output. */
+const cli = async (line: string, stdin = ''): Promise<string> =>
+  (await admin.spawn(line, { stdin }).result()).expecting(0, line).stdout;
 
 async function writeAndRead(environment: string, afterWrite: (count: number) => Promise<unknown> | null): Promise<void> {
   for (let count = 1; count <= 20; count++) {
@@ -59,8 +34,8 @@ async function expectDelivered(): Promise<void> {
 }
 
 test('three members deliver a secret from the command line to a mirror', async () => {
-  await cli(['set', 'shop/prod', 'KEY=-', '--secret', '--create'], 'hush');
-  expect(await cli(['get', 'shop/prod'])).not.toContain('hush');
+  await cli('set shop/prod KEY=- --secret --create', 'hush');
+  expect(await cli('get shop/prod')).not.toContain('hush');
   await expectDelivered();
 });
 
@@ -75,7 +50,7 @@ test('after kill -9 of the leader, no write is lost or duplicated, no read is st
   expect(await ledger.violations(client)).toEqual([]);
   expect([...ledger.staleReads, ...ledger.failures]).toEqual([]);
   expect((await client.cluster.status()).leaderId).not.toBe(firstLeaderId);
-  expect(await cli(['get', 'shop/prod', 'KEY', '--reveal'])).toBe('hush\n');
+  expect(await cli('get shop/prod KEY --reveal')).toBe('hush\n');
   await expectDelivered();
 });
 

@@ -1,53 +1,29 @@
-import assert from 'node:assert/strict';
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { EnvCliError, type Environment } from '@env-cli/client';
-import { afterAll, afterEach, beforeAll, describe, expect, jest, test } from '@jest/globals';
+import { afterEach, describe, expect, jest, test } from '@jest/globals';
 
-import { run, type RunOptions, type RunResult } from '../../apps/cli/src/testing/run-program.ts';
 import { Environments } from '../../libs/client/src/environments/environments.ts';
 import { Mirrors } from '../../libs/client/src/mirrors/mirrors.ts';
 import { environmentYaml } from '../gitops/manifests.ts';
-import { LocalCluster } from '../support/cluster.ts';
+import { useCluster } from '../kit/cluster.ts';
+import type { UserOptions } from '../kit/user.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'env-cli-lifecycle-'));
-const certs = join(folder, 'certs');
 const inTwoDays = { now: () => new Date(Date.now() + 2 * 86_400_000) };
-let cluster: LocalCluster;
-
-/** Single quotes in `command` work as in a shell. */
-function attempt(command: string, user = 'root', options: RunOptions = {}): Promise<RunResult> {
-  const env = {
-    HOME: folder,
-    ENV_CLI_ENDPOINT: cluster.addresses,
-    ENV_CLI_TIMEOUT: '30s',
-    ENV_CLI_CA: join(certs, 'ca.pem'),
-    ENV_CLI_CERT: join(certs, `user-${user}.pem`),
-    ENV_CLI_KEY: join(certs, `user-${user}-key.pem`),
-  };
-  const words = command.match(/'[^']*'|\S+/g)!.map((word) => word.replaceAll("'", ''));
-  return run(words, { now: () => new Date(), ...options, env });
-}
+const { admin, as, folder } = await useCluster({ access: true, admin: 'root', users: { dev: [], lea: ['developer guarded/'] } });
+const { attempt, runAll: given } = admin;
 
 /** The data and the messages of a command that must succeed, with single spaces between columns. */
-async function output(command: string, user?: string, options?: RunOptions): Promise<string> {
-  const { exitCode, stdout, stderr } = await attempt(command, user, options);
-  if (exitCode !== 0) throw new Error(`${command}: ${stderr}`);
-  return (stdout + stderr).replaceAll(/ +/g, ' ');
-}
-
-async function given(...commands: readonly string[]): Promise<void> {
-  for (const command of commands) await output(command);
-}
+const output = async (command: string, user = 'root', options?: UserOptions): Promise<string> =>
+  (await as(user).output(command, options)).replaceAll(/ +/g, ' ');
 
 const revision = async (): Promise<number> => (JSON.parse(await output('list none/ -o json')) as { revision: number }).revision;
 
 /** The exit code and the message of a command that must change nothing. */
-async function refusal(command: string, user?: string): Promise<string> {
+async function refusal(command: string, user = 'root'): Promise<string> {
   const before = await revision();
-  const { exitCode, stderr } = await attempt(command, user);
+  const { exitCode, stderr } = await as(user).attempt(command);
   expect(await revision()).toBe(before);
   return `${exitCode} ${stderr}`;
 }
@@ -74,22 +50,7 @@ function beforeNextWrite(...commands: readonly string[]): void {
   });
 }
 
-beforeAll(async () => {
-  for (const words of [
-    ['create', certs, '--members', '1', '--user', 'root'],
-    ['user', 'dev', 'lea', '--directory', certs],
-  ])
-    assert.equal((await run(['certs', ...words], { env: { HOME: folder }, now: () => new Date() })).exitCode, 0);
-  const tls = { ca: 'ca.pem', cert: 'member-1.pem', key: 'member-1-key.pem' };
-  const flags = Object.entries(tls).map(([flag, file]) => `--tls-${flag}=${join(certs, file)}`);
-  cluster = await LocalCluster.start({ memberCount: 1, memberFlags: () => ['--client-certificates=optional', ...flags] });
-  await given('access grant root admin', 'access grant lea developer guarded/', 'access on --force');
-});
 afterEach(() => void jest.restoreAllMocks());
-afterAll(async () => {
-  await cluster?.close();
-  rmSync(folder, { recursive: true, force: true });
-});
 
 test('the commands of docs/lifecycle.md work in their order', async () => {
   const commands = readFileSync('docs/lifecycle.md', 'utf8').matchAll(/^env-cli ([^#\n]*)/gm);
@@ -379,16 +340,16 @@ test('delete --expired asks first, deletes dependents before sources, and keeps 
   const start = await revision();
   await given('set j/extended --delete-after 3d', 'set j/forever --delete-after never');
   const lines = 'j/child was deleted\nj/a-source was deleted\nj/b-used stays: it is a source of j/user\n';
-  expect(await attempt('delete --expired j/', 'root', inTwoDays)).toMatchObject({
+  expect(await attempt('delete --expired j/', inTwoDays)).toMatchObject({
     exitCode: 1,
     stderr: expect.stringContaining('add --yes'),
   });
   expect(await output('delete --expired j/ --dry-run', 'root', inTwoDays)).toContain(lines.replaceAll('was', 'would be'));
   const terminal = { stdin: 'y\n', stdinIsTerminal: true, stderrIsTerminal: true };
-  expect((await attempt('delete --expired j/', 'root', { ...inTwoDays, ...terminal })).stdout).toBe(lines);
+  expect((await attempt('delete --expired j/', { ...inTwoDays, ...terminal })).stdout).toBe(lines);
   expect(await output(`rollback j/forever ${start}`)).toContain('This state of j/forever expires at');
   await given('create j/wrong --label expiry/time=20270230T000000Z', 'access grant dev viewer j/');
-  const { exitCode, stdout } = await attempt('delete --expired j/ --yes -o json', 'dev', inTwoDays);
+  const { exitCode, stdout } = await as('dev').attempt('delete --expired j/ --yes -o json', inTwoDays);
   expect([exitCode, (JSON.parse(stdout) as { environments: unknown }).environments]).toMatchObject([
     1,
     [{ environment: 'j/wrong', state: 'failed' }, { state: 'kept' }, { environment: 'j/forever', state: 'failed' }],

@@ -1,54 +1,33 @@
-import { spawnSync } from 'node:child_process';
-import { chmodSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 
-import { type Client, connect } from '@env-cli/client';
 import { until } from '@env-cli/support/testing';
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { expect, test } from '@jest/globals';
 
-import { run } from '../../apps/cli/src/testing/run-program.ts';
 import { applyChange } from '../../libs/client/src/live/apply-change.ts';
 import { CacheFile } from '../../libs/client/src/live/cache/cache-file.ts';
-import { LocalCluster } from '../support/cluster.ts';
+import { useCluster } from '../kit/cluster.ts';
+import { writeIn } from '../kit/folder.ts';
+import { atEnd } from '../kit/lifetime.ts';
+import { attemptProgram } from '../kit/program.ts';
+import { wordsOf } from '../kit/user.ts';
 
-let cluster: LocalCluster;
-let client: Client;
-
-beforeAll(async () => {
-  cluster = await LocalCluster.start({ memberCount: 1 });
-  client = await connect(cluster.addresses);
-  save('stripe-key.txt', 'sk_live_example');
-  save('schema.yaml', /```yaml\n([^`]*)```/.exec(readFileSync('docs/schemas.md', 'utf8'))![1]!);
+const { admin, client, folder: directory } = await useCluster({ needs: 'threads' });
+writeIn(directory, 'stripe-key.txt', 'sk_live_example');
+writeIn(directory, 'schema.yaml', /```yaml\n([^`]*)```/.exec(readFileSync('docs/schemas.md', 'utf8'))![1]!);
+const user = admin.with({
+  env: { EDITOR: `"${process.execPath}" "${directory}/editor.cjs"` },
+  now: () => new Date('2020-01-01'),
 });
 
-afterAll(async () => {
-  await client.close();
-  await cluster.close();
-});
-
-function save(name: string, content: string): void {
-  writeFileSync(join(cluster.directory, name), content);
-}
-
+/** The files of a command are in the test's folder, and the output names them without it. */
 async function cli(line: string, stdin = ''): Promise<{ readonly exitCode: number; readonly output: string }> {
-  const { directory, addresses } = cluster;
-  const env = {
-    ENV_CLI_ENDPOINT: addresses,
-    XDG_CONFIG_HOME: directory,
-    EDITOR: `"${process.execPath}" "${directory}/editor.cjs"`,
-  };
-  const words = line
-    .split(' ')
-    .map((word) => word.replaceAll("'", '').replace(/[\w-]+\.(?:yaml|txt)$/, (name) => join(directory, name)));
-  const { exitCode, stdout, stderr } = await run(words, { env, stdin, now: () => new Date('2020-01-01') });
-  return { exitCode, output: (stdout + stderr).replaceAll(`${directory}/`, '') };
+  const words = wordsOf(line).map((word) => word.replace(/[\w-]+\.(?:yaml|txt)$/, (name) => join(directory, name)));
+  const { exitCode, output } = await user.attempt(words, { stdin });
+  return { exitCode, output: output.replaceAll(`${directory}/`, '') };
 }
 
-async function ok(line: string, stdin = ''): Promise<string> {
-  const result = await cli(line, stdin);
-  expect(result).toEqual({ exitCode: 0, output: result.exitCode === 0 ? result.output : line });
-  return result.output;
-}
+const ok = (line: string, stdin = ''): Promise<string> => user.output(line, { stdin });
 
 /** `^` stands for an inherited variable, and `*` for the own mark of a secret. */
 async function definitionOf(name: string): Promise<Record<string, string>> {
@@ -116,7 +95,8 @@ test.each([
 ])('edit --format %s changes only the edited definition', async (format, from, to, changed) => {
   const folder = format.replace(' ', '');
   await createFamily(folder);
-  save(
+  writeIn(
+    directory,
     'editor.cjs',
     `const fs = require('fs'), file = process.argv[2];
     fs.writeFileSync(file, fs.readFileSync(file, 'utf8').replace(...${JSON.stringify([from, to])}));`,
@@ -200,7 +180,7 @@ test('a state that was followed or cached equals a read, with its links and expi
   const { environment } = await client.environments.get('follow/app');
   const { value: change } = await client.environments.history('follow/app')[Symbol.asyncIterator]().next();
   expect(applyChange(before, change!)).toEqual(environment);
-  const file = new CacheFile(cluster.directory, new Uint8Array(32), {
+  const file = new CacheFile(directory, new Uint8Array(32), {
     namespace: 'default',
     environment: 'follow/app',
     view: 'masked',
@@ -266,22 +246,19 @@ test('the module of schema types compiles to exact types, and parses a live envi
   await ok('create typed MODE=b wait.time=2s __proto__=true');
   mkdirSync('.cache', { recursive: true });
   const folder = mkdtempSync(resolve('.cache/types-'));
-  try {
-    const use = String.raw`
+  atEnd(() => rmSync(folder, { recursive: true }));
+  const use = String.raw`
       export const typed = (all: Settings): ['a"\\' | 'b', number] => [all.MODE, all['wait.time']];
       // @ts-expect-error
       export const size = (all: Settings): number => all.SIZE;`;
-    writeFileSync(join(folder, 'settings.ts'), (await ok('schema types typed')) + use);
-    const flags =
-      '--ignoreConfig --noEmit --strict --exactOptionalPropertyTypes --skipLibCheck --module nodenext --types node --allowImportingTsExtensions --customConditions @env-cli/source';
-    const compiler = ['node_modules/typescript-native/bin/tsc', ...flags.split(' '), join(folder, 'settings.ts')];
-    expect(spawnSync(process.execPath, compiler, { encoding: 'utf8' })).toMatchObject({ status: 0, stdout: '' });
-    const { schema } = await import(join(folder, 'settings.ts'));
-    const live = await client.live('typed', { schema }).ready;
-    expect(Object.keys(variables).map((name) => live.get(name))).toEqual(['b', 2000, true, undefined]);
-  } finally {
-    rmSync(folder, { recursive: true });
-  }
+  writeFileSync(join(folder, 'settings.ts'), (await ok('schema types typed')) + use);
+  const flags =
+    '--ignoreConfig --noEmit --strict --exactOptionalPropertyTypes --skipLibCheck --module nodenext --types node --allowImportingTsExtensions --customConditions @env-cli/source';
+  const compiler = ['node_modules/typescript-native/bin/tsc', ...flags.split(' '), join(folder, 'settings.ts')];
+  expect(await attemptProgram([process.execPath, ...compiler])).toMatchObject({ exitCode: 0, stdout: '' });
+  const { schema } = await import(join(folder, 'settings.ts'));
+  const live = await client.live('typed', { schema }).ready;
+  expect(Object.keys(variables).map((name) => live.get(name))).toEqual(['b', 2000, true, undefined]);
 });
 
 test.each([
@@ -322,7 +299,7 @@ test.each([
 test('each verb that reads a frozen environment names it on standard error, and succeeds', async () => {
   await createFamily('cold');
   await ok('link revoke cold/base cold/');
-  const file = join(cluster.directory, 'cold.env');
+  const file = join(directory, 'cold.env');
   for (const line of [
     'get cold/app',
     'get cold/app A',
@@ -332,10 +309,7 @@ test('each verb that reads a frozen environment names it on standard error, and 
     'run cold/app -- true',
     `agent cold/app --once --file dotenv:${file}`,
   ]) {
-    const env = { ENV_CLI_ENDPOINT: cluster.addresses, XDG_CONFIG_HOME: cluster.directory, PATH: process.env['PATH']! };
-    expect({ line, ...(await run(line.split(' '), { env })) }).toEqual({
-      line,
-      exitCode: 0,
+    expect(await admin.run(line)).toMatchObject({
       stdout: expect.not.stringContaining('is frozen'),
       stderr: expect.stringContaining('cold/app is frozen'),
     });
@@ -344,11 +318,8 @@ test('each verb that reads a frozen environment names it on standard error, and 
 
 test('running followers learn of the start and the end of a freeze, and no command restarts', async () => {
   await createFamily('thaw');
-  const { directory, addresses } = cluster;
-  const env = { ENV_CLI_ENDPOINT: addresses, XDG_CONFIG_HOME: directory, PATH: process.env['PATH']! };
-  save('cache.key', 'k'.repeat(32));
-  chmodSync(join(directory, 'cache.key'), 0o600);
-  const cache = ['--cache-dir', join(directory, 'cache'), '--cache-key-file', join(directory, 'cache.key')];
+  const keyFile = writeIn(directory, 'cache.key', 'k'.repeat(32));
+  const cache = ['--cache-dir', join(directory, 'cache'), '--cache-key-file', keyFile];
   const marks = ['plain', 'cached'].map((name) => join(directory, name));
   const command = ['--', 'sh', '-c', 'touch "$0"; while test -e "$0"; do sleep 0.1; done'];
   const [logs, stop] = [['', '', '', ''], new AbortController()];
@@ -357,7 +328,7 @@ test('running followers learn of the start and the end of a freeze, and no comma
     ['run', 'thaw/app', '--watch', ...cache, ...command, marks[1]!],
     ['agent', 'thaw/app', '--listen', '127.0.0.1:0'],
     ['agent', 'thaw/', '--listen', '127.0.0.1:0'],
-  ].map((words, at) => run(words, { env, interrupted: stop.signal, onMessage: (text) => (logs[at] = text) }));
+  ].map((words, at) => admin.attempt(words, { interrupted: stop.signal, onMessage: (text) => (logs[at] = text) }));
   const live = await client.live('thaw/app').ready;
   try {
     await until(() => marks.every((mark) => existsSync(mark)) && logs.slice(2).every((log) => log.includes('serving')));

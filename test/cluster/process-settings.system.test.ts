@@ -1,25 +1,24 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { readFileSync } from 'node:fs';
 
 import { until } from '@env-cli/support/testing';
-import { afterEach, expect, test } from '@jest/globals';
+import { expect, test } from '@jest/globals';
 
+import { type KitOptions, useCluster } from '../kit/cluster.ts';
+import { useFolder, writeIn } from '../kit/folder.ts';
 import { describeWhere, linuxMissing } from '../support/capability.ts';
-import { type ClusterOptions, LocalCluster, loopback } from '../support/cluster.ts';
+import { type LocalCluster, loopback } from '../support/cluster.ts';
 
 /** Starts the member with a script of bash, in which `"$@"` is its command. */
-const startedBy = (script: string): ClusterOptions => ({
+const startedBy = (script: string): KitOptions => ({
   network: { ...loopback, launcherOf: () => ['bash', '-c', script, 'bash'] },
 });
 
 describeWhere('the process of a member', linuxMissing, () => {
-  let cluster: LocalCluster | undefined;
-  afterEach(() => cluster?.close());
+  let cluster: LocalCluster;
 
   /** Resolves when the member is ready, with the arguments and variables of its process. */
-  async function start(options: ClusterOptions): Promise<readonly string[]> {
-    cluster = await LocalCluster.start({ memberCount: 1, ...options });
+  async function start(options: KitOptions): Promise<readonly string[]> {
+    cluster = (await useCluster({ shortLived: false, ...options })).processes;
     const { pid } = cluster.member(1).process!;
     return ['cmdline', 'environ'].flatMap((file) => readFileSync(`/proc/${pid}/${file}`, 'utf8').split('\0'));
   }
@@ -28,10 +27,10 @@ describeWhere('the process of a member', linuxMissing, () => {
     const words = await start({ program: () => 'apps/server/bin/env-cli-server.js', nodeFlags: () => ['--no-deprecation'] });
     const expected = ['--max-semi-space-size=32', '--no-deprecation', 'MALLOC_ARENA_MAX=2'];
     expect(expected.filter((word) => !words.includes(word))).toEqual([]);
-    await cluster!.end(1, 'SIGTERM');
-    expect(cluster!.member(1).log).toContain('the member has stopped');
-    expect(cluster!.member(1).log).not.toContain('Warning');
-    expect(cluster!.member(1).log).not.toContain('could not apply its memory settings');
+    await cluster.end(1, 'SIGTERM');
+    expect(cluster.member(1).log).toContain('the member has stopped');
+    expect(cluster.member(1).log).not.toContain('Warning');
+    expect(cluster.member(1).log).not.toContain('could not apply its memory settings');
   });
 
   test.each([
@@ -40,14 +39,12 @@ describeWhere('the process of a member', linuxMissing, () => {
     ['an open file', 'file=$(mktemp); exec 9<"$file"; rm "$file"; ENV_CLI_CONFIG=/dev/fd/9 exec "$@"'],
   ])('a member starts with a configuration from %s, which a new program could not read again', async (_source, script) => {
     expect((await start(startedBy(script))).includes('--max-semi-space-size=32')).toBe(false);
-    await until(() => cluster!.member(1).log.includes('could not apply its memory settings'));
+    await until(() => cluster.member(1).log.includes('could not apply its memory settings'));
   });
 
   test('the variables of --env-file do not appear in the list of processes', async () => {
-    const folder = mkdtempSync(join(tmpdir(), 'env-cli-settings-'));
-    writeFileSync(join(folder, '.env'), 'CLOUD_PASSWORD=example\n');
-    const nodeFlags = (): string[] => [`--env-file=${join(folder, '.env')}`];
-    const words = await start({ nodeFlags }).finally(() => rmSync(folder, { recursive: true }));
+    const file = writeIn(useFolder(), '.env', 'CLOUD_PASSWORD=example\n');
+    const words = await start({ nodeFlags: () => [`--env-file=${file}`] });
     expect(words.includes('CLOUD_PASSWORD=example')).toBe(false);
   });
 

@@ -1,6 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { create } from '@bufbuild/protobuf';
@@ -30,6 +29,7 @@ import { ProtectedApi } from '../../apps/server/src/testing/protected-api.ts';
 import { TestServer } from '../../apps/server/src/testing/test-server.ts';
 import { LiveCache } from '../../libs/client/src/live/cache/live-cache.ts';
 import { planBackup } from '../../libs/operator/delivering/src/backups.ts';
+import { useFolder } from '../kit/folder.ts';
 
 const hourMs = 3_600_000;
 const dayMs = 24 * hourMs;
@@ -263,13 +263,12 @@ const places: [rule: string, expected: unknown, scenario: (jump: Jump) => Promis
 ];
 
 beforeEach(async () => {
-  folder = mkdtempSync(join(tmpdir(), 'env-cli-clocks-'));
+  folder = useFolder();
   app = await ProtectedApi.start();
   await app.write([set('app/dev', { LEVEL: 'info' })]);
 });
 afterEach(async () => {
   await app.close();
-  rmSync(folder, { recursive: true });
 });
 
 describe.each([

@@ -1,35 +1,20 @@
-import { execFile } from 'node:child_process';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 
-import { type Client, connect } from '@env-cli/client';
-import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
+import { expect, jest, test } from '@jest/globals';
 import * as fc from 'fast-check';
 
-import { run } from '../../apps/cli/src/testing/run-program.ts';
 import { type FileOptions, parseVariables } from '../../libs/formats/src/variables-file.ts';
-import { LocalCluster } from '../support/cluster.ts';
+import { useCluster } from '../kit/cluster.ts';
+import { writeIn } from '../kit/folder.ts';
+import type { Result } from '../kit/program.ts';
 import { isFullRun } from '../support/full-run.ts';
-import { folderOf, serverOf } from './packed-build.ts';
+import { cliOf, serverOf } from './packed-build.ts';
 
 jest.setTimeout(300_000);
 
 const build = 'level-5-5b21c1f';
-const folder = mkdtempSync(join(tmpdir(), 'env-cli-imported-files-'));
-let cluster: LocalCluster;
-let client: Client;
-
-beforeAll(async () => {
-  cluster = await LocalCluster.start({ memberCount: 1, program: () => serverOf(build) });
-  client = await connect(cluster.addresses, { timeoutMs: 60_000 });
-});
-afterAll(async () => {
-  await client?.close();
-  await cluster?.close();
-  rmSync(folder, { recursive: true });
-});
+const { admin, client, folder } = await useCluster({ program: () => serverOf(build) });
 
 /** Parts of values that a shell, Compose, Vercel or another store means in its own way. */
 const parts = [
@@ -78,12 +63,7 @@ const objects = fc
 const flat = fc.dictionary(fc.constantFrom('A', 'B'), value, { minKeys: 1 }).map((each) => JSON.stringify(each));
 const projectFiles = { '.env.example': 'A=', '.env.keys': 'DOTENV_PRIVATE_KEY=1', 'package.json': '{"name": "shop"}' };
 
-const released = (...words: readonly string[]) =>
-  promisify(execFile)(
-    process.execPath,
-    [join(folderOf(build), 'dist', 'cli.js'), ...words, '-e', cluster.addresses, '--timeout', '60s'],
-    { env: {} },
-  );
+const released = (...words: readonly string[]): Promise<Result> => admin.start([...cliOf(build), ...words]).result();
 
 async function valuesBelow(prefix: string): Promise<Record<string, object>> {
   const found: Record<string, object> = {};
@@ -113,37 +93,43 @@ test.each<[string, string, fc.Arbitrary<string>, readonly string[], Partial<File
     }
     for (const [name, text] of Object.entries(projectFiles)) writeFileSync(join(path, name), text);
     const words = (prefix: string): string[] => ['import', path, `${kind}/${prefix}/`, '--create', '--secret', ...flags];
-    await released(...words('old'));
+    (await released(...words('old'))).expecting(0, 'the import by 0.5.0');
     const expected = await valuesBelow(`${kind}/old/`);
     expect(Object.keys(expected).length).toBeGreaterThan(count / 2);
     for (const prefix of ['new', 'old']) {
-      expect(await run([...words(prefix), '-e', cluster.addresses, '--timeout', '60s'])).toMatchObject({ exitCode: 0 });
+      await admin.run(words(prefix));
       expect(await valuesBelow(`${kind}/${prefix}/`)).toEqual(expected);
     }
     // Each file that this version refuses needs a process of 0.5.0.
     for (const text of refused.slice(0, isFullRun ? 60 : 2)) {
-      writeFileSync(join(folder, `refused.${ending}`), text);
-      await expect(released('import', join(folder, `refused.${ending}`), 'refused', '--create', ...flags)).rejects.toThrow(
-        ', line ',
+      const { exitCode, stderr } = await released(
+        'import',
+        writeIn(folder, `refused.${ending}`, text),
+        'refused',
+        '--create',
+        ...flags,
       );
+      expect([exitCode > 0, stderr]).toEqual([true, expect.stringContaining(', line ')]);
     }
   },
 );
 
 test('a secret template that looks like an address in another store can be imported again, but replaces no other template', async () => {
-  const words = ['import', '-', 'address', '--create', '--secret', '--templates', '-e', cluster.addresses, '--timeout', '60s'];
+  const line = 'import - address --create --secret --templates';
   const stdin = 'HOST=db\nKEY=op://a/${HOST}/c\nURL=pg://${HOST}';
-  expect(await run(words, { stdin })).toMatchObject({ exitCode: 0 });
-  expect(await run(words, { stdin })).toMatchObject({ exitCode: 0 });
-  expect((await run(words, { stdin: 'HOST=db\nURL=op://a/${HOST}/c' })).stderr).toContain('a placeholder would replace URL');
+  await admin.run(line, { stdin });
+  await admin.run(line, { stdin });
+  expect((await admin.attempt(line, { stdin: 'HOST=db\nURL=op://a/${HOST}/c' })).stderr).toContain(
+    'a placeholder would replace URL',
+  );
 });
 
 test('a member of 0.5.0 keeps a secret that a file has only as a placeholder', async () => {
   await client.environments.create('kept', { variables: { KEY: { value: 'real', secret: true }, OLD: '1' } });
-  const words = ['import', '-', 'kept', '--replace', '-e', cluster.addresses, '--timeout', '60s'];
+  const line = 'import - kept --replace';
   const stdin = 'KEY=[SENSITIVE]\nPORT=1';
-  expect((await run(words, { stdin })).stderr).toContain('a placeholder would replace KEY');
-  expect(await run([...words, '--skip-empty'], { stdin })).toMatchObject({ exitCode: 0 });
+  expect((await admin.attempt(line, { stdin })).stderr).toContain('a placeholder would replace KEY');
+  await admin.run(`${line} --skip-empty`, { stdin });
   expect((await client.environments.get('kept', { view: 'full' })).environment.variables).toMatchObject([
     { name: 'KEY', value: 'real', secret: true },
     { name: 'PORT' },

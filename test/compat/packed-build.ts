@@ -4,6 +4,8 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { brotliDecompressSync } from 'node:zlib';
 
+import type * as Sdk from '@env-cli/client';
+
 const folder = new URL('./builds/', import.meta.url);
 const ending = '.json.br';
 /** Maximum size of an unpacked build, far above the usual size. */
@@ -81,7 +83,17 @@ export function folderOf(name: string): string {
   return target;
 }
 
-/** The server program in {@link folderOf}. `sdk.js` and `cli.js` are next to it. */
+/** The server program in {@link folderOf}. */
 export function serverOf(name: string): string {
   return join(folderOf(name), 'dist', 'main.js');
+}
+
+/** The command that starts the command line of a build. */
+export function cliOf(name: string): readonly string[] {
+  return [process.execPath, join(folderOf(name), 'dist', 'cli.js')];
+}
+
+/** The SDK of a build, with the types of the current one. */
+export async function sdkOf(name: string): Promise<typeof Sdk> {
+  return (await import(join(folderOf(name), 'dist', 'sdk.js'))) as typeof Sdk;
 }

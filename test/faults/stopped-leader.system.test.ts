@@ -1,40 +1,13 @@
-import { execFileSync } from 'node:child_process';
-import { join } from 'node:path';
+import { expect, test } from '@jest/globals';
 
-import { type Client, connect } from '@env-cli/client';
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { useCluster } from '../kit/cluster.ts';
 
-import { LocalCluster } from '../support/cluster.ts';
-
-let cluster: LocalCluster;
-let client: Client;
-
-const pem = (name: string): string => join(cluster.directory, 'certs', `${name}.pem`);
-
-beforeAll(async () => {
-  // Member 1 becomes the leader. The election timeout of the others is more than 8 minutes.
-  cluster = await LocalCluster.create({
-    flags: ['--heartbeat-interval=500ms', '--election-timeout-max=500s'],
-    memberFlags: (id) => [
-      `--election-ticks=${id === 1 ? 6 : 1000}`,
-      `--tls-ca=${pem('ca')}`,
-      `--tls-cert=${pem(`member-${id}`)}`,
-      `--tls-key=${pem(`member-${id}-key`)}`,
-    ],
-  });
-  execFileSync(
-    process.execPath,
-    ['apps/cli/bin/env-cli.js', 'certs', 'create', join(cluster.directory, 'certs'), '--user=alice'],
-    { stdio: 'pipe' },
-  );
-  for (const { id } of cluster.members) cluster.startMember(id);
-  await cluster.ready();
-  const tls = { caFile: pem('ca'), certFile: pem('user-alice'), keyFile: pem('user-alice-key') };
-  client = await connect(cluster.addresses, { tls, timeoutMs: 60_000 });
-});
-afterAll(async () => {
-  await client?.close();
-  await cluster?.close();
+// Member 1 becomes the leader. The election timeout of the others is more than 8 minutes.
+const { client, processes: cluster } = await useCluster({
+  members: 3,
+  tls: 'required',
+  flags: ['--heartbeat-interval=500ms', '--election-timeout-max=500s'],
+  memberFlags: (id) => [`--election-ticks=${id === 1 ? 6 : 1000}`],
 });
 
 test('after kill -9 of the leader, writes continue in the next term without an election timeout', async () => {

@@ -1,32 +1,21 @@
 import { readFileSync } from 'node:fs';
 
-import { type Client, connect } from '@env-cli/client';
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { expect, test } from '@jest/globals';
 
-import { run, type RunResult } from '../../apps/cli/src/testing/run-program.ts';
 import { makePlan } from '../../apps/cli/src/programs/manifests/make-plan.ts';
 import { parseManifests } from '../../apps/cli/src/programs/manifests/parse-manifests.ts';
 import { writeSteps } from '../../apps/cli/src/programs/manifests/step-write.ts';
-import { LocalCluster } from '../support/cluster.ts';
+import { useCluster } from '../kit/cluster.ts';
+import type { Result } from '../kit/program.ts';
 import { environmentYaml, objectYaml } from './manifests.ts';
 
-let cluster: LocalCluster;
-let client: Client;
+const { admin, client } = await useCluster({ needs: 'keys' });
 /** The output of all commands. */
 let printed = '';
 
-beforeAll(async () => {
-  cluster = await LocalCluster.start({ memberCount: 1 });
-  client = await connect(cluster.addresses, { timeoutMs: 60_000 });
-});
-afterAll(async () => {
-  await client?.close();
-  await cluster?.close();
-});
-
-async function cli(line: string, ...documents: readonly string[]): Promise<RunResult> {
-  const result = await run([...line.split(' '), '-e', cluster.addresses, '--timeout', '60s'], { stdin: documents.join('') });
-  printed += result.stdout + result.stderr;
+async function cli(line: string, ...documents: readonly string[]): Promise<Result> {
+  const result = await admin.attempt(line, { stdin: documents.join('') });
+  printed += result.output;
   return result;
 }
 

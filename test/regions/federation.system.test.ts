@@ -5,8 +5,8 @@ import type { Client } from '@env-cli/client';
 import { until } from '@env-cli/support/testing';
 import { afterAll, afterEach, beforeAll, expect, test } from '@jest/globals';
 
+import { userAt } from '../kit/user.ts';
 import { PlantedSecrets } from '../secrets/planted.ts';
-import { envCli } from './command-line.ts';
 import { LocalFederation } from './federation.ts';
 import { arrived, read, write } from './values.ts';
 
@@ -16,14 +16,14 @@ let us: Client;
 let ap: Client;
 let hasRegionFlags = true;
 
-const cli = (region: string, line: string): Promise<string> => envCli(federation.cluster(region).addresses, line);
+const cli = (region: string, line: string): Promise<string> => userAt(federation.cluster(region).addresses).output(line);
 
 beforeAll(async () => {
   federation = await LocalFederation.create({
     regions: ['eu', 'us', 'ap'],
     delayMs: () => 10,
     recorded: 'ap',
-    cluster: (name) => ({ memberFlags: (id) => (hasRegionFlags ? federation.flagsOf(name, id) : []) }),
+    cluster: (name) => ({ shortLived: true, memberFlags: (id) => (hasRegionFlags ? federation.flagsOf(name, id) : []) }),
   });
   [eu, us, ap] = [federation.client('eu'), federation.client('us'), federation.client('ap')];
   await federation.certify('us', ['us'], await createAuthority());

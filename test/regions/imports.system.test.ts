@@ -1,7 +1,7 @@
 import { until } from '@env-cli/support/testing';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 
-import { run, type RunResult } from '../../apps/cli/src/testing/run-program.ts';
+import type { RunResult } from '../../apps/cli/src/testing/run-program.ts';
 import { PlacedRegions } from '../../apps/server/src/testing/placed-regions.ts';
 import { OperatedRegions } from './admin/operated-regions.ts';
 
@@ -19,9 +19,7 @@ beforeAll(async () => {
 });
 afterAll(() => regions.close());
 
-function inUs(command: string, stdin: string): Promise<RunResult> {
-  return run(['-e', regions.all.get('us').server.address, ...command.split(' ')], { now: () => new Date(), stdin });
-}
+const inUs = (command: string, stdin: string): Promise<RunResult> => cli.attempt('us', command, { stdin });
 
 async function valuesOf(name: string): Promise<string> {
   const { stdout } = await cli.attempt('us', `export ${name} --reveal`);

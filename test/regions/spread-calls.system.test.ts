@@ -1,5 +1,4 @@
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { type Change, type Client, connect, type Environment, type ListOptions, type Watch } from '@env-cli/client';
@@ -7,6 +6,7 @@ import { until } from '@env-cli/support/testing';
 import { afterAll, afterEach, beforeAll, expect, test } from '@jest/globals';
 
 import { PlacedRegions } from '../../apps/server/src/testing/placed-regions.ts';
+import { useFolder } from '../kit/folder.ts';
 import { OperatedRegions } from './admin/operated-regions.ts';
 import { settledSlots, SpreadLoad } from './spread-load.ts';
 import { write } from './values.ts';
@@ -106,21 +106,17 @@ test('a revision and a batch that exceed one message arrive in parts', async () 
 });
 
 test('run --watch restarts its command after a change in another region', async () => {
-  const folder = mkdtempSync(join(tmpdir(), 'env-cli-spread-'));
-  try {
-    const running = cli.attempt(
-      'us',
-      `run ${far} --watch -- /bin/sh -c 'test $X = last && exit 7; : > ${folder}/$X; exec /bin/sleep 100'`,
-    );
-    for (const value of ['first', 'second']) {
-      await write(eu, far, value);
-      await until(() => existsSync(join(folder, value)));
-    }
-    await write(eu, far, 'last');
-    expect((await running).exitCode).toBe(7);
-  } finally {
-    rmSync(folder, { recursive: true });
+  const folder = useFolder();
+  const running = cli.attempt(
+    'us',
+    `run ${far} --watch -- /bin/sh -c 'test $X = last && exit 7; : > ${folder}/$X; exec /bin/sleep 100'`,
+  );
+  for (const value of ['first', 'second']) {
+    await write(eu, far, value);
+    await until(() => existsSync(join(folder, value)));
   }
+  await write(eu, far, 'last');
+  expect((await running).exitCode).toBe(7);
 });
 
 test('the region that reveals a secret to a watch records it', async () => {
@@ -184,24 +180,20 @@ test.each([
   ['a delayed copy', 'delayed/', { delays: [{ region: 'us', ms: 200 }] }],
   ['no copy', 'absent/', { copies: ['eu'] }],
 ])('run --watch reads at the home in a region with %s', async (_, prefix, settings) => {
-  const folder = mkdtempSync(join(tmpdir(), 'env-cli-spread-'));
-  try {
-    await write(eu, `${prefix}a`, 'first');
-    await regions.place(prefix, settings);
-    const running = cli.attempt(
-      'us',
-      `run ${prefix}a --watch --debounce 1ms -- /bin/sh -c 'test $X = last && exit 7; : > ${folder}/$X; exec /bin/sleep 100'`,
-    );
-    for (const [seen, next] of [
-      ['first', 'second'],
-      ['second', 'last'],
-    ] as const) {
-      await until(() => existsSync(join(folder, seen)));
-      await write(eu, `${prefix}a`, next);
-    }
-    const { exitCode, stderr } = await running;
-    expect([exitCode, stderr.includes('updates have stopped')]).toEqual([7, false]);
-  } finally {
-    rmSync(folder, { recursive: true });
+  const folder = useFolder();
+  await write(eu, `${prefix}a`, 'first');
+  await regions.place(prefix, settings);
+  const running = cli.attempt(
+    'us',
+    `run ${prefix}a --watch --debounce 1ms -- /bin/sh -c 'test $X = last && exit 7; : > ${folder}/$X; exec /bin/sleep 100'`,
+  );
+  for (const [seen, next] of [
+    ['first', 'second'],
+    ['second', 'last'],
+  ] as const) {
+    await until(() => existsSync(join(folder, seen)));
+    await write(eu, `${prefix}a`, next);
   }
+  const { exitCode, stderr } = await running;
+  expect([exitCode, stderr.includes('updates have stopped')]).toEqual([7, false]);
 });
