@@ -2,13 +2,15 @@ import { readFileSync } from 'node:fs';
 
 import { expect, test } from '@jest/globals';
 
-import { parseLine } from '../../apps/cli/src/testing/command-tree.ts';
+import { commandsOf, parseLine } from '../../apps/cli/src/testing/command-tree.ts';
+
+const commands = commandsOf();
 
 test.each(['0.4.0', '0.5.0', '0.6.0', '0.7.0'])('each verb, flag and choice of version %s still parses', (version) => {
   const lines = readFileSync(new URL(`./command-lines-${version}.txt`, import.meta.url), 'utf8').match(/^[^#\s].*/gm)!;
   const refusals = lines.flatMap((line) => {
     try {
-      parseLine(line);
+      parseLine(line, commands);
       return [];
     } catch (error) {
       return [`${line}: ${String(error)}`];
@@ -20,6 +22,6 @@ test.each(['0.4.0', '0.5.0', '0.6.0', '0.7.0'])('each verb, flag and choice of v
 test.each(['gett a', 'cluster wrong', 'get a --wrong', 'get a -o wrong', 'delete a b'])(
   'the check of command lines refuses %s',
   (line) => {
-    expect(() => parseLine(line)).toThrow('error: ');
+    expect(() => parseLine(line, commands)).toThrow('error: ');
   },
 );

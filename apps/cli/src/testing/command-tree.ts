@@ -22,13 +22,18 @@ export function commandsOf(messages: string[] = []): Command[] {
   return withVerbs(createProgram({ io, invocation: null, verb: '', exitCode: 0, color: 'auto' }));
 }
 
-/** Parses a command line without running its verb. Throws if the parser refuses it. */
-export function parseLine(line: string): {
+/**
+ * Parses a command line without running its verb. Throws if the parser refuses it. Reused `commands` save time for many lines, but
+ * then an option of an earlier line counts as repeated.
+ */
+export function parseLine(
+  line: string,
+  commands: readonly Command[] = commandsOf(),
+): {
   readonly verb: string;
   readonly operands: readonly unknown[];
   readonly flags: object;
 } {
-  const commands = commandsOf();
   const called: Command[] = [];
   for (const verb of commands) {
     if (verb.commands.length === 0 || verb.registeredArguments.length > 0) verb.action(() => void called.push(verb));
