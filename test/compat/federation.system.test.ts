@@ -1,4 +1,3 @@
-import { dirname, join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 
 import type * as Sdk from '@env-cli/client';
@@ -9,7 +8,7 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { LocalFederation } from '../regions/federation.ts';
 import { bundledMember } from '../support/cluster.ts';
 import { Ledger } from '../support/ledger.ts';
-import { serverOf } from './packed-build.ts';
+import { sdkOf, serverOf } from './packed-build.ts';
 
 /** The last release without regions. */
 const build = 'level-3-d3131d3';
@@ -48,9 +47,12 @@ beforeAll(async () => {
     program: (id: number) => (upgraded.has(id) ? bundledMember : released),
     memberFlags: (id: number) => (upgraded.has(id) ? [...federation.flagsOf('eu', id), '--level-raise-after=1s'] : []),
   };
-  federation = await LocalFederation.create({ regions: ['us', 'eu'], cluster: (name) => (name === 'eu' ? mixed : {}) });
+  federation = await LocalFederation.create({
+    regions: ['us', 'eu'],
+    cluster: (name) => ({ shortLived: true, ...(name === 'eu' && mixed) }),
+  });
   await Promise.all(federation.names.map((name) => federation.restart(name)));
-  const sdk = (await import(join(dirname(released), 'sdk.js'))) as typeof Sdk;
+  const sdk = await sdkOf(build);
   const connect = (name: string) => sdk.connect(federation.cluster(name).addresses, { timeoutMs: waitMs });
   old = { eu: await connect('eu'), us: await connect('us') };
   await old.eu.environments.create('shop/prod', { variables: { KEY: { value: 'hush', secret: true } } });

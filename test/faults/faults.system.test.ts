@@ -1,6 +1,10 @@
 import { describeTrial, failpointTest, mainFaults, recoveryTests } from './trial-suite.ts';
 
-describeTrial(50, () => {
-  recoveryTests(mainFaults);
-  failpointTest({ 'log sync': 'kill before', 'hard state': 'kill after' });
-});
+describeTrial(
+  50,
+  () => {
+    recoveryTests(mainFaults);
+    failpointTest({ 'log sync': 'kill before', 'hard state': 'kill after' });
+  },
+  { shortLived: true },
+);

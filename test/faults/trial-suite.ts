@@ -34,7 +34,7 @@ export let disk: SmallDisk;
 export let trial: Trial;
 
 /** Runs `tests` on one trial, and then checks its history, which must have more than `readsMin` reads of each kind. */
-export function describeTrial(readsMin: number, tests: () => void): void {
+export function describeTrial(readsMin: number, tests: () => void, { shortLived = false } = {}): void {
   describeWhere(`three members under load, with faults (seed ${seed})`, missing, () => {
     let directory: string;
     beforeAll(async () => {
@@ -50,6 +50,7 @@ export function describeTrial(readsMin: number, tests: () => void): void {
         pauseMs,
         directory,
         faultyDisks: true,
+        shortLived,
       });
     });
     afterAll(async () => {

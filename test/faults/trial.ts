@@ -35,6 +35,8 @@ export interface TrialOptions {
   readonly directory?: string;
   /** Called when all directories exist, before the first member starts. */
   readonly prepare?: (cluster: LocalCluster) => void;
+  /** See the option of {@link LocalCluster}. */
+  readonly shortLived?: boolean;
   /** Defaults to 3. */
   readonly memberCount?: number;
 }
@@ -57,13 +59,14 @@ export class Trial {
 
   /** Starts a trial with ready members and a running workload. The caller closes it. */
   static async start(options: TrialOptions): Promise<Trial> {
-    const { network, memberCount = 3, faultyDisks } = options;
+    const { network, memberCount = 3, faultyDisks, shortLived = false } = options;
     const disks = new Map<number, FaultyDisk>();
     let cluster: LocalCluster;
     try {
       cluster = await LocalCluster.create({
         memberCount,
         network,
+        shortLived,
         ...(options.directory === undefined ? {} : { directory: options.directory }),
         // Small segments, so that the log often creates and removes them.
         flags: [

@@ -17,7 +17,12 @@ const porcupine = await buildPorcupine();
 let federation: LocalFederation;
 
 beforeAll(async () => {
-  federation = await LocalFederation.start({ regions: ['eu', 'us'], memberCount: 3, delayMs: () => 50 });
+  federation = await LocalFederation.start({
+    regions: ['eu', 'us'],
+    memberCount: 3,
+    delayMs: () => 50,
+    cluster: () => ({ shortLived: true }),
+  });
   for (const prefix of ['killed/', 'forced/']) {
     await federation.client('eu').regions.setPlacement(prefix);
     await federation.settled(prefix, 'eu');
