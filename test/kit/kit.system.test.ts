@@ -6,8 +6,9 @@ import { expect, test } from '@jest/globals';
 import { SampleProject } from '../repository/sample-project.ts';
 import { isAlive } from '../support/descendants.ts';
 import { useCluster } from './cluster.ts';
-import { Program } from './program.ts';
-import { wordsOf } from './user.ts';
+import { atEnd, beginScope, describeParts, endScope } from './lifetime.ts';
+import { attemptProgram, Program } from './program.ts';
+import { User, wordsOf } from './user.ts';
 
 test('each user of a cluster with access control has exactly the given rights', async () => {
   const cluster = await useCluster({ access: true, users: { lea: ['developer shop/'] } });
@@ -45,6 +46,37 @@ test('the words of a command are split like those of a shell', () => {
 test('a failed wait for a program shows both of its outputs', async () => {
   const program = new Program(['sh', '-c', 'echo first; echo second >&2']);
   await expect(program.waitFor('third')).rejects.toThrow(/third did not appear.*stdout: first\n\nstderr: second/s);
+});
+
+test('a wait for a command fails at once if the command shows a hidden text', async () => {
+  const waiting = new User({ hides: 'env-cli' }).waitFor('help', 'another text');
+  await expect(waiting).rejects.toMatchObject({ cause: { message: 'help shows env-cli' } });
+});
+
+test('the report of a failure has the output of a program that crashed, but no result that the test took', async () => {
+  await new Program(['sh', '-c', 'echo crashed >&2; exit 1']).exited;
+  await attemptProgram(['echo', 'taken']);
+  expect(describeParts()).toMatch(/stderr: crashed\n$/);
+});
+
+test('a clean-up that hangs is an error, and the earlier parts still close', async () => {
+  const closed: string[] = [];
+  beginScope();
+  atEnd(() => closed.push('earlier'));
+  atEnd(() => new Promise(() => undefined));
+  expect(await endScope(1)).toMatchObject([{ message: expect.stringContaining('has not ended after 1 ms') }]);
+  expect(closed).toEqual(['earlier']);
+});
+
+test('a clean-up that throws fails its test, block or file', () => {
+  const start = `const { atEnd } = await import('${resolve('test/kit/lifetime.ts')}'); const part = () => atEnd(() => fs.readFileSync('none'));`;
+  const suites = {
+    test: `${start} test('a', part);`,
+    block: `${start} beforeAll(part); test('a', () => {});`,
+    file: `${start} part(); test('a', () => {});`,
+  };
+  const project = new SampleProject(suites, { setupFilesAfterEnv: [resolve('test/kit/setup.ts')] });
+  expect(project.run().output).toContain('Test Suites: 3 failed, 3 total');
 });
 
 test('a failed test shows the output of its programs, and leaves no process and no folder behind', async () => {

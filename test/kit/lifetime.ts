@@ -6,6 +6,11 @@ interface Part {
   readonly describe?: () => string;
 }
 
+/** Jest has no time limit for the code that calls {@link endScope}. */
+const closeMsDefault = 300_000;
+/** Fake timers do not replace these copies. */
+const { setTimeout, clearTimeout } = globalThis;
+
 /** The innermost scope is the last one. The first one is that of the file. */
 const scopes: Part[][] = [[]];
 
@@ -30,16 +35,26 @@ export function beginScope(): void {
   scopes.push([]);
 }
 
-/** Closes all parts of the innermost scope, and returns the errors of those that failed. */
-export async function endScope(): Promise<unknown[]> {
+/** Closes all parts of the innermost scope, and returns the errors of those that failed or did not close in time. */
+export async function endScope(closeMsMax: number = closeMsDefault): Promise<unknown[]> {
   const parts = scopes.at(-1)!;
   const errors: unknown[] = [];
   for (let part = parts.pop(); part !== undefined; part = parts.pop())
-    await Promise.resolve()
-      .then(part.close)
-      .catch((error: unknown) => errors.push(error));
+    await closeWithin(part, closeMsMax).catch((error: unknown) => errors.push(error));
   if (scopes.length > 1) scopes.pop();
   return errors;
+}
+
+async function closeWithin({ close }: Part, msMax: number): Promise<void> {
+  let timer: NodeJS.Timeout | undefined;
+  const late = new Promise((_resolve, reject) => {
+    timer = setTimeout(() => reject(new Error(`this clean-up has not ended after ${msMax} ms: ${String(close)}`)), msMax);
+  });
+  try {
+    await Promise.race([close(), late]);
+  } finally {
+    clearTimeout(timer);
+  }
 }
 
 /** The last output of all programs and members of the open scopes. */

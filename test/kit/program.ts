@@ -42,7 +42,7 @@ export interface ProgramOptions {
   readonly stdin?: string | Uint8Array | null;
 }
 
-/** A child process. It is killed with its descendants at the end of the running test, block or file, and a failed test shows its output. */
+/** A child process. It is killed at the end of the running test, block or file. A failed test shows its output, unless it took the result. */
 export class Program {
   readonly process: ChildProcessWithoutNullStreams;
   /** Resolves to the exit code when all output has arrived. */
@@ -51,6 +51,7 @@ export class Program {
   stderr = '';
   readonly #command: string;
   #hasEnded = false;
+  #isResultTaken = false;
 
   constructor([file, ...args]: readonly string[], { env, cwd, stdin = '' }: ProgramOptions = {}) {
     const child = spawn(file!, args, { env, cwd });
@@ -72,7 +73,7 @@ export class Program {
     );
     atEnd(
       () => this.kill(),
-      () => (this.isRunning ? this.#describe() : ''),
+      () => (this.#isResultTaken ? '' : this.#describe()),
     );
   }
 
@@ -104,7 +105,9 @@ export class Program {
 
   /** Waits for the end. */
   async result(): Promise<Result> {
-    return new Result({ exitCode: await this.exited, stdout: this.stdout, stderr: this.stderr });
+    const exitCode = await this.exited;
+    this.#isResultTaken = true;
+    return new Result({ exitCode, stdout: this.stdout, stderr: this.stderr });
   }
 
   /** Sends a signal to the program alone, and returns the exit code. */
@@ -113,7 +116,7 @@ export class Program {
     return this.exited;
   }
 
-  /** Kills the program with its descendants. */
+  /** Kills the program, and on Linux its descendants. */
   async kill(): Promise<void> {
     const descendants = this.isRunning ? killDescendants(this.pid) : [];
     // A descendant that has lost its parent would keep the pipes open.

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { resolve } from 'node:path';
 
 import { type Client, connect, type ClientOptions } from '@env-cli/client';
-import { eventually } from '@env-cli/support/testing';
+import { until } from '@env-cli/support/testing';
 
 import { run, type RunOptions } from '../../apps/cli/src/testing/run-program.ts';
 import { closedAtEnd } from './lifetime.ts';
@@ -15,7 +15,7 @@ export const cliCommand: readonly string[] = [process.execPath, resolve('apps/cl
 export type Line = string | readonly string[];
 
 export interface UserOptions extends RunOptions {
-  /** No output of a command may contain this text. */
+  /** No output of a command in this process may contain this text. */
   readonly hides?: string;
 }
 
@@ -61,16 +61,17 @@ export class User {
   };
 
   /** Repeats a command until its output has this text. A timeout shows the last output. */
-  readonly waitFor = (line: Line, wanted: string | RegExp): Promise<Result> =>
-    eventually(
-      `${String(wanted)} in the output of ${String(line)}`,
-      async () => {
-        const result = await this.attempt(line);
-        if (typeof wanted === 'string' ? result.output.includes(wanted) : wanted.test(result.output)) return result;
-        throw new Error(result.output);
-      },
-      waitMsMax,
-    );
+  readonly waitFor = (line: Line, wanted: string | RegExp): Promise<Result> => {
+    let last = '';
+    // `eventually` would repeat a command that shows a hidden text.
+    return until(async () => {
+      const result = await this.attempt(line);
+      last = result.output;
+      return (typeof wanted === 'string' ? last.includes(wanted) : wanted.test(last)) && result;
+    }).catch((cause: unknown) => {
+      throw new Error(`${String(wanted)} did not appear. The last output of ${String(line)}:\n${last}`, { cause });
+    });
+  };
 
   /** Starts the built command line as a process. `env` adds variables. */
   readonly spawn = (line: Line, options?: ProgramOptions): Program => this.start([...cliCommand, ...wordsOf(line)], options);
@@ -97,9 +98,6 @@ export class User {
     );
   };
 }
-
-/** Shorter than the time limit of a test, so that the failure shows the output. */
-const waitMsMax = 110_000;
 
 /** A user without a certificate or token, for an address that no cluster of the kit has. */
 export function userAt(addresses: string, env: Readonly<Record<string, string>> = {}): User {
