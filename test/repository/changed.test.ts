@@ -54,6 +54,14 @@ test('a change outside of all subjects selects the suites beside it, and names t
   expect(describeChoice(chooseSuites([file], suites))).toContain(`${file}. To run them: npm test -- --tier=system,platforms`);
 });
 
+test('a change of the declaration of a program selects the suites of the program', () => {
+  expect(slower('apps/cli/src/verbs/rotate/rotate-command.ts')).toEqual(slower('apps/cli/src/programs/rotator/index.ts'));
+});
+
+test('a change of a page of the manual names the command for the suites that run pages', () => {
+  expect(chooseSuites(['docs/agent.md', 'CHANGELOG.md'], suites).otherFiles).toEqual(['docs/agent.md']);
+});
+
 test('test/costs.json names only suites that exist', () => {
   expect(recordedSuites.filter((suite) => !suites.includes(suite))).toEqual([]);
 });

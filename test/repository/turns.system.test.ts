@@ -1,8 +1,11 @@
+import { resolve } from 'node:path';
+
 import { expect, test } from '@jest/globals';
 
 import type { Cost } from '../../tools/tests/costs.ts';
 import { readsPages } from '../../tools/tests/page-readers.ts';
-import { attemptProgram } from '../kit/program.ts';
+import { useFolder } from '../kit/folder.ts';
+import { attemptProgram, runProgram } from '../kit/program.ts';
 import { SampleProject } from './sample-project.ts';
 
 const passing = "test('a', () => {});";
@@ -27,6 +30,10 @@ test('a turn passes over the suites whose recorded cost does not fit into its ti
   project.write('test/costs.json', JSON.stringify(costs));
   expect(project.run('--turn=0000000', '--minutes-max=10').started.toSorted()).toEqual(['a', 'b']);
   expect(project.run('--turn=0000000', '--minutes-max=30').started).toHaveLength(4);
+  expect(project.run('--turn=0000000', '--minutes-max=0')).toMatchObject({
+    status: 1,
+    output: expect.stringContaining('No suite fits'),
+  });
 });
 
 test('a run records the processor time of the programs that a suite starts, and nothing for a suite that fails', () => {
@@ -53,6 +60,19 @@ test('test:changed prints its choice, and refuses an unknown commit', async () =
     { exitCode: 2, stderr: expect.stringContaining('--since=no-such-commit is no commit') },
     { exitCode: 2, stderr: expect.stringContaining('use --since=COMMIT') },
   ]);
+});
+
+test('test:changed counts new, deleted and renamed files, but not the later commits of another branch', async () => {
+  const cwd = useFolder();
+  const changed = () =>
+    attemptProgram([process.execPath, resolve('tools/tests/test.mjs'), '--since=main', '--listTests'], { cwd });
+  expect(await changed()).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('needs Git and a clone') });
+  const history = `commit() { git add . && git -c user.name=a -c user.email=a@example.com commit -m a; }
+    git init -b main; echo {} >package.json; echo 1 >deleted; echo 2 >old; commit
+    git branch work; touch foreign; commit
+    git checkout work; git mv old renamed; commit; rm deleted; touch new`;
+  await runProgram(['sh', '-ec', history], { cwd });
+  expect((await changed()).stderr).toContain('depend on deleted, old, renamed, new.');
 });
 
 test('a run continues after its time limit or a kill with the suites that have not passed, until a source changes', () => {
@@ -110,6 +130,11 @@ test('a run that can be continued is not complete while a test is skipped', () =
     status: 3,
     output: expect.stringContaining('skipped tests: 1\n  a.test.ts'),
   });
+});
+
+test('a full run records no costs', () => {
+  const { status, output } = new SampleProject({ a: passing }).run('--full', '--record-costs');
+  expect([status, output]).toEqual([2, expect.stringContaining('without --full')]);
 });
 
 test.each(['--minutes=soon', '--minutes=', '--tier=slow', '--turn=missing.test.ts'])(

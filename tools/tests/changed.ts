@@ -15,13 +15,14 @@ export interface Choice {
   readonly suites: readonly string[];
   /** The long suites of the subjects for which the time does not suffice. */
   readonly leftOut: readonly string[];
-  /** The changed files that belong to no subject, and that suites of other folders can depend on. */
+  /** The changed files that belong to no subject, and that suites of other folders can depend on. Suites run the pages of the manual too. */
   readonly otherFiles: readonly string[];
 }
 
 /** The quick tier, the changed suites, the suites of the changed subjects, and the suites beside a changed file. */
 export function chooseSuites(changedFiles: readonly string[], allSuites: readonly string[]): Choice {
   const sources = changedFiles.filter((file) => !file.endsWith('.test.ts') && !file.endsWith('.md'));
+  const pages = changedFiles.filter((file) => /^(README|docs\/[^/]+)\.md$/.test(file));
   const changed = Object.entries(subjects).filter(([, subject]) => sources.some((file) => isInFolders(subject, file)));
   const folders = new Set(sources.map((file) => dirname(file)));
   const related = allSuites.filter(
@@ -30,14 +31,20 @@ export function chooseSuites(changedFiles: readonly string[], allSuites: readonl
   const required = allSuites.filter(
     (suite) => tierOf(suite) === 'quick' || changedFiles.includes(suite) || (tierOf(suite) !== 'long' && related.includes(suite)),
   );
-  const long = related.filter((suite) => !required.includes(suite)).toSorted((a, b) => costOf(a).duration - costOf(b).duration);
+  const long = byPriority(related.filter((suite) => !required.includes(suite)));
   const suites = suitesThatFit(required, long, minutesMax);
   return {
     subjects: changed.map(([name]) => name),
     suites,
     leftOut: long.filter((suite) => !suites.includes(suite)),
-    otherFiles: sources.filter((file) => !changed.some(([, subject]) => isInFolders(subject, file))),
+    otherFiles: [...sources, ...pages].filter((file) => !changed.some(([, subject]) => isInFolders(subject, file))),
   };
+}
+
+/** The suites of a single subject come before those that several subjects share, and short ones before long ones. */
+function byPriority(suites: readonly string[]): string[] {
+  const shared = new Set(suites.filter((suite) => Object.values(subjects).filter((each) => hasSuite(each, suite)).length > 1));
+  return suites.toSorted((a, b) => Number(shared.has(a)) - Number(shared.has(b)) || costOf(a).duration - costOf(b).duration);
 }
 
 export function describeChoice({ subjects: names, suites, leftOut, otherFiles }: Choice): string {
@@ -54,10 +61,12 @@ export function describeChoice({ subjects: names, suites, leftOut, otherFiles }:
   return [...lines, `Expected time on two cores: ${Math.ceil(expectedMinutesOf(suites))} min`].join('\n');
 }
 
-/** The files that differ from a commit, with new and deleted ones. Null if Git does not know the commit. */
-export function filesChangedSince(commit: string): string[] | null {
-  const changed = gitFiles('diff', '-z', '--name-only', '--no-renames', '--end-of-options', commit, '--');
-  return changed && [...changed, ...gitFiles('ls-files', '-z', '--others', '--exclude-standard')!];
+/** The files that were changed, added or deleted since this branch left a commit. Later changes of another branch do not count. */
+export function filesChangedSince(commit: string): string[] | 'no-clone' | 'no-commit' {
+  const added = gitFiles('ls-files', '-z', '--others', '--exclude-standard');
+  if (added === null) return 'no-clone';
+  const changed = gitFiles('diff', '-z', '--name-only', '--no-renames', '--merge-base', '--end-of-options', commit, '--');
+  return changed === null ? 'no-commit' : [...changed, ...added];
 }
 
 function gitFiles(...args: readonly string[]): string[] | null {

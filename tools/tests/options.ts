@@ -40,6 +40,9 @@ export const testOptions = {
 export function problemOfOptions(): string | null {
   if (testOptions.tiers?.some((name) => !tierNames.includes(name)))
     return `--tier=${tier} names no tier. Use --tier=NAME with ${tierNames.join(', ')} or all.`;
+  if (values.since === true) return '--since needs a commit, such as --since=main.';
+  if (testOptions.recordsCosts && (testOptions.isFull || process.platform !== 'linux'))
+    return '--record-costs works only on Linux, and without --full.';
   const wrong = ['minutes', 'minutes-max'].find((name) => !/^\d{1,4}(\.\d+)?$/.test(String(values[name] ?? 0)));
   return wrong === undefined ? null : `--${wrong} needs a number from 0 to 9999, such as --${wrong} 30.`;
 }

@@ -70,7 +70,10 @@ function suitesOfTurn(suites: readonly string[], turn: string): string[] {
     : ring.indexOf(relative('.', turn));
   if (first < 0) throw new Error(`--turn=${turn} is neither a commit nor a suite of this run. --listTests prints the suites.`);
   const candidates = [...ring.slice(first), ...ring.slice(0, first)];
-  return suitesThatFit([], candidates, testOptions.minutesMax / slownessMax).slice(0, turnSuiteCount);
+  const fitting = suitesThatFit([], candidates, testOptions.minutesMax / slownessMax);
+  if (fitting.length === 0)
+    throw new Error(`No suite fits into --minutes-max=${testOptions.minutesMax}. The turn needs more time.`);
+  return fitting.slice(0, turnSuiteCount);
 }
 
 /** Covers all matching files that Git does not ignore, because tests also read the deployment files. */

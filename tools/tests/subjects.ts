@@ -1,8 +1,14 @@
 import { matchesGlob } from 'node:path';
 
 const programs = 'apps/cli/src/programs';
+const verbs = 'apps/cli/src/verbs';
 /** These suites use the stores of all three clouds. */
-const clouds = ['test/mirrors/{adopted-stores,costs,trial}/*', 'test/mirrors/{clouds,cost-advice,overview,store-changes}.*'];
+const clouds = [
+  'test/mirrors/{adopted-stores,costs,trial}/*',
+  'test/mirrors/{clouds,cost-advice,lost-cluster,lost-day,overview,store-changes}.*',
+  'test/compat/{costs,released-mirrors}.*',
+  'test/backup/{store-programs,upload-memory}.*',
+];
 
 interface Subject {
   /** A change below these folders selects the subject. The suites below them belong to it. */
@@ -17,7 +23,7 @@ export const subjects: Readonly<Record<string, Subject>> = {
     folders: ['libs/providers/aws'],
     suites: [
       ...clouds,
-      'test/mirrors/{aws*,adopt*,lost-cluster.*,protected-functions.*,variable-choice.*}',
+      'test/mirrors/{aws*,adopt*,protected-functions.*,variable-choice.*}',
       'test/backup/{object-stores,bucket-rules}.*',
       'test/secrets/key-service*',
     ],
@@ -33,13 +39,16 @@ export const subjects: Readonly<Record<string, Subject>> = {
   Docker: { folders: ['libs/providers/docker'], suites: ['test/mirrors/docker.*'] },
   'Vault and Consul': {
     folders: ['libs/providers/hashicorp'],
-    suites: ['test/mirrors/hashicorp.*', 'test/mirrors/adopted-stores/other-stores.*'],
+    suites: ['test/mirrors/{hashicorp,commands,in-flight,store-changes}.*', 'test/mirrors/adopted-stores/other-stores.*'],
   },
   Kubernetes: {
     folders: ['apps/operator', 'libs/operator', 'libs/providers/kubernetes', 'deploy/chart', 'test/kubernetes'],
-    suites: ['test/mirrors/kubernetes.*'],
+    suites: ['test/mirrors/{kubernetes,store-changes}.*', 'test/mirrors/adopted-stores/other-stores.*'],
   },
-  'the console': { folders: ['apps/console', 'test/console'], suites: ['test/mirrors/console-adoption/*'] },
+  'the console': {
+    folders: ['apps/console', 'test/console'],
+    suites: ['test/mirrors/console-adoption/*', 'test/mirrors/overview.*'],
+  },
   'the TypeScript SDK': { folders: ['libs/client', 'test/client'], suites: ['test/regions/sdk-calls.*'] },
   'the Python SDK': {
     folders: ['sdk/python'],
@@ -47,23 +56,31 @@ export const subjects: Readonly<Record<string, Subject>> = {
   },
   'the Go SDK': {
     folders: ['sdk/go'],
-    suites: ['test/sdks/{scenarios,packages,connections,bad-input,many-starts}.*', 'test/sdks/{go-,env-cli-run}*'],
+    suites: [
+      'test/sdks/{scenarios,packages,connections,bad-input,many-starts}.*',
+      'test/sdks/{go-,env-cli-run}*',
+      'test/deploy/{arm,github-actions,scratch-image,containers/compose,containers/systemd}.*',
+      'test/terraform/opentofu.*',
+    ],
   },
   'the Java example': { folders: ['sdk/java'], suites: ['test/sdks/java.*'] },
   'the Terraform provider': { folders: ['sdk/terraform', 'test/terraform'], suites: [] },
-  'the agent': { folders: [`${programs}/agent`, 'test/agent'], suites: [] },
-  'the editor': { folders: [`${programs}/editor`], suites: ['test/cluster/promotion.*'] },
+  'the agent': { folders: [`${programs}/agent`, `${verbs}/agent`, 'test/agent'], suites: [] },
+  'the editor': { folders: [`${programs}/editor`, `${verbs}/edit`], suites: ['test/cluster/promotion.*'] },
   'the Lambda extension': { folders: [`${programs}/lambda`, 'deploy/lambda'], suites: ['test/agent/lambda*'] },
   'jobs on machines': {
     folders: [`${programs}/machines`, 'deploy/machine', 'test/machines'],
-    suites: ['test/deploy/{apply,cloud-member,first-cluster}.*'],
+    suites: ['test/deploy/{apply,arm-member,cloud-member,first-cluster,memory-settings}.*', 'test/regions/admin/cluster-init.*'],
   },
-  manifests: { folders: [`${programs}/manifests`, 'test/gitops'], suites: [] },
-  'the notifier': { folders: [`${programs}/notifier`, 'test/notify'], suites: [] },
-  'the rotator': { folders: [`${programs}/rotator`, 'test/rotation'], suites: [] },
+  manifests: { folders: [`${programs}/manifests`, `${verbs}/manifests`, 'test/gitops'], suites: [] },
+  'the notifier': { folders: [`${programs}/notifier`, `${verbs}/notify`, 'test/notify'], suites: ['test/machines/notify.*'] },
+  'the rotator': {
+    folders: [`${programs}/rotator`, `${verbs}/rotate`, 'test/rotation'],
+    suites: ['test/cluster/rollback-rotated.*', 'test/machines/rotate.*'],
+  },
   run: {
-    folders: [`${programs}/run`],
-    suites: ['test/agent/{run,run-mask,lagging-copy,files-and-cache}.*', 'test/sdks/env-cli-run.*'],
+    folders: [`${programs}/run`, `${verbs}/run`],
+    suites: ['test/agent/{run,run-mask,lagging-copy,files-and-cache}.*', 'test/sdks/env-cli-run.*', 'apps/cli/src/main.*'],
   },
 };
 

@@ -20,9 +20,10 @@ function selection(files) {
   if (tiers !== undefined || files.length > 0)
     refuse('test:changed chooses the suites itself, so it takes no file and no tier. To name a commit, use --since=COMMIT.');
   const changedFiles = filesChangedSince(changedSince);
-  if (changedFiles === null) refuse(`--since=${changedSince} is no commit of this clone. Name one, such as --since=main.`);
+  if (changedFiles === 'no-clone') refuse('test:changed needs Git and a clone. Without them, run npm test.');
+  if (changedFiles === 'no-commit') refuse(`--since=${changedSince} is no commit of this clone. Name one, such as --since=main.`);
   const choice = chooseSuites(changedFiles, allSuites());
-  process.stderr.write(`Files that differ from ${changedSince}: ${changedFiles.length}\n${describeChoice(choice)}\n\n`);
+  process.stderr.write(`Files changed since ${changedSince}: ${changedFiles.length}\n${describeChoice(choice)}\n\n`);
   return ['--runTestsByPath', ...choice.suites];
 }
 
