@@ -1,26 +1,20 @@
-import { execFile } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { promisify } from 'node:util';
+import { readFileSync } from 'node:fs';
 
 import { create, type DescMethodUnary, fromBinary, type MessageInitShape, type MessageShape, toBinary } from '@bufbuild/protobuf';
 import { Access, AccessMode, AlarmKind, Cluster, Consistency, Environments } from '@env-cli/wire';
 import { Client, credentials, Metadata, type ServiceError, status } from '@grpc/grpc-js';
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { expect, test } from '@jest/globals';
 
-import { LocalCluster, bundledMember } from '../support/cluster.ts';
+import { useCluster } from '../kit/cluster.ts';
+import { atEnd } from '../kit/lifetime.ts';
+import { attemptProgram, runProgram } from '../kit/program.ts';
+import { bundledMember } from '../support/cluster.ts';
 
-const run = promisify(execFile);
-const folder = mkdtempSync(join(tmpdir(), 'env-cli-access-'));
-const certs = join(folder, 'certs');
-const users = ['root', 'eve', 'mallory'] as const;
-type User = (typeof users)[number];
+type User = 'root' | 'eve' | 'mallory';
 
-let cluster: LocalCluster;
+const { processes, pem, addUser } = await useCluster({ members: 3, tls: 'required', admin: 'root' });
 const clients = new Map<string, Client>();
-
-const file = (name: string): Buffer => readFileSync(join(certs, name));
+const file = (name: string): Buffer => readFileSync(pem(name));
 
 /** Calls one member with the certificate of a user. */
 function call<Method extends DescMethodUnary>(
@@ -28,12 +22,11 @@ function call<Method extends DescMethodUnary>(
   memberId: number,
   method: Method,
   request: MessageInitShape<Method['input']>,
-  address = cluster.member(memberId).apiAddress,
+  address = processes.member(memberId).apiAddress,
 ): Promise<MessageShape<Method['output']>> {
   const place = `${user} ${address}`;
   const client =
-    clients.get(place) ??
-    new Client(address, credentials.createSsl(file('ca.pem'), file(`user-${user}-key.pem`), file(`user-${user}.pem`)));
+    clients.get(place) ?? new Client(address, credentials.createSsl(file('ca'), file(`user-${user}-key`), file(`user-${user}`)));
   clients.set(place, client);
   return new Promise((resolve, reject) => {
     client.makeUnaryRequest<MessageInitShape<Method['input']>, MessageShape<Method['output']>>(
@@ -66,32 +59,16 @@ const write = (user: User, memberId: number, environment: string, value: string)
     operations: [{ environment, action: { case: 'set', value: { createIfAbsent: true, variables: [{ name: 'N', value }] } } }],
   });
 
-const tlsFlags = (id: number): string[] => [
-  `--tls-ca=${join(certs, 'ca.pem')}`,
-  `--tls-cert=${join(certs, `member-${id}.pem`)}`,
-  `--tls-key=${join(certs, `member-${id}-key.pem`)}`,
-];
-
-beforeAll(async () => {
-  const cli = ['dist/lib/env-cli.js', 'certs'];
-  await run(process.execPath, [...cli, 'create', certs, '--user', 'root']);
-  await run(process.execPath, [...cli, 'user', 'eve', 'mallory', '--directory', certs]);
-  cluster = await LocalCluster.start({ memberFlags: tlsFlags });
-  await write('root', 1, 'payments/prod', '0');
-  await write('root', 1, 'payroll/prod', '0');
-});
-afterAll(async () => {
-  for (const client of clients.values()) client.close();
-  await cluster?.close();
-  rmSync(folder, { recursive: true, force: true });
-});
+atEnd(() => clients.forEach((client) => client.close()));
+for (const name of ['eve', 'mallory']) await addUser(name);
+for (const environment of ['payments/prod', 'payroll/prod']) await write('root', 1, environment, '0');
 
 test('all clients can do everything until an administrator switches access control on', async () => {
   expect(await codeOf(call('mallory', 2, Environments.method.get, { name: 'payments/prod' }))).toBe(status.OK);
   const on = { edit: { case: 'setMode', value: AccessMode.ON } } as const;
   expect(await codeOf(call('root', 2, Access.method.change, { edits: [on] }))).toBe(status.PERMISSION_DENIED);
   await call('root', 2, Access.method.change, { edits: [give('root', 'admin'), on] });
-  for (const { id } of cluster.members) {
+  for (const { id } of processes.members) {
     const read = { name: 'payments/prod', options: strong };
     expect(await codeOf(call('mallory', id, Environments.method.get, read))).toBe(status.PERMISSION_DENIED);
     expect(await codeOf(call('mallory', id, Cluster.method.status, {}))).toBe(status.PERMISSION_DENIED);
@@ -104,7 +81,7 @@ test('strong reads on all members see a grant and a revocation at once', async (
     const at = (round % 3) + 1;
     const read = { name: 'payments/prod', options: strong };
     const everywhere = (name: string) =>
-      Promise.all(cluster.members.map(({ id }) => codeOf(call('eve', id, Environments.method.get, { ...read, name }))));
+      Promise.all(processes.members.map(({ id }) => codeOf(call('eve', id, Environments.method.get, { ...read, name }))));
     await call('root', at, Access.method.change, { edits: [give('eve', 'viewer', 'payments/')] });
     expect(await everywhere('payments/prod')).toEqual([status.OK, status.OK, status.OK]);
     await call('root', at, Access.method.change, { edits: [revoke('eve', 'viewer', 'payments/')] });
@@ -128,7 +105,7 @@ test('no write succeeds after the revocation of its right, and other writers con
     }
     return done;
   };
-  const writers = cluster.members.flatMap(({ id }) => [
+  const writers = processes.members.flatMap(({ id }) => [
     writing('eve', id, `payments/w${id}`),
     writing('root', id, `payroll/w${id}`),
   ]);
@@ -143,10 +120,10 @@ test('no write succeeds after the revocation of its right, and other writers con
 });
 
 test('a user of the machine of a member can become an administrator, which raises an alarm', async () => {
-  const { dataDir } = cluster.member(3);
-  const server = [bundledMember, 'access', 'grant', 'mallory', 'admin', '--data-dir', dataDir, '--for'];
-  await expect(run(process.execPath, [...server, '2d'])).rejects.toMatchObject({ code: 2 });
-  const { stdout } = await run(process.execPath, [...server, '1h']);
+  const { dataDir } = processes.member(3);
+  const server = [process.execPath, bundledMember, 'access', 'grant', 'mallory', 'admin', '--data-dir', dataDir, '--for'];
+  expect(await attemptProgram([...server, '2d'])).toMatchObject({ exitCode: 2 });
+  const { stdout } = await runProgram([...server, '1h']);
   expect(stdout).toContain('mallory is an administrator for 1h');
   const { alarms } = await call('mallory', 3, Cluster.method.alarms, {});
   expect(alarms.map(({ kind, memberId }) => [kind, memberId])).toEqual([[AlarmKind.EMERGENCY_ACCESS, 3n]]);
@@ -155,13 +132,14 @@ test('a user of the machine of a member can become an administrator, which raise
 });
 
 test('a new cluster with a first administrator serves no other client', async () => {
-  const closed = await LocalCluster.start({ memberCount: 1, memberFlags: (id) => [...tlsFlags(id), '--first-admin=root'] });
-  try {
-    const { apiAddress } = closed.member(1);
-    expect(await codeOf(call('eve', 1, Environments.method.list, {}, apiAddress))).toBe(status.PERMISSION_DENIED);
-    const { mode, grants } = await call('root', 1, Access.method.show, {}, apiAddress);
-    expect([mode, grants.map(({ subject }) => subject)]).toEqual([AccessMode.ON, ['root']]);
-  } finally {
-    await closed.close();
-  }
+  const flags = [
+    `--tls-ca=${pem('ca')}`,
+    `--tls-cert=${pem('member-1')}`,
+    `--tls-key=${pem('member-1-key')}`,
+    '--first-admin=root',
+  ];
+  const { addresses } = await useCluster({ flags });
+  expect(await codeOf(call('eve', 1, Environments.method.list, {}, addresses))).toBe(status.PERMISSION_DENIED);
+  const { mode, grants } = await call('root', 1, Access.method.show, {}, addresses);
+  expect([mode, grants.map(({ subject }) => subject)]).toEqual([AccessMode.ON, ['root']]);
 });

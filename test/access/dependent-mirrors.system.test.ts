@@ -1,64 +1,61 @@
-import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { beforeAll, expect, test } from '@jest/globals';
+import { expect, test } from '@jest/globals';
 
-import { attempt, file, folder, output, useApprovalCluster } from './approval-cluster.ts';
+import { writeIn } from '../kit/folder.ts';
+import { usePaymentsTeam } from './payments-team.ts';
 
-useApprovalCluster(1);
+const { root, lea, folder } = await usePaymentsTeam();
 
 const further = 'Variables of further environments can move between mirrors too.';
 const movesIn = (text: string): string[] => text.match(/(?<=These variables of ).*?\./g) ?? [];
 
-beforeAll(async () => {
-  for (const command of [
-    'create payments/base A=1 B=2 C=3 D=4 E=5',
-    'link grant payments/base payments/',
-    'create payments/middle --parents payments/base',
-    'link grant payments/middle payments/',
-    'create payments/live/web --parents payments/middle --template URL=db://${A}',
-    'create payments/live/own A=own --parents payments/base',
-    `mirror create files --file ${join(folder, 'mirror')} --prefix payments/live/ --variables plain`,
-  ])
-    await output('root', command);
-});
+await root.runAll(
+  'create payments/base A=1 B=2 C=3 D=4 E=5',
+  'link grant payments/base payments/',
+  'create payments/middle --parents payments/base',
+  'link grant payments/middle payments/',
+  'create payments/live/web --parents payments/middle --template URL=db://${A}',
+  'create payments/live/own A=own --parents payments/base',
+  `mirror create files --file ${join(folder, 'mirror')} --prefix payments/live/ --variables plain`,
+);
 
 test('a mark in a parent names the variables and the mirrors of its dependents, like its dry run', async () => {
   const moves = ['payments/live/web become secrets: A, URL.'];
-  expect(movesIn((await attempt('root', 'mark payments/base A --secret --dry-run')).stderr)).toEqual(moves);
-  const text = await output('root', 'mark payments/base A --secret');
+  expect(movesIn((await root.attempt('mark payments/base A --secret --dry-run')).stderr)).toEqual(moves);
+  const text = await root.output('mark payments/base A --secret');
   expect([movesIn(text), text.includes(further)]).toEqual([moves, false]);
   expect(text).toContain('The mirror files delivers no secret variables.');
-  expect(movesIn(await output('root', 'mark payments/base A --no-secret'))).toEqual(['payments/live/web become plain: A, URL.']);
+  expect(movesIn(await root.output('mark payments/base A --no-secret'))).toEqual(['payments/live/web become plain: A, URL.']);
 });
 
 test.each([
   ['set', 'B', () => 'set payments/base B=tiger --secret'],
-  ['import', 'C', () => `import ${file('new.env', 'C=tiger\n')} payments/base --secret`],
+  ['import', 'C', () => `import ${writeIn(folder, 'new.env', 'C=tiger\n')} payments/base --secret`],
 ])('%s in a parent names the variables that leave the mirrors of its dependents', async (_verb, name, command) => {
-  expect(movesIn(await output('root', command()))).toEqual([
+  expect(movesIn(await root.output(command()))).toEqual([
     `payments/live/own become secrets: ${name}.`,
     `payments/live/web become secrets: ${name}.`,
   ]);
 });
 
 test('a new secret in a parent names the dependent in which it replaces a plain variable of another parent', async () => {
-  await output('root', 'set payments/middle F=6');
-  expect(movesIn(await output('root', 'set payments/middle D=tiger --secret'))).toEqual(['payments/live/web become secrets: D.']);
-  await output('root', 'create payments/late G=7');
-  await output('root', 'link grant payments/late payments/');
-  await output('root', 'link parents payments/live/web payments/middle payments/late');
-  expect(movesIn(await output('root', 'set payments/late F=tiger --secret'))).toEqual(['payments/live/web become secrets: F.']);
+  await root.run('set payments/middle F=6');
+  expect(movesIn(await root.output('set payments/middle D=tiger --secret'))).toEqual(['payments/live/web become secrets: D.']);
+  await root.run('create payments/late G=7');
+  await root.run('link grant payments/late payments/');
+  await root.run('link parents payments/live/web payments/middle payments/late');
+  expect(movesIn(await root.output('set payments/late F=tiger --secret'))).toEqual(['payments/live/web become secrets: F.']);
 });
 
 test('a mark says that further variables can move if the user cannot see a dependent, but a new value does not', async () => {
-  await output('root', 'link grant payments/base other/app');
-  await output('root', 'create other/app --parents payments/base');
-  await output('root', `mirror create others --file ${join(folder, 'others')} --prefix other/ --variables plain`);
-  const text = await output('lea', 'mark payments/base E --secret');
+  await root.run('link grant payments/base other/app');
+  await root.run('create other/app --parents payments/base');
+  await root.run(`mirror create others --file ${join(folder, 'others')} --prefix other/ --variables plain`);
+  const text = await lea.output('mark payments/base E --secret');
   expect(text).toContain(further);
   expect(text).not.toContain('other/app');
-  expect(await output('lea', 'set payments/base E=zebra --secret')).not.toContain('mirror');
+  expect(await lea.output('set payments/base E=zebra --secret')).not.toContain('mirror');
 });
 
 /** In the commands, APP is a mirrored environment with a plain variable K, and SOURCE has a secret K. */
@@ -78,12 +75,11 @@ test.each<[string, readonly string[], string, string]>([
   ['import-of-a-folder', [], 'import FILES payments/live/ --secret', 'secrets'],
 ])('%s names a variable that moves between mirrors, like its dry run', async (name, steps, command, kind) => {
   const [app, source] = [`payments/live/${name}`, `payments/${name}`];
-  mkdirSync(join(folder, name));
-  file(`${name}/${name}.env`, 'K=tiger\n');
-  const env = { PATH: process.env['PATH']!, EDITOR: `cp ${file('edited.yaml', 'variables: { K: { secret: true } }')}` };
-  await output('root', `create ${source} K=tiger --secret`);
-  await output('root', `link grant ${source} ${app}`);
-  const { revision } = JSON.parse(await output('root', `create ${app} K=1 -o json`)) as { revision: number };
+  writeIn(folder, `${name}/${name}.env`, 'K=tiger\n');
+  const env = { EDITOR: `cp ${writeIn(folder, 'edited.yaml', 'variables: { K: { secret: true } }')}` };
+  await root.run(`create ${source} K=tiger --secret`);
+  await root.run(`link grant ${source} ${app}`);
+  const { revision } = JSON.parse(await root.output(`create ${app} K=1 -o json`)) as { revision: number };
   const words: Record<string, string | number> = {
     APP: app,
     SOURCE: source,
@@ -92,8 +88,7 @@ test.each<[string, readonly string[], string, string]>([
     FILES: join(folder, name),
   };
   const cli = (line: string): Promise<string> =>
-    output(
-      'root',
+    root.output(
       line.replaceAll(/[A-Z]{3,}/g, (word) => String(words[word])),
       { env },
     );

@@ -1,20 +1,20 @@
 import { expect, test } from '@jest/globals';
 
-import { attempt, file, output, secret, submit, useApprovalCluster, valueOf } from './approval-cluster.ts';
+import { writeIn } from '../kit/folder.ts';
+import { secret, singleSpaced, usePaymentsTeam } from './payments-team.ts';
 
-useApprovalCluster(1);
+const { root, dev, lea, folder, submit, valueOf } = await usePaymentsTeam();
 
-const protect = (name: string): Promise<string> =>
-  output('root', `protect ${name} --approvers lea,leo --authors dev --exempt root`);
+const protect = (name: string): Promise<string> => root.output(`protect ${name} --approvers lea,leo --authors dev --exempt root`);
 
 test('a move keeps its protection, and its review has one line with what ends', async () => {
   await protect('payments/prod');
-  await output('root', 'access grant robot consumer payments/prod');
-  const { exitCode, stderr } = await attempt('dev', 'move payments/prod payments/live');
+  await root.run('access grant robot consumer payments/prod');
+  const { exitCode, stderr } = await dev.attempt('move payments/prod payments/live');
   expect(exitCode).toBe(1);
-  await output('root', /`(env-cli protect .*)`/.exec(stderr)![1]!);
+  await root.run(/`(env-cli protect .*)`/.exec(stderr)![1]!);
   const number = await submit('move payments/prod payments/live --request');
-  expect((await output('dev', `request show ${number}`)).replace(/^[^]*?Change:/, '')).toBe(
+  expect(singleSpaced(await dev.output(`request show ${number}`)).replace(/^[^]*?Change:/, '')).toBe(
     [
       ' payments/prod: move to payments/live',
       'Reason: moved from payments/prod',
@@ -26,51 +26,51 @@ test('a move keeps its protection, and its review has one line with what ends', 
       '',
     ].join('\n'),
   );
-  await output('lea', `request approve ${number} --yes`);
-  expect((await attempt('dev', 'set payments/live POOL_SIZE=0')).stderr).toContain('is protected');
+  await lea.run(`request approve ${number} --yes`);
+  expect((await dev.attempt('set payments/live POOL_SIZE=0')).stderr).toContain('is protected');
 });
 
 test('an outdated request shows its values, and an applied one its difference', async () => {
-  await output('root', 'create payments/web POOL=1 OLD=1');
-  await output('root', 'set payments/web KEY=first --secret');
+  await root.run('create payments/web POOL=1 OLD=1');
+  await root.run('set payments/web KEY=first --secret');
   await protect('payments/web');
   const [outdated, applied] = [
     await submit(`set payments/web POOL=2 KEY=${secret} --request`),
     await submit('set payments/web POOL=3 --request'),
   ];
-  await output('lea', `request approve ${applied} --yes`);
-  expect(await output('dev', `request show ${applied}`)).toContain('\npayments/web was updated\n~ POOL: 1 → 3\n');
-  const masked = await output('dev', `request show ${outdated}`);
+  await lea.run(`request approve ${applied} --yes`);
+  expect(await dev.output(`request show ${applied}`)).toContain('\npayments/web was updated\n~ POOL: 1 → 3\n');
+  const masked = await dev.output(`request show ${outdated}`);
   expect(masked).toMatch(
     /payments\/web was to be updated\n\+ KEY=\(secret\)\n.*\n\+ POOL=2\nTo see the values of secrets, add --reveal/,
   );
-  expect(await output('dev', `request show ${outdated} --reveal`)).toContain(`+ KEY=${secret}\n`);
+  expect(await dev.output(`request show ${outdated} --reveal`)).toContain(`+ KEY=${secret}\n`);
 });
 
 test('a request for the present temporary value makes it permanent, and its review says so', async () => {
-  await output('root', 'create payments/api LEVEL=info');
+  await root.run('create payments/api LEVEL=info');
   await protect('payments/api');
-  await output('root', 'set payments/api LEVEL=debug --for 2h');
+  await root.run('set payments/api LEVEL=debug --for 2h');
   const number = await submit('set payments/api LEVEL=debug --request');
-  expect(await output('lea', `request approve ${number} --yes`)).toMatch(
+  expect(await lea.output(`request approve ${number} --yes`)).toMatch(
     /temporary in payments\/api, and would no longer return at .*: LEVEL\./,
   );
-  expect([await valueOf('payments/api', 'LEVEL'), await output('dev', 'request list payments/api')]).toEqual([
+  expect([await valueOf('payments/api', 'LEVEL'), await dev.output('request list payments/api')]).toEqual([
     'debug',
     expect.not.stringContaining('LEVEL'),
   ]);
 });
 
 test('a request that keeps a value temporary proposes a command that works under the protection', async () => {
-  await output('root', 'set payments/api LEVEL=trace --for 2h');
-  const submitted = await output('dev', `import ${file('same.env', 'LEVEL=trace\n')} payments/api --request`);
+  await root.run('set payments/api LEVEL=trace --for 2h');
+  const submitted = await dev.output(`import ${writeIn(folder, 'same.env', 'LEVEL=trace\n')} payments/api --request`);
   expect(submitted).toContain('No request was submitted');
   const number = await submit(/Still temporary: .* run '(env-cli mark .*)'/.exec(submitted)![1]!);
-  expect(await output('lea', `request approve ${number} --yes`)).toContain('would no longer return');
+  expect(await lea.output(`request approve ${number} --yes`)).toContain('would no longer return');
 });
 
 test('a copy that is submitted with a reason still names its origin', async () => {
   await protect('payments/copy');
   const number = await submit('copy payments/dev payments/copy --request --reason why');
-  expect(await output('lea', `request show ${number}`)).toMatch(/Reason: copy of payments\/dev at revision \d+: why/);
+  expect(singleSpaced(await lea.output(`request show ${number}`))).toMatch(/Reason: copy of payments\/dev at revision \d+: why/);
 });

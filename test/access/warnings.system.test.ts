@@ -1,15 +1,11 @@
 import { join } from 'node:path';
 
-import { until } from '@env-cli/support/testing';
 import { expect, test } from '@jest/globals';
 
-import { attempt, file, folder, output, secret, useApprovalCluster } from './approval-cluster.ts';
+import { writeIn } from '../kit/folder.ts';
+import { secret, usePaymentsTeam } from './payments-team.ts';
 
-useApprovalCluster(1);
-
-async function given(...commands: readonly string[]): Promise<void> {
-  for (const command of commands) await output('root', command);
-}
+const { root, dev, lea, leo, robot, folder } = await usePaymentsTeam();
 
 function manifest(kind: string, spec: object): { readonly stdin: string } {
   return {
@@ -23,53 +19,53 @@ function manifest(kind: string, spec: object): { readonly stdin: string } {
 }
 
 test('mark --secret names the frozen dependents in which viewers can still read the value', async () => {
-  await given(
+  await root.runAll(
     'create payments/base A=1 B=2 UNUSED=3',
     'link grant payments/base /',
     'create payments/cold --template URL=db://${payments/base:A} --template OTHER=${payments/base:B}',
     'create hidden/cold --template URL=db://${payments/base:A}',
   );
-  expect(await output('lea', 'mark payments/base B --secret')).not.toContain('can still read');
-  await given('link revoke payments/base /');
-  expect(await output('lea', 'mark payments/base B UNUSED --secret')).not.toContain('can still read');
-  expect(await output('lea', 'mark payments/base A --secret')).toContain('viewers can still read URL in payments/cold.');
-  expect(await output('dev', 'mark payments/base A --secret')).toContain('Some dependents of payments/base were not checked.');
+  expect(await lea.output('mark payments/base B --secret')).not.toContain('can still read');
+  await root.run('link revoke payments/base /');
+  expect(await lea.output('mark payments/base B UNUSED --secret')).not.toContain('can still read');
+  expect(await lea.output('mark payments/base A --secret')).toContain('viewers can still read URL in payments/cold.');
+  expect(await dev.output('mark payments/base A --secret')).toContain('Some dependents of payments/base were not checked.');
 });
 
 test('link revoke names a wider link grant that still applies, and the secrets that dependents keep', async () => {
-  await given(
+  await root.runAll(
     'create payments/db HOST=db --generate PASSWORD',
     'link grant payments/db shop/ --only HOST',
     'link grant payments/db shop/web',
     'link grant payments/db shop/api --only PASSWORD',
   );
-  expect(await output('dev', 'link revoke payments/db shop/web')).toMatch(
+  expect(await dev.output('link revoke payments/db shop/web')).toMatch(
     /can still use payments\/db .* shop\/ \(HOST\).*replace PASSWORD\./s,
   );
-  expect(await output('dev', 'link revoke payments/db shop/api')).not.toContain('can still use');
-  expect(await output('dev', 'link revoke payments/db shop/')).toMatch(/^The link grant .* was removed .*\n$/);
+  expect(await dev.output('link revoke payments/db shop/api')).not.toContain('can still use');
+  expect(await dev.output('link revoke payments/db shop/')).toMatch(/^The link grant .* was removed .*\n$/);
 });
 
 test('link revoke and its dry run name a narrower link grant, through which a replaced secret would still arrive', async () => {
-  await given(
+  await root.runAll(
     'create payments/queue --generate PASSWORD',
     'link grant payments/queue shop/',
     'link grant payments/queue shop/web',
   );
   for (const flag of [' --dry-run', ''])
-    expect(await output('dev', `link revoke payments/queue shop/${flag}`)).toContain('shop/web can still use payments/queue');
+    expect(await dev.output(`link revoke payments/queue shop/${flag}`)).toContain('shop/web can still use payments/queue');
 });
 
 test('edit and apply name a plain value that looks like a secret, unless the file declares its mark', async () => {
-  const env = { PATH: process.env['PATH']!, EDITOR: `cp ${file('edited.env', `PORT=1\nDB_PASSWORD=${secret}\n`)}` };
+  const env = { EDITOR: `cp ${writeIn(folder, 'edited.env', `PORT=1\nDB_PASSWORD=${secret}\n`)}` };
   const variables = [
     { name: 'DB_PASSWORD', value: secret },
     { name: 'MARKED_PASSWORD', value: secret, secret: true },
     { name: 'PUBLIC_PASSWORD', value: secret, secret: false },
   ];
-  const apply = (flag = ''): Promise<string> => output('lea', `apply -f -${flag}`, manifest('Environment', { variables }));
+  const apply = (flag = ''): Promise<string> => lea.output(`apply -f -${flag}`, manifest('Environment', { variables }));
   expect(await apply(' --dry-run')).toMatch(/^DB_PASSWORD looks like a secret, but every viewer of payments\/web can read it/m);
-  const texts = [await output('lea', 'edit payments/edited --create', { env }), await apply()];
+  const texts = [await lea.output('edit payments/edited --create', { env }), await apply()];
   expect(texts).toEqual([expect.stringContaining('env-cli mark'), expect.stringContaining("Add 'secret: true' in the manifest")]);
   for (const text of texts) {
     expect(text).toMatch(/^DB_PASSWORD looks like a secret, but every viewer/m);
@@ -83,23 +79,21 @@ test('apply --wait mirrored says that it has not waited for a mirror that it cre
     prefix: 'payments/dev',
     target: { provider: 'file', directory: join(folder, 'web'), format: 'dotenv' },
   });
-  expect(await output('root', 'apply -f - --wait mirrored', mirror)).toContain(
-    "To wait for them, run 'env-cli mirror wait web'.",
-  );
-  await given('mirror wait web');
-  expect(await output('root', 'apply -f - --wait mirrored', mirror)).not.toContain('Warning');
+  expect(await root.output('apply -f - --wait mirrored', mirror)).toContain("To wait for them, run 'env-cli mirror wait web'.");
+  await root.run('mirror wait web');
+  expect(await root.output('apply -f - --wait mirrored', mirror)).not.toContain('Warning');
 });
 
 test('rename and move name the running programs that lose the old name, but not those that have read once', async () => {
-  await given('create payments/served A=1', 'export payments/served --reveal');
-  expect(await output('lea', 'rename payments/served A B')).not.toContain('Warning');
+  await root.runAll('create payments/served A=1', 'export payments/served --reveal');
+  expect(await lea.output('rename payments/served A B')).not.toContain('Warning');
   const stop = new AbortController();
-  const agent = attempt('robot', 'agent payments/served --listen 127.0.0.1:0', { interrupted: stop.signal });
+  const agent = robot.attempt('agent payments/served --listen 127.0.0.1:0', { interrupted: stop.signal });
   try {
-    await until(async () => /robot.* yes/.test((await attempt('root', 'instances payments/served')).stdout));
+    await root.waitFor('instances payments/served', /robot.* yes/);
     for (const command of ['rename payments/served B C', 'move payments/served payments/moved'])
       for (const flag of [' --dry-run', ''])
-        expect(await output('lea', command + flag)).toMatch(/running programs lose \S+ with this change: robot at 127.0.0.1\. /);
+        expect(await lea.output(command + flag)).toMatch(/running programs lose \S+ with this change: robot at 127.0.0.1\. /);
   } finally {
     stop.abort();
   }
@@ -107,7 +101,7 @@ test('rename and move name the running programs that lose the old name, but not 
 });
 
 test('the reads for warnings record no denial for an editor, or for a maintainer who cannot read a dependent', async () => {
-  await given(
+  await root.runAll(
     'access grant leo editor team/',
     'access grant dev maintainer team/',
     'create team/a A=1 B=2',
@@ -116,45 +110,43 @@ test('the reads for warnings record no denial for an editor, or for a maintainer
     'create other/app --parents team/base',
     `mirror create plain --file ${join(folder, 'plain')} --variables plain`,
   );
-  for (const command of [
+  await leo.runAll(
     'unset team/a B',
     'rename team/a A C',
     'move team/a team/b',
     'promote team/base team/b',
     'mark team/base A --secret',
-  ])
-    await output('leo', command);
-  for (const command of [
+  );
+  await dev.runAll(
     'unset team/base B',
     'link revoke team/base other/',
     'mark team/base C --secret',
     'access revoke leo editor team/',
-  ])
-    await output('dev', command);
-  expect(JSON.parse(await output('root', 'access denials -o json'))).toMatchObject({ denials: [] });
+  );
+  expect(JSON.parse(await root.output('access denials -o json'))).toMatchObject({ denials: [] });
 });
 
 test('access apply --prune names a mirror that stops because its owner loses a right', async () => {
-  const rules = file('rules.yaml', (await attempt('root', 'access export')).stdout);
-  await given('access grant leo admin');
-  await output('leo', `mirror create owned --file ${join(folder, 'owned')} --prefix payments/dev`);
-  expect(await output('root', `access apply ${rules} --prune`)).toContain('Mirror default/owned delivers nothing');
+  const rules = writeIn(folder, 'rules.yaml', (await root.attempt('access export')).stdout);
+  await root.run('access grant leo admin');
+  await leo.run(`mirror create owned --file ${join(folder, 'owned')} --prefix payments/dev`);
+  expect(await root.output(`access apply ${rules} --prune`)).toContain('Mirror default/owned delivers nothing');
 });
 
 test('access revoke warns that a certificate keeps all rights while access control is not on', async () => {
   const revoke = async (subject: string): Promise<string> => {
-    await given(`access grant ${subject} viewer`);
-    return await output('root', `access revoke ${subject}`);
+    await root.run(`access grant ${subject} viewer`);
+    return await root.output(`access revoke ${subject}`);
   };
   expect(await revoke('zoe')).not.toContain('not on');
-  await given('access off');
+  await root.run('access off');
   expect(await revoke('zoe')).toContain('Access control is not on, so zoe can still do everything.');
   expect(await revoke('service:default/ci')).not.toContain('not on');
-  await given('access on --force');
+  await root.run('access on --force');
 });
 
 test('a healthy cluster without regions gives no note about a failed check', async () => {
-  await given('create checked/a A=1', 'access grant leo viewer checked/');
+  await root.runAll('create checked/a A=1', 'access grant leo viewer checked/');
   for (const command of [
     'mark checked/a A --secret',
     'rename checked/a A B',
@@ -164,5 +156,5 @@ test('a healthy cluster without regions gives no note about a failed check', asy
     'cluster compact 1 --dry-run',
     `backup ${join(folder, 'checked.backup')}`,
   ])
-    expect(await output('root', command)).not.toContain('Could not check');
+    expect(await root.output(command)).not.toContain('Could not check');
 });

@@ -1,37 +1,32 @@
 import { randomBytes } from 'node:crypto';
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { connect } from '@env-cli/client';
-import { afterEach, beforeEach, expect, test } from '@jest/globals';
+import { beforeEach, expect, test } from '@jest/globals';
 
 import { PolledEnvironment, readersOf } from '../../apps/cli/src/programs/lambda/polled-environment.ts';
-import { run, type RunResult } from '../../apps/cli/src/testing/run-program.ts';
 import { FakeHistoryMember, historyName } from '../../libs/client/src/testing/fake-history-member.ts';
+import { useFolder, writeIn } from '../kit/folder.ts';
+import { closedAtEnd } from '../kit/lifetime.ts';
+import type { Result } from '../kit/program.ts';
+import { userAt } from '../kit/user.ts';
 
 const lagMs = 600_000;
 let folder: string;
 let member: FakeHistoryMember;
 
 beforeEach(async () => {
-  folder = mkdtempSync(join(tmpdir(), 'env-cli-lag-'));
-  writeFileSync(join(folder, 'key'), randomBytes(32), { mode: 0o600 });
-  member = await new FakeHistoryMember().connect();
+  folder = useFolder();
+  writeIn(folder, 'key', randomBytes(32));
+  member = closedAtEnd(await new FakeHistoryMember().connect());
   member.set('1');
   member.set('2');
   member.behind = { revision: 1, sinceMs: performance.now() - lagMs };
 });
-afterEach(() => {
-  member.close();
-  rmSync(folder, { recursive: true });
-});
 
-function cli(verb: string, ...args: readonly string[]): Promise<RunResult> {
-  return run([verb, historyName, '--consistency=eventual', '--timeout=60s', ...args], {
-    env: { ENV_CLI_ENDPOINT: member.address },
-  });
-}
+const cli = (verb: string, ...args: readonly string[]): Promise<Result> =>
+  userAt(member.address).attempt([verb, historyName, '--consistency=eventual', ...args]);
 
 test('run warns of a copy that falls behind, and takes no values beyond --max-age from it', async () => {
   const cache = [`--cache-dir=${join(folder, 'cache')}`, `--cache-key-file=${join(folder, 'key')}`];
@@ -52,17 +47,13 @@ test('agent --once writes no values beyond --max-age from a copy', async () => {
 });
 
 test('the Lambda extension includes the lag in the age, and does not go back at a member that is behind', async () => {
-  const client = await connect(member.address, { consistency: 'eventual' });
+  const client = closedAtEnd(await connect(member.address, { consistency: 'eventual' }));
   const environment = new PolledEnvironment(historyName);
   const refresh = (): Promise<string | null> => environment.refresh({ ...readersOf(client, 60_000), mirror: null });
-  try {
-    expect(await refresh()).toBe('the home is silent');
-    expect((environment.served as { ageMs: number }).ageMs).toBeGreaterThanOrEqual(lagMs);
-    for (const behind of [null, { revision: 1 }, { revision: 0 }]) {
-      member.behind = behind;
-      expect([await refresh(), environment.served]).toMatchObject([null, { revision: 2 }]);
-    }
-  } finally {
-    await client.close();
+  expect(await refresh()).toBe('the home is silent');
+  expect((environment.served as { ageMs: number }).ageMs).toBeGreaterThanOrEqual(lagMs);
+  for (const behind of [null, { revision: 1 }, { revision: 0 }]) {
+    member.behind = behind;
+    expect([await refresh(), environment.served]).toMatchObject([null, { revision: 2 }]);
   }
 });

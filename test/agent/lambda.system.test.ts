@@ -1,27 +1,29 @@
-import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { formatConnection } from '@env-cli/support';
-import { afterAll, afterEach, beforeAll, beforeEach, expect, jest, test } from '@jest/globals';
+import { until } from '@env-cli/support/testing';
+import { beforeAll, beforeEach, expect, test } from '@jest/globals';
 
 import { freePorts } from '../../apps/server/src/testing/free-ports.ts';
+import { type Cluster, useCluster } from '../kit/cluster.ts';
+import { closedAtEnd } from '../kit/lifetime.ts';
+import { type Program, runProgram } from '../kit/program.ts';
+import { User } from '../kit/user.ts';
 import { describeWhere, linuxMissing } from '../support/capability.ts';
+import { addConsumer, type Consumer, secret } from './consumer.ts';
 import { FakeLambda } from './fake-lambda.ts';
-import { GuardedCluster, secret, waitMs, type Consumer, type Started } from './guarded-cluster.ts';
-
-jest.setTimeout(3 * waitMs);
 
 describeWhere('the Lambda layer with a contract fake of AWS', linuxMissing, () => {
-  let world: GuardedCluster;
+  let cluster: Cluster;
   let layer: string;
   let lambda: FakeLambda;
   let env: Record<string, string>;
 
-  async function coldStart(consumer: Consumer, others: Readonly<Record<string, string>> = {}): Promise<Started> {
+  async function coldStart(consumer: Consumer, others: Readonly<Record<string, string>> = {}): Promise<Program> {
     env = {
       ...(await lambda.start()),
-      ...consumer.env,
+      ...consumer.user.env,
       // The layer contains the CA.
       ENV_CLI_CA: '',
       ENV_CLI_ENVIRONMENTS: consumer.grant.environments,
@@ -30,8 +32,8 @@ describeWhere('the Lambda layer with a contract fake of AWS', linuxMissing, () =
       ENV_CLI_TIMEOUT: '30s',
       ...others,
     };
-    const extension = world.spawn([join(layer, 'extensions/env-cli')], env);
-    await world.until(() => lambda.isRegistered);
+    const extension = new User({ env }).start([join(layer, 'extensions/env-cli')]);
+    await until(() => lambda.isRegistered);
     return extension;
   }
 
@@ -42,34 +44,28 @@ describeWhere('the Lambda layer with a contract fake of AWS', linuxMissing, () =
   const level = async (): Promise<string> => await (await get()).text();
 
   async function invoke(timeoutMs?: number): Promise<void> {
-    await world.until(() => lambda.isIdle);
+    await until(() => lambda.isIdle);
     lambda.send('INVOKE', timeoutMs);
-    await world.until(() => lambda.isIdle);
+    await until(() => lambda.isIdle);
   }
 
-  async function wrapped(): Promise<[number | null, string]> {
-    const runtime = world.spawn([join(layer, 'env-cli/wrapper'), 'printenv', 'KEY'], env);
-    return [await runtime.exited, runtime.output()];
+  async function wrapped(): Promise<[number, string]> {
+    const runtime = new User({ env }).start([join(layer, 'env-cli/wrapper'), 'printenv', 'KEY']);
+    return [await runtime.exited, runtime.output];
   }
 
   beforeAll(async () => {
-    world = new GuardedCluster();
-    await world.start();
-    const flags = ['--no-zip', '--out', world.folder, '--ca', join(world.folder, 'ca.pem')];
-    layer = execFileSync(process.execPath, ['tools/packages/pack-lambda.mjs', ...flags], { encoding: 'utf8' }).trim();
+    cluster = await useCluster({ access: true });
+    const flags = ['--no-zip', '--out', cluster.folder, '--ca', cluster.pem('ca')];
+    layer = (await runProgram([process.execPath, 'tools/packages/pack-lambda.mjs', ...flags])).stdout.trim();
   });
   beforeEach(() => {
-    lambda = new FakeLambda();
+    lambda = closedAtEnd(new FakeLambda());
   });
-  afterEach(async () => {
-    await world.killClients();
-    lambda.close();
-  });
-  afterAll(() => world.close());
 
   test('a function with a token from STS starts with its variables, and keeps them within the TTL', async () => {
-    const consumer = await world.consumerOf('shop/a');
-    lambda.identityToken = consumer.env['ENV_CLI_TOKEN']!;
+    const consumer = await addConsumer(cluster, 'shop/a');
+    lambda.identityToken = consumer.user.env['ENV_CLI_TOKEN']!;
     const extension = await coldStart(consumer, {
       ENV_CLI_TOKEN: '',
       ENV_CLI_AWS_AUDIENCE: 'env-cli',
@@ -78,82 +74,82 @@ describeWhere('the Lambda layer with a contract fake of AWS', linuxMissing, () =
     });
     expect(await wrapped()).toEqual([0, `${secret}\n`]);
     expect((await get('true')).status).toBe(403);
-    await world.admin.environments.set('shop/a', { LEVEL: 'debug' });
+    await cluster.client.environments.set('shop/a', { LEVEL: 'debug' });
     await invoke();
     expect(await level()).toBe('info');
     lambda.send('SHUTDOWN');
     expect(await extension.exited).toBe(0);
-    expect(extension.output()).not.toContain('second line');
+    expect(extension.output).not.toContain('second line');
   });
 
   test('a function starts with a connection and its identity, although the layer contains a CA', async () => {
-    const consumer = await world.consumerOf('shop/identity');
-    lambda.identityToken = consumer.env['ENV_CLI_TOKEN']!;
-    const trust = { tls: true, ca: readFileSync(consumer.env['ENV_CLI_CA']!, 'utf8'), systemCas: false };
-    const line = formatConnection({ ...trust, endpoints: [world.cluster.addresses], urls: [], namespace: 'default', token: '' });
-    await coldStart({ ...consumer, env: { ENV_CLI_CONNECTION: line, ENV_CLI_IDENTITY: 'aws' } });
+    const consumer = await addConsumer(cluster, 'shop/identity');
+    lambda.identityToken = consumer.user.env['ENV_CLI_TOKEN']!;
+    const trust = { tls: true, ca: readFileSync(consumer.user.env['ENV_CLI_CA']!, 'utf8'), systemCas: false };
+    const line = formatConnection({ ...trust, endpoints: [cluster.addresses], urls: [], namespace: 'default', token: '' });
+    await coldStart({ ...consumer, user: new User({ env: { ENV_CLI_CONNECTION: line, ENV_CLI_IDENTITY: 'aws' } }) });
     expect(await wrapped()).toEqual([0, `${secret}\n`]);
   });
 
   test('an old value is returned during its refresh, and the mirror replaces neither values nor a revocation', async () => {
-    const consumer = await world.consumerOf('shop/b');
+    const consumer = await addConsumer(cluster, 'shop/b');
     lambda.parameters.set('/env-cli/shop/b', '{"LEVEL":"mirrored"}');
     await coldStart(consumer, { ENV_CLI_TTL: '0s' });
-    await world.admin.environments.set('shop/b', { LEVEL: 'debug', UID: '7' });
-    world.cluster.signal(1, 'SIGSTOP');
+    await cluster.client.environments.set('shop/b', { LEVEL: 'debug', UID: '7' });
+    cluster.processes.signal(1, 'SIGSTOP');
     await invoke(1000);
     lambda.send('INVOKE');
     expect([await level(), lambda.isIdle]).toEqual(['info', false]);
-    world.cluster.signal(1, 'SIGCONT');
-    await world.until(() => lambda.isIdle);
+    cluster.processes.signal(1, 'SIGCONT');
+    await until(() => lambda.isIdle);
     expect(await level()).toBe('debug');
     expect(await wrapped()).toEqual([0, expect.stringContaining('UID is reserved')]);
 
-    await world.admin.access.change([{ revoke: consumer.grant }]);
+    await cluster.client.access.change([{ revoke: consumer.grant }]);
     await invoke();
-    world.cluster.signal(1, 'SIGSTOP');
+    cluster.processes.signal(1, 'SIGSTOP');
     await invoke(1000);
-    world.cluster.signal(1, 'SIGCONT');
+    cluster.processes.signal(1, 'SIGCONT');
     expect((await get()).status).toBe(403);
     expect(await wrapped()).toEqual([1, expect.stringContaining('cannot set the variables of shop/b')]);
   });
 
   test('on a managed instance the extension refreshes by a timer, and the wrapper can refuse variables that load code', async () => {
-    const extension = await coldStart(await world.consumerOf('shop/m'), {
+    const extension = await coldStart(await addConsumer(cluster, 'shop/m'), {
       AWS_LAMBDA_INITIALIZATION_TYPE: 'lambda-managed-instances',
       ENV_CLI_TTL: '0s',
       ENV_CLI_REFUSE_CODE_VARIABLES: 'true',
       ENV_CLI_ALLOW_CODE_VARIABLES: 'RUBYOPT',
     });
     expect(lambda.events).toEqual(['SHUTDOWN']);
-    await world.admin.environments.set('shop/m', { LEVEL: 'debug', RUBYOPT: '-w', NODE_OPTIONS: '--inspect' });
-    await world.until(() => extension.output().includes('shop/m sets NODE_OPTIONS, '));
+    await cluster.client.environments.set('shop/m', { LEVEL: 'debug', RUBYOPT: '-w', NODE_OPTIONS: '--inspect' });
+    await extension.waitFor('shop/m sets NODE_OPTIONS, ');
     expect(await level()).toBe('debug');
     expect(await wrapped()).toEqual([1, expect.stringContaining('ENV_CLI_ALLOW_CODE_VARIABLES=RUBYOPT,NODE_OPTIONS')]);
   });
 
   test('a cold start with a deleted token fails, although the mirror has the values', async () => {
-    const consumer = await world.consumerOf('shop/c');
+    const consumer = await addConsumer(cluster, 'shop/c');
     lambda.parameters.set('/env-cli/shop/c', '{"LEVEL":"mirrored"}');
-    await world.admin.identities.deleteToken(consumer.tokenId);
+    await cluster.client.identities.deleteToken(consumer.tokenId);
     expect(await (await coldStart(consumer)).exited).toBe(1);
     expect(lambda.startError).toContain('cannot read shop/c');
   });
 
   test('a cold start without the cluster uses the mirror, and a damaged parameter is neither used nor logged', async () => {
-    const consumer = await world.consumerOf('shop/d');
+    const consumer = await addConsumer(cluster, 'shop/d');
     lambda.parameters.set('/env-cli/shop/d', JSON.stringify({ KEY: secret, LEVEL: 'mirrored' }));
-    await world.cluster.end(1);
+    await cluster.processes.end(1);
     // The extension tries the cluster for this whole time.
     const extension = await coldStart(consumer, { ENV_CLI_TTL: '0s', ENV_CLI_TIMEOUT: '5s' });
     expect(await wrapped()).toEqual([0, `${secret}\n`]);
     expect((await get()).headers.get('x-env-cli-source')).toBe('mirror');
     lambda.parameters.set('/env-cli/shop/d', 'hunter2');
-    await world.until(async () => {
+    await until(async () => {
       await invoke(1000);
-      return extension.output().includes('--layout blob');
+      return extension.output.includes('--layout blob');
     });
-    expect(extension.output()).not.toContain('hunter2');
+    expect(extension.output).not.toContain('hunter2');
     expect(await level()).toBe('mirrored');
   });
 });

@@ -1,14 +1,16 @@
-import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createHash } from 'node:crypto';
+import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+
 import { type AuditRecord, FilesCheck, recordOf } from '@env-cli/audit';
-import { type Client, connect } from '@env-cli/client';
+import type { Client } from '@env-cli/client';
 import { until } from '@env-cli/support/testing';
-import { afterEach, beforeEach, expect, test } from '@jest/globals';
+import { beforeEach, expect, test } from '@jest/globals';
 
 import { SmallDisk, smallDiskMissing } from '../faults/small-disk.ts';
+import { useCluster } from '../kit/cluster.ts';
 import { describeWhere } from '../support/capability.ts';
-import { LocalCluster } from '../support/cluster.ts';
+import type { LocalCluster } from '../support/cluster.ts';
 
 let cluster: LocalCluster;
 let client: Client;
@@ -39,33 +41,23 @@ function firstGap(): unknown {
 
 const reveal = (name: string): Promise<unknown> => client.environments.get(name, { view: 'full', timeoutMs: 3_000 });
 
-async function start(): Promise<void> {
-  cluster.startMember(1);
-  await cluster.ready();
-}
-
 beforeEach(async () => {
-  cluster = await LocalCluster.create({ memberCount: 1 });
-});
-afterEach(async () => {
-  await client.close();
-  await cluster.close();
+  ({ processes: cluster, client } = await useCluster({ needs: 'signals', starts: false }));
 });
 
-async function connectAndWrite(): Promise<void> {
-  client = await connect(cluster.addresses);
+async function startAndWrite(): Promise<void> {
+  await cluster.startStopped();
   for (const name of ['a', 'b', 'c'])
     await client.environments.create(name, { variables: { KEY: { value: 'hunter2', secret: true } } });
 }
 
 test('after kill -9, the records of all earlier seconds are there, and the chain continues', async () => {
-  await start();
-  await connectAndWrite();
+  await startAndWrite();
   for (const name of ['a', 'b']) {
     await reveal(name);
     await until(() => revealed().includes(name), 10_000);
     await cluster.end(1, 'SIGKILL');
-    await start();
+    await cluster.startStopped();
   }
   expect(revealed()).toEqual(['a', 'b']);
   expect(firstGap()).toBeUndefined();
@@ -77,8 +69,7 @@ describeWhere('a full disk', smallDiskMissing(), () => {
     mkdirSync(folder(), { recursive: true, mode: 0o700 });
     const disk = new SmallDisk(folder(), 1);
     try {
-      await start();
-      await connectAndWrite();
+      await startAndWrite();
       const filler = join(folder(), 'filler');
       expect(() => writeFileSync(filler, Buffer.alloc(2 ** 21))).toThrow('ENOSPC');
       await reveal('a');

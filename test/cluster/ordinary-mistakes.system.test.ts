@@ -1,74 +1,47 @@
-import { execFile } from 'node:child_process';
-import { join } from 'node:path';
-import { promisify } from 'node:util';
+import { beforeAll, describe, expect, test } from '@jest/globals';
 
-import { connect } from '@env-cli/client';
-import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { useCluster } from '../kit/cluster.ts';
+import type { Result } from '../kit/program.ts';
 
-import { run, type RunResult } from '../../apps/cli/src/testing/run-program.ts';
-import { GuardedCluster } from '../agent/guarded-cluster.ts';
-
-const world = new GuardedCluster();
-
-function envOf(user: string): Record<string, string> {
-  const pem = (name: string): string => join(world.folder, `${name}.pem`);
-  const identity = { ENV_CLI_CA: pem('ca'), ENV_CLI_CERT: pem(`user-${user}`), ENV_CLI_KEY: pem(`user-${user}-key`) };
-  return { ...identity, HOME: world.folder, ENV_CLI_ENDPOINT: world.cluster.addresses, ENV_CLI_TIMEOUT: '30s' };
-}
-
-function attempt(command: string, { user = 'admin', stdin = '', env = {} } = {}): Promise<RunResult> {
-  const words = command.replace(/^env-cli /, '').split(' ');
-  return run(words, { env: { PATH: process.env['PATH']!, ...envOf(user), ...env }, stdin, now: () => new Date() });
-}
-
-/** Returns the result of the last command. */
-async function given(...commands: readonly string[]): Promise<RunResult> {
-  const results: RunResult[] = [];
-  for (const command of commands) {
-    const result = await attempt(command);
-    if (result.exitCode !== 0) throw new Error(`${command}: ${result.stderr}`);
-    results.push(result);
-  }
-  return results.at(-1)!;
-}
+const { admin, client, addUser } = await useCluster({ access: true });
+const eve = await addUser('eve', 'editor shop/');
+const ada = await addUser('ada', 'auditor');
 
 const ends = (exitCode: number, message: string | RegExp) => ({
   exitCode,
   stderr: typeof message === 'string' ? expect.stringContaining(message) : expect.stringMatching(message),
 });
 
-const valueOf = async (name: string): Promise<string> => (await given(`get ${name} KEY --reveal`)).stdout;
-const eve = (command: string, stdin = ''): Promise<RunResult> => attempt(command, { user: 'eve', stdin });
-const search = (words: string): Promise<RunResult> => attempt(`audit search ${words}`, { user: 'ada' });
+const valueOf = async (name: string): Promise<string> => (await admin.run(`get ${name} KEY --reveal`)).stdout;
+const search = (words: string): Promise<Result> => ada.attempt(`audit search ${words}`);
 const commandsOf = async (words: string): Promise<string[]> =>
   [...(await search(`--verb reveal ${words}`)).stderr.matchAll(/had the name .* run '(.*)'/g)].map(([, command]) => command!);
-
-beforeAll(async () => {
-  await world.start();
-  await given(...['eve', 'ada'].map((name) => `certs user ${name} --directory ${world.folder}`));
-  await given('access grant eve editor shop/', 'access grant ada auditor');
-});
-afterAll(() => world.close());
 
 describe('times', () => {
   test('a time of deletion in the past is refused, and the proposed 0s lets an environment expire', async () => {
     for (const day of ['2026-01-05', new Date().toISOString().slice(0, 10)])
-      expect(await attempt(`create pr/412 PORT=8080 --delete-after ${day}`)).toMatchObject(ends(2, /in the past.* write 0s/));
-    await given('create pr/412 PORT=8080 --delete-after 0s');
-    expect((await given('delete --expired pr/ --dry-run')).stdout).toContain('pr/412');
+      expect(await admin.attempt(`create pr/412 PORT=8080 --delete-after ${day}`)).toMatchObject(
+        ends(2, /in the past.* write 0s/),
+      );
+    await admin.run('create pr/412 PORT=8080 --delete-after 0s');
+    expect((await admin.run('delete --expired pr/ --dry-run')).stdout).toContain('pr/412');
   });
 
   test('each command prints the time that it understood, also beside data, and warns of a past expiry', async () => {
-    const created = await given('create times/a A=1 --expires 6m -o json');
+    const created = await admin.run('create times/a A=1 --expires 6m -o json');
     expect(created.stderr).toMatch(/^--expires 6m is \d{4}-.*Z.*, in 6 minutes\.\n$/);
     expect(JSON.parse(created.stdout)).toMatchObject({ changed: true });
-    expect(await given('set times/a A=2 --at 2099-01-01T03:00+02:00 --dry-run')).toMatchObject(ends(0, '2099-01-01 01:00:00Z'));
-    expect(await given('mark times/a A --expires 2020-01-01')).toMatchObject(ends(0, /^Warning: .*in the past/m));
-    expect(await given('set times/a --delete-after never')).toMatchObject({ exitCode: 0 });
+    expect(await admin.run('set times/a A=2 --at 2099-01-01T03:00+02:00 --dry-run')).toMatchObject(
+      ends(0, '2099-01-01 01:00:00Z'),
+    );
+    expect(await admin.run('mark times/a A --expires 2020-01-01')).toMatchObject(ends(0, /^Warning: .*in the past/m));
+    expect(await admin.run('set times/a --delete-after never')).toMatchObject({ exitCode: 0 });
   });
 
   test('a command that fails prints the understood time after its error', async () => {
-    expect(await attempt('set missing A=1 --expires 6m')).toMatchObject(ends(3, /^env-cli: .*\n--expires 6m is .*in 6 minutes/s));
+    expect(await admin.attempt('set missing A=1 --expires 6m')).toMatchObject(
+      ends(3, /^env-cli: .*\n--expires 6m is .*in 6 minutes/s),
+    );
   });
 
   test('a search says that the day of --until is not included', async () => {
@@ -87,9 +60,9 @@ describe('times', () => {
       'audit search --since',
       'audit export --until',
     ];
-    for (const command of commands) expect(await attempt(`${command} ${time}`)).toMatchObject(ends(2, problem));
+    for (const command of commands) expect(await admin.attempt(`${command} ${time}`)).toMatchObject(ends(2, problem));
     const stdin = `grants:\n  - subject: contractor\n    role: consumer\n    environments: shop/\n    until: ${time}\n`;
-    expect(await attempt('access apply - --dry-run', { stdin })).toMatchObject(ends(1, new RegExp(`line 5: .*${problem}`)));
+    expect(await admin.attempt('access apply - --dry-run', { stdin })).toMatchObject(ends(1, new RegExp(`line 5: .*${problem}`)));
   });
 
   // At each hour, one of the zones has another date than UTC.
@@ -98,15 +71,12 @@ describe('times', () => {
     ['Pacific/Pago_Pago', '-11:00'],
   ])('a search of the audit log takes a date as the local day in %s', async (timeZone, offset) => {
     const name = `zone/${timeZone.toLowerCase()}`;
-    await given(`create ${name} PORT=8080`);
-    const { time } = JSON.parse((await given(`audit export --environment ${name}`)).stdout) as { time: string };
+    await admin.run(`create ${name} PORT=8080`);
+    const { time } = JSON.parse((await admin.run(`audit export --environment ${name}`)).stdout) as { time: string };
     const dayAfter = (days: number): string =>
       new Date(Date.parse(time) + days * 86_400_000).toLocaleDateString('sv', { timeZone });
     const words = ['audit', 'search', '--environment', name, '--since', dayAfter(0), '--until', dayAfter(1)];
-    const program = ['--conditions=@env-cli/source', join(import.meta.dirname, '../../apps/cli/src/main.ts')];
-    const { stdout, stderr } = await promisify(execFile)(process.execPath, [...program, ...words], {
-      env: { ...envOf('ada'), TZ: timeZone },
-    });
+    const { stdout, stderr } = (await ada.spawn(words, { env: { TZ: timeZone } }).result()).expecting(0, 'audit search');
     expect(stdout).toContain(name);
     expect(stderr).toContain(`(${dayAfter(0)} 00:00:00${offset})`);
   });
@@ -114,7 +84,11 @@ describe('times', () => {
 
 describe('empty values and placeholders', () => {
   beforeAll(async () => {
-    await given('create shop/key --secret KEY=example-key', 'link grant shop/key shop/', 'create shop/child --parents shop/key');
+    await admin.runAll(
+      'create shop/key --secret KEY=example-key',
+      'link grant shop/key shop/',
+      'create shop/child --parents shop/key',
+    );
   });
 
   test.each([
@@ -128,55 +102,57 @@ describe('empty values and placeholders', () => {
     ['an empty override', 'shop/child KEY=-', ''],
     ['a placeholder', 'shop/key KEY=-', '[SENSITIVE]\n'],
   ])('%s does not replace a secret', async (_what, words, stdin) => {
-    expect(await eve(`set ${words}`, stdin)).toMatchObject(ends(1, /KEY.*Nothing was written.*add --allow-empty/));
+    expect(await eve.attempt(`set ${words}`, { stdin })).toMatchObject(ends(1, /KEY.*Nothing was written.*add --allow-empty/));
     expect(await valueOf('shop/child')).toBe('example-key\n');
   });
 
   test('--allow-empty empties a secret, and an empty value that replaces no secret gets at most a warning', async () => {
-    await given('create shop/empty --secret KEY=example-key');
-    expect(await eve('set shop/empty KEY=- --allow-empty')).toMatchObject(ends(0, /^shop.empty is at revision \d+\.\n$/));
+    await admin.run('create shop/empty --secret KEY=example-key');
+    expect(await eve.attempt('set shop/empty KEY=- --allow-empty')).toMatchObject(ends(0, /^shop.empty is at revision \d+\.\n$/));
     expect(await valueOf('shop/empty')).toBe('\n');
-    expect(await given('set shop/empty KEY= PLAIN=')).toMatchObject(ends(0, /^shop.empty is at revision \d+\.\n$/));
+    expect(await admin.run('set shop/empty KEY= PLAIN=')).toMatchObject(ends(0, /^shop.empty is at revision \d+\.\n$/));
     for (const command of ['set shop/empty NEW=-', 'create shop/new --secret NEW=', 'set shop/newer NEW=- --create'])
-      expect(await eve(command)).toMatchObject(ends(0, 'Warning: the input for NEW is empty'));
+      expect(await eve.attempt(command)).toMatchObject(ends(0, 'Warning: the input for NEW is empty'));
   });
 
   test.each(['', '--if-revision REVISION', '--for 1h', '--at 1h', '--dry-run'])(
     'an empty value replaces an own and an inherited plain value with the options "%s"',
     async (options) => {
       const name = `shop/plain${options.split(' ')[0]}`;
-      await given(`create ${name}-parent INHERITED=1`, `link grant ${name}-parent shop/`);
-      const { stdout } = await given(`create ${name} OWN=1 --parents ${name}-parent -o json`);
+      await admin.runAll(`create ${name}-parent INHERITED=1`, `link grant ${name}-parent shop/`);
+      const { stdout } = await admin.run(`create ${name} OWN=1 --parents ${name}-parent -o json`);
       const words = options.replace('REVISION', String((JSON.parse(stdout) as { revision: number }).revision));
-      expect(await eve(`set ${name} OWN= INHERITED= ${words}`.trim())).toMatchObject({ exitCode: 0 });
+      expect(await eve.attempt(`set ${name} OWN= INHERITED= ${words}`.trim())).toMatchObject({ exitCode: 0 });
     },
   );
 
   test.each(['--keys', '--issuer-ca'])('an empty file for %s of an issuer is refused', async (option) => {
     const command = `issuer create corp --url https://127.0.0.1 --audience env-cli ${option} /dev/null`;
-    expect(await attempt(command)).toMatchObject(ends(1, '/dev/null is empty'));
+    expect(await admin.attempt(command)).toMatchObject(ends(1, '/dev/null is empty'));
   });
 
   test('an editor empties a secret only with --allow-empty, and no placeholder is sealed', async () => {
-    await given('create shop/edited --secret KEY=example-key');
+    await admin.run('create shop/edited --secret KEY=example-key');
     const env = { EDITOR: 'sed -i s/example-key//' };
-    expect(await attempt('edit shop/edited --reveal', { env })).toMatchObject(ends(1, /KEY would become empty.*--allow-empty/));
+    expect(await admin.attempt('edit shop/edited --reveal', { env })).toMatchObject(
+      ends(1, /KEY would become empty.*--allow-empty/),
+    );
     expect(await valueOf('shop/edited')).toBe('example-key\n');
-    expect(await attempt('edit shop/edited --reveal --allow-empty', { env })).toMatchObject(ends(0, 'is at revision'));
+    expect(await admin.attempt('edit shop/edited --reveal --allow-empty', { env })).toMatchObject(ends(0, 'is at revision'));
     for (const stdin of ['\n\n', '[SENSITIVE]'])
-      expect(await eve('seal shop/key KEY', stdin)).toMatchObject(ends(1, 'Check the file'));
+      expect(await eve.attempt('seal shop/key KEY', { stdin })).toMatchObject(ends(1, 'Check the file'));
   });
 });
 
 test('a value that is set again without --for stays after the end of the temporary one', async () => {
-  await given('create pool POOL_SIZE=10', 'set pool POOL_SIZE=40 --for 1h');
-  expect(await given('set pool POOL_SIZE=40')).toMatchObject(ends(0, 'would no longer return'));
-  expect((await world.admin.requests.temporaryValues({ scope: 'pool' }).pages().next()).value?.items ?? []).toEqual([]);
+  await admin.runAll('create pool POOL_SIZE=10', 'set pool POOL_SIZE=40 --for 1h');
+  expect(await admin.run('set pool POOL_SIZE=40')).toMatchObject(ends(0, 'would no longer return'));
+  expect((await client.requests.temporaryValues({ scope: 'pool' }).pages().next()).value?.items ?? []).toEqual([]);
 });
 
 describe('searches of the audit log', () => {
   beforeAll(async () => {
-    await given('create bank/prod --secret KEY=example-key', 'get bank/prod KEY --reveal', 'create vault A=1 -n other');
+    await admin.runAll('create bank/prod --secret KEY=example-key', 'get bank/prod KEY --reveal', 'create vault A=1 -n other');
   });
 
   test.each([
@@ -208,34 +184,27 @@ describe('searches of the audit log', () => {
   });
 
   test('a search names each earlier name with a command that finds its reads, unless the move was before its time', async () => {
-    await given('move bank/prod bank/live', 'move bank/live cash/live', 'set cash/live A=1');
+    await admin.runAll('move bank/prod bank/live', 'move bank/live cash/live', 'set cash/live A=1');
     const commands = await commandsOf('--environment cash/live --since 1h');
     expect(commands).toEqual([expect.stringContaining('bank/live'), expect.stringContaining('bank/prod')]);
-    expect((await attempt(commands[1]!, { user: 'ada' })).stdout).toMatch(/admin +reveal +bank.prod @\d+ KEY/);
+    expect((await ada.attempt(commands[1]!)).stdout).toMatch(/admin +reveal +bank.prod @\d+ KEY/);
     expect(await commandsOf('--environment cash/')).toHaveLength(2);
     expect(await commandsOf('--environment bank/')).toEqual([]);
     expect(await commandsOf('--environment cash/live --since 2099-01-01')).toEqual([]);
   });
 
   test('a search for readers shows no earlier name from a history that its caller cannot read', async () => {
-    await given('create hidden/first A=1', 'move hidden/first hidden/second', 'move hidden/second team/app');
-    await given(`certs user max --directory ${world.folder}`, 'access grant max maintainer team/');
-    const env = envOf('max');
-    const tls = { caFile: env['ENV_CLI_CA']!, certFile: env['ENV_CLI_CERT']!, keyFile: env['ENV_CLI_KEY']! };
-    const client = await connect(world.cluster.addresses, { tls, timeoutMs: 30_000 });
+    await admin.runAll('create hidden/first A=1', 'move hidden/first hidden/second', 'move hidden/second team/app');
+    const max = await (await addUser('max', 'maintainer team/')).client();
     const said: string[] = [];
-    try {
-      for await (const { earlierNames, gaps, hints } of client.access.audit({ environment: 'team/app', readers: true }))
-        said.push(...earlierNames.map(({ earlier }) => earlier), ...gaps, ...hints);
-    } finally {
-      await client.close();
-    }
+    for await (const { earlierNames, gaps, hints } of max.access.audit({ environment: 'team/app', readers: true }))
+      said.push(...earlierNames.map(({ earlier }) => earlier), ...gaps, ...hints);
     expect(said).toEqual(['hidden/second', expect.stringContaining('records of the earlier name can be missing')]);
   });
 
   test('after a compaction, a search says that writes and earlier names can be missing', async () => {
-    const { revision } = await world.admin.environments.set('cash/live', { A: '2' });
-    await given(`cluster compact ${revision} --yes`);
+    const { revision } = await client.environments.set('cash/live', { A: '2' });
+    await admin.run(`cluster compact ${revision} --yes`);
     expect(await search('--verb write --since 1h')).toMatchObject(ends(0, 'because the history was compacted'));
     expect(await search('--verb reveal --environment cash/live')).toMatchObject(ends(0, 'If cash/live got its name by a move'));
   });

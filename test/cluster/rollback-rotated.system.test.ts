@@ -1,11 +1,10 @@
 import { expect, jest, test } from '@jest/globals';
 
-import { run } from '../../apps/cli/src/testing/run-program.ts';
 import { Environments } from '../../libs/client/src/environments/environments.ts';
-import { admin, cli, create, revision, serviceEnv, started, useRotationCluster } from '../rotation/rotation-cluster.ts';
 import type { Rotation } from '../rotation/rotation.ts';
+import { useRotators } from '../rotation/rotators.ts';
 
-useRotationCluster();
+const { admin, client, addService, create, started, revision } = await useRotators();
 
 interface Scene {
   readonly rotation: Rotation;
@@ -18,13 +17,13 @@ interface Scene {
 /** `NAME/db` after a second publication, with `POOL=2`. */
 async function rotated(name: string): Promise<Scene> {
   const rotation = await started(name);
-  await cli(`set ${name}/db POOL=1`);
+  await admin.run(`set ${name}/db POOL=1`);
   const before = await revision();
   await rotation.step('--now');
-  await cli(`set ${name}/db POOL=2`);
-  const env = await serviceEnv(`${name}-developer`, 'developer', `${name}/db`);
+  await admin.run(`set ${name}/db POOL=2`);
+  const developer = await addService(`${name}-developer`, `developer ${name}/db`);
   const attempt = async (line: string, stdin = ''): Promise<string> => {
-    const { exitCode, stdout, stderr } = await run(line.split(' '), { env, stdin, now: () => new Date() });
+    const { exitCode, stdout, stderr } = await developer.attempt(line, { stdin });
     return `${exitCode} ${stderr}${stdout}`;
   };
   return { rotation, before, attempt };
@@ -32,7 +31,7 @@ async function rotated(name: string): Promise<Scene> {
 
 /** Shows no password if a comparison fails. */
 async function variablesOf(name: string): Promise<Record<string, string>> {
-  const { variables } = (await admin.environments.get(name)).environment;
+  const { variables } = (await client.environments.get(name)).environment;
   return Object.fromEntries(variables.map((each) => [each.name, each.value ?? `secret ${each.valueHash}`]));
 }
 
@@ -48,7 +47,7 @@ test('a rollback keeps the published credential, also in its dry run, and the ro
     new RegExp(`^0 ${note}.*\n.*again, except for the rotated variables`),
   );
   expect(await variablesOf('kept/db')).toEqual({ ...present, POOL: '1' });
-  for await (const { variables } of admin.environments.history('kept/db')) {
+  for await (const { variables } of client.environments.history('kept/db')) {
     expect(variables.map(({ name }) => name)).toEqual(['POOL']);
     break;
   }
@@ -60,7 +59,7 @@ test('a rollback brings back the last rotation after a deletion', async () => {
   const { rotation, before, attempt } = await rotated('undone');
   const expected = { ...(await variablesOf('undone/db')), POOL: '1' };
   for (const mistake of ['unset undone/db DB_USER', 'delete undone/db --yes']) {
-    await cli(mistake);
+    await admin.run(mistake);
     expect(await attempt(`rollback undone/db ${before}`)).toMatch(/^0 /);
     expect(await variablesOf('undone/db')).toEqual(expected);
   }
@@ -69,7 +68,7 @@ test('a rollback brings back the last rotation after a deletion', async () => {
 
 test('a rollback keeps a password from after the last rotation with its return, because it can be the working one', async () => {
   const { before, attempt } = await rotated('later');
-  await cli('set later/db DB_PASSWORD=by-hand --for 1h');
+  await admin.run('set later/db DB_PASSWORD=by-hand --for 1h');
   const present = await variablesOf('later/db');
   expect(await attempt(`rollback later/db ${before}`)).toMatch(/^0 (?![^]*cancelled)/);
   expect(await variablesOf('later/db')).toEqual({ ...present, POOL: '1' });
@@ -79,9 +78,9 @@ test('a rollback keeps a password from after the last rotation with its return, 
 test('a rollback says how to undo a wrong write after the last rotation', async () => {
   const { rotation, before, attempt } = await rotated('wrong');
   const expected = { ...(await variablesOf('wrong/db')), POOL: '1' };
-  await cli('set wrong/db DB_PASSWORD=wrong');
+  await admin.run('set wrong/db DB_PASSWORD=wrong');
   const [, last] = /^0 .*roll back DB_PASSWORD to revision (\d+)/.exec(await attempt(`rollback wrong/db ${before}`))!;
-  await cli(`rollback wrong/db ${last} DB_PASSWORD`);
+  await admin.run(`rollback wrong/db ${last} DB_PASSWORD`);
   expect(await variablesOf('wrong/db')).toEqual(expected);
   expect(await rotation.step()).toMatchObject({ stop: null, user: 'b' });
 });
@@ -89,7 +88,7 @@ test('a rollback says how to undo a wrong write after the last rotation', async 
 test('a rollback keeps the user beside a password that a repair has published for the same user', async () => {
   const { rotation, before, attempt } = await rotated('pair');
   const second = await revision();
-  await cli(`rollback pair/db ${before} --include-rotated`);
+  await admin.run(`rollback pair/db ${before} --include-rotated`);
   await rotation.step('--repair');
   const repaired = await variablesOf('pair/db');
   expect(repaired).toMatchObject({ DB_USER: 'a' });
@@ -106,38 +105,38 @@ test('a rollback keeps the user beside a password that a repair has published fo
 
 test('a rollback keeps a rotated credential that was inherited at its revision', async () => {
   const rotation = await create('override');
-  await cli('create override/base DB_USER=shared DB_PASSWORD=shared');
-  await cli('link grant override/base override/');
-  await admin.environments.write({
+  await admin.run('create override/base DB_USER=shared DB_PASSWORD=shared');
+  await admin.run('link grant override/base override/');
+  await client.environments.write({
     operations: [{ kind: 'set-parents', environment: 'override/db', parents: ['override/base'] }],
   });
   const before = await revision();
-  await cli('set override/db DB_USER= DB_PASSWORD=');
+  await admin.run('set override/db DB_USER= DB_PASSWORD=');
   await rotation.step();
   const published = await variablesOf('override/db');
-  await cli('set override/db POOL=2');
-  await cli(`rollback override/db ${before}`);
+  await admin.run('set override/db POOL=2');
+  await admin.run(`rollback override/db ${before}`);
   expect(await variablesOf('override/db')).toEqual(published);
   expect(await rotation.step()).toMatchObject({ stop: null, user: 'a' });
 });
 
 test('a rollback undoes the write of a person whose reason begins like that of a rotator', async () => {
-  const { revision: before } = await admin.environments.create('manual', { variables: { KEY: '1' } });
-  await admin.environments.set('manual', { KEY: '2' }, { reason: 'rotation 2027: new key' });
-  await cli(`rollback manual ${before}`);
+  const { revision: before } = await client.environments.create('manual', { variables: { KEY: '1' } });
+  await client.environments.set('manual', { KEY: '2' }, { reason: 'rotation 2027: new key' });
+  await admin.run(`rollback manual ${before}`);
   expect(await variablesOf('manual')).toEqual({ KEY: '1' });
 });
 
 test('a requested rollback keeps the credential, also in a template', async () => {
   const rotation = await started('asked');
-  await cli('set asked/db POOL=1 --template LOGIN=${DB_USER}:${DB_PASSWORD}');
+  await admin.run('set asked/db POOL=1 --template LOGIN=${DB_USER}:${DB_PASSWORD}');
   const before = await revision();
   await rotation.step('--now');
   const published = await variablesOf('asked/db');
-  await cli('set asked/db POOL=2');
-  await cli('protect asked/db --self-approval');
-  await cli(`rollback asked/db ${before} --request`);
-  await cli('request approve 1 --yes');
+  await admin.run('set asked/db POOL=2');
+  await admin.run('protect asked/db --self-approval');
+  await admin.run(`rollback asked/db ${before} --request`);
+  await admin.run('request approve 1 --yes');
   expect(await variablesOf('asked/db')).toEqual(published);
 });
 
@@ -154,19 +153,19 @@ test('a rollback refuses the name of a rotated variable, and restores it only wi
 
 test('a rollback of the state environment keeps the state of the rotation', async () => {
   const { rotation, before } = await rotated('state');
-  await cli(`rollback ${rotation.state} ${before}`);
+  await admin.run(`rollback ${rotation.state} ${before}`);
   expect(await rotation.step()).toMatchObject({ stop: null, generation: 2, done: [] });
 });
 
 test('a rollback of a dependent leaves the inherited credential inherited', async () => {
   const rotation = await started('source');
-  await cli('link grant source/db source/');
-  await cli('create source/app POOL=1 --parents source/db');
+  await admin.run('link grant source/db source/');
+  await admin.run('create source/app POOL=1 --parents source/db');
   const before = await revision();
   await rotation.step('--now');
-  await cli('set source/app POOL=2');
-  await cli(`rollback source/app ${before}`);
-  expect((await admin.environments.get('source/app')).environment.variables).toMatchObject([
+  await admin.run('set source/app POOL=2');
+  await admin.run(`rollback source/app ${before}`);
+  expect((await client.environments.get('source/app')).environment.variables).toMatchObject([
     { name: 'DB_PASSWORD', origin: 'source/db' },
     { name: 'DB_USER', origin: 'source/db', value: 'b' },
     { name: 'POOL', value: '1' },
@@ -186,20 +185,20 @@ test('a rollback changes nothing if a further rotation is published before its w
 
 test('a rollback after a repair works although a compaction has removed the earlier rotations', async () => {
   const { rotation, before, attempt } = await rotated('short');
-  await cli(`rollback short/db ${before} --include-rotated`);
+  await admin.run(`rollback short/db ${before} --include-rotated`);
   const floor = await revision();
-  await cli(`cluster compact ${floor} --yes`);
+  await admin.run(`cluster compact ${floor} --yes`);
   await rotation.step('--repair');
   const repaired = await variablesOf('short/db');
-  await cli('set short/db POOL=3');
+  await admin.run('set short/db POOL=3');
   expect(await attempt(`rollback short/db ${floor}`)).toMatch(/^0 /);
   expect(await variablesOf('short/db')).toEqual(repaired);
 });
 
 test('an import and a copy keep the rotated variables, unless the user includes them', async () => {
   const { rotation, before, attempt } = await rotated('stale');
-  await cli(`copy stale/db stale/old --revision ${before}`);
-  await cli('access grant service:default/stale-developer developer stale/old');
+  await admin.run(`copy stale/db stale/old --revision ${before}`);
+  await admin.run('access grant service:default/stale-developer developer stale/old');
   const present = await variablesOf('stale/db');
   const file = 'DB_USER=a\nDB_PASSWORD=earlier\nPOOL=3';
   for (const [line, stdin, POOL] of [

@@ -1,14 +1,14 @@
-import { execFile } from 'node:child_process';
-import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 
-import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { beforeAll, describe, expect, test } from '@jest/globals';
 
 import { type EmulatedAccount, startAccount } from '../../libs/providers/aws/src/testing/emulated-account.ts';
 import { manualPolicy } from '../../libs/providers/aws/src/testing/policy.ts';
-import { GuardedCluster } from '../agent/guarded-cluster.ts';
+import { type Cluster, useCluster } from '../kit/cluster.ts';
+import { useFolder } from '../kit/folder.ts';
+import { closedAtEnd } from '../kit/lifetime.ts';
+import { runProgram } from '../kit/program.ts';
 import { GlobalPrefix } from '../readme/global-prefix.ts';
 import { installMsMax, userEnv } from '../readme/installation.ts';
 import { emulatorOrSkip } from '../support/aws-emulators.ts';
@@ -19,45 +19,32 @@ const moto = emulatorOrSkip('moto');
 const blocks = [...readFileSync('docs/adopt.md', 'utf8').matchAll(/```(?:sh|text)\n([^`]+)/g)].map(([, lines]) => lines!);
 
 (moto === null ? describe.skip : describe)('docs/adopt.md, with the installed package and the AWS policy of the manual', () => {
-  const world = new GuardedCluster();
-  let folder: string;
+  let cluster: Cluster;
   let account: EmulatedAccount;
   let installed: GlobalPrefix;
 
   async function shell(lines: string | undefined, user = 'mia'): Promise<string> {
     const env = {
       ...installed.env,
-      ENV_CLI_ENDPOINT: world.cluster.addresses,
+      ENV_CLI_ENDPOINT: cluster.addresses,
       ENV_CLI_CA: 'certs/ca.pem',
       ENV_CLI_CERT: `certs/user-${user}.pem`,
       ENV_CLI_KEY: `certs/user-${user}-key.pem`,
     };
-    const script = `{ ${lines}\n} >output 2>&1`;
-    const isOk = await promisify(execFile)('bash', ['-ec', script], { cwd: installed.home, env }).then(
-      () => true,
-      () => false,
-    );
-    const output = readFileSync(join(installed.home, 'output'), 'utf8');
-    if (!isOk) throw new Error(`${lines}: ${output}`);
+    const { stdout: output } = await runProgram(['bash', '-ec', `exec 2>&1\n${lines}`], { cwd: installed.home, env });
     // A slow machine shows progress.
     return output.replaceAll(/^(?:.* per second|Working for).*\n/gm, '');
   }
 
   beforeAll(async () => {
-    folder = mkdtempSync(join(tmpdir(), 'env-cli-adopt-page-'));
-    account = await startAccount(moto!, manualPolicy({ 'env-cli': 'acme' }));
-    await world.start({ ...account.memberEnv, AWS_EC2_METADATA_DISABLED: 'true' });
-    installed = new GlobalPrefix(folder, userEnv(process.execPath));
+    account = closedAtEnd(await startAccount(moto!, manualPolicy({ 'env-cli': 'acme' })));
+    cluster = await useCluster({ access: true, env: { ...account.memberEnv, AWS_EC2_METADATA_DISABLED: 'true' } });
+    installed = new GlobalPrefix(useFolder(), userEnv(process.execPath));
     installed.install(await packedFile('full'));
-    cpSync(world.folder, join(installed.home, 'certs'), { recursive: true });
+    cpSync(join(cluster.folder, 'certs'), join(installed.home, 'certs'), { recursive: true });
     writeFileSync(join(installed.home, 'new-key.txt'), 'second-key');
     await shell('env-cli certs user mia', 'admin');
   }, installMsMax);
-  afterAll(async () => {
-    await world.close();
-    await account.close();
-    rmSync(folder, { recursive: true });
-  });
 
   test('a maintainer of one folder adopts a store, changes it and leaves, as the page says', async () => {
     const store = new EmulatedStore(account.emulator);
@@ -101,6 +88,6 @@ const blocks = [...readFileSync('docs/adopt.md', 'utf8').matchAll(/```(?:sh|text
     await new EmulatedStore(account.emulator).putParameter('/acme/guarded/A', '1', 'String');
     await shell('env-cli create acme/guarded A=1 && env-cli protect acme/guarded --self-approval', 'admin');
     await expect(shell(`${blocks[1]!.trim()} --yes`)).rejects.toThrow(/acme\/guarded: it is protected[^]*Nothing was adopted/);
-    expect((await world.admin.mirrors.list()).mirrors).toEqual([]);
+    expect((await cluster.client.mirrors.list()).mirrors).toEqual([]);
   });
 });

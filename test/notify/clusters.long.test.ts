@@ -1,57 +1,37 @@
-import { mkdtempSync, rmSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { type Client, connect } from '@env-cli/client';
 import { until } from '@env-cli/support/testing';
-import { afterEach, beforeEach, expect, test } from '@jest/globals';
+import { expect, test } from '@jest/globals';
 
 import { folderOf, levelOf, packedBuilds, serverOf, unpackBuild } from '../compat/packed-build.ts';
+import { type Cluster, type KitOptions, useCluster } from '../kit/cluster.ts';
+import { useFolder } from '../kit/folder.ts';
+import { closedAtEnd } from '../kit/lifetime.ts';
 import { LocalFederation } from '../regions/federation.ts';
-import { type ClusterOptions, LocalCluster } from '../support/cluster.ts';
-import { restoreInto } from '../support/restore.ts';
 import { Notifier } from './notifier.ts';
 
-const opened: { close(): Promise<void> }[] = [];
-let folder: string;
-
-beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'env-cli-notify-'));
-});
-afterEach(async () => {
-  for (const each of opened.splice(0).toReversed()) await each.close();
-  rmSync(folder, { recursive: true });
-});
-
-async function open<T extends { close(): Promise<void> }>(opening: Promise<T>): Promise<T> {
-  opened.push(await opening);
-  return await opening;
-}
-
-async function start(options: ClusterOptions): Promise<{ cluster: LocalCluster; client: Client; notifier: Notifier }> {
-  const cluster = await open(LocalCluster.start({ memberCount: 1, ...options }));
-  const client = await open(connect(cluster.addresses, { timeoutMs: 60_000 }));
-  const notifier = await open(Notifier.create({ ENV_CLI_ENDPOINT: cluster.addresses }));
+async function start(options: KitOptions): Promise<Cluster & { readonly notifier: Notifier }> {
+  const cluster = await useCluster(options);
+  const notifier = await Notifier.create({ ENV_CLI_ENDPOINT: cluster.addresses });
   await notifier.start();
-  return { cluster, client, notifier };
+  return { ...cluster, notifier };
 }
 
 test('a notifier works with the release of feature level 4, and sends requests after the upgrade', async () => {
   const earlier = unpackBuild(
     packedBuilds().find((build) => levelOf(build) === 4)!,
-    join(folder, 'build'),
+    join(useFolder(), 'build'),
   );
   const programs = [earlier, 'dist/lib/main.js'];
-  const { cluster, client, notifier } = await start({ program: () => programs.shift()! });
+  const { processes, client, notifier } = await start({ program: () => programs.shift()! });
   await client.environments.create('payments/prod');
   await notifier.event('environment.changed');
   expect(notifier.log.match(/requests are not sent: .*/g)).toEqual([
     'requests are not sent: the cluster runs an earlier version',
   ]);
-  await cluster.end(1, 'SIGTERM');
-  cluster.startMember(1);
-  await cluster.ready();
+  await processes.end(1, 'SIGTERM');
+  await processes.startStopped();
   await notifier.until(() => notifier.log.includes('requests are sent now'));
   await client.cluster.raiseLevel();
   await client.environments.set('payments/prod', { A: '1' }, { at: new Date(Date.now() + 3_600_000) });
@@ -62,9 +42,8 @@ test('a notifier works with the release of feature level 4, and sends requests a
 test('the state file of a 0.5.0 notifier continues without repeats, with a member of 0.5.0 and after its upgrade', async () => {
   const release = packedBuilds().find((build) => levelOf(build) === 5)!;
   const programs = [serverOf(release), 'dist/lib/main.js'];
-  const cluster = await open(LocalCluster.start({ memberCount: 1, program: () => programs.shift()! }));
-  const client = await open(connect(cluster.addresses, { timeoutMs: 60_000 }));
-  const notifier = await open(Notifier.create({ ENV_CLI_ENDPOINT: cluster.addresses }));
+  const { addresses, processes, client } = await useCluster({ program: () => programs.shift()! });
+  const notifier = await Notifier.create({ ENV_CLI_ENDPOINT: addresses }, { isProcess: true });
   const { environments, protections, requests } = client;
   const at = new Date(Date.now() + 3_600_000);
   await environments.create('payments/prod');
@@ -88,9 +67,8 @@ test('the state file of a 0.5.0 notifier continues without repeats, with a membe
   await requests.close(number);
   await protections.delete(['payments/prod']);
   await notifier.event('protection.deleted', { scope: 'payments/prod', principal: '' });
-  await cluster.end(1, 'SIGTERM');
-  cluster.startMember(1);
-  await cluster.ready();
+  await processes.end(1, 'SIGTERM');
+  await processes.startStopped();
   await client.cluster.raiseLevel();
   await protections.put([{ scope: 'payments/', selfApproval: true }]);
   await requests.close(number + 1);
@@ -101,18 +79,16 @@ test('the state file of a 0.5.0 notifier continues without repeats, with a membe
 });
 
 test('a restore causes a gap, and later changes and requests follow', async () => {
-  const { cluster, client, notifier } = await start({});
+  const { admin, client, folder, processes, restore, notifier } = await start({ needs: 'signals' });
   const at = new Date(Date.now() + 3_600_000);
   await client.environments.create('payments/prod');
   await writeFile(join(folder, 'a.backup'), await client.cluster.backup());
   await client.environments.set('payments/prod', { A: '1' }, { at });
   await notifier.event('request.submitted', { reason: '' });
-  await cluster.end(1, 'SIGTERM');
-  rmSync(cluster.member(1).dataDir, { recursive: true });
-  await restoreInto(cluster, join(folder, 'a.backup'), `--master-key-file=${cluster.masterKeyFile}`);
-  cluster.startMember(1);
+  await processes.end(1, 'SIGTERM');
+  await restore(join(folder, 'a.backup'), `--master-key-file=${processes.masterKeyFile}`);
   await notifier.event('gap', { cause: 'restored' });
-  const restored = await open(connect(cluster.addresses, { timeoutMs: 60_000 }));
+  const restored = await admin.client();
   await restored.environments.set('payments/prod', { B: '1' }, { reason: 'later' });
   const { request } = await restored.environments.set('payments/prod', { A: '2' }, { at, reason: 'later' });
   await notifier.event('environment.changed', { reason: 'later' });
@@ -120,10 +96,10 @@ test('a restore causes a gap, and later changes and requests follow', async () =
 });
 
 test('at a copy, a notifier reports once that requests need the home, and sends the changes', async () => {
-  const federation = await open(LocalFederation.start({ regions: ['eu', 'us'] }));
+  const federation = closedAtEnd(await LocalFederation.start({ regions: ['eu', 'us'] }));
   await federation.client('eu').regions.setPlacement('payments/');
   await federation.settled('payments/', 'eu');
-  const notifier = await open(Notifier.create({ ENV_CLI_ENDPOINT: federation.cluster('us').addresses }));
+  const notifier = await Notifier.create({ ENV_CLI_ENDPOINT: federation.cluster('us').addresses });
   await notifier.start();
   await federation.client('eu').environments.create('payments/prod', { reason: 'at home' });
   await notifier.event('environment.changed', { environment: 'payments/prod', reason: 'at home' });

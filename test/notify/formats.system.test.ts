@@ -1,12 +1,13 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { afterAll, afterEach, beforeEach, describe, expect, test } from '@jest/globals';
+import { beforeEach, describe, expect, test } from '@jest/globals';
 
 import { run, type RunResult } from '../../apps/cli/src/testing/run-program.ts';
 import type { Event } from '../../apps/cli/src/programs/notifier/event.ts';
 import { slackFormat, teamsFormat, webhookFormat } from '../../apps/cli/src/programs/notifier/formats.ts';
+import { useFolder } from '../kit/folder.ts';
+import { closedAtEnd } from '../kit/lifetime.ts';
 import { fakeSlack, fakeTeams, Receiver, signingSecret, standardWebhook, urlSecret, type WebhookEvent } from './receivers.ts';
 
 const now = new Date();
@@ -59,17 +60,15 @@ test('standardwebhooks verifies the signature of a webhook, and refuses a change
 });
 
 describe('env-cli notify --test', () => {
-  const folder = mkdtempSync(join(tmpdir(), 'env-cli-notify-'));
+  const folder = useFolder();
   const [urlFile, secretFile] = [join(folder, 'hook.txt'), join(folder, 'secret.txt')];
   let receiver: Receiver<WebhookEvent>;
 
   beforeEach(async () => {
-    receiver = await Receiver.start(standardWebhook);
+    receiver = closedAtEnd(await Receiver.start(standardWebhook));
     writeFileSync(urlFile, receiver.url);
     writeFileSync(secretFile, signingSecret);
   });
-  afterEach(() => receiver.close());
-  afterAll(() => rmSync(folder, { recursive: true }));
 
   async function notify(...flags: readonly string[]): Promise<RunResult> {
     const args = ['notify', '--test', '--format=webhook', `--url-file=${urlFile}`, `--secret-file=${secretFile}`, ...flags];

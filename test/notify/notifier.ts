@@ -1,53 +1,80 @@
-import { type ChildProcess, spawn } from 'node:child_process';
-import { mkdtempSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { utimesSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { until } from '@env-cli/support/testing';
 
-import { cliProgram, waitMs } from '../agent/guarded-cluster.ts';
+import { useFolder, writeIn } from '../kit/folder.ts';
+import { closedAtEnd, stoppedAtEnd } from '../kit/lifetime.ts';
+import type { Program } from '../kit/program.ts';
+import { cliCommand, User } from '../kit/user.ts';
 import { fakeSlack, Receiver, signingSecret, standardWebhook, type WebhookEvent } from './receivers.ts';
 
 const chat: typeof standardWebhook = (body, headers) => ({ id: '', type: 'chat', data: fakeSlack(body, headers) });
 
-/** `env-cli notify payments/` as a process, with its files and its receiver. */
-export class Notifier {
-  readonly folder: string = mkdtempSync(join(tmpdir(), 'env-cli-notify-'));
-  readonly stateFile: string = join(this.folder, 'notify.json');
-  readonly receiver: Receiver<WebhookEvent>;
-  /** The output of the last process. */
-  log = '';
-  exited: Promise<number | null> = Promise.resolve(null);
-  /** The program of the next process. */
-  program: string = cliProgram;
-  readonly #isChat: boolean;
-  readonly #env: Readonly<Record<string, string>>;
-  #process: ChildProcess | null = null;
+export interface NotifierOptions {
+  /** The receiver is a fake of Slack, and `lines` has its text. */
+  readonly isChat?: boolean;
+  /** For a test of signals, the lock or an earlier build. By default, the command runs in the process of the test. */
+  readonly isProcess?: boolean;
+}
 
-  /** `env` selects the cluster and the identity. With `isChat`, the receiver is a fake of Slack, and `lines` has its text. */
-  static async create(env: Readonly<Record<string, string>>, { isChat = false } = {}): Promise<Notifier> {
-    return new Notifier(await Receiver.start(isChat ? chat : standardWebhook), env, isChat);
+type Run = Pick<Program, 'output' | 'exited' | 'stop'>;
+
+function runHere(user: User, words: readonly string[]): Run {
+  const interruption = new AbortController();
+  let output = '';
+  const options = { interrupted: interruption.signal, onMessage: (text: string) => (output = text) };
+  const exited = user.attempt(words, options).then((result) => {
+    ({ output } = result);
+    return result.exitCode;
+  });
+  return stoppedAtEnd({
+    get output() {
+      return output;
+    },
+    exited,
+    stop: () => (interruption.abort(), exited),
+  });
+}
+
+/** `env-cli notify payments/`, with its files and its receiver. It ends with the running test. */
+export class Notifier {
+  readonly #folder = useFolder();
+  readonly stateFile: string = join(this.#folder, 'notify.json');
+  readonly receiver: Receiver<WebhookEvent>;
+  /** The program of the next process. */
+  program: string = cliCommand[1]!;
+  readonly #options: NotifierOptions;
+  readonly #user: User;
+  #run: Run | null = null;
+
+  /** `env` selects the cluster and the identity. */
+  static async create(env: Readonly<Record<string, string>>, options: NotifierOptions = {}): Promise<Notifier> {
+    return new Notifier(closedAtEnd(await Receiver.start(options.isChat ? chat : standardWebhook)), new User({ env }), options);
   }
 
-  private constructor(receiver: Receiver<WebhookEvent>, env: Readonly<Record<string, string>>, isChat: boolean) {
+  private constructor(receiver: Receiver<WebhookEvent>, user: User, options: NotifierOptions) {
     this.receiver = receiver;
-    this.#isChat = isChat;
-    this.#env = env;
-    writeFileSync(join(this.folder, 'hook.txt'), receiver.url);
-    writeFileSync(join(this.folder, 'secret.txt'), signingSecret);
+    this.#options = options;
+    this.#user = user;
+  }
+
+  /** The output of the last run. */
+  get log(): string {
+    return this.#run?.output ?? '';
+  }
+
+  get exited(): Promise<number> {
+    return this.#run!.exited;
   }
 
   spawn(...flags: readonly string[]): void {
-    const format = this.#isChat ? ['--format=slack'] : ['--format=webhook', '--secret-file=secret.txt'];
-    const files = ['--url-file=hook.txt', '--state=notify.json'];
-    const args = [this.program, 'notify', 'payments/', ...format, ...files, '--probe-listen=127.0.0.1:0', ...flags];
-    const env = { NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'], ...this.#env };
-    const child = spawn(process.execPath, args, { cwd: this.folder, env, stdio: ['ignore', 'pipe', 'pipe'] });
-    this.log = '';
-    for (const stream of [child.stdout, child.stderr])
-      stream.setEncoding('utf8').on('data', (text: string) => (this.log += text));
-    this.#process = child;
-    this.exited = new Promise((done) => child.once('close', done));
+    const { isChat, isProcess } = this.#options;
+    const secretFile = writeIn(this.#folder, 'secret.txt', signingSecret);
+    const format = isChat ? ['--format=slack'] : ['--format=webhook', `--secret-file=${secretFile}`];
+    const files = [`--url-file=${writeIn(this.#folder, 'hook.txt', this.receiver.url)}`, `--state=${this.stateFile}`];
+    const words = ['notify', 'payments/', ...format, ...files, '--probe-listen=127.0.0.1:0', ...flags];
+    this.#run = isProcess ? this.#user.start([process.execPath, this.program, ...words]) : runHere(this.#user, words);
   }
 
   async start(...flags: readonly string[]): Promise<void> {
@@ -55,9 +82,8 @@ export class Notifier {
     await this.until(() => this.log.includes('notify: ready\n'));
   }
 
-  async stop(signal: NodeJS.Signals = 'SIGTERM'): Promise<number | null> {
-    this.#process?.kill(signal);
-    return await this.exited;
+  stop(signal?: NodeJS.Signals): Promise<number> {
+    return this.#run!.stop(signal);
   }
 
   /** Spares the next process the 10 seconds after which the lock of a killed one counts as abandoned. */
@@ -90,14 +116,8 @@ export class Notifier {
   }
 
   until<T>(look: () => T | false | undefined | Promise<T | false>): Promise<T> {
-    return until<T>(look, waitMs).catch((cause: unknown) => {
+    return until<T>(look).catch((cause: unknown) => {
       throw new Error(`${this.log}\n${this.receiver.raw.slice(-4_000)}`, { cause });
     });
-  }
-
-  async close(): Promise<void> {
-    await this.stop('SIGKILL');
-    await this.receiver.close();
-    rmSync(this.folder, { recursive: true });
   }
 }

@@ -2,22 +2,23 @@ import { writeFileSync } from 'node:fs';
 
 import { expect, test } from '@jest/globals';
 
-import { admin, denialsOf, useNotifiedCluster, viewer, write } from './notified-cluster.ts';
 import { outageTest, polledEventsTest } from './restart-tests.ts';
+import { useViewers } from './viewers.ts';
 
-useNotifiedCluster();
+const viewers = await useViewers();
+const { client, viewer, write, denialsOf } = viewers;
 
 test('a viewer gets the changes of its scope without values, with one event for all dependents, and is never denied', async () => {
-  const notifier = await viewer('plain');
+  const notifier = await viewer('plain', { isProcess: true });
   await notifier.start();
   await write('other/prod');
   const variables = { PLAIN: { value: 'hush', comment: 'hush' }, KEY: { value: 'hush', secret: true } };
-  await admin.environments.create('payments/base', { variables, labels: { a: 'hush' }, description: 'hush', reason: 'new' });
+  await client.environments.create('payments/base', { variables, labels: { a: 'hush' }, description: 'hush', reason: 'new' });
   const operations = ['payments/a', 'payments/b'].flatMap((environment) => [
     { kind: 'create', environment } as const,
     { kind: 'set-parents', environment, parents: ['payments/base'] } as const,
   ]);
-  await admin.environments.write({
+  await client.environments.write({
     operations: [{ kind: 'link-grants', environment: 'payments/base', give: [{ scope: 'payments/' }] }, ...operations],
   });
   await write('payments/base');
@@ -35,14 +36,14 @@ test('a viewer gets the changes of its scope without values, with one event for 
   expect(notifier.log).toContain('alarms are not sent: they need the right inspect');
 });
 
-outageTest({ count: 10, waitsForLock: false });
+outageTest(viewers, { count: 10, waitsForLock: false });
 
 test('a compaction of unsent changes and a damaged state file each cause one gap, and later changes follow', async () => {
   const notifier = await viewer('gaps');
   await notifier.start();
   await notifier.stop();
   await write('payments/prod');
-  await admin.cluster.compact(await write('payments/prod'));
+  await client.cluster.compact(await write('payments/prod'));
   await notifier.start();
   await notifier.event('environment.changed', { revision: await write('payments/prod') });
   await notifier.stop();
@@ -53,4 +54,4 @@ test('a compaction of unsent changes and a damaged state file each cause one gap
   expect(sequence).toEqual(['compacted', 'environment.changed', 'state-damaged', 'environment.changed']);
 });
 
-polledEventsTest({ waitsForPoll: false });
+polledEventsTest(viewers, { waitsForPoll: false });

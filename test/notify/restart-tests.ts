@@ -1,16 +1,19 @@
-import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { until } from '@env-cli/support/testing';
 import { expect, test } from '@jest/globals';
 
+import { writeIn } from '../kit/folder.ts';
 import { all } from '../support/all-items.ts';
-import { admin, viewer, viewerGrant, world, write } from './notified-cluster.ts';
+import { viewerGrant, type Viewers } from './viewers.ts';
 
 /** `count` changes wait for the receiver. With `waitsForLock`, the lock of the killed process expires in real time. */
-export function outageTest({ count, waitsForLock }: { readonly count: number; readonly waitsForLock: boolean }): void {
+export function outageTest(
+  { viewer, write }: Viewers,
+  { count, waitsForLock }: { readonly count: number; readonly waitsForLock: boolean },
+): void {
   test('no change is missing after an outage of the receiver and kill -9, and a repeated event has the same id', async () => {
-    const notifier = await viewer('outage');
+    const notifier = await viewer('outage', { isProcess: true });
     const { receiver } = notifier;
     await notifier.start('--unhealthy-after=1ms');
     receiver.reply = () => ({ status: 503 });
@@ -28,41 +31,43 @@ export function outageTest({ count, waitsForLock }: { readonly count: number; re
 }
 
 /** With `waitsForPoll`, a running notifier finds the events. Otherwise it is restarted, because a start polls at once. */
-export function polledEventsTest({ waitsForPoll }: { readonly waitsForPoll: boolean }): void {
+export function polledEventsTest(
+  { client, folder, viewer, write }: Viewers,
+  { waitsForPoll }: { readonly waitsForPoll: boolean },
+): void {
   test('requests, a failed mirror, an alarm and expiring secrets are sent once, also across a restart', async () => {
     const flag = '--console-url=https://env.example.com/ui/';
     const expireTime = new Date(Date.now() + 3_600_000);
-    await admin.environments.create('payments/live', { variables: { KEY: { value: 'hush', secret: true, expireTime } } });
-    await admin.environments.set('payments/live', { LEVEL: 'hush' }, { temporaryMs: 3_600_000 });
+    await client.environments.create('payments/live', { variables: { KEY: { value: 'hush', secret: true, expireTime } } });
+    await client.environments.set('payments/live', { LEVEL: 'hush' }, { temporaryMs: 3_600_000 });
     await write('payments/safe');
-    await admin.protections.put([{ scope: 'payments/safe', selfApproval: true }]);
+    await client.protections.put([{ scope: 'payments/safe', selfApproval: true }]);
     const notifier = await viewer('all');
-    await admin.access.change([{ give: { ...viewerGrant('all'), role: 'auditor', namespace: '*', environments: '' } }]);
+    await client.access.change([{ give: { ...viewerGrant('all'), role: 'auditor', namespace: '*', environments: '' } }]);
     await notifier.start(flag);
     const { data } = await notifier.event('secrets.expiring');
     expect(data['variables']).toMatchObject([{ environment: 'payments/live', variable: 'KEY', kind: 'expiring' }]);
     if (!waitsForPoll) await notifier.stop();
 
-    const { number } = (await admin.environments.set('payments/safe', { A: 'hush' }, { request: true })).request!;
-    await admin.requests.approve(number, (await admin.requests.show(number)).nonce);
-    await admin.requests.wait(number);
-    await admin.environments.set('payments/safe', { B: 'hush' }, { emergency: true, reason: 'outage' });
-    const directory = join(world.folder, 'files');
-    mkdirSync(join(directory, 'payments'), { recursive: true });
-    writeFileSync(join(directory, 'payments/live.env'), 'FOREIGN=hush\n');
-    await admin.mirrors.create({
+    const { number } = (await client.environments.set('payments/safe', { A: 'hush' }, { request: true })).request!;
+    await client.requests.approve(number, (await client.requests.show(number)).nonce);
+    await client.requests.wait(number);
+    await client.environments.set('payments/safe', { B: 'hush' }, { emergency: true, reason: 'outage' });
+    const directory = join(folder, 'files');
+    writeIn(directory, 'payments/live.env', 'FOREIGN=hush\n');
+    await client.mirrors.create({
       name: 'files',
       prefix: 'payments/live',
       target: { provider: 'file', directory, format: 'dotenv' },
     });
-    await notifier.until(async () => (await admin.mirrors.list()).mirrors[0]!.failedCount > 0);
+    await notifier.until(async () => (await client.mirrors.list()).mirrors[0]!.failedCount > 0);
     if (!waitsForPoll) await notifier.start(flag);
     await notifier.event('request.applied', { number, link: `https://env.example.com/ui/requests/${number}` });
     await notifier.event('mirror.failed', { mirror: 'files', cause: 'dead-letter' });
     await notifier.event('alarm.raised', { kind: 'emergency-write' });
     await notifier.stop();
 
-    await admin.environments.set('payments/safe', { C: 'hush' }, { emergency: true, reason: 'again' });
+    await client.environments.set('payments/safe', { C: 'hush' }, { emergency: true, reason: 'again' });
     await notifier.start(flag);
     await notifier.event('environment.changed', { revision: await write('payments/prod') });
     await notifier.until(() => notifier.events('alarm.raised').length > 1);
@@ -70,12 +75,12 @@ export function polledEventsTest({ waitsForPoll }: { readonly waitsForPoll: bool
     expect(types.toSorted().join(' ')).toBe(
       'alarm.raised alarm.raised mirror.failed request.applied request.approved request.submitted secrets.expiring',
     );
-    await admin.environments.delete('payments/live');
-    await admin.mirrors.delete('files');
+    await client.environments.delete('payments/live');
+    await client.mirrors.delete('files');
   });
 
   test('a refused return is sent with its obstacle', async () => {
-    const { environments, requests } = admin;
+    const { environments, requests } = client;
     const variables = { HOST: 'hush', URL: { template: '${HOST}' } };
     await environments.create('payments/stuck');
     // The template outlasts the variable that it needs.

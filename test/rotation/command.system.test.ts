@@ -3,16 +3,14 @@ import { join } from 'node:path';
 
 import { expect, test } from '@jest/globals';
 
-import { run } from '../../apps/cli/src/testing/run-program.ts';
 import { examine } from '../cluster/examine.ts';
 import { Notifier } from '../notify/notifier.ts';
-import { admin, cli, create, envOf, revision, serviceEnv, started, useRotationCluster, world } from './rotation-cluster.ts';
 import { dayMs, generatedPassword } from './rotation.ts';
+import { useRotators } from './rotators.ts';
 
-useRotationCluster();
+const { admin, client, addUser, addService, create, started, revision } = await useRotators();
 
-const redact = async (...words: string[]): Promise<string> =>
-  (await run(['redact', ...words, '--yes'], { env: envOf('admin') })).stderr;
+const redact = async (...words: string[]): Promise<string> => (await admin.attempt(['redact', ...words, '--yes'])).stderr;
 
 test('two users alternate, and the old one is retired after the drain, when the consumer has the new password', async () => {
   const rotation = await create('cycle');
@@ -21,7 +19,7 @@ test('two users alternate, and the old one is retired after the drain, when the 
   expect((await rotation.run('--dry-run')).stdout).toBe('cycle/db: not rotated yet\nNext step: prepare\n');
   expect(await revision()).toBe(before);
   expect(await rotation.step()).toMatchObject({ phase: 'idle', user: 'a', done: ['prepare', 'install', 'publish'] });
-  const first = await rotation.read(admin);
+  const first = await rotation.read(client);
   expect((await rotation.step()).done).toEqual([]);
   expect((await rotation.due()).waitsFor.map(({ kind }) => kind)).toEqual(['consumer', 'reader']);
   rotation.aheadMs += 3_600_000;
@@ -34,9 +32,9 @@ test('two users alternate, and the old one is retired after the drain, when the 
     `If they no longer run, end the wait with 'env-cli rotate -f ${rotation.path} --retire'.`,
     '',
   ]);
-  const second = await rotation.read(admin);
+  const second = await rotation.read(client);
   expect([second.user, second.password === first.password, generatedPassword.test(second.password)]).toEqual(['b', false, true]);
-  await admin.environments.set('cycle/db', { OTHER: 'a later change that the consumer has not read' });
+  await client.environments.set('cycle/db', { OTHER: 'a later change that the consumer has not read' });
   expect((await rotation.step()).waitsFor.map(({ kind }) => kind)).toEqual(['drain']);
   rotation.aheadMs += 3_600_000;
   expect([(await rotation.step('--status')).next, rotation.enabled]).toEqual(['retire', 'ab']);
@@ -45,17 +43,17 @@ test('two users alternate, and the old one is retired after the drain, when the 
   await rotation.step('--unretire');
   expect([await rotation.waits(), rotation.enabled]).toEqual([['--unretire keeps the old login enabled until --retire'], 'ab']);
   expect([(await rotation.step('--retire')).phase, rotation.enabled]).toEqual(['idle', 'b']);
-  expect((await admin.environments.get(rotation.state)).environment.variables.map(({ name }) => name)).toEqual(['STATE']);
+  expect((await client.environments.get(rotation.state)).environment.variables.map(({ name }) => name)).toEqual(['STATE']);
 });
 
 test('--retire warns of a program that has only the old password, and not of one that has read the new one', async () => {
   const rotation = await started('early');
-  await rotation.read(admin);
+  await rotation.read(client);
   await rotation.due();
   expect((await rotation.run('--retire')).stderr).toMatch(/Warning: the old login may still be in use: admin at .*--unretire/);
   rotation.set({ drain: '1h' });
   await rotation.due();
-  await rotation.read(admin);
+  await rotation.read(client);
   await rotation.step();
   expect((await rotation.run('--retire')).stderr).toBe('Disabled the login of b.\n');
 });
@@ -78,14 +76,12 @@ test('--now replaces the password during a drain, ends the connections of both u
 
 test('a reader of the old password keeps its login until the next rotation is due, with a warning a week before', async () => {
   const rotation = await started('gone');
-  const program = await serviceEnv('gone-app', 'consumer', 'gone/');
-  await run(['export', 'gone/db', '--reveal'], { env: program });
+  const program = await addService('gone-app', 'consumer gone/');
+  await program.run('export gone/db --reveal');
   // An administrator who only looks at the rotation is no reader.
-  await cli(`certs user lea --directory ${world.folder}`);
-  await cli('access grant lea developer gone/');
-  expect((await run(['rotate', '-f', rotation.path, '--status'], { env: envOf('lea') })).exitCode).toBe(0);
+  await (await addUser('lea', 'developer gone/')).run(['rotate', '-f', rotation.path, '--status']);
   await rotation.due();
-  await rotation.read(admin);
+  await rotation.read(client);
   rotation.aheadMs += 22 * dayMs;
   const waitsFor = [
     { kind: 'reader', message: 'service:default/gone-app at 127.0.0.1 (gone/db) has read only the old password' },
@@ -99,24 +95,24 @@ test('a reader of the old password keeps its login until the next rotation is du
 
   // Its password is now two rotations old.
   await rotation.step();
-  await rotation.read(admin);
+  await rotation.read(client);
   expect((await rotation.step()).done).toEqual(['retire']);
 });
 
 test('the restart of the last reader weeks after the publication begins an ordinary drain, which is not stuck', async () => {
   const rotation = await started('weeks');
   rotation.set({ drain: '1h' });
-  await rotation.read(admin);
+  await rotation.read(client);
   await rotation.due();
   rotation.aheadMs += 24 * dayMs;
-  await rotation.read(admin);
+  await rotation.read(client);
   expect(await rotation.step()).toMatchObject({ waitsFor: [{ kind: 'drain' }], trouble: null });
 });
 
 test('doctor warns after a day without a run, and sees a rollback before the next run', async () => {
   const rotation = await create('seen');
-  const viewer = await serviceEnv('seen-viewer', 'viewer', 'seen/');
-  const found = async (): Promise<string | undefined> => (await examine(viewer)).found['rotations'];
+  const viewer = await addService('seen-viewer', 'viewer seen/');
+  const found = async (): Promise<string | undefined> => (await examine(viewer.env)).found['rotations'];
   rotation.aheadMs = -2 * dayMs;
   await rotation.step();
   expect(await found()).toBe('rotation-silent no-right');
@@ -127,23 +123,23 @@ test('doctor warns after a day without a run, and sees a rollback before the nex
   expect([await found(), await revision()]).toEqual(['no-right', first]);
 
   await rotation.step('--now');
-  await cli(`rollback seen/db ${first} --include-rotated`);
-  expect(await examine(viewer)).toMatchObject({ exitCode: 1, found: { rotations: 'rotation-unverified no-right' } });
+  await admin.run(`rollback seen/db ${first} --include-rotated`);
+  expect(await examine(viewer.env)).toMatchObject({ exitCode: 1, found: { rotations: 'rotation-unverified no-right' } });
   const working = readFileSync(join(rotation.folder, 'b.password'), 'utf8');
   const effect = 'gives a new password to a, which is disabled, and publishes it. The login of b stays enabled';
   expect((await rotation.run('--repair', '--dry-run')).stdout).toContain(`The repair ${effect}`);
   const stop = await rotation.failure();
   expect(stop).toContain(`It ${effect}`);
   expect((await rotation.follow(stop)).exitCode).toBe(0);
-  expect([(await rotation.read(admin)).user, rotation.enabled, await found()]).toEqual(['a', 'ab', 'no-right']);
+  expect([(await rotation.read(client)).user, rotation.enabled, await found()]).toEqual(['a', 'ab', 'no-right']);
   expect(readFileSync(join(rotation.folder, 'b.password'), 'utf8') === working).toBe(true);
 });
 
 test('a rotation does not begin while a dependent or a URL takes the password without the user, and --now names them', async () => {
   const rotation = await started('split');
-  await cli('link grant split/db split/');
+  await admin.run('link grant split/db split/');
   const [user, password] = [{ template: '${split/db:DB_USER}' }, { template: '${split/db:DB_PASSWORD}' }];
-  const { environments } = admin;
+  const { environments } = client;
   await environments.create('split/app', { variables: { DB_USER: 'a', DB_PASSWORD: password } });
   await environments.create('split/child', { parents: ['split/db'], variables: { DB_USER: 'a' } });
   await environments.create('split/good', { variables: { U: user, P: password, URL: { template: 'db://${U}:${P|url}@db' } } });
@@ -162,7 +158,7 @@ test('a rotation does not begin while a dependent or a URL takes the password wi
       ],
     ]);
   }
-  expect((await examine(await serviceEnv('split-viewer', 'viewer', 'split/'))).found['rotations']).toBe(
+  expect((await examine((await addService('split-viewer', 'viewer split/')).env)).found['rotations']).toBe(
     'rotation-stuck no-right',
   );
   expect(await rotation.failure('--now')).toMatch(
@@ -187,14 +183,10 @@ test('a rotation that is a day late is overdue, and a drain that lasts a day is 
     stdout: expect.stringContaining('the consumer admin'),
     stderr: expect.stringContaining('is stuck'),
   });
-  const viewer = await serviceEnv('notifier', 'viewer', 'payments/');
-  expect((await examine(viewer)).found['rotations']).toBe('rotation-stuck rotation-overdue no-right');
-  const notifier = await Notifier.create(viewer);
-  try {
-    await notifier.start();
-    await notifier.event('rotation.overdue', { state: late.state });
-    await notifier.event('rotation.stuck', { state: slow.state });
-  } finally {
-    await notifier.close();
-  }
+  const viewer = await addService('notifier', 'viewer payments/');
+  expect((await examine(viewer.env)).found['rotations']).toBe('rotation-stuck rotation-overdue no-right');
+  const notifier = await Notifier.create(viewer.env);
+  await notifier.start();
+  await notifier.event('rotation.overdue', { state: late.state });
+  await notifier.event('rotation.stuck', { state: slow.state });
 });

@@ -1,18 +1,15 @@
-import { resolve } from 'node:path';
-
 import { expect, test } from '@jest/globals';
 
 import { examine } from '../cluster/examine.ts';
+import { cliCommand } from '../kit/user.ts';
 import { describeWhere } from '../support/capability.ts';
 import { blocksOf } from '../support/page-blocks.ts';
 import type { Env } from './driver.ts';
-import { platformScene } from './platform-scene.ts';
-import { cliProgram } from './secured-cluster.ts';
+import { platformScene, resultOf } from './platform-scene.ts';
 import { pythonEnv, sdksMissing } from './tools.ts';
 
-const { world, platforms, administer, administrator, envOf, resultOf } = platformScene();
-const cli = (words: string, env: Env): Promise<string> =>
-  resultOf([process.execPath, resolve(cliProgram), ...words.split(' ')], env);
+const { admin, client, folder, pem, platforms, envOf } = await platformScene();
+const cli = (words: string, env: Env): Promise<string> => resultOf([...cliCommand, ...words.split(' ')], env);
 
 test.each([
   ['EC2', 'aws'],
@@ -46,10 +43,10 @@ test('a command repeats a request that the token service has lost', async () => 
 /** Runs a proposed command in a shell, as an administrator would. */
 function runProposal(command: string): Promise<string> {
   const line = command.replace(/^env-cli/, '"$0" "$1"');
-  return resultOf(['/bin/sh', '-c', line, process.execPath, resolve(cliProgram)], administrator());
+  return resultOf(['/bin/sh', '-c', line, ...cliCommand], admin.env);
 }
 
-const issuerFindings = async () => (await examine(administrator())).findings.filter(({ id }) => id.startsWith('issuer-'));
+const issuerFindings = async () => (await examine(admin.env)).findings.filter(({ id }) => id.startsWith('issuer-'));
 
 const readFor = (event_name: string): Promise<string> => {
   platforms.claims = { event_name };
@@ -57,13 +54,13 @@ const readFor = (event_name: string): Promise<string> => {
 };
 
 test("doctor's command ends the access of jobs for forks at a stored issuer, and keeps its other settings", async () => {
-  const own = `--audience env-cli --audience other --require repository_owner_id=1234,99 --keys ${world.folder}/keys.json`;
-  const create = `issuer create github --preset github ${own} --token-age-max 20m --issuer-ca ${world.folder}/ca.pem`;
-  await administer(create);
-  const { issuers } = await world.admin.identities.issuers();
+  const own = `--audience env-cli --audience other --require repository_owner_id=1234,99 --keys ${folder}/keys.json`;
+  const create = `issuer create github --preset github ${own} --token-age-max 20m --issuer-ca ${pem('ca')}`;
+  await admin.run(create);
+  const { issuers } = await client.identities.issuers();
   expect(await issuerFindings()).toEqual([]);
 
-  await administer(`${create} --subject {repository_id}/environment/{environment} --subject {repository_id}/ref/{ref}`);
+  await admin.run(`${create} --subject {repository_id}/environment/{environment} --subject {repository_id}/ref/{ref}`);
   expect(await readFor('pull_request_target')).toMatch(/^0: /);
   const findings = await issuerFindings();
   expect(findings).toMatchObject([{ id: 'issuer-admits-forks', state: 'warning' }]);
@@ -71,17 +68,17 @@ test("doctor's command ends the access of jobs for forks at a stored issuer, and
 
   expect(await readFor('pull_request_target')).toMatch(/^1: .*github:pull_request_target\/5678\/environment\/production/);
   expect(await readFor('push')).toMatch(/^0: /);
-  expect((await world.admin.identities.issuers()).issuers).toEqual(issuers);
+  expect((await client.identities.issuers()).issuers).toEqual(issuers);
   expect(await issuerFindings()).toEqual([]);
 });
 
 test("doctor's command lets a stored issuer accept tokens of Azure until their end", async () => {
-  const { issuers } = await world.admin.identities.issuers();
-  await world.admin.identities.setIssuer({ ...issuers.find(({ name }) => name === 'azure')!, tokenAgeMaxSeconds: 86_400 });
+  const { issuers } = await client.identities.issuers();
+  await client.identities.setIssuer({ ...issuers.find(({ name }) => name === 'azure')!, tokenAgeMaxSeconds: 86_400 });
   const findings = await issuerFindings();
   expect(findings).toMatchObject([{ id: 'issuer-ends-tokens', state: 'warning' }]);
   expect(await runProposal(findings[0]!.next)).toMatch(/^0: /);
-  expect((await world.admin.identities.issuers()).issuers).toEqual(issuers);
+  expect((await client.identities.issuers()).issuers).toEqual(issuers);
 });
 
 const load = (...lines: string[]): Promise<string> =>

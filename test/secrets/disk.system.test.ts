@@ -2,10 +2,8 @@ import { describe, expect, test } from '@jest/globals';
 
 import { encryptedSecretsTest } from './leak-search.ts';
 import { PlantedSecrets } from './planted.ts';
-import { useFolders } from './used-secrets.ts';
 
 describe('200 secrets that were used in every possible way', () => {
-  useFolders();
   encryptedSecretsTest('log');
 });
 

@@ -1,17 +1,13 @@
 /** The Terraform provider reads its files with the SDK for Go. test/sdks/bad-input.long.test.ts covers that SDK, and Python. */
-import assert from 'node:assert/strict';
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { inspect } from 'node:util';
 
 import { connect } from '@env-cli/client';
-import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { beforeAll, describe, expect, test } from '@jest/globals';
 
 import { wordsOf } from '../../apps/cli/src/help/verb-groups.ts';
 import { fileOptionNames, globalOptions } from '../../apps/cli/src/settings/global-options.ts';
 import { commandsOf } from '../../apps/cli/src/testing/command-tree.ts';
-import { run } from '../../apps/cli/src/testing/run-program.ts';
 import { printedConfig } from '../../apps/server/src/base/options/manual.ts';
 import { isPathOption, type Options, readOptions } from '../../apps/server/src/base/options/read.ts';
 import { optionKeys, optionOf, variableOf } from '../../apps/server/src/base/options/table.ts';
@@ -22,7 +18,10 @@ import { engineAddressOf } from '../../libs/providers/docker/src/engine-address.
 import { EngineApi } from '../../libs/providers/docker/src/engine-api.ts';
 import { credentialsError } from '../../libs/providers/google/src/credentials-failure.ts';
 import { kubeconfigAccess } from '../../libs/providers/kubernetes/src/kubeconfig.ts';
-import { GuardedCluster } from '../agent/guarded-cluster.ts';
+import { useCluster } from '../kit/cluster.ts';
+import { useFolder } from '../kit/folder.ts';
+import { atEnd } from '../kit/lifetime.ts';
+import { User } from '../kit/user.ts';
 import { describeWhere } from '../support/capability.ts';
 import { buildEnvCliRun } from '../support/env-cli-run.ts';
 import { goMissing } from '../support/go-checks.ts';
@@ -41,21 +40,17 @@ const contents = [
   `users:\n- token: ${mark}\n`,
 ];
 
-const world = new GuardedCluster();
+const { admin, addresses, pem } = await useCluster({ access: true });
 const repository = process.cwd();
-const folder = mkdtempSync(join(tmpdir(), 'env-cli-paths-'));
-const pem = (name: string): string => join(world.folder, `${name}.pem`);
+const folder = useFolder();
 
 /** `SECRET` in the line stands for the secret. */
 async function outputOf(line: string, secret: string, variables: Record<string, string> = {}): Promise<string> {
   const usesToken = line.includes('--token-file') || 'ENV_CLI_TOKEN_FILE' in variables;
   const identity = usesToken ? {} : { ENV_CLI_CERT: pem('user-admin'), ENV_CLI_KEY: pem('user-admin-key') };
-  const env = { HOME: folder, ENV_CLI_ENDPOINT: world.cluster.addresses, ENV_CLI_CA: pem('ca'), ...identity, ...variables };
-  const { exitCode, stdout, stderr } = await run(
-    line.split(' ').map((word) => word.replace('SECRET', secret)),
-    { env },
-  );
-  return `${exitCode} ${stdout}${stderr}`;
+  const env = { HOME: folder, ENV_CLI_ENDPOINT: addresses, ENV_CLI_CA: pem('ca'), ...identity, ...variables };
+  const { exitCode, output } = await new User({ env }).attempt(line.split(' ').map((word) => word.replace('SECRET', secret)));
+  return `${exitCode} ${output}`;
 }
 
 /** With its causes and properties, as an application would log it. */
@@ -82,16 +77,11 @@ const tls = (prefix: string): string[] => [
 ];
 
 beforeAll(async () => {
-  await world.start();
   process.chdir(folder);
+  atEnd(() => process.chdir(repository));
   writeFileSync('url.txt', 'https://receiver.invalid/');
   writeFileSync('password.txt', 'a-password-of-the-agent', { mode: 0o600 });
-  for (const line of ['set shop --create --secret A=1', 'backup shop.backup']) assert.match(await outputOf(line, ''), /^0/);
-});
-afterAll(async () => {
-  process.chdir(repository);
-  await world.close();
-  rmSync(folder, { recursive: true });
+  await admin.runAll('set shop --create --secret A=1', 'backup shop.backup');
 });
 
 describe('env-cli', () => {
@@ -239,9 +229,9 @@ describeWhere('env-cli-run', goMissing, () => {
   let program: string;
 
   async function failureOf(args: readonly string[], env: Record<string, string> = {}): Promise<string> {
-    const started = world.spawn([program, ...args], env);
+    const started = new User({ env }).start([program, ...args]);
     expect(await started.exited).toBeGreaterThan(0);
-    return started.output();
+    return started.output;
   }
 
   beforeAll(async () => {
@@ -257,7 +247,7 @@ describeWhere('env-cli-run', goMissing, () => {
   test.each(['CA', 'CERT', 'KEY', 'TOKEN_FILE', 'AGENT_PASSWORD_FILE'])(
     'no error contains a secret in ENV_CLI_%s',
     async (name) => {
-      const url = { [name.startsWith('AGENT') ? 'ENV_CLI_AGENT_URL' : 'ENV_CLI_URL']: `https://${world.cluster.addresses}` };
+      const url = { [name.startsWith('AGENT') ? 'ENV_CLI_AGENT_URL' : 'ENV_CLI_URL']: `https://${addresses}` };
       const outputs = [...contents, password].map((secret) =>
         failureOf(['shop', '--timeout=1s', '--', 'true'], { ...url, [`ENV_CLI_${name}`]: secret }),
       );
@@ -273,7 +263,7 @@ test('neither the operator nor a mirror prints a secret in KUBECONFIG', async ()
 
 test('a mirror prints no secret in DOCKER_CERT_PATH, or in the place of the credentials file of Google', async () => {
   for (const secret of [...contents, password]) {
-    const env = { DOCKER_HOST: `tcp://${world.cluster.addresses}`, DOCKER_CERT_PATH: secret };
+    const env = { DOCKER_HOST: `tcp://${addresses}`, DOCKER_CERT_PATH: secret };
     const engine = new EngineApi(engineAddressOf('', env), env);
     const sent = engine.send({ method: 'GET', path: '/info', doing: 'reading' }, new AbortController().signal);
     expect(await errorOf(() => sent.finally(() => engine.close()))).toMatch(hidden(/check DOCKER_CERT_PATH/));
@@ -291,7 +281,7 @@ test('no error of the SDK, which the Lambda layer uses too, contains a secret th
     { tls: { caFile: pem('ca') }, credentials: { kind: 'file', path: password } as const },
   ]) {
     const output = await errorOf(async () => {
-      const client = await connect(world.cluster.addresses, options);
+      const client = await connect(addresses, options);
       await client.environments.get('shop').finally(() => client.close());
     });
     expect([output, output]).toEqual([expect.stringContaining('***'), expect.not.stringContaining(mark)]);

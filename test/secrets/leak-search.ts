@@ -5,21 +5,12 @@ import { text as textOf } from 'node:stream/consumers';
 import { until } from '@env-cli/support/testing';
 import { expect, test } from '@jest/globals';
 
+import { all } from '../support/all-items.ts';
 import { PlantedSecrets } from './planted.ts';
-import {
-  allOf,
-  type CatchUp,
-  client,
-  cluster,
-  environmentCount,
-  left,
-  secretCount,
-  targets,
-  useSecrets,
-} from './used-secrets.ts';
+import { type CatchUp, environmentCount, secretCount, type UsedCluster, useSecrets } from './used-secrets.ts';
 
 /** The contents of the data directories. The members are suspended, so that no file is missed. */
-export function searched(planted: PlantedSecrets): Map<string, Set<string>> {
+export function searched({ cluster }: UsedCluster, planted: PlantedSecrets): Map<string, Set<string>> {
   for (const { id } of cluster.members) cluster.signal(id, 'SIGSTOP');
   try {
     return planted.inFolder(cluster.directory);
@@ -37,9 +28,9 @@ async function metricsAt(port: number): Promise<string> {
 }
 
 /** Everything that the members store or display, except for the places where secrets belong. */
-export async function leaks(planted: PlantedSecrets): Promise<string[]> {
-  const found = [...searched(planted), ...planted.inFolder(left)].map(([path, secrets]) => `${path}: ${secrets.size}`);
-  for (const { id, log, metricsPort, process: running } of cluster.members) {
+export async function leaks(used: UsedCluster, planted: PlantedSecrets): Promise<string[]> {
+  const found = [...searched(used, planted), ...planted.inFolder(used.left)].map(([path, secrets]) => `${path}: ${secrets.size}`);
+  for (const { id, log, metricsPort, process: running } of used.cluster.members) {
     const metrics = await metricsAt(metricsPort);
     const places = { log, metrics };
     for (const [place, shown] of Object.entries(places))
@@ -53,14 +44,15 @@ export async function leaks(planted: PlantedSecrets): Promise<string[]> {
 export function encryptedSecretsTest(catchUp: CatchUp): void {
   test('secrets are in no file, log, metric or command line of a member and in no backup, cache or home directory, and can all be read', async () => {
     const planted = new PlantedSecrets('sealed', secretCount);
-    await useSecrets(planted, false, catchUp);
+    const used = await useSecrets(planted, false, catchUp);
+    const { client, targets } = used;
     await until(async () => (await client.cluster.keys()).resealedDataKeyId === 2, 60_000);
     const { variables: linked } = (await client.environments.get('shop/linked', { view: 'full' })).environment;
     expect(linked.map(({ value }) => value)).toEqual([planted.values[1], planted.values.slice(2, 4).join(':')]);
-    expect(await leaks(planted)).toEqual([]);
+    expect(await leaks(used, planted)).toEqual([]);
     const shown = new Set<string>();
     for (let i = 0; i < environmentCount; i++) {
-      const changes = await allOf(client.environments.history(`shop/e${i}`, { view: 'full' }));
+      const changes = await all(client.environments.history(`shop/e${i}`, { view: 'full' }));
       for (const { variables } of changes)
         for (const { before, after } of variables)
           for (const side of [before, after]) if (side?.value != null) shown.add(side.value);

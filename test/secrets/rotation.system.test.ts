@@ -1,33 +1,18 @@
-import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
-import { promisify } from 'node:util';
 
-import { type Client, connect, type EnvCliError } from '@env-cli/client';
+import type { EnvCliError } from '@env-cli/client';
 import { until } from '@env-cli/support/testing';
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { expect, test } from '@jest/globals';
 
-import { LocalCluster } from '../support/cluster.ts';
+import { useCluster } from '../kit/cluster.ts';
+import { userAt } from '../kit/user.ts';
 
-const run = promisify(execFile);
 const environments = 40;
 const keys = ['A', 'B', 'C'];
 
-let cluster: LocalCluster;
-let client: Client;
-let readers: Client[];
-
-beforeAll(async () => {
-  cluster = await LocalCluster.start();
-  client = await connect(cluster.addresses, { timeoutMs: 30_000 });
-  readers = await Promise.all(
-    cluster.members.map(({ apiAddress }) => connect(apiAddress, { followLeader: false, timeoutMs: 30_000 })),
-  );
-});
-afterAll(async () => {
-  await Promise.all([client, ...readers].map((each) => each?.close()));
-  await cluster?.close();
-});
+const { admin, client, processes } = await useCluster({ members: 3 });
+const readers = await Promise.all(processes.members.map(({ apiAddress }) => userAt(apiAddress).client({ followLeader: false })));
 
 function secretOf(place: number, round: number): string {
   return `secret of ${place} in round ${round}`;
@@ -71,34 +56,28 @@ test('data keys and the master key can be replaced under load without a refused 
   }
   expect((await client.cluster.keys()).sealingDataKeyId).toBe(2);
 
-  appendFileSync(cluster.masterKeyFile, `${randomBytes(32).toString('base64')}\n`);
-  const { stderr } = await run(process.execPath, [
-    'dist/lib/env-cli.js',
-    'cluster',
-    'rotate-master-key',
-    '-e',
-    cluster.addresses,
-  ]);
+  appendFileSync(processes.masterKeyFile, `${randomBytes(32).toString('base64')}\n`);
+  const { stderr } = await admin.run('cluster rotate-master-key');
   expect(stderr).toMatch(/All data keys are encrypted with the master key [0-9a-f]{16}/);
   await further();
   over.abort();
   expect(await load).toEqual([]);
 
   // The old master key is no longer needed, and cannot decrypt the keys any more.
-  const [old, fresh] = readFileSync(cluster.masterKeyFile, 'utf8').trim().split('\n');
-  writeFileSync(cluster.masterKeyFile, `${fresh}\n`);
-  await cluster.end(2, 'SIGKILL');
-  cluster.startMember(2);
-  await cluster.ready();
+  const [old, fresh] = readFileSync(processes.masterKeyFile, 'utf8').trim().split('\n');
+  writeFileSync(processes.masterKeyFile, `${fresh}\n`);
+  await processes.end(2, 'SIGKILL');
+  processes.startMember(2);
+  await processes.ready();
   const { environment } = await readers[1]!.environments.get('still', { view: 'full' });
   expect(environment.variables).toMatchObject([{ name: 'S', value: 'quiet' }]);
-  writeFileSync(cluster.masterKeyFile, `${old}\n`);
-  await cluster.end(3, 'SIGKILL');
-  cluster.member(3).log = '';
-  cluster.startMember(3);
-  expect(await cluster.exited(3)).toBe(5);
-  expect(cluster.member(3).log).toMatch(/is the wrong master key for this cluster/);
-  writeFileSync(cluster.masterKeyFile, `${fresh}\n`);
-  cluster.startMember(3);
-  await cluster.ready();
+  writeFileSync(processes.masterKeyFile, `${old}\n`);
+  await processes.end(3, 'SIGKILL');
+  processes.member(3).log = '';
+  processes.startMember(3);
+  expect(await processes.exited(3)).toBe(5);
+  expect(processes.member(3).log).toMatch(/is the wrong master key for this cluster/);
+  writeFileSync(processes.masterKeyFile, `${fresh}\n`);
+  processes.startMember(3);
+  await processes.ready();
 }, 240_000);

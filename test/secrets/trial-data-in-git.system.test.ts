@@ -1,11 +1,11 @@
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { readFileSync, symlinkSync } from 'node:fs';
+import { join } from 'node:path';
 
-import { afterEach, beforeEach, expect, test } from '@jest/globals';
+import { beforeEach, expect, test } from '@jest/globals';
 
 import { hideFromGit } from '../../apps/server/src/subcommands/trial/git-ignore.ts';
+import { useFolder, writeIn } from '../kit/folder.ts';
 
 let folder: string;
 let warnings: string[];
@@ -14,18 +14,13 @@ const git = (...args: string[]): string =>
   execFileSync('git', args, { cwd: folder, env: { PATH: process.env['PATH'] }, encoding: 'utf8', stdio: 'pipe' });
 const hide = (dataDir: string): void => hideFromGit(join(folder, dataDir), (warning) => warnings.push(warning));
 const read = (path: string): string => readFileSync(join(folder, path), 'utf8');
-
-function write(path: string, text = ''): void {
-  mkdirSync(dirname(join(folder, path)), { recursive: true });
-  writeFileSync(join(folder, path), text);
-}
+const write = (path: string, text = ''): string => writeIn(folder, path, text);
 
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'env-cli-git-'));
+  folder = useFolder();
   warnings = [];
   git('init');
 });
-afterEach(() => rmSync(folder, { recursive: true }));
 
 test.each([
   ['.data', '.env\n'],

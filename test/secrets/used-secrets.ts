@@ -1,15 +1,17 @@
-import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { inspect } from 'node:util';
 
 import { type Client, connect } from '@env-cli/client';
 import { until } from '@env-cli/support/testing';
-import { afterEach, beforeEach, expect } from '@jest/globals';
+import { expect } from '@jest/globals';
 
-import { LocalCluster } from '../support/cluster.ts';
+import { useCluster } from '../kit/cluster.ts';
+import { useFolder } from '../kit/folder.ts';
+import { type Line, User } from '../kit/user.ts';
+import { all } from '../support/all-items.ts';
+import type { LocalCluster } from '../support/cluster.ts';
 import { hashDifferences, settled } from '../support/equality.ts';
 import type { PlantedSecrets } from './planted.ts';
 
@@ -23,56 +25,36 @@ const fillerWrites = 76;
 const fillerKeys = ['A', 'B', 'C', 'D', 'E'];
 const fillerValue = 'x'.repeat(220 * 1024);
 
-export let cluster: LocalCluster;
-export let client: Client;
-export let targets: string;
-/**
- * Folder for everything outside of the data directories: backups, caches of programs, and the home directory of the command line
- * user.
- */
-export let left: string;
 const cacheKey = randomBytes(32);
-export const inLeft = (name: string): string => join(left, name);
 
-/** Gives each test its folders, and closes its cluster. */
-export function useFolders(): void {
-  beforeEach(() => {
-    targets = mkdtempSync(join(tmpdir(), 'env-cli-targets-'));
-    left = mkdtempSync(join(tmpdir(), 'env-cli-left-'));
-    for (const name of ['scheduled', 'home', 'tmp']) mkdirSync(inLeft(name), { mode: 0o700 });
-  });
-  afterEach(async () => {
-    await client?.close();
-    await cluster?.close();
-    for (const folder of [targets, left]) rmSync(folder, { recursive: true, force: true });
-  });
+export interface UsedCluster {
+  readonly cluster: LocalCluster;
+  readonly client: Client;
+  readonly targets: string;
+  /** Everything outside of the data directories: backups, caches of programs, and the home directory of the command line user. */
+  readonly left: string;
 }
 
 /** Runs the command line with a home directory and temporary files that are searched later. Returns its output. */
-function cli(args: readonly string[], input = ''): string {
-  const { PATH, NODE_COMPILE_CACHE } = process.env;
-  const env = { PATH, NODE_COMPILE_CACHE, HOME: inLeft('home'), TMPDIR: inLeft('tmp'), VISUAL: 'grep -q pl4nted' };
-  return execFileSync(process.execPath, ['dist/lib/env-cli.js', ...args], {
-    env,
-    input,
-    encoding: 'utf8',
-    stdio: ['pipe', 'pipe', 'pipe'],
-  });
+async function cli({ left }: UsedCluster, line: Line, stdin = ''): Promise<string> {
+  const user = new User({ env: { HOME: join(left, 'home'), TMPDIR: join(left, 'tmp'), VISUAL: 'grep -q pl4nted' } });
+  return (await user.spawn(line, { stdin }).result()).expecting(0, String(line)).stdout;
 }
 
 /** All uses of a secret in the command line. None of them passes the secret as an argument. */
-function useCommandLine(secret: string): void {
-  cli(['context', 'set', 'here', '--endpoint', cluster.addresses]);
-  cli(['set', 'shop/cli', 'TOKEN=-', '--secret', '--create'], secret);
-  expect(cli(['get', 'shop/cli', '--reveal'])).toContain(secret);
-  expect(cli(['history', 'shop/cli', '--reveal', '-o', 'json'])).toContain(secret);
+async function useCommandLine(used: UsedCluster, secret: string): Promise<void> {
+  await cli(used, `context set here --endpoint ${used.cluster.addresses}`);
+  await cli(used, 'set shop/cli TOKEN=- --secret --create', secret);
+  expect(await cli(used, 'get shop/cli --reveal')).toContain(secret);
+  expect(await cli(used, 'history shop/cli --reveal -o json')).toContain(secret);
   // This "editor" succeeds only if its file contains the secret.
-  cli(['edit', 'shop/cli', '--reveal']);
-  expect(cli(['run', 'shop/cli', '--', 'printenv', 'TOKEN'])).toContain(secret);
+  await cli(used, 'edit shop/cli --reveal');
+  expect(await cli(used, 'run shop/cli -- printenv TOKEN')).toContain(secret);
 }
 
 /** Uses five secrets through links and under a schema. The mirror gets a changed base before the write returns. */
-async function useLinks(secrets: readonly string[]): Promise<void> {
+async function useLinks(used: UsedCluster, secrets: readonly string[]): Promise<void> {
+  const { client, targets } = used;
   const [first, inherited, literal, part, refused] = secrets as [string, string, string, string, string];
   const { environments, links, schemas } = client;
   await environments.create('base', { variables: { TOKEN: { value: first, secret: true } } });
@@ -94,12 +76,12 @@ async function useLinks(secrets: readonly string[]): Promise<void> {
   }
   // The state stores why an environment is frozen.
   await environments.set('base', { TOKEN: `${refused}!` }, { freezeDependents: true });
-  expect(await allOf(schemas.check())).toMatchObject([{ environment: 'shop/linked', kind: 'frozen' }]);
-  cli(['set', 'base', 'TOKEN=-', '--wait', 'mirrored'], inherited);
+  expect(await all(schemas.check())).toMatchObject([{ environment: 'shop/linked', kind: 'frozen' }]);
+  await cli(used, 'set base TOKEN=- --wait mirrored', inherited);
   const file = readFileSync(join(targets, 'mirror/shop/linked.env'), 'utf8');
   expect([inherited, `${literal}:${part}`].map((value) => file.includes(value))).toEqual([true, true]);
   await until(async () => {
-    const pages = await allOf(client.access.audit({ verb: 'deliver', environment: 'db' }));
+    const pages = await all(client.access.audit({ verb: 'deliver', environment: 'db' }));
     return pages.some(({ records }) => records.some(({ object }) => object === 'mirror files through shop/linked'));
   }, 30_000);
   await environments.set('shop/store', { TOKEN: 'other' }, { createIfAbsent: true, awaitMirrors: {} });
@@ -112,14 +94,12 @@ async function useLinks(secrets: readonly string[]): Promise<void> {
 }
 
 /** The secrets that programs get from their caches when no member is reachable. */
-async function fromCaches(names: readonly string[], clusterId: string): Promise<Set<string>> {
+async function fromCaches(directory: string, names: readonly string[], clusterId: string): Promise<Set<string>> {
   const away = await connect('127.0.0.1:1', { lazy: true });
   try {
-    const liveEnvironments = names.map((name) =>
-      away.live(name, { cache: { directory: inLeft('caches'), key: cacheKey, afterMs: 1, clusterId } }),
-    );
-    const all = await Promise.all(liveEnvironments.map(async (live) => (await live.ready).current));
-    return new Set(all.flatMap((values) => Object.values(values as Record<string, string>)));
+    const liveEnvironments = names.map((name) => away.live(name, { cache: { directory, key: cacheKey, afterMs: 1, clusterId } }));
+    const cached = await Promise.all(liveEnvironments.map(async (live) => (await live.ready).current));
+    return new Set(cached.flatMap((values) => Object.values(values as Record<string, string>)));
   } finally {
     await away.close();
   }
@@ -133,10 +113,13 @@ export const backupsIn = (folder: string): string[] =>
 export type CatchUp = 'log' | 'snapshot';
 
 /** Uses secrets in every possible way, on a cluster with a killed member that catches up. */
-export async function useSecrets(planted: PlantedSecrets, plainSecrets: boolean, catchUp: CatchUp): Promise<void> {
+export async function useSecrets(planted: PlantedSecrets, plainSecrets: boolean, catchUp: CatchUp): Promise<UsedCluster> {
+  const [targets, left] = [useFolder(), useFolder()];
+  const inLeft = (name: string): string => join(left, name);
+  for (const name of ['scheduled', 'home', 'tmp']) mkdirSync(inLeft(name), { mode: 0o700 });
   const flags = ['--log-segment-size=4MiB', `--backup-dir=${inLeft('scheduled')}`, '--backup-interval=1d'];
-  cluster = await LocalCluster.start({ plainSecrets, flags });
-  client = await connect(cluster.addresses, { timeoutMs: 60_000 });
+  const { processes: cluster, client } = await useCluster({ members: 3, plainSecrets, flags });
+  const used = { cluster, client, targets, left };
   mkdirSync(join(targets, 'mirror'), { mode: 0o700 });
   await client.mirrors.create({
     name: 'files',
@@ -165,10 +148,10 @@ export async function useSecrets(planted: PlantedSecrets, plainSecrets: boolean,
     liveEnvironments.every(({ current }) => Object.values(current).every((value) => newest.includes(value!)));
   await until(followed, 30_000);
   await Promise.all(liveEnvironments.map((live) => live.close()));
-  expect(await fromCaches(names, clusterId)).toEqual(new Set(newest));
-  useCommandLine(planted.values[0]!);
-  await useLinks(planted.values);
-  cli(['backup', inLeft('by-hand.backup')]);
+  expect(await fromCaches(inLeft('caches'), names, clusterId)).toEqual(new Set(newest));
+  await useCommandLine(used, planted.values[0]!);
+  await useLinks(used, planted.values);
+  await cli(used, ['backup', inLeft('by-hand.backup')]);
   if (catchUp === 'snapshot')
     for (let i = 0; i < fillerWrites; i++)
       await client.environments.set('filler', Object.fromEntries(fillerKeys.map((key) => [key, `${i}${fillerValue}`])), {
@@ -184,7 +167,7 @@ export async function useSecrets(planted: PlantedSecrets, plainSecrets: boolean,
   });
   await client.environments.unset(unset, ['KEY_0']);
   await client.environments.delete(deleted);
-  const changes = await allOf(client.environments.history(restored));
+  const changes = await all(client.environments.history(restored));
   await client.environments.write({
     operations: [{ kind: 'restore', environment: restored, revision: changes.at(-1)!.revision }],
   });
@@ -201,10 +184,5 @@ export async function useSecrets(planted: PlantedSecrets, plainSecrets: boolean,
   await until(() => backupsIn(inLeft('scheduled')).length === 1, 60_000);
   expect((await client.mirrors.wait({ names: ['files'], timeoutMs: 60_000 })).behind).toEqual([]);
   expect(hashDifferences(await settled(cluster))).toEqual([]);
-}
-
-export async function allOf<T>(listing: AsyncIterable<T>): Promise<T[]> {
-  const all: T[] = [];
-  for await (const item of listing) all.push(item);
-  return all;
+  return used;
 }

@@ -1,120 +1,67 @@
-import { type ChildProcess, spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
-import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { chmodSync, mkdirSync, readFileSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
 import { TestProxy } from '@env-cli/http/testing';
 import { until } from '@env-cli/support/testing';
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, jest, test } from '@jest/globals';
+import { beforeEach, describe, expect, jest, test } from '@jest/globals';
 
 import type { Login } from '../../apps/cli/src/settings/logins.ts';
-import { run, type RunResult } from '../../apps/cli/src/testing/run-program.ts';
 import { issue } from '../../libs/certificates/src/index.ts';
-import { LocalCluster } from '../support/cluster.ts';
+import { useCluster } from '../kit/cluster.ts';
+import { closedAtEnd } from '../kit/lifetime.ts';
+import type { Program, Result } from '../kit/program.ts';
 import { OidcIssuer } from '../support/oidc-issuer.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'env-cli-login-'));
-const certs = join(folder, 'certs');
-const caFile = join(certs, 'ca.pem');
+const { folder, addresses, pem, as } = await useCluster({ tls: true, admin: 'alice', flags: ['--level-raise-after=0s'] });
+const caFile = pem('ca');
 const tokensFile = join(folder, 'env-cli', 'tokens.json');
 /** The flags of docs/identities.md. */
 const documented =
   '--client-id env-cli --subject {email} --groups-claim groups --scope offline_access --scope email --scope groups';
 const bob = 'corp:bob@example.com\n';
 
-let cluster: LocalCluster;
-let issuer: OidcIssuer;
-const children: ChildProcess[] = [];
-
-const settings = (): Record<string, string> => ({
-  XDG_CONFIG_HOME: folder,
-  ENV_CLI_ENDPOINT: cluster.addresses,
-  ENV_CLI_CA: caFile,
-});
+// The provider warns about each default that is meant for development.
+for (const method of ['info', 'warn'] as const) jest.spyOn(console, method).mockReturnValue();
+const issuer = closedAtEnd(await OidcIssuer.start({ caFile, certFile: pem('member-1'), keyFile: pem('member-1-key') }));
 
 /** Runs the command line in this process. It does not trust the certificate of the issuer. */
-const here = (line: string, env: Record<string, string> = {}): Promise<RunResult> =>
-  run(line.split(' '), { env: { ...settings(), ...env } });
+const here = (line: string, env: Record<string, string> = {}): Promise<Result> => as(null).attempt(line, { env });
 
-const admin = (line: string, env: Record<string, string> = {}): Promise<RunResult> =>
-  here(`--cert ${join(certs, 'user-alice.pem')} --key ${join(certs, 'user-alice-key.pem')} ${line}`, env);
-
-interface Started {
-  readonly result: Promise<RunResult>;
-  /** Waits until the output contains a match. */
-  readonly printed: (pattern: RegExp) => Promise<RegExpExecArray>;
-}
+const admin = (line: string, env: Record<string, string> = {}): Promise<Result> =>
+  here(`--cert ${pem('user-alice')} --key ${pem('user-alice-key')} ${line}`, env);
 
 /** Starts the command line as its own process. */
-function start(line: string, env: NodeJS.ProcessEnv = {}): Started {
-  const own = { ...settings(), PATH: process.env['PATH'], NODE_EXTRA_CA_CERTS: caFile, BROWSER: '/does/not/exist', ...env };
-  const child = spawn(process.execPath, ['dist/lib/env-cli.js', ...line.split(' ')], { env: own });
-  children.push(child);
-  const output = { stdout: '', stderr: '' };
-  for (const name of ['stdout', 'stderr'] as const) {
-    child[name].on('data', (data: Buffer) => {
-      output[name] += data.toString();
-      child.emit('printed');
-    });
-  }
-  const result = once(child, 'close').then(([exitCode]) => ({ exitCode: exitCode as number, ...output }));
-  const printed = async (pattern: RegExp): Promise<RegExpExecArray> => {
-    const match = pattern.exec(output.stdout + output.stderr);
-    if (match !== null) return match;
-    if (!Array.isArray(await Promise.race([once(child, 'printed'), result]))) throw new Error(`ended with: ${output.stderr}`);
-    return await printed(pattern);
-  };
-  return { result, printed };
-}
+const start = (line: string, env: NodeJS.ProcessEnv = {}): Program =>
+  as(null).spawn(line, { env: { NODE_EXTRA_CA_CERTS: caFile, BROWSER: '/does/not/exist', ...env } });
 
-const cli = (line: string, env: NodeJS.ProcessEnv = {}): Promise<RunResult> => start(line, env).result;
+const cli = (line: string): Promise<Result> => start(line).result();
 
-async function logIn(env: NodeJS.ProcessEnv = {}): Promise<RunResult> {
-  const { result, printed } = start('login', env);
-  await issuer.browse((await printed(/browser: (\S+)\n/))[1]!);
-  return await result;
+async function logIn(env: NodeJS.ProcessEnv = {}): Promise<Result> {
+  const login = start('login', env);
+  await issuer.browse((await login.waitFor(/browser: (\S+)\n/))[1]!);
+  return await login.result();
 }
 
 async function setIssuer(flags: string): Promise<void> {
   expect(await admin(`issuer create corp --url ${issuer.url} --issuer-ca ${caFile} ${flags}`)).toMatchObject({ exitCode: 0 });
 }
 
-const storedLogin = (): Login => (JSON.parse(readFileSync(tokensFile, 'utf8')) as Record<string, Login>)[cluster.addresses]!;
+const storedLogin = (): Login => (JSON.parse(readFileSync(tokensFile, 'utf8')) as Record<string, Login>)[addresses]!;
 
 /** Changes the stored login as if its token had ended. The token changes too, because a renewal in the same second returns an equal one. */
 function endToken(): void {
-  writeFileSync(tokensFile, JSON.stringify({ [cluster.addresses]: { ...storedLogin(), token: 'ended', endMs: 0 } }));
+  writeFileSync(tokensFile, JSON.stringify({ [addresses]: { ...storedLogin(), token: 'ended', endMs: 0 } }));
 }
 
-beforeAll(async () => {
-  await run(['certs', 'create', certs, '--user', 'alice']);
-  const [certFile, keyFile] = [join(certs, 'member-1.pem'), join(certs, 'member-1-key.pem')];
-  // The provider warns about each default that is meant for development.
-  for (const method of ['info', 'warn'] as const) jest.spyOn(console, method).mockReturnValue();
-  issuer = await OidcIssuer.start({ caFile, certFile, keyFile });
-  const tls = [`--tls-ca=${caFile}`, `--tls-cert=${certFile}`, `--tls-key=${keyFile}`];
-  cluster = await LocalCluster.start({
-    memberCount: 1,
-    flags: ['--client-certificates=optional', '--level-raise-after=0s', ...tls],
-  });
-  await until(async () => (await admin('grant group:corp/payments developer payments/')).exitCode === 0, 60_000);
-  await admin('set payments/prod A=first --create');
-});
-afterAll(async () => {
-  await cluster?.close();
-  issuer?.close();
-  rmSync(folder, { recursive: true, force: true });
-});
+await until(async () => (await admin('grant group:corp/payments developer payments/')).exitCode === 0);
+await admin('set payments/prod A=first --create');
 beforeEach(async () => {
   Object.assign(issuer, { idTokenS: 86_400, isEmailVerified: true, interceptor: null });
   issuer.received.length = 0;
   rmSync(dirname(tokensFile), { recursive: true, force: true });
   await setIssuer(documented);
-});
-afterEach(() => {
-  for (const child of children.splice(0)) child.kill();
 });
 
 describe('login', () => {
@@ -129,7 +76,7 @@ describe('login', () => {
     });
     expect(proxy.reached).toContain(new URL(issuer.url).host);
     const { token, refreshToken } = storedLogin();
-    expect([token, refreshToken!].map((each) => (result.stdout + result.stderr).includes(each))).toEqual([false, false]);
+    expect([token, refreshToken!].map((each) => result.output.includes(each))).toEqual([false, false]);
     expect(statSync(tokensFile).mode & 0o777).toBe(0o600);
     expect((await here('whoami')).stdout).toMatch(/^corp:bob@example.com\n[^]*developer/);
     expect(await cli('logout')).toMatchObject({ exitCode: 0, stderr: 'Your login was deleted from this machine.\n' });
@@ -162,10 +109,10 @@ describe('login', () => {
       proofs.push(`${String(method)} ${String(challenge)}`);
       Object.assign(context.body as object, { interval: 1 });
     };
-    const { result, printed } = start('login --device');
-    const [, page, code] = await printed(/Open (\S+) and enter the code (\S+)\n/);
+    const login = start('login --device');
+    const [, page, code] = await login.waitFor(/Open (\S+) and enter the code (\S+)\n/);
     await issuer.browse(page!, code);
-    expect(await result).toMatchObject({ exitCode: 0, stderr: expect.stringContaining('You are logged in') });
+    expect(await login.result()).toMatchObject({ exitCode: 0, stderr: expect.stringContaining('You are logged in') });
     expect(proofs.at(-1)).toMatch(/^S256 /);
     expect(proofs.at(0)).toBe(proofs.at(-1));
   });
@@ -176,7 +123,7 @@ describe('login', () => {
       if (context.path.startsWith('/.well-known'))
         Object.assign(context.body as object, { cloud_instance_name: 'microsoftonline.com' });
     };
-    const page = new URL((await start('login').printed(/browser: (\S+)\n/))[1]!);
+    const page = new URL((await start('login').waitFor(/browser: (\S+)\n/))[1]!);
     expect([page.searchParams.get('scope'), page.searchParams.get('prompt')]).toEqual([
       'openid offline_access email groups',
       null,
@@ -276,17 +223,18 @@ describe('renewal', () => {
     issuer.idTokenS = 3;
     endToken();
     const script = 'console.log(process.env.A);setInterval(()=>{},1e6)';
-    const { printed } = start(`run --watch payments/prod -- ${process.execPath} -e ${script}`);
-    await printed(/first\n/);
+    const ran = start(`run --watch payments/prod -- ${process.execPath} -e ${script}`);
+    await ran.waitFor(/first\n/);
     while (issuer.received.length < 3) await once(issuer, 'renewed');
     await admin('set payments/prod A=second');
-    await printed(/second\n/);
+    await ran.waitFor(/second\n/);
     await issuer.endLogin();
-    await printed(/updates have stopped: .*env-cli login/);
+    await ran.waitFor(/updates have stopped: .*env-cli login/);
     await admin('set payments/prod A=third');
     issuer.idTokenS = 86_400;
     await logIn();
-    await printed(/third\n[^]*updates have resumed/);
+    await ran.waitFor('third\n');
+    await ran.waitFor('updates have resumed');
     expect(issuer.received).toEqual([...new Set(issuer.received)]);
   });
 });
@@ -306,7 +254,7 @@ describe('other proofs at a member with optional certificates', () => {
   });
 
   test('an expired client certificate is refused with its end and the command that renews it', async () => {
-    const authority = { certificate: readFileSync(caFile, 'utf8'), key: readFileSync(join(certs, 'ca-key.pem'), 'utf8') };
+    const authority = { certificate: readFileSync(caFile, 'utf8'), key: readFileSync(pem('ca-key'), 'utf8') };
     const { certificate, key } = await issue(authority, { user: 'old' }, -1, new Date(0));
     const file = join(folder, 'old.pem');
     writeFileSync(file, certificate + key);

@@ -1,17 +1,13 @@
 import { once } from 'node:events';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createSecureServer } from 'node:http2';
 import type { AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 
-import { afterAll, expect, test } from '@jest/globals';
+import { expect, test } from '@jest/globals';
 
-import { run } from '../../apps/cli/src/testing/run-program.ts';
 import { createAuthority, issue } from '../../libs/certificates/src/index.ts';
-
-const folder = mkdtempSync(join(tmpdir(), 'env-cli-member-certificate-'));
-afterAll(() => rmSync(folder, { recursive: true }));
+import { useFolder, writeIn } from '../kit/folder.ts';
+import { closedAtEnd } from '../kit/lifetime.ts';
+import { userAt } from '../kit/user.ts';
 
 // A member does not start with an expired certificate, so a plain server presents it.
 test.each([
@@ -26,15 +22,12 @@ test.each([
   'if the certificate of a member is %s, the error explains it and does not blame the client',
   async (_problem, hosts, days, expected) => {
     const authority = await createAuthority();
-    const caFile = join(folder, 'ca.pem');
-    writeFileSync(caFile, authority.certificate);
+    const caFile = writeIn(useFolder(), 'ca.pem', authority.certificate);
     const { certificate: cert, key } = await issue(authority, { memberId: 4, hosts }, days, new Date(0));
-    const server = createSecureServer({ cert, key });
+    const server = closedAtEnd(createSecureServer({ cert, key }));
     await once(server.listen(0, '127.0.0.1'), 'listening');
     const endpoint = `127.0.0.1:${(server.address() as AddressInfo).port}`;
-    const { exitCode, stderr } = await run(['list', '-e', endpoint, '--ca', caFile, '--timeout', '50s']).finally(() =>
-      server.close(),
-    );
+    const { exitCode, stderr } = await userAt(endpoint).attempt(['list', '--ca', caFile]);
     expect([exitCode, stderr]).toEqual([1, expect.stringMatching(expected)]);
     expect(stderr).not.toContain('client certificate');
   },

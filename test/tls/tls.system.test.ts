@@ -1,31 +1,23 @@
-import { execFile, execFileSync } from 'node:child_process';
-import { once } from 'node:events';
+import { execFileSync } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { once } from 'node:events';
+import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { type ClientHttp2Session, connect as connectHttp2 } from 'node:http2';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { connect as tlsConnect } from 'node:tls';
-import { promisify } from 'node:util';
 
-import { type Client, type ClientOptions, connect, type EnvCliError } from '@env-cli/client';
+import { type ClientOptions, connect, type EnvCliError } from '@env-cli/client';
 import { until } from '@env-cli/support/testing';
-import { afterAll, beforeAll, describe, expect, jest, test } from '@jest/globals';
+import { describe, expect, jest, test } from '@jest/globals';
 
 import { securityOf } from '../../libs/client/src/connection/tls.ts';
-import { LocalCluster } from '../support/cluster.ts';
+import { useCluster } from '../kit/cluster.ts';
+import { userAt, wordsOf } from '../kit/user.ts';
 
-const run = promisify(execFile);
-const folder = mkdtempSync(join(tmpdir(), 'env-cli-tls-'));
+const { admin, client, folder, processes: cluster } = await useCluster({ members: 3, tls: 'required', admin: 'alice' });
 const certs = join(folder, 'certs');
 const others = join(folder, 'others');
-
-let cluster: LocalCluster;
-let client: Client;
-
-function cli(...args: string[]): Promise<{ stdout: string; stderr: string }> {
-  return run(process.execPath, ['dist/lib/env-cli.js', ...args]);
-}
+await admin.run(['certs', 'create', others, '--user', 'mallory']);
 
 function tlsOf(user: string, from = certs, ca = certs): NonNullable<ClientOptions['tls']> {
   return { caFile: join(ca, 'ca.pem'), certFile: join(from, `user-${user}.pem`), keyFile: join(from, `user-${user}-key.pem`) };
@@ -63,8 +55,14 @@ async function openSession(who: NonNullable<ClientOptions['tls']>): Promise<Clie
   return session;
 }
 
-function openssl(...args: string[]): void {
-  execFileSync('openssl', args, { stdio: ['ignore', 'ignore', 'pipe'], cwd: certs });
+const openssl = (line: string): unknown => execFileSync('openssl', wordsOf(line), { stdio: 'pipe', cwd: certs });
+
+/** Lets OpenSSL sign a certificate that has only a common name. */
+function issueByOpenssl(user: string, commonName: string, days = 1): void {
+  openssl(
+    `req -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout user-${user}-key.pem -subj '/CN=${commonName}' -out user.csr`,
+  );
+  openssl(`x509 -req -in user.csr -CA ca.pem -CAkey ca-key.pem -days ${days} -out user-${user}.pem`);
 }
 
 /** The expiry time of a certificate in seconds since 1970. */
@@ -92,24 +90,6 @@ async function loadUntil(over: AbortSignal, progress: { writes: number; readonly
   }
 }
 
-beforeAll(async () => {
-  await cli('certs', 'create', certs, '--user', 'alice');
-  await cli('certs', 'create', others, '--user', 'mallory');
-  cluster = await LocalCluster.start({
-    memberFlags: (id) => [
-      `--tls-ca=${join(certs, 'ca.pem')}`,
-      `--tls-cert=${join(certs, `member-${id}.pem`)}`,
-      `--tls-key=${join(certs, `member-${id}-key.pem`)}`,
-    ],
-  });
-  client = await connect(cluster.addresses, { tls: tlsOf('alice'), timeoutMs: 30_000 });
-});
-afterAll(async () => {
-  await client?.close();
-  await cluster?.close();
-  rmSync(folder, { recursive: true, force: true });
-});
-
 describe('client certificates', () => {
   test('the history contains the user name of the client certificate, on every member', async () => {
     await client.environments.set('a', { X: '1' }, { createIfAbsent: true });
@@ -132,21 +112,7 @@ describe('client certificates', () => {
   });
 
   test('the common name is the user name if a certificate has no URI of env-cli', async () => {
-    openssl(
-      'req',
-      '-newkey',
-      'ec',
-      '-pkeyopt',
-      'ec_paramgen_curve:P-256',
-      '-nodes',
-      '-keyout',
-      'user-carol-key.pem',
-      '-subj',
-      '/CN=carol',
-      '-out',
-      'carol.csr',
-    );
-    openssl('x509', '-req', '-in', 'carol.csr', '-CA', 'ca.pem', '-CAkey', 'ca-key.pem', '-days', '1', '-out', 'user-carol.pem');
+    issueByOpenssl('carol', 'carol');
     const carol = await connect(cluster.addresses, { tls: tlsOf('carol') });
     await carol.environments.set('c', { X: '1' }, { createIfAbsent: true });
     for await (const { principal } of carol.environments.history('c')) expect(principal).toBe('carol');
@@ -154,21 +120,7 @@ describe('client certificates', () => {
   });
 
   test('a certificate cannot contain the name that mirror workers have in the history', async () => {
-    openssl(
-      'req',
-      '-newkey',
-      'ec',
-      '-pkeyopt',
-      'ec_paramgen_curve:P-256',
-      '-nodes',
-      '-keyout',
-      'user-fake-key.pem',
-      '-subj',
-      '/CN=mirror worker',
-      '-out',
-      'fake.csr',
-    );
-    openssl('x509', '-req', '-in', 'fake.csr', '-CA', 'ca.pem', '-CAkey', 'ca-key.pem', '-days', '1', '-out', 'user-fake.pem');
+    issueByOpenssl('fake', 'mirror worker');
     const fake = await connect(cluster.addresses, { tls: tlsOf('fake') });
     await expect(fake.environments.get('a')).rejects.toMatchObject({ code: 'UNAUTHENTICATED' });
     await fake.close();
@@ -194,21 +146,7 @@ describe('client certificates', () => {
   });
 
   test('an expired client certificate is rejected', async () => {
-    openssl(
-      'req',
-      '-newkey',
-      'ec',
-      '-pkeyopt',
-      'ec_paramgen_curve:P-256',
-      '-nodes',
-      '-keyout',
-      'user-old-key.pem',
-      '-subj',
-      '/CN=old',
-      '-out',
-      'old.csr',
-    );
-    openssl('x509', '-req', '-in', 'old.csr', '-CA', 'ca.pem', '-CAkey', 'ca-key.pem', '-days', '0', '-out', 'user-old.pem');
+    issueByOpenssl('old', 'old', 0);
     const refusal = await refusalOf(tlsOf('old'));
     expect(refusal).toMatchObject({ reason: 'CERTIFICATE_REFUSED' });
     expect(refusal?.message).toMatch(/your certificate \(.*user-old\.pem\) has expired, at /);
@@ -227,33 +165,15 @@ describe('client certificates', () => {
   test('the command line reads its certificates from flags and environment variables', async () => {
     const { caFile, certFile, keyFile } = tlsOf('alice') as Required<NonNullable<ClientOptions['tls']>>;
     const flags = ['--ca', caFile, '--cert', certFile, '--key', keyFile];
-    expect((await cli('get', 'a', 'X', '-e', cluster.addresses, ...flags)).stdout).toContain('127.0.0.1');
-    const env = {
-      ...process.env,
-      ENV_CLI_ENDPOINT: cluster.addresses,
-      ENV_CLI_CA: caFile,
-      ENV_CLI_CERT: certFile,
-      ENV_CLI_KEY: keyFile,
-    };
-    const { stdout } = await run(process.execPath, ['dist/lib/env-cli.js', 'get', 'a', 'X'], { env });
+    expect((await userAt(cluster.addresses).run(['get', 'a', 'X', ...flags])).stdout).toContain('127.0.0.1');
+    const { stdout } = (await admin.spawn('get a X').result()).expecting(0, 'get');
     expect(stdout).toContain('127.0.0.1');
   });
 
   test.each(['token create shop/api', 'issuer create corp --url https://127.0.0.1:1 --audience a'])(
     '"%s" says that no client can use a token while the members require certificates',
     async (line) => {
-      const { caFile, certFile, keyFile } = tlsOf('alice') as Required<NonNullable<ClientOptions['tls']>>;
-      const { stderr } = await cli(
-        ...line.split(' '),
-        '-e',
-        cluster.addresses,
-        '--ca',
-        caFile,
-        '--cert',
-        certFile,
-        '--key',
-        keyFile,
-      );
+      const { stderr } = await admin.run(line);
       expect(stderr).toContain('Start them with --client-certificates optional.');
     },
   );
@@ -301,7 +221,7 @@ describe('certificates of members', () => {
     const over = new AbortController();
     const progress = { writes: 0, refused: [] as string[] };
     const load = loadUntil(over.signal, progress);
-    await cli('certs', 'create', certs, '--user', 'alice', '--renew');
+    await admin.run(['certs', 'create', certs, '--user', 'alice', '--renew']);
     for (const id of [1, 2, 3]) cluster.signal(id, 'SIGHUP');
     await until(async () => (await shownBy(1)) !== before);
     const goal = progress.writes + 60;
