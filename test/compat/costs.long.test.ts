@@ -1,9 +1,9 @@
 import { status } from '@grpc/grpc-js';
-import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { beforeAll, describe, expect, test } from '@jest/globals';
 
-import { run } from '../../apps/cli/src/testing/run-program.ts';
 import { Refused } from '../../libs/providers/google/src/testing/fake-google.ts';
 import { FakeSecretManager } from '../../libs/providers/google/src/testing/fake-secret-manager.ts';
+import { stoppedAtEnd } from '../kit/lifetime.ts';
 import { emulatorOrSkip, RunningEmulator } from '../support/aws-emulators.ts';
 import { UpgradedMember } from './upgraded-member.ts';
 
@@ -16,14 +16,13 @@ const itemsOf = ({ mirrors }: Costs) =>
 
 (moto === null ? describe.skip : describe)('the current command line at a member of 0.5.0', () => {
   let member: UpgradedMember;
-  let aws: RunningEmulator;
   let google: FakeSecretManager;
-  const cli = (line: string) => run([...line.split(' '), '--timeout', '2m'], { env: member.env });
+  const cli = (line: string) => member.kit.admin.attempt(`${line} --timeout 2m`);
 
   beforeAll(async () => {
-    member = new UpgradedMember('level-5-5b21c1f');
-    [aws, google] = await Promise.all([RunningEmulator.start(moto!), FakeSecretManager.start()]);
-    await member.start({
+    const aws = stoppedAtEnd(await RunningEmulator.start(moto!));
+    google = stoppedAtEnd(await FakeSecretManager.start());
+    member = await UpgradedMember.start('level-5-5b21c1f', {
       env: {
         ...aws.clientEnv,
         AWS_EC2_METADATA_DISABLED: 'true',
@@ -37,18 +36,13 @@ const itemsOf = ({ mirrors }: Costs) =>
       'create shop',
       `set big A=1 B=${'x'.repeat(5_000)}`,
       'set shop A=1 B=2',
-      `mirror create files --file ${member.folder}/files`,
+      `mirror create files --file ${member.kit.folder}/files`,
       'mirror create google --gcp-secret-manager --layout per-variable --prefix shop',
       'mirror create large --aws-ssm --target-prefix /large/ --prefix big',
       'mirror create small --aws-ssm --target-prefix /small/ --prefix shop',
       'mirror wait --timeout 2m',
     ])
       await member.present(line);
-  });
-  afterAll(async () => {
-    await member.close();
-    google.stop();
-    await aws.stop();
   });
 
   test(
@@ -77,7 +71,8 @@ const itemsOf = ({ mirrors }: Costs) =>
       };
       const { exitCode, stdout } = await cli('cloud cost -o json');
       expect(JSON.parse(stdout)).toMatchObject({ mirrors: [{}, {}, {}], failed: [{ mirror: 'google' }], complete: false });
-      await expect(member.released('cloud cost --timeout 2m')).rejects.toMatchObject({ code: exitCode });
+      expect(exitCode).not.toBe(0);
+      await member.released('cloud cost --timeout 2m', exitCode);
     },
     testMs,
   );

@@ -1,17 +1,16 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { afterAll, expect, test } from '@jest/globals';
+import { expect, test } from '@jest/globals';
 
 import { UpgradedMember } from './upgraded-member.ts';
 
-const member = new UpgradedMember('level-5-5b21c1f');
-afterAll(() => member.close());
+const member = await UpgradedMember.start('level-5-5b21c1f');
+const { folder } = member.kit;
 
 test('the choices of a mirror need level 6, and survive an update by 0.5.0 and a restore', async () => {
-  const [directory, backup] = [join(member.folder, 'files'), join(member.folder, 'backup')];
+  const [directory, backup] = [join(folder, 'files'), join(folder, 'backup')];
   const update = 'mirror update m --variables plain --scan-interval 6h';
-  await member.start();
   await member.released('create shop');
   await member.released('set shop A=1');
   await member.released('set shop KEY=k3y --secret');

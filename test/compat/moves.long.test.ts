@@ -1,20 +1,14 @@
-import { connect } from '@env-cli/client';
 import { until } from '@env-cli/support/testing';
-import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
+import { expect, jest, test } from '@jest/globals';
 
-import { run } from '../../apps/cli/src/testing/run-program.ts';
 import { UpgradedMember } from './upgraded-member.ts';
 
 jest.setTimeout(180_000);
 
-const member = new UpgradedMember('level-5-5b21c1f');
-beforeAll(() => member.start());
-afterAll(() => member.close());
+const member = await UpgradedMember.start('level-5-5b21c1f');
+const { admin, client } = member.kit;
 
-async function output(line: string): Promise<string> {
-  const { stdout, stderr } = await run(line.split(' '), { env: member.env, now: () => new Date() });
-  return stdout + stderr;
-}
+const output = async (line: string): Promise<string> => (await admin.attempt(line)).output;
 
 test('with a member of 0.5.0, a move works, and its dry run says that the check was incomplete', async () => {
   await member.released('create unread/one A=1');
@@ -35,14 +29,11 @@ test('a move out of a protection that 0.5.0 stored is reviewed at level 5, and f
 
   await member.present('cluster level --raise');
   await until(async () => (await output('request show 1')).includes('would be refused now'), 120_000);
-  const client = await connect(member.cluster.addresses);
   await client.requests.approve(1, (await client.requests.show(1)).nonce);
   expect((await client.requests.wait(1)).request).toMatchObject({
     state: 'failed',
     problem: 'it would move shop/prod to a name that is not protected as strictly',
   });
-
-  await client.close();
 
   const refusal = await member.released('move shop/prod shop/production --request').catch((error: Error) => error.message);
   await member.released(/`env-cli (protect shop\/production --self-approval)`/.exec(refusal)![1]!);

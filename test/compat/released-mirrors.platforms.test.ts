@@ -1,7 +1,9 @@
-import { type Client, connect } from '@env-cli/client';
+import type { Client } from '@env-cli/client';
 import { until } from '@env-cli/support/testing';
-import { afterAll, beforeAll, describe, expect, jest, test } from '@jest/globals';
+import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 
+import { useFolder } from '../kit/folder.ts';
+import { closedAtEnd } from '../kit/lifetime.ts';
 import { all } from '../support/all-items.ts';
 import { emulatorOrSkip } from '../support/aws-emulators.ts';
 import { startStores, type StoreInUse, type Stores } from './stores-in-use.ts';
@@ -50,12 +52,11 @@ async function expectNoWriteBy(version: 'released' | 'present', names: readonly 
 // The tests continue with the state of the previous ones.
 (moto === null ? describe.skip : describe)('mirrors of 0.5.0 after an upgrade (files, moto and our own fakes)', () => {
   beforeAll(async () => {
-    member = new UpgradedMember('level-5-5b21c1f');
-    stores = await startStores(moto!, member.folder);
+    stores = closedAtEnd(await startStores(moto!, useFolder()));
     for (const name of [...environments, 'old5'])
       if (name.startsWith('old')) await inEachStore((store) => store.put(name, 'first'));
-    await member.start(stores.options);
-    client = await connect(member.cluster.addresses, { timeoutMs: waitMs });
+    member = await UpgradedMember.start('level-5-5b21c1f', stores.options);
+    client = await member.kit.admin.client({ timeoutMs: waitMs });
     for (const name of environments)
       await client.environments.create(name, { variables: { KEY: 'first' }, labels: { group: name.slice(-1) } });
     await inEachStore(({ target }, mirror) =>
@@ -64,11 +65,6 @@ async function expectNoWriteBy(version: 'released' | 'present', names: readonly 
     await expectValues({ old1: 'first', new1: 'first' });
     await client.environments.set('old4', { KEY: 'second' });
     await expectValues({ old4: 'second' });
-  });
-  afterAll(async () => {
-    await client?.close();
-    await member.close();
-    await stores?.close();
   });
 
   test('an upgraded member writes no object of 0.5.0 again', () => expectNoWriteBy('present', environments));

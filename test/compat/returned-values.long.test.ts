@@ -1,4 +1,3 @@
-import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { inputsOfRequestRow } from '@env-cli/environments';
@@ -6,9 +5,10 @@ import type { VariableValue } from '@env-cli/keyspace';
 import { until } from '@env-cli/support/testing';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 
-import { run } from '../../apps/cli/src/testing/run-program.ts';
 import { storedVariablesOf } from '../../apps/server/src/member/backup/stored-variables.ts';
 import { BackupReader } from '../../libs/snapshot-file/src/index.ts';
+import { useFolder, writeIn } from '../kit/folder.ts';
+import { userAt } from '../kit/user.ts';
 import { LocalFederation } from '../regions/federation.ts';
 import { all } from '../support/all-items.ts';
 import { bundledMember } from '../support/cluster.ts';
@@ -17,8 +17,8 @@ import { UpgradedMember } from './upgraded-member.ts';
 
 const build = 'level-5-5b21c1f';
 const waitMs = 120_000;
-const member = new UpgradedMember(build);
-afterAll(() => member.close());
+const folder = useFolder();
+let member: UpgradedMember;
 
 async function isResealed(id: number): Promise<boolean> {
   const { resealedDataKeyId } = JSON.parse(await member.present('cluster keys -o json')) as { resealedDataKeyId: number };
@@ -31,10 +31,15 @@ async function released(...lines: readonly string[]): Promise<void> {
 
 describe('one member of 0.5.0', () => {
   let [hasKey, backups] = [false, 0];
+  beforeAll(async () => {
+    member = await UpgradedMember.start(build, {
+      masterKeyFlags: () => [hasKey ? `--master-key-file=${member.kit.processes.masterKeyFile}` : '--plain-secrets'],
+    });
+  });
 
   /** The data keys of the present values, the requests and the reverts in a new backup. 0 stands for none. */
   async function keysInBackup(): Promise<number[]> {
-    const path = join(member.folder, `backup-${++backups}`);
+    const path = join(folder, `backup-${++backups}`);
     await member.present(`backup ${path}`);
     const [reader, keys] = [await BackupReader.open(path), new Set<number>()];
     const add = (value: VariableValue): void => void keys.add(value.kind === 'sealed' ? value.keyId : 0);
@@ -49,9 +54,6 @@ describe('one member of 0.5.0', () => {
   }
 
   test('an upgrade encrypts the secrets that have returned unencrypted or with a retired key, and those that wait to return', async () => {
-    await member.start({
-      masterKeyFlags: () => [hasKey ? `--master-key-file=${member.cluster.masterKeyFile}` : '--plain-secrets'],
-    });
     await released('set plain --secret A=first --create', 'set plain --secret A=second');
     await released(
       'set waiting --secret A=usual --create',
@@ -75,8 +77,7 @@ describe('one member of 0.5.0', () => {
   });
 
   test('the released command line resends an unchanged value, and keeps its return', async () => {
-    const path = join(member.folder, 'values.env');
-    writeFileSync(path, 'X=40\nY=1\n');
+    const path = writeIn(folder, 'values.env', 'X=40\nY=1\n');
     await released('create old X=10', 'set old X=40 --for 2h', `import ${path} old`, `import ${path} old --replace`);
     expect(await member.present('request list old')).toContain('TEMPORARY VALUE');
   });
@@ -84,12 +85,8 @@ describe('one member of 0.5.0', () => {
 
 describe('a home of 0.5.0 with a current copy', () => {
   let federation: LocalFederation;
-  const say = async (region: string, line: string): Promise<string> => {
-    const { stdout, stderr } = await run(['-e', federation.cluster(region).addresses, ...line.split(' ')], {
-      now: () => new Date(),
-    });
-    return stdout + stderr;
-  };
+  const say = async (region: string, line: string): Promise<string> =>
+    (await userAt(federation.cluster(region).addresses).attempt(line)).output;
   const isTemporary = async (): Promise<boolean> => (await all(federation.client('eu').requests.temporaryValues())).length > 0;
   const raise = async (value: string): Promise<void> => {
     await say('eu', `set pay/app X=${value} --for 2h`);
@@ -133,10 +130,6 @@ describe('a home of 0.5.0 with a current copy', () => {
 });
 
 function manifest(): string {
-  const [path, head] = [
-    join(member.folder, 'app.yaml'),
-    'apiVersion: env-cli.io/v1\nkind: Environment\nmetadata: { name: app, namespace: pay }',
-  ];
-  writeFileSync(path, `${head}\nspec: { variables: [{ name: X, value: '40' }] }\n`);
-  return path;
+  const head = 'apiVersion: env-cli.io/v1\nkind: Environment\nmetadata: { name: app, namespace: pay }';
+  return writeIn(folder, 'app.yaml', `${head}\nspec: { variables: [{ name: X, value: '40' }] }\n`);
 }

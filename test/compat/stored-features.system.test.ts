@@ -1,27 +1,25 @@
-import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { until } from '@env-cli/support/testing';
-import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { beforeAll, describe, expect, test } from '@jest/globals';
 
 import { copyDirectory } from '../../apps/server/src/testing/copy-directory.ts';
+import { writeIn } from '../kit/folder.ts';
 import { Rotation } from '../rotation/rotation.ts';
 import { UpgradedMember } from './upgraded-member.ts';
 
 const adoptedContent = '{\n  "A": "1"\n}\n';
 
-let member: UpgradedMember;
-let rotation: Rotation;
-const path = (name: string): string => join(member.folder, name);
+const member = await UpgradedMember.start('level-5-5b21c1f');
+const { admin, folder, processes } = member.kit;
+const rotation = new Rotation(folder, 'db', admin.env);
+const path = (name: string): string => join(folder, name);
 /** The folders outside of the member that the tests change. */
 const targets = (): string[] => [path('store'), rotation.folder];
 
 beforeAll(async () => {
-  member = new UpgradedMember('level-5-5b21c1f');
-  await member.start();
-  rotation = new Rotation(member.folder, 'db', member.env);
-  mkdirSync(path('store/app'), { recursive: true });
-  writeFileSync(path('store/app/adopted.json'), adoptedContent);
+  writeIn(folder, 'store/app/adopted.json', adoptedContent, 0o644);
   for (const line of [
     'set leak --create --secret KEY=leaked',
     'set leak KEY=fresh',
@@ -41,12 +39,11 @@ beforeAll(async () => {
     await member.released(line);
   for (const target of targets()) copyDirectory(target, `${target}-at-backup`);
 });
-afterAll(() => member.close());
 
 describe.each(['upgrade', 'restore'])('the state of 0.5.0 after the %s', (way) => {
   beforeAll(async () => {
     if (way === 'restore') {
-      await member.cluster.end(1);
+      await processes.end(1);
       rotation.aheadMs = 0;
       for (const target of targets()) {
         rmSync(target, { recursive: true });

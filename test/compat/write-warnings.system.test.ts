@@ -1,16 +1,13 @@
-import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
+import { expect, jest, test } from '@jest/globals';
 
-import { run } from '../../apps/cli/src/testing/run-program.ts';
 import { UpgradedMember } from './upgraded-member.ts';
 
 jest.setTimeout(180_000);
 
-const member = new UpgradedMember('level-6-b6c5635');
-beforeAll(() => member.start());
-afterAll(() => member.close());
+const member = await UpgradedMember.start('level-6-b6c5635');
+const { admin, folder } = member.kit;
 
-const messages = async (line: string): Promise<string> =>
-  (await run(line.split(' '), { env: member.env, now: () => new Date() })).stderr;
+const messages = async (line: string): Promise<string> => (await admin.attempt(line)).stderr;
 
 test('at a member of 0.6.0, the command line writes, keeps its refusals, and prints the notes that it gets', async () => {
   const [, revision] = /^app was created at revision (\d+)\.\n$/.exec(await messages('create app A=1 --generate KEY'))!;
@@ -20,12 +17,12 @@ test('at a member of 0.6.0, the command line writes, keeps its refusals, and pri
   expect(await messages(`rollback app ${revision}`)).toMatch(/^app has the state .*\n$/);
   await member.present('create empty KEY=');
   expect(await messages('promote empty app KEY')).toContain('KEY would become empty');
-  await member.present(`mirror create files --file ${member.folder}/mirror --variables plain`);
+  await member.present(`mirror create files --file ${folder}/mirror --variables plain`);
   expect(await messages('mark app A --secret')).toMatch(/^These variables of app become secrets: A\./);
 });
 
 test('at a member of 0.6.0, a copy keeps a rotated secret', async () => {
-  await run(['create', 'db', 'KEY=rotated', '--secret', '--reason', 'rotation 1: idle'], { env: member.env });
+  await admin.run("create db KEY=rotated --secret --reason 'rotation 1: idle'");
   await member.present('create stale KEY=old');
   expect(await messages('copy stale db --replace')).toContain('--include-rotated');
   expect(await member.present('get db KEY --reveal')).toBe('rotated\n');

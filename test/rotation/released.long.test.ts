@@ -1,19 +1,22 @@
 import { until } from '@env-cli/support/testing';
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { beforeAll, expect, test } from '@jest/globals';
 
 import { UpgradedMember } from '../compat/upgraded-member.ts';
+import { closedAtEnd } from '../kit/lifetime.ts';
 import { describeWhere } from '../support/capability.ts';
 import { postgresMissing, PostgresServer } from '../support/postgres-server.ts';
 import { Rotation } from './rotation.ts';
 
 describeWhere('version 0.5.0', postgresMissing(15), () => {
-  const [member, server] = [new UpgradedMember('level-5-5b21c1f'), new PostgresServer()];
-  beforeAll(() => Promise.all([member.start(), server.start(15)]));
-  afterAll(() => Promise.all([member.close(), server.close()]));
+  const server = new PostgresServer();
+  let member: UpgradedMember;
+  beforeAll(async () => {
+    [member] = await Promise.all([UpgradedMember.start('level-5-5b21c1f'), closedAtEnd(server).start(15)]);
+  });
 
   test('the rotators of 0.5.0 and of this version continue the rotation of each other, on a member of 0.5.0', async () => {
     await member.released('create db');
-    const rotation = new Rotation(member.folder, 'db', member.env);
+    const rotation = new Rotation(member.kit.folder, 'db', member.kit.admin.env);
     const released = async (flags = ''): Promise<unknown> =>
       JSON.parse(await member.released(`rotate -f ${rotation.path} -o json${flags}`));
     await rotation.usePostgres(server, 'shop', async () =>
