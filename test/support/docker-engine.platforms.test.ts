@@ -1,6 +1,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 
+import { until } from '@env-cli/support/testing';
 import { describe, expect, test } from '@jest/globals';
 
 import { DockerEngine, dockerOrSkip, testImage } from './docker-engine.ts';
@@ -28,7 +29,7 @@ function commandLines(): readonly string[] {
       Networks: [{ Target: 'host' }],
     };
     await engine.call('POST', '/services/create', { Name: 'web', TaskTemplate });
-    while ((await engine.call<readonly object[]>('GET', '/containers/json'))?.length !== 1);
+    await until(async () => (await engine.call<readonly object[]>('GET', '/containers/json'))?.length === 1);
     expect(commandLines().some((line) => line.includes(folder))).toBe(true);
     await engine.stop();
     expect(existsSync(folder)).toBe(false);

@@ -32,7 +32,8 @@ export interface KubernetesPrograms {
 
 /** Additions to the smallest control plane. */
 export interface ControlPlaneOptions {
-  readonly controllers?: readonly string[];
+  /** With null, not even the controllers of workloads run. Deleted namespaces then keep their objects. */
+  readonly controllers?: readonly string[] | null;
   /** Flags of the API server, without the dashes. They replace the defaults of the same name. */
   readonly apiFlags?: Flags;
   readonly scheduler?: boolean;
@@ -126,6 +127,7 @@ export class KubernetesServer {
       });
     const started = new KubernetesServer(`https://127.0.0.1:${api}`, folder, processes, runApi);
     await started.startApi();
+    if (options.controllers === null) return started;
     // Port 0 turns the listener off.
     const common = { kubeconfig: started.kubeconfig('controllers'), 'secure-port': '0', 'leader-elect': 'false' };
     run(join(server, 'kube-controller-manager'), {

@@ -14,7 +14,7 @@ const issuerUrl = 'https://kubernetes.default.svc';
   const verifiers: TokenVerifier[] = [];
 
   beforeAll(async () => {
-    server = await KubernetesServer.start(programs!);
+    server = await KubernetesServer.start(programs!, { controllers: null });
     await server.call('POST', '/api/v1/namespaces', { metadata: { name: 'shop' } });
     await server.call('POST', '/api/v1/namespaces/shop/serviceaccounts', { metadata: { name: 'web' } });
   });

@@ -7,7 +7,8 @@ import { OperatorProcess } from './operator-process.ts';
 import { Program } from './program.ts';
 import { type Tool, toolPath } from './requirements.ts';
 
-export interface TestClusterOptions extends Omit<ControlPlaneOptions, 'scheduler'> {
+export interface TestClusterOptions extends Pick<ControlPlaneOptions, 'apiFlags'> {
+  readonly controllers?: readonly string[];
   /** The number of nodes. Without nodes, no pod runs. */
   readonly nodes?: number;
   readonly images?: Images;

@@ -18,7 +18,7 @@ const rules = [
   let server: KubernetesServer;
 
   beforeAll(async () => {
-    server = await KubernetesServer.start(programs!);
+    server = await KubernetesServer.start(programs!, { controllers: null });
   });
   afterAll(async () => server?.stop());
 

@@ -37,7 +37,7 @@ async function callWith(access: ClusterAccess): Promise<number | string> {
   let folder: string;
 
   beforeAll(async () => {
-    server = await KubernetesServer.start(programs!);
+    server = await KubernetesServer.start(programs!, { controllers: null });
     const rbac = '/apis/rbac.authorization.k8s.io/v1/namespaces/default';
     const metadata = { name: 'member' };
     await server.call('POST', `${rbac}/roles`, {

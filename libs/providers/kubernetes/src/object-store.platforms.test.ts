@@ -14,7 +14,7 @@ const programs = kubernetesOrSkip();
   let harness: StoreHarness;
 
   beforeAll(async () => {
-    server = await KubernetesServer.start(programs!);
+    server = await KubernetesServer.start(programs!, { controllers: null });
   });
   afterAll(async () => server?.stop());
   beforeEach(async () => {
