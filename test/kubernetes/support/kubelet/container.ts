@@ -129,5 +129,5 @@ export class Container {
 
 /** Omits the line that `unshare` writes after its command got SIGKILL. */
 function outputOf(program: Program): string {
-  return program.log().replace(/unshare: sigprocmask .*\n$/, '');
+  return program.log().replace(/unshare: sigprocmask .*\n/, '');
 }
