@@ -1,11 +1,12 @@
-import { execFile, execFileSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, readdirSync, readFileSync, statSync, symlinkSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { promisify } from 'node:util';
 
-import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { beforeAll, describe, expect, test } from '@jest/globals';
 import { parse } from 'yaml';
+
+import { useFolder } from '../kit/folder.ts';
+import { runProgram } from '../kit/program.ts';
 
 interface Service {
   readonly command?: readonly string[];
@@ -19,8 +20,8 @@ const { services, volumes } = parse(readFileSync('deploy/compose.yaml', 'utf8'),
   readonly volumes: Readonly<Record<string, unknown>>;
 };
 
-let folder: string;
-let keys: string;
+const folder = useFolder();
+const keys = join(folder, 'keys');
 
 /** Replaces the paths below /keys in the container with paths in the directory of the test. */
 const here = (text: string): string => text.replaceAll('/keys', keys);
@@ -29,8 +30,6 @@ const here = (text: string): string => text.replaceAll('/keys', keys);
 const interpolated = (text: string): string => text.replaceAll(/\$\{\w+:-([^}]*)\}/g, '$1');
 
 beforeAll(() => {
-  folder = mkdtempSync(join(tmpdir(), 'env-cli-compose-'));
-  keys = join(folder, 'keys');
   const bin = join(folder, 'bin');
   for (const path of [keys, bin]) mkdirSync(path);
   symlinkSync(resolve('node_modules/.bin/env-cli'), join(bin, 'env-cli'));
@@ -42,7 +41,6 @@ beforeAll(() => {
   run();
   run();
 });
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 describe('deploy/compose.yaml', () => {
   test('deploy/compose.yaml creates keys that only their owner can read', () => {
@@ -66,8 +64,8 @@ describe('deploy/compose.yaml', () => {
       );
       for (const [key, value] of options.filter(([option]) => option.endsWith('_FILE')))
         expect([key, statSync(value).isFile()]).toEqual([key, true]);
-      const { stdout } = await promisify(execFile)(process.execPath, ['apps/server/bin/env-cli-server.js', '--check-config'], {
-        env: { PATH: process.env['PATH'], ...Object.fromEntries(options) },
+      const { stdout } = await runProgram([process.execPath, 'apps/server/bin/env-cli-server.js', '--check-config'], {
+        env: { PATH: process.env['PATH'], NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'], ...Object.fromEntries(options) },
       });
       expect(stdout).toBe('The configuration is accepted.\n');
     },

@@ -1,20 +1,18 @@
-import assert from 'node:assert/strict';
-import { execFile, spawnSync } from 'node:child_process';
+import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { copyFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { copyFileSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 
-import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
+import { beforeAll, expect, jest, test } from '@jest/globals';
 import { parse, stringify } from 'yaml';
 
-import { run } from '../../apps/cli/src/testing/run-program.ts';
-import { freePorts } from '../../apps/server/src/testing/free-ports.ts';
 import { TestIssuer } from '../../libs/identity/src/testing/test-issuer.ts';
+import { useCluster } from '../kit/cluster.ts';
+import { closedAtEnd } from '../kit/lifetime.ts';
+import { attemptProgram } from '../kit/program.ts';
 import { describeWhere, linuxMissing, missingOf } from '../support/capability.ts';
-import { LocalCluster } from '../support/cluster.ts';
 import { condaPrograms } from '../support/conda-programs.ts';
 import { buildEnvCliRun } from '../support/env-cli-run.ts';
 import { replaced } from '../support/examples.ts';
@@ -60,11 +58,8 @@ if (env.LEAK) console.log('pieces: ' + env.COLONS);
 `;
 
 describeWhere('the workflows of the manual in act', linuxMissing ?? missingOf('micromamba', 'go'), () => {
-  const folder = mkdtempSync(join(tmpdir(), 'env-cli-actions-'));
-  const [repository, record] = [join(folder, 'repository'), join(folder, 'record.json')];
-  const pem = (name: string): string => join(folder, 'certs', `${name}.pem`);
+  let folder: string;
   const github = new TestIssuer('https://token.actions.githubusercontent.com');
-  let cluster: LocalCluster;
   let connection: string;
   let token = '';
   /** A contract fake of the service from which a job gets its token. */
@@ -73,17 +68,10 @@ describeWhere('the workflows of the manual in act', linuxMissing ?? missingOf('m
     response.writeHead(isValid ? 200 : 401).end(JSON.stringify({ value: token }));
   });
 
-  async function administer(words: readonly string[]): Promise<string> {
-    const identity = { ENV_CLI_CA: pem('ca'), ENV_CLI_CERT: pem('user-root'), ENV_CLI_KEY: pem('user-root-key') };
-    const env = { HOME: folder, ENV_CLI_TIMEOUT: '1m', ...(cluster && { ...identity, ENV_CLI_ENDPOINT: cluster.addresses }) };
-    const { exitCode, stdout, stderr } = await run(words, { env, now: () => new Date() });
-    assert.equal(exitCode, 0, stderr);
-    return stdout.trim();
-  }
-
   /** Runs the steps on this machine. `variables` are those of `./deploy`, or null if it has not run. */
   async function job(workflow: string, environment: string, ...flags: string[]) {
     token = await github.sign({ environment, repository_owner_id: '1234', repository_id: '5678' });
+    const record = join(folder, 'record.json');
     rmSync(record, { force: true });
     writeFileSync(join(folder, 'workflow.yml'), workflow);
     const env = {
@@ -109,14 +97,13 @@ describeWhere('the workflows of the manual in act', linuxMissing ?? missingOf('m
       `--var=ENV_CLI_CONNECTION=${connection}`,
       ...flags,
     ];
-    const { hasPassed, log } = await new Promise<{ hasPassed: boolean; log: string }>((done) => {
-      execFile(programOf('act=0.2.87'), words, { cwd: repository, env }, (error, stdout, stderr) =>
-        done({ hasPassed: error === null, log: stdout + stderr }),
-      );
+    const { exitCode, output: log } = await attemptProgram([programOf('act=0.2.87'), ...words], {
+      cwd: join(folder, 'repository'),
+      env,
     });
     expect(log).not.toContain(token);
     const variables = existsSync(record) ? (JSON.parse(readFileSync(record, 'utf8')) as Record<string, string>) : null;
-    return { hasPassed, log, variables };
+    return { hasPassed: exitCode === 0, log, variables };
   }
 
   /**
@@ -134,33 +121,25 @@ describeWhere('the workflows of the manual in act', linuxMissing ?? missingOf('m
   }
 
   beforeAll(async () => {
-    await administer(['certs', 'create', join(folder, 'certs'), '--members', '1', '--user', 'root']);
+    const cluster = await useCluster({ tls: true, http: true, admin: 'root' });
+    const { admin } = cluster;
+    folder = cluster.folder;
+    const repository = join(folder, 'repository');
     const [slim, launcher] = await Promise.all([packedFile('slim'), buildEnvCliRun(), github.replaceKeys('first', 'RS256')]);
     mkdirSync(join(repository, 'ci'), { recursive: true });
     for (const file of [slim, launcher]) copyFileSync(file, join(repository, 'ci', basename(file)));
     writeFileSync(join(repository, 'deploy'), deployScript, { mode: 0o755 });
     writeFileSync(join(folder, 'keys.json'), JSON.stringify(github.keySet));
-    await once(tokenService.listen(0, '127.0.0.1'), 'listening');
+    await once(closedAtEnd(tokenService).listen(0, '127.0.0.1'), 'listening');
 
-    const [httpPort] = (await freePorts(1)) as [number];
-    const tls = [`--tls-ca=${pem('ca')}`, `--tls-cert=${pem('member-1')}`, `--tls-key=${pem('member-1-key')}`];
-    const flags = [...tls, '--client-certificates=optional', `--http-listen=127.0.0.1:${httpPort}`];
-    cluster = await LocalCluster.start({ memberCount: 1, flags });
-    connection = await administer(['invite', '-o', 'connection']);
-    await administer(['create', 'payments/prod', ...assignments(plain)]);
-    await administer(['set', 'payments/prod', '--secret', ...assignments(secrets)]);
+    connection = (await admin.run('invite -o connection')).stdout.trim();
+    await admin.run(['create', 'payments/prod', ...assignments(plain)]);
+    await admin.run(['set', 'payments/prod', '--secret', ...assignments(secrets)]);
     // With its own keys, the member does not call GitHub.
     const trust = replaced(examplesOf('identities.md', 'sh')[0]!, {
       '--preset github': `--preset github --keys ${folder}/keys.json`,
     });
-    for (const line of [...trust.trim().split('\n'), 'env-cli access grant root admin', 'env-cli access on --force'])
-      await administer(line.split(' ').slice(1));
-  });
-
-  afterAll(async () => {
-    tokenService.close();
-    await cluster?.close();
-    rmSync(folder, { recursive: true, force: true });
+    await admin.runAll(...trust.trim().split('\n'), 'access grant root admin', 'access on --force');
   });
 
   test.each([

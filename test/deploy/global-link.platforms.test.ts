@@ -1,9 +1,9 @@
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { cpSync, mkdirSync, readFileSync, realpathSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { beforeAll, expect, test } from '@jest/globals';
 
+import { useFolder } from '../kit/folder.ts';
 import { GlobalPrefix } from '../readme/global-prefix.ts';
 import { repositoryOfWorkingTree, userEnv } from '../readme/installation.ts';
 import { describeWhere, missingOf } from '../support/capability.ts';
@@ -23,8 +23,8 @@ describeWhere('the script prepare with a build of one file', missingOf('git'), (
   let clone: string;
 
   beforeAll(() => {
-    folder = mkdtempSync(join(tmpdir(), 'env-cli-link-'));
-    clone = realpathSync(mkdtempSync(join(folder, 'clone-')));
+    folder = useFolder();
+    clone = useFolder();
     for (const path of ['tools/setup/prepare.mjs', 'tools/setup/global-link.mjs']) cpSync(path, join(clone, path));
     writeFileSync(join(clone, 'package.json'), JSON.stringify({ name, version, scripts }));
     writeFileSync(join(clone, 'tools/setup/setup.mjs'), '');
@@ -34,7 +34,6 @@ describeWhere('the script prepare with a build of one file', missingOf('git'), (
       "(await import('node:fs')).writeFileSync('built', 'program');",
     );
   });
-  afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
   test('a global installation from a Git URL keeps its files after npm has deleted its clone', () => {
     const prefix = new GlobalPrefix(folder, userEnv(process.execPath));

@@ -2,8 +2,9 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { eventually } from '@env-cli/support/testing';
-import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
+import { beforeAll, expect, jest, test } from '@jest/globals';
 
+import { stoppedAtEnd } from '../kit/lifetime.ts';
 import { describeWhere, rootMissing } from '../support/capability.ts';
 import { DockerEngine, dockerOrSkip } from '../support/docker-engine.ts';
 import { programBytesMax, withoutWaitNotices } from '../support/env-cli-run.ts';
@@ -37,7 +38,7 @@ describeWhere('env-cli-run in an image FROM scratch, on a real Docker engine', r
     );
 
   beforeAll(async () => {
-    engine = await DockerEngine.start(dockerOrSkip()!, 'bridges');
+    engine = stoppedAtEnd(await DockerEngine.start(dockerOrSkip()!, 'bridges'));
     [member] = await Promise.all([startMemberIn(engine), importStandIn(engine)]);
     await member.asAdmin(
       `env-cli set shop/prod --create LOG_LEVEL="$LOG_LEVEL"
@@ -52,7 +53,6 @@ describeWhere('env-cli-run in an image FROM scratch, on a real Docker engine', r
     writeFileSync(join(engine.folder, 'shop'), plain + twoLines);
     await engine.sh('for name in plain shop; do docker build --file $name --tag $name image; done');
   });
-  afterAll(() => engine?.stop());
 
   test('the two lines add less than 8 MB to an image', async () => {
     const gainBytes = Number(await inspect('shop', '.Size')) - Number(await inspect('plain', '.Size'));

@@ -1,35 +1,21 @@
-import { execFile } from 'node:child_process';
-import { mkdtempSync, renameSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { renameSync } from 'node:fs';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 
-import { connect } from '@env-cli/client';
 import { until } from '@env-cli/support/testing';
-import { afterAll, expect, jest, test } from '@jest/globals';
+import { expect, jest, test } from '@jest/globals';
 
 import { StoreLink } from '../../apps/operator/src/environments/store-link.ts';
 import type { OperatorContext } from '../../apps/operator/src/running/context.ts';
 import type { StoreAccess } from '../../apps/operator/src/stores/store-access.ts';
 import { silentContext } from '../../apps/operator/src/testing/silent-context.ts';
-import { unpackBuild } from '../compat/packed-build.ts';
-import { LocalCluster } from '../support/cluster.ts';
-import { restoreInto } from '../support/restore.ts';
-
-const folder = mkdtempSync(join(tmpdir(), 'env-cli-store-link-'));
-let cluster: LocalCluster | undefined;
-afterAll(async () => {
-  await cluster?.close();
-  rmSync(folder, { recursive: true, force: true });
-});
+import { serverOf } from '../compat/packed-build.ts';
+import { useCluster } from '../kit/cluster.ts';
 
 test('the operator watches only names, and also learns of changes from a released member that knows no such watch', async () => {
-  const program = unpackBuild('level-3-d3131d3', folder);
-  cluster = await LocalCluster.start({ memberCount: 1, program: () => program });
-  const client = await connect(cluster.addresses);
+  const { addresses, client } = await useCluster({ program: () => serverOf('level-3-d3131d3') });
   const watch = jest.spyOn(Object.getPrototypeOf(client.environments) as typeof client.environments, 'watch');
   const { clusterId } = await client.cluster.status();
-  const access = { endpoints: [cluster.addresses], clusterId } as unknown as StoreAccess;
+  const access = { endpoints: [addresses], clusterId } as unknown as StoreAccess;
   const [opened, changed] = [Promise.withResolvers<string>(), Promise.withResolvers<string>()];
   const context = { ...silentContext(new AbortController().signal), kube: { get: async () => null } };
   const link = new StoreLink(context as unknown as OperatorContext, 'env-cli/main', access, {
@@ -48,16 +34,12 @@ test('the operator watches only names, and also learns of changes from a release
   } finally {
     link.close();
     await running;
-    await client.close();
   }
 });
 
 test('the operator refuses a member from before a restore, also after its own restart, until its backup is restored', async () => {
-  await cluster?.close();
-  const members = (cluster = await LocalCluster.start({ memberCount: 1 }));
-  const client = await connect(members.addresses);
+  const { admin, client, folder, processes: members, restore: restoreFrom } = await useCluster({ needs: 'signals' });
   const { clusterId } = await client.cluster.status();
-  await client.close();
   const record = { metadata: {}, data: { clusterId } };
   const kube = {
     get: async () => record,
@@ -79,13 +61,12 @@ test('the operator refuses a member from before a restore, also after its own re
     await members.end(1, 'SIGTERM');
     renameSync(dataDir, `${dataDir}.${keptAs}`);
     await fill();
-    members.startMember(1);
-    await members.ready();
+    await members.startStopped();
   };
   const restore = async (keptAs: string): Promise<void> => {
     const backup = join(folder, `${keptAs}.backup`);
-    await promisify(execFile)(process.execPath, ['dist/lib/env-cli.js', 'backup', backup, '--endpoint', members.addresses]);
-    await replaceData(keptAs, () => restoreInto(members, backup));
+    await admin.run(['backup', backup]);
+    await replaceData(keptAs, () => restoreFrom(backup));
   };
 
   await restore('first');

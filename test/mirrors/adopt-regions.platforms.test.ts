@@ -1,9 +1,11 @@
-import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { beforeAll, describe, expect, test } from '@jest/globals';
 
-import { run } from '../../apps/cli/src/testing/run-program.ts';
+import { closedAtEnd, stoppedAtEnd } from '../kit/lifetime.ts';
+import { userAt } from '../kit/user.ts';
 import { LocalFederation } from '../regions/federation.ts';
 import { emulatorOrSkip, RunningEmulator } from '../support/aws-emulators.ts';
 import { EmulatedStore } from '../support/aws-store.ts';
+import { smallFiles } from '../support/cluster.ts';
 
 const moto = emulatorOrSkip('moto');
 
@@ -11,31 +13,20 @@ const moto = emulatorOrSkip('moto');
   let aws: RunningEmulator;
   let federation: LocalFederation;
 
-  async function cli(region: string, line: string): Promise<string> {
-    const { exitCode, stdout, stderr } = await run([
-      ...line.split(' '),
-      '-e',
-      federation.cluster(region).addresses,
-      '--timeout',
-      '2m',
-    ]);
-    if (exitCode !== 0) throw new Error(`${line}: ${stdout}${stderr}`);
-    return stderr;
-  }
+  const cli = async (region: string, line: string): Promise<string> =>
+    (await userAt(federation.cluster(region).addresses).run(`${line} --timeout 2m`)).stderr;
 
   beforeAll(async () => {
-    aws = await RunningEmulator.start(moto!);
-    federation = await LocalFederation.start({
-      regions: ['eu', 'us'],
-      cluster: () => ({ env: { ...aws.clientEnv, AWS_EC2_METADATA_DISABLED: 'true' } }),
-    });
+    aws = stoppedAtEnd(await RunningEmulator.start(moto!));
+    federation = closedAtEnd(
+      await LocalFederation.start({
+        regions: ['eu', 'us'],
+        cluster: () => ({ shortLived: true, env: { ...aws.clientEnv, ...smallFiles } }),
+      }),
+    );
     await federation.client('eu').regions.setPlacement('team/');
     await federation.settled('team/', 'eu');
   }, 600_000);
-  afterAll(async () => {
-    await federation.close();
-    await aws.stop();
-  });
 
   test('after the same adoption in each region, a new home writes the adopted parameters, keeps drift, and releases them', async () => {
     const store = new EmulatedStore(aws);

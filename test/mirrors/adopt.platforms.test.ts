@@ -1,12 +1,13 @@
-import { type Client, connect } from '@env-cli/client';
-import { afterAll, beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
+import type { Client } from '@env-cli/client';
+import { beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
 
-import { run, type RunResult } from '../../apps/cli/src/testing/run-program.ts';
 import { type EmulatedAccount, startAccount } from '../../libs/providers/aws/src/testing/emulated-account.ts';
 import { denial, type Statement } from '../../libs/providers/aws/src/testing/policy.ts';
+import { useCluster } from '../kit/cluster.ts';
+import { closedAtEnd } from '../kit/lifetime.ts';
+import type { User } from '../kit/user.ts';
 import { emulatorOrSkip } from '../support/aws-emulators.ts';
 import { EmulatedStore } from '../support/aws-store.ts';
-import { LocalCluster } from '../support/cluster.ts';
 
 const moto = emulatorOrSkip('moto');
 const everything: Statement = { Effect: 'Allow', Action: '*', Resource: '*' };
@@ -14,22 +15,17 @@ const everything: Statement = { Effect: 'Allow', Action: '*', Resource: '*' };
 (moto === null ? describe.skip : describe)('the adoption of Parameter Store (moto) by a real member', () => {
   let account: EmulatedAccount;
   let store: EmulatedStore;
-  let cluster: LocalCluster;
+  let admin: User;
   let client: Client;
   let count = 0;
   /** The namespace, and the folder in the store, of the running test. */
   let namespace: string;
 
   /** `PLACE` stands for the folder of the test. */
-  function attempt(line: string): Promise<RunResult> {
-    const words = line.replace('PLACE', `--aws-ssm --high-throughput --target-prefix /${namespace}/`).split(' ');
-    return run([...words, '-n', namespace, '--timeout', '1m'], { env: { ENV_CLI_ENDPOINT: cluster.addresses } });
-  }
-  async function cli(line: string, expectedExitCode = 0): Promise<string> {
-    const { exitCode, stdout, stderr } = await attempt(line);
-    if (exitCode !== expectedExitCode) throw new Error(`${line} exited with ${exitCode}: ${stdout}${stderr}`);
-    return `${stdout}${stderr}`.replaceAll(/ +/g, ' ');
-  }
+  const placed = (line: string): string =>
+    `${line.replace('PLACE', `--aws-ssm --high-throughput --target-prefix /${namespace}/`)} -n ${namespace}`;
+  const attempt = (line: string) => admin.attempt(placed(line));
+  const cli = async (line: string, exitCode = 0) => (await admin.output(placed(line), { exitCode })).replaceAll(/ +/g, ' ');
   const inspect = () => store.inspect(`/${namespace}`);
   const values = async () => Object.fromEntries(await store.parameters(`/${namespace}`));
   /** Names that end with `KEY` are encrypted. */
@@ -48,24 +44,14 @@ const everything: Statement = { Effect: 'Allow', Action: '*', Resource: '*' };
   }
 
   beforeAll(async () => {
-    account = await startAccount(moto!, [everything]);
+    account = closedAtEnd(await startAccount(moto!, [everything]));
     store = new EmulatedStore(account.emulator);
-    const env = { ...account.memberEnv, AWS_EC2_METADATA_DISABLED: 'true' };
-    cluster = await LocalCluster.start({
-      memberCount: 1,
-      env,
-      flags: ['--aws-region=eu-west-1', `--aws-account-id=${account.account}`],
-    });
-    client = await connect(cluster.addresses, { timeoutMs: 60_000 });
+    const flags = ['--aws-region=eu-west-1', `--aws-account-id=${account.account}`];
+    ({ admin, client } = await useCluster({ needs: 'mirrors', env: account.memberEnv, flags }));
   });
   beforeEach(() => {
     namespace = `team${++count}`;
     account.proxy.policy = [everything];
-  });
-  afterAll(async () => {
-    await client.close();
-    await cluster.close();
-    await account.close();
   });
 
   test('an import, a new mirror and its deletion leave every parameter as it was', async () => {

@@ -1,34 +1,30 @@
-import { afterAll, beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
+import { beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
 
-import { run } from '../../apps/cli/src/testing/run-program.ts';
 import { RawParameters, RawSecrets } from '../../libs/providers/aws/src/testing/aws-stores.ts';
 import { RawServices } from '../../libs/providers/aws/src/testing/ecs-services.ts';
 import { type EmulatedAccount, startAccount } from '../../libs/providers/aws/src/testing/emulated-account.ts';
 import { RawFunctions } from '../../libs/providers/aws/src/testing/lambda-functions.ts';
 import { manualBlocks, manualPolicy } from '../../libs/providers/aws/src/testing/policy.ts';
+import { useCluster } from '../kit/cluster.ts';
+import { closedAtEnd } from '../kit/lifetime.ts';
+import type { User } from '../kit/user.ts';
 import { emulatorOrSkip } from '../support/aws-emulators.ts';
-import { LocalCluster } from '../support/cluster.ts';
 
 const ministack = emulatorOrSkip('ministack');
 
 (ministack === null ? describe.skip : describe)('a member with only the AWS policies of the manual (ministack)', () => {
   let aws: EmulatedAccount;
-  let cluster: LocalCluster;
-  const cli = (line: string) => run([...line.split(/ +/), '--timeout', '60s'], { env: { ENV_CLI_ENDPOINT: cluster.addresses } });
+  let admin: User;
   const succeed = async (...lines: readonly string[]) => {
     for (const line of lines) {
-      const { exitCode, stdout, stderr } = await cli(line);
-      expect([line, exitCode === 0 || stdout + stderr, aws.proxy.denials]).toEqual([line, true, []]);
+      await admin.run(line);
+      expect([line, aws.proxy.denials]).toEqual([line, []]);
     }
   };
 
   beforeAll(async () => {
-    aws = await startAccount(ministack!, manualPolicy());
-    cluster = await LocalCluster.start({ memberCount: 1, env: aws.memberEnv });
-  });
-  afterAll(async () => {
-    await cluster.close();
-    await aws.close();
+    aws = closedAtEnd(await startAccount(ministack!, manualPolicy()));
+    ({ admin } = await useCluster({ needs: 'mirrors', env: aws.memberEnv }));
   });
   beforeEach(() => {
     aws.proxy.reset();
@@ -43,7 +39,7 @@ const ministack = emulatorOrSkip('ministack');
     await succeed(
       'create payments/prod PORT=80',
       'create shop/api PORT=80',
-      ...examples.map((line) => line.replace('env-cli ', '')),
+      ...examples,
       'mirror wait',
       ...['params', 'vault', 'functions', 'services'].flatMap((name) => [`mirror test ${name}`, `cloud list --mirror ${name}`]),
     );
@@ -80,7 +76,7 @@ const ministack = emulatorOrSkip('ministack');
         'cloud route payments/prod',
       ];
       await succeed(...lines);
-      expect((await cli(`get ${mirror}/old -o json`)).stdout).toContain('"A"');
+      expect((await admin.attempt(`get ${mirror}/old -o json`)).stdout).toContain('"A"');
     },
     180_000,
   );
@@ -88,7 +84,7 @@ const ministack = emulatorOrSkip('ministack');
   test('a policy without the ARN of the path itself denies cloud list', async () => {
     aws.proxy.policy = manualPolicy({ '"arn:aws:ssm:eu-west-1:123456789012:parameter/env-cli",': '' });
     await succeed('set payments/prod PORT=81 --wait mirrored');
-    expect((await cli('cloud list --mirror params')).stderr).toContain('AccessDeniedException');
-    expect((await cli('mirror test params')).stdout).toMatch(/list +ok +ssm:GetParametersByPath/);
+    expect((await admin.attempt('cloud list --mirror params')).stderr).toContain('AccessDeniedException');
+    expect((await admin.attempt('mirror test params')).stdout).toMatch(/list +ok +ssm:GetParametersByPath/);
   });
 });

@@ -4,44 +4,27 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 
-import { type Client, connect } from '@env-cli/client';
 import { until } from '@env-cli/support/testing';
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { expect, test } from '@jest/globals';
 
-import { run } from '../../apps/cli/src/testing/run-program.ts';
-import { LocalCluster } from '../support/cluster.ts';
+import { useCluster } from '../kit/cluster.ts';
+import { closedAtEnd } from '../kit/lifetime.ts';
+import { userAt } from '../kit/user.ts';
 
-let cluster: LocalCluster;
-let client: Client;
 let isSilent = false;
 /** Takes the place of Consul, and denies each request or never responds. */
 const consul = createServer((_request, response) => isSilent || response.writeHead(403).end('Permission denied'));
+await once(closedAtEnd(consul).listen(0, '127.0.0.1'), 'listening');
+const env = { CONSUL_HTTP_ADDR: `http://127.0.0.1:${(consul.address() as AddressInfo).port}` };
+const { admin, client, folder, processes } = await useCluster({ members: 2, needs: 'mirrors', env });
+for (const name of ['a', 'b', 'c']) await client.environments.create(name, { variables: { HOST: 'db', PORT: '80' } });
 
-beforeAll(async () => {
-  await once(consul.listen(0, '127.0.0.1'), 'listening');
-  const env = { CONSUL_HTTP_ADDR: `http://127.0.0.1:${(consul.address() as AddressInfo).port}` };
-  cluster = await LocalCluster.start({ memberCount: 2, env });
-  client = await connect(cluster.addresses, { timeoutMs: 30_000 });
-  for (const name of ['a', 'b', 'c']) await client.environments.create(name, { variables: { HOST: 'db', PORT: '80' } });
-});
-afterAll(async () => {
-  await client.close();
-  await cluster.close();
-  consul.close();
-});
-
-const path = (name: string): string => join(cluster.directory, name);
+const path = (name: string): string => join(folder, name);
 const portIn = (file: string): string => JSON.parse(readFileSync(path(file), 'utf8')).PORT;
 const change = (file: string): void => writeFileSync(path(file), JSON.stringify({ HOST: 'db', PORT: 'by-hand' }));
-const log = (): string => cluster.members.map((member) => member.log).join('');
+const log = (): string => processes.members.map((member) => member.log).join('');
 const names = async () => (await client.mirrors.list()).mirrors.map(({ name }) => name);
-
-/** The output of a command that must end with this code. */
-async function cli(line: string, exitCode = 0): Promise<string> {
-  const result = await run([...line.split(' '), '--timeout', '30s'], { env: { ENV_CLI_ENDPOINT: cluster.addresses } });
-  expect(result).toEqual({ ...result, exitCode });
-  return result.stdout + result.stderr;
-}
+const cli = (line: string, exitCode = 0): Promise<string> => admin.output(`${line} --timeout 30s`, { exitCode });
 
 async function mirror(name: string, drift = 'overwrite'): Promise<void> {
   await cli(`mirror create ${name} --file ${path(name)} --format json --drift ${drift}`);
@@ -55,7 +38,7 @@ async function lastOf<T>(results: AsyncIterable<T>): Promise<T | undefined> {
 }
 
 async function metrics(): Promise<string> {
-  const pages = cluster.members.map(async ({ metricsPort }) => (await fetch(`http://127.0.0.1:${metricsPort}/metrics`)).text());
+  const pages = processes.members.map(async ({ metricsPort }) => (await fetch(`http://127.0.0.1:${metricsPort}/metrics`)).text());
   return (await Promise.all(pages)).join('');
 }
 
@@ -145,10 +128,9 @@ test('a target that denies calls or is silent stops no command, and its failed s
 test.each([1, 2])('member %i serves forecasts and repairs, whether it leads or not', async (id) => {
   const name = `via-${id}`;
   await mirror(name);
-  const direct = await connect(cluster.member(id).apiAddress, { followLeader: false, timeoutMs: 30_000 });
+  const direct = await userAt(processes.member(id).apiAddress).client({ followLeader: false });
   const forecast = await lastOf(direct.mirrors.forecast({ kind: 'delete', name }));
   const repair = await lastOf(direct.mirrors.repair(name));
-  await direct.close();
   expect([forecast, repair]).toMatchObject([{ objects: { delete: 3 } }, { done: true, comparedCount: 3 }]);
 });
 

@@ -1,20 +1,22 @@
 /** Carries out each kind of advice with the commands that `cloud advise` prints, and compares the saving with its promise. */
 import { execFileSync } from 'node:child_process';
 
-import { type CostAdvice, connect } from '@env-cli/client';
+import type { CostAdvice } from '@env-cli/client';
 import { until } from '@env-cli/support/testing';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 
-import { run } from '../../apps/cli/src/testing/run-program.ts';
 import { manualPolicy } from '../../libs/providers/aws/src/testing/policy.ts';
+import { User } from '../kit/user.ts';
 import { emulatorOrSkip } from '../support/aws-emulators.ts';
-import { type Clouds, startClouds } from './adopted-stores/clouds.ts';
+import { type Clouds, useClouds } from './adopted-stores/clouds.ts';
 import type { VendorStore } from './adopted-stores/vendor-store.ts';
 
 const moto = emulatorOrSkip('moto');
 const timeoutMs = 300_000;
 const toleranceShare = 0.1;
 const large = 'x'.repeat(5_000);
+/** The program gets its cluster from a flag, which the printed commands must repeat. */
+const terminal = new User({ stdoutIsTerminal: true, columns: 100, env: { NO_COLOR: '1' } });
 
 /** One piece of advice. Its cases run at the same time, each in its own namespace, and in its own region or project. */
 interface Trial {
@@ -33,27 +35,25 @@ interface Trial {
   const rows: string[] = [];
 
   beforeAll(async () => {
-    clouds = await startClouds(moto!, 1);
+    clouds = await useClouds(moto!);
     clouds.aws.proxy.policy = ['acme', 'json/acme'].flatMap((prefix) => manualPolicy({ 'env-cli': prefix, 'eu-west-1': '*' }));
   });
-  afterAll(async () => {
+  afterAll(() => {
     const head = [
       '| advice | cost before | promised | `cloud cost` fell by | the bill fell by |',
       '| --- | ---: | ---: | ---: | ---: |',
     ];
     process.stdout.write(`${[...head, ...rows.toSorted()].join('\n')}\n`);
-    await clouds.close();
   });
 
   const cli = (namespace: string, line: string) =>
-    shell(`env-cli ${line} -n ${namespace} --endpoint ${clouds.cluster.addresses} --timeout 5m`);
+    terminal.run(`${line} -n ${namespace} --endpoint ${clouds.cluster.addresses} --timeout 5m`);
 
   /** Variables whose names start with `S` are secrets. */
   async function write(namespace: string, environment: string, values: Readonly<Record<string, string>>): Promise<void> {
-    const client = await connect(clouds.cluster.addresses, { namespace, timeoutMs });
+    const client = await clouds.admin.client({ namespace, timeoutMs });
     const variables = Object.entries(values).map(([name, value]) => [name, { value, secret: name.startsWith('S') }]);
     await client.environments.set(environment, Object.fromEntries(variables), { createIfAbsent: true });
-    await client.close();
     await cli(namespace, 'mirror wait');
   }
 
@@ -144,13 +144,9 @@ interface Trial {
       await write(region, 'shop', { A: earlier, SB: earlier, SC: earlier, LARGE: large });
       await write(region, 'shop', { A: '1', SB: '2', SC: '3' });
       const before = await valuesIn(store);
-      const downgrade = ['mirror', 'update', 'params', '--tier', 'auto', '--downgrade-tier', '-n', region];
-      const terminal = { stdinIsTerminal: true, stderrIsTerminal: true, env: { ENV_CLI_ENDPOINT: clouds.cluster.addresses } };
-      const declined = await run([...downgrade, '--timeout', '5m'], { ...terminal, stdin: 'n\n' });
-      expect([declined.exitCode, declined.stderr]).toEqual([
-        1,
-        expect.stringMatching(/deletes advanced parameters[^]*Continue\?/),
-      ]);
+      const downgrade = `mirror update params --tier auto --downgrade-tier -n ${region} --timeout 5m`;
+      const declined = await clouds.admin.run(downgrade, { stdinIsTerminal: true, stdin: 'n\n', exitCode: 1 });
+      expect(declined.stderr).toMatch(/deletes advanced parameters[^]*Continue\?/);
       const messages = await carryOut(title, { namespace: region, kind: 'tier', billUsd: parameterBillOf(store) });
       expect(messages).toMatch('Programs cannot read it for 30 s');
       expect(await valuesIn(store)).toEqual(before);
@@ -238,12 +234,10 @@ function parameterBillOf(store: VendorStore): () => Promise<number> {
       .length;
 }
 
-/** A shell splits the line. The program gets its cluster from a flag, which the printed commands must repeat. */
-async function shell(line: string) {
+/** Runs a printed command, which a real shell splits. */
+function shell(line: string) {
   const words = execFileSync('sh', ['-c', `printf '%s\\0' ${line}`], { encoding: 'utf8' })
     .split('\0')
     .slice(1, -1);
-  const result = await run(words, { stdoutIsTerminal: true, columns: 100, env: { NO_COLOR: '1' } });
-  if (result.exitCode !== 0) throw new Error(`${line}\n${result.stdout}${result.stderr}`);
-  return result;
+  return terminal.run(words);
 }

@@ -1,8 +1,10 @@
-import { type Client, connect } from '@env-cli/client';
+import type { Client } from '@env-cli/client';
 import { until } from '@env-cli/support/testing';
-import { afterEach, expect, test } from '@jest/globals';
+import { expect, test } from '@jest/globals';
 
-import { LocalCluster, loopback } from '../support/cluster.ts';
+import { useCluster } from '../kit/cluster.ts';
+import { closedAtEnd } from '../kit/lifetime.ts';
+import { type LocalCluster, loopback } from '../support/cluster.ts';
 import { DueEnvironments } from '../support/due-environments.ts';
 import { FakeConsul } from '../support/fake-consul.ts';
 import { isFullRun } from '../support/full-run.ts';
@@ -15,23 +17,22 @@ let client: Client;
 /** The responses that the target holds back. Null: it responds at once. */
 let held: (() => void)[] | null;
 
-afterEach(async () => {
-  await client?.close();
-  await cluster?.close();
-  consul.close();
-});
-
 /** Starts the deliveries of a member with a limit on open files. Resolves when the target holds `calls` calls. */
 async function startDeliveries(due: DueEnvironments, { files, calls }: { files: number; calls: number }): Promise<void> {
   const arrived = Promise.withResolvers<void>();
   held = [];
-  consul = new FakeConsul((respond) => {
-    if (held === null) respond();
-    else if (held.push(respond) === calls) arrived.resolve();
-  });
+  consul = closedAtEnd(
+    new FakeConsul((respond) => {
+      if (held === null) respond();
+      else if (held.push(respond) === calls) arrived.resolve();
+    }),
+  );
   const network = { ...loopback, launcherOf: () => ['sh', '-c', `ulimit -n ${files} && exec "$@"`, 'sh'] };
-  cluster = await LocalCluster.start({ memberCount: 1, network, env: { CONSUL_HTTP_ADDR: await consul.listen() } });
-  client = await connect(cluster.addresses, { timeoutMs: 60_000 });
+  ({ client, processes: cluster } = await useCluster({
+    needs: 'mirrors',
+    network,
+    env: { CONSUL_HTTP_ADDR: await consul.listen() },
+  }));
   await due.create(client, ['slow'], 10_000);
   await client.mirrors.resume('slow');
   await arrived.promise;

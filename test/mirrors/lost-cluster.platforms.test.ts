@@ -1,15 +1,12 @@
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { connect } from '@env-cli/client';
 import { eventually } from '@env-cli/support/testing';
-import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { beforeAll, describe, expect, test } from '@jest/globals';
 
 import { sdkClientsOf } from '../../libs/providers/aws/src/testing/sdk-clients.ts';
 import { emulatorOrSkip } from '../support/aws-emulators.ts';
-import { type Clouds, startClouds } from './adopted-stores/clouds.ts';
-import { cli } from './adopted-stores/command-line.ts';
-import { loseAndRestore } from './adopted-stores/lost-cluster.ts';
+import { type Clouds, useClouds } from './adopted-stores/clouds.ts';
 
 const ministack = emulatorOrSkip('ministack');
 
@@ -18,21 +15,16 @@ const ministack = emulatorOrSkip('ministack');
   () => {
     let clouds: Clouds;
     let printedPull: string;
-    const path = (name: string): string => join(clouds.cluster.directory, name);
+    const path = (name: string): string => join(clouds.cluster.folder, name);
     const secrets = () => clouds.open['Secrets Manager'](clouds.aws.region);
     const parameters = () => clouds.open['Parameter Store'](clouds.aws.region);
-    const command = async (line: string, exitCode = 0): Promise<string> => {
-      const { stdout, stderr } = await cli(clouds.cluster, `${line} --timeout 2m`, exitCode);
-      return stdout + stderr;
-    };
+    const command = (line: string, exitCode = 0) => clouds.admin.output(`${line} --timeout 2m`, { exitCode });
     const run = async (...lines: string[]): Promise<void> => {
       for (const line of lines) await command(line);
     };
     /** A star marks a secret. */
     const variablesOf = async (environment: string): Promise<string> => {
-      const client = await connect(clouds.cluster.addresses);
-      const { variables } = (await client.environments.get(environment, { view: 'full' }).finally(() => client.close()))
-        .environment;
+      const { variables } = (await clouds.cluster.client.environments.get(environment, { view: 'full' })).environment;
       return variables.map(({ name, value, secret }) => `${name}=${value}${secret ? '*' : ''}`).join(' ');
     };
     const revision = async (): Promise<unknown> => JSON.parse(await command('get base/all -o json')).header.revision;
@@ -46,7 +38,7 @@ const ministack = emulatorOrSkip('ministack');
       });
 
     beforeAll(async () => {
-      clouds = await startClouds(ministack!, 1);
+      clouds = await useClouds(ministack!);
       const [aws, params] = [`${secrets().flags} --layout per-variable`, parameters().flags];
       await run(
         `mirror create aws ${aws} --target-prefix acme/ --prefix shop/`,
@@ -98,7 +90,6 @@ const ministack = emulatorOrSkip('ministack');
       await run('mirror pause refilled');
       rmSync(path('refilled'), { recursive: true });
     });
-    afterAll(() => clouds?.close());
 
     test('a healthy mirror to a store that changes names is equal to the cluster', async () => {
       expect(await command('cloud sync check --mirrors vault')).toContain('All environments are equal');
@@ -107,7 +98,7 @@ const ministack = emulatorOrSkip('ministack');
 
     describe('after the restore', () => {
       beforeAll(async () => {
-        printedPull = /^ {2}env-cli (cloud sync pull.*)$/m.exec(await loseAndRestore(clouds.cluster, path('backup')))![1]!;
+        printedPull = /^ {2}env-cli (cloud sync pull.*)$/m.exec(await clouds.cluster.restore(path('backup')))![1]!;
         await findings();
         // The mirror then stays behind the import, as a slow store does.
         await run('mirror pause refilled');

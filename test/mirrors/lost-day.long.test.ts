@@ -1,26 +1,22 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { connect } from '@env-cli/client';
 import { eventually } from '@env-cli/support/testing';
 import { describe, expect, test } from '@jest/globals';
 
+import { useCluster } from '../kit/cluster.ts';
 import { emulatorOrSkip } from '../support/aws-emulators.ts';
-import { LocalCluster } from '../support/cluster.ts';
-import { startClouds } from './adopted-stores/clouds.ts';
-import { cli } from './adopted-stores/command-line.ts';
-import { loseAndRestore } from './adopted-stores/lost-cluster.ts';
+import { useClouds } from './adopted-stores/clouds.ts';
 
 const ministack = emulatorOrSkip('ministack');
 
 (ministack === null ? describe.skip : describe)('five mirrors', () => {
   test('after the loss of a cluster, the printed commands bring back each value that had reached a store (ministack, our fakes) or a file', async () => {
-    await using stack = new AsyncDisposableStack();
-    const { cluster, open, aws } = stack.adopt(await startClouds(ministack!, 1), (clouds) => clouds.close());
+    const { cluster, admin, open, aws } = await useClouds(ministack!);
     const command = async (line: string, exitCode = 0): Promise<string> =>
-      (await cli(cluster, `${line} --timeout 2m`, exitCode)).stdout;
+      (await admin.run(`${line} --timeout 2m`, { exitCode })).stdout;
     const targets = {
-      files: `--file ${join(cluster.directory, 'files')}`,
+      files: `--file ${join(cluster.folder, 'files')}`,
       params: `${open['Parameter Store'](aws.region).flags} --target-prefix /acme/`,
       secrets: `${open['Secrets Manager'](aws.region).flags} --target-prefix acme/`,
       vault: open['Key Vault']('lost-day').flags,
@@ -32,13 +28,13 @@ const ministack = emulatorOrSkip('ministack');
       await command(`mirror create ${name} ${flags} --prefix ${name}/ --selector mirrored=yes`);
     for (const name of ['prod', 'same', 'discarded'])
       await forAll(`create @/${name} KEY=old LATER=old --label mirrored=yes --wait mirrored`);
-    const backup = join(cluster.directory, 'backup');
+    const backup = join(cluster.folder, 'backup');
     await command(`backup ${backup}`);
     await forAll('set @/prod --secret KEY=new LATER=new SIGNING_KEY=only-copy --wait mirrored');
     await forAll('set @/discarded KEY=wrong --wait mirrored');
     await forAll('create @/new DB_PASSWORD=only-copy --label mirrored=yes --wait mirrored');
 
-    const output = await loseAndRestore(cluster, backup);
+    const output = await cluster.restore(backup);
     const proposals = await eventually(
       'the findings of doctor',
       async () => {
@@ -60,9 +56,8 @@ const ministack = emulatorOrSkip('ministack');
     await command('mirror wait');
     await command('cloud sync check');
 
-    const client = stack.adopt(await connect(cluster.addresses), (each) => each.close());
     const values: Record<string, string> = {};
-    for await (const { name, variables } of client.environments.list({ view: 'full', selector: 'mirrored=yes' }))
+    for await (const { name, variables } of cluster.client.environments.list({ view: 'full', selector: 'mirrored=yes' }))
       values[name] = variables.map((each) => `${each.name}=${each.value}${each.secret ? '*' : ''}`).join(' ');
     for (const name of names)
       expect(values).toMatchObject({
@@ -75,38 +70,35 @@ const ministack = emulatorOrSkip('ministack');
 });
 
 test('no source, temporary value, mark or slower mirror replaces a value that a restore has lost', async () => {
-  await using stack = new AsyncDisposableStack();
-  const cluster = stack.adopt(await LocalCluster.start({ memberCount: 1 }), (each) => each.close());
-  const path = (name: string): string => join(cluster.directory, name);
-  const run = async (...lines: string[]): Promise<void> => {
-    for (const line of lines) await cli(cluster, `${line} --timeout 2m`);
-  };
-  const valueOf = async (words: string): Promise<string> => (await cli(cluster, `get ${words} --reveal`)).stdout.trim();
-  await run(...['a', 'b'].map((name) => `mirror create ${name} --file ${path(name)}`));
-  await run(...['base', 'timed', 'marked', 'raced'].map((name) => `create s/${name} V=old`), 'link grant s/base s/');
-  await run(
+  const { admin: user, folder, restore } = await useCluster({ needs: 'mirrors' });
+  const admin = user.with({ env: { ENV_CLI_TIMEOUT: '2m' } });
+  const path = (name: string): string => join(folder, name);
+  const valueOf = async (words: string): Promise<string> => (await admin.run(`get ${words} --reveal`)).stdout.trim();
+  await admin.runAll(...['a', 'b'].map((name) => `mirror create ${name} --file ${path(name)}`));
+  await admin.runAll(...['base', 'timed', 'marked', 'raced'].map((name) => `create s/${name} V=old`), 'link grant s/base s/');
+  await admin.runAll(
     'create s/app --parents s/base',
     'create s/kid --parents s/base',
     'set s/timed V=brief --for 20s',
     `backup ${path('backup')}`,
   );
-  await run(
+  await admin.runAll(
     ...['timed', 'base', 'marked', 'raced'].map((name) => `set s/${name} V=new`),
     'set s/kid V=override W=new',
     'mirror wait',
   );
-  await run('mirror pause a', 'set s/raced V=newest', 'mirror wait b');
+  await admin.runAll('mirror pause a', 'set s/raced V=newest', 'mirror wait b');
 
-  await loseAndRestore(cluster, path('backup'));
+  await restore(path('backup'));
   await eventually('the end of the temporary value', async () => (await valueOf('s/timed V')) === 'old');
-  await run('mark s/marked V --secret');
-  await cli(cluster, 'cloud sync push --timeout 2m', 1);
-  expect((await cli(cluster, 'mirror status a')).stderr).not.toContain('--overwrite');
-  const { stdout } = await cli(cluster, 'cloud sync pull --mirrors a,b --overwrite --yes -o json');
+  await admin.runAll('mark s/marked V --secret');
+  await admin.run('cloud sync push', { exitCode: 1 });
+  expect((await admin.run('mirror status a')).stderr).not.toContain('--overwrite');
+  const { stdout } = await admin.run('cloud sync pull --mirrors a,b --overwrite --yes -o json');
   expect(stdout).toContain('env-cli cloud get s/kid --mirror a --reveal');
-  await cli(cluster, 'cloud sync push --timeout 2m', 1);
+  await admin.run('cloud sync push', { exitCode: 1 });
   const values = await Promise.all(['timed V', 'app V', 'marked V', 'kid W', 'raced V'].map((words) => valueOf(`s/${words}`)));
   expect(values).toEqual(['new', 'new', 'new', 'new', 'newest']);
   expect(readFileSync(path('a/s/kid.env'), 'utf8')).toContain('V=override');
-  await run('set s/kid V=override', 'mirror wait');
+  await admin.runAll('set s/kid V=override', 'mirror wait');
 }, 600_000);

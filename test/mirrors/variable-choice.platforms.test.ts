@@ -1,15 +1,15 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { until } from '@env-cli/support/testing';
-import { afterAll, beforeAll, beforeEach, describe, expect, jest, test } from '@jest/globals';
+import { beforeAll, beforeEach, describe, expect, jest, test } from '@jest/globals';
 
-import { run, type RunOptions } from '../../apps/cli/src/testing/run-program.ts';
 import { type EmulatedAccount, startAccount } from '../../libs/providers/aws/src/testing/emulated-account.ts';
+import { useCluster } from '../kit/cluster.ts';
+import { closedAtEnd } from '../kit/lifetime.ts';
+import type { User, UserOptions } from '../kit/user.ts';
 import { emulatorOrSkip } from '../support/aws-emulators.ts';
 import { EmulatedStore } from '../support/aws-store.ts';
-import { LocalCluster } from '../support/cluster.ts';
 
 jest.setTimeout(180_000);
 const moto = emulatorOrSkip('moto');
@@ -18,23 +18,19 @@ const note = (name: string): RegExp => new RegExp(`become secrets: ${name}\\. Th
 (moto === null ? describe.skip : describe)('mirrors with a choice of variables or a scan interval (moto)', () => {
   let account: EmulatedAccount;
   let store: EmulatedStore;
-  let cluster: LocalCluster;
+  let admin: User;
   let folder: string;
   let count = 0;
   /** The namespace, and the folder in the stores, of the running test. */
   let namespace: string;
 
   /** `SSM`, `MANAGER` and `FILES` stand for the targets of the test. */
-  async function cli(line: string, expectedExitCode = 0, options: RunOptions = {}): Promise<string> {
-    const words = line
+  async function cli(line: string, exitCode = 0, options: UserOptions = {}): Promise<string> {
+    const placed = line
       .replace('SSM', `--aws-ssm --high-throughput --target-prefix /${namespace}/`)
       .replace('MANAGER', `--aws-secrets-manager --target-prefix ${namespace}/`)
-      .replace('FILES', `--file ${join(folder, namespace)} --format json`)
-      .split(' ');
-    const env = { ENV_CLI_ENDPOINT: cluster.addresses };
-    const { exitCode, stdout, stderr } = await run([...words, '-n', namespace, '--timeout', '1m'], { ...options, env });
-    if (exitCode !== expectedExitCode) throw new Error(`${line} exited with ${exitCode}: ${stdout}${stderr}`);
-    return `${stdout}${stderr}`.replaceAll(/ +/g, ' ');
+      .replace('FILES', `--file ${join(folder, namespace)} --format json`);
+    return (await admin.output(`${placed} -n ${namespace}`, { ...options, exitCode })).replaceAll(/ +/g, ' ');
   }
   const parameters = async () =>
     Object.fromEntries([...(await store.parameters(`/${namespace}`))].map(([name, value]) => [name.split('/').at(-1), value]));
@@ -59,22 +55,13 @@ const note = (name: string): RegExp => new RegExp(`become secrets: ${name}\\. Th
   }
 
   beforeAll(async () => {
-    folder = mkdtempSync(join(tmpdir(), 'env-cli-choice-'));
-    account = await startAccount(moto!, [{ Effect: 'Allow', Action: '*', Resource: '*' }]);
+    account = closedAtEnd(await startAccount(moto!, [{ Effect: 'Allow', Action: '*', Resource: '*' }]));
     store = new EmulatedStore(account.emulator);
-    cluster = await LocalCluster.start({
-      memberCount: 1,
-      env: { ...account.memberEnv, AWS_EC2_METADATA_DISABLED: 'true' },
-      flags: ['--aws-region=eu-west-1', `--aws-account-id=${account.account}`],
-    });
+    const flags = ['--aws-region=eu-west-1', `--aws-account-id=${account.account}`];
+    ({ admin, folder } = await useCluster({ needs: 'mirrors', env: account.memberEnv, flags }));
   });
   beforeEach(() => {
     namespace = `team${++count}`;
-  });
-  afterAll(async () => {
-    await cluster.close();
-    await account.close();
-    rmSync(folder, { recursive: true, force: true });
   });
 
   test('two mirrors divide the variables, and a mark moves them whatever the brake and the withdrawal policy are', async () => {

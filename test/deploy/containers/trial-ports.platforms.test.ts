@@ -1,29 +1,31 @@
-import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { type ClientHttp2Session, connect as connectHttp2, type IncomingHttpHeaders, type OutgoingHttpHeaders } from 'node:http2';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 
 import { create, type DescMethod, toBinary } from '@bufbuild/protobuf';
-import { type Client, connect } from '@env-cli/client';
 import { WatchRequestSchema } from '@env-cli/wire';
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { expect, test } from '@jest/globals';
 import { parse } from 'yaml';
 
 import { apiServices } from '../../../apps/server/src/calls/rights/rules.ts';
-import { freePorts } from '../../../apps/server/src/testing/free-ports.ts';
 import { framed } from '../../http/requests.ts';
-import { LocalCluster } from '../../support/cluster.ts';
+import { useCluster } from '../../kit/cluster.ts';
+import { atEnd } from '../../kit/lifetime.ts';
 
 const trial = parse(readFileSync('deploy/compose.yaml', 'utf8')) as { 'x-member': { environment: Record<string, string> } };
 const methods = apiServices.flatMap((service) => service.methods);
-const folder = mkdtempSync(join(tmpdir(), 'trial-ports-'));
-const pem = (name: string): string => join(folder, 'certs', `${name}.pem`);
-let cluster: LocalCluster;
-let admin: Client;
-let grpc: ClientHttp2Session;
-let http: ClientHttp2Session;
+const certificates = trial['x-member'].environment['ENV_CLI_SECURITY_CLIENT_CERTIFICATES'];
+// Like the members of deploy/compose.yaml, this one has TLS, and access control is off.
+const {
+  client: admin,
+  addresses,
+  origins,
+  pem,
+} = await useCluster({ tls: true, http: true, memberFlags: () => [`--client-certificates=${certificates}`] });
+await admin.environments.set('shop', { LOG_LEVEL: 'info' }, { createIfAbsent: true });
+const grpc = connectHttp2(`https://${addresses}`, { ca: readFileSync(pem('ca')) });
+const http = connectHttp2(origins[0]!, { ca: readFileSync(pem('ca')) });
+for (const session of [grpc, http]) atEnd(() => session.destroy());
 
 /** Returns the status of gRPC, or else that of HTTP. A stream over HTTP has its refusal in the body, which counts as 401. */
 function statusOf(session: ClientHttp2Session, headers: OutgoingHttpHeaders, body?: string | Buffer): Promise<string> {
@@ -51,32 +53,6 @@ async function exceptions(
     statuses[`${method.parent.name}/${method.name}`] = await call(`/${method.parent.typeName}/${method.name}`, method);
   return Object.fromEntries(Object.entries(statuses).filter(([, status]) => status !== refusal));
 }
-
-// Like the members of deploy/compose.yaml, this one has TLS, and access control is off.
-beforeAll(async () => {
-  execFileSync(process.execPath, ['apps/cli/bin/env-cli.js', 'certs', 'create', join(folder, 'certs')], { stdio: 'pipe' });
-  const [port] = await freePorts(1);
-  const certificates = trial['x-member'].environment['ENV_CLI_SECURITY_CLIENT_CERTIFICATES'];
-  cluster = await LocalCluster.start({
-    memberCount: 1,
-    flags: [`--tls-ca=${pem('ca')}`, `--client-certificates=${certificates}`, `--http-listen=127.0.0.1:${port}`],
-    memberFlags: () => [`--tls-cert=${pem('member-1')}`, `--tls-key=${pem('member-1-key')}`],
-  });
-  const tls = { caFile: pem('ca'), certFile: pem('user-admin'), keyFile: pem('user-admin-key') };
-  admin = await connect(cluster.addresses, { tls, timeoutMs: 60_000, lazy: true });
-  await admin.environments.write({
-    operations: [{ kind: 'set', environment: 'shop', variables: { LOG_LEVEL: 'info' }, createIfAbsent: true }],
-  });
-  grpc = connectHttp2(`https://${cluster.addresses}`, { ca: readFileSync(pem('ca')) });
-  http = connectHttp2(`https://127.0.0.1:${port}`, { ca: readFileSync(pem('ca')) });
-});
-
-afterAll(async () => {
-  for (const session of [grpc, http]) session?.destroy();
-  await admin?.close();
-  await cluster?.close();
-  rmSync(folder, { recursive: true });
-});
 
 test('without an identity, the gRPC port of the trial cluster tells only how to log in', async () => {
   const headers = { 'content-type': 'application/grpc', te: 'trailers' };

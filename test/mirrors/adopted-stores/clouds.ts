@@ -2,9 +2,10 @@ import { startAccount } from '../../../libs/providers/aws/src/testing/emulated-a
 import { manualPolicy } from '../../../libs/providers/aws/src/testing/policy.ts';
 import { FakeSecretManager } from '../../../libs/providers/google/src/testing/fake-secret-manager.ts';
 import { RawSecrets, settingsOf } from '../../../libs/providers/google/src/testing/google-stores.ts';
+import { useCluster } from '../../kit/cluster.ts';
+import { closedAtEnd, stoppedAtEnd } from '../../kit/lifetime.ts';
 import type { Emulator } from '../../support/aws-emulators.ts';
 import { AzureFake } from '../../support/azure/azure-fake.ts';
-import { LocalCluster } from '../../support/cluster.ts';
 import { parameterStore, secretsManager } from './aws-stores.ts';
 import { appConfiguration, keyVault } from './azure-stores.ts';
 import { secretManager } from './google-stores.ts';
@@ -20,19 +21,21 @@ export interface StoreCall {
   readonly value: string;
 }
 
-export type Clouds = Awaited<ReturnType<typeof startClouds>>;
+export type Clouds = Awaited<ReturnType<typeof useClouds>>;
 
-/** Starts an emulator of AWS, our fakes of Azure and Google Cloud, and members that reach only those. */
-export async function startClouds(emulator: Extract<Emulator, { python: string }>, memberCount: number) {
+/** Starts an emulator of AWS, our fakes of Azure and Google Cloud, and members that reach only those. All end with the running test, block or file. */
+export async function useClouds(emulator: Extract<Emulator, { python: string }>, members = 1) {
   const [aws, azure, google] = await Promise.all([
-    startAccount(emulator, manualPolicy({ 'env-cli': 'acme' })),
-    AzureFake.start(),
-    FakeSecretManager.start(),
+    startAccount(emulator, manualPolicy({ 'env-cli': 'acme' })).then(closedAtEnd),
+    AzureFake.start().then(closedAtEnd),
+    FakeSecretManager.start().then(stoppedAtEnd),
   ]);
   const project = { project: 'test-project', location: '', port: google.port };
   const secrets = new RawSecrets(project, '');
-  const cluster = await LocalCluster.start({
-    memberCount,
+  closedAtEnd(secrets.client);
+  const cluster = await useCluster({
+    members,
+    needs: 'mirrors',
     env: { ...aws.memberEnv, ...azure.env, ...settingsOf(project).env, METADATA_SERVER_DETECTION: 'none' },
     flags: [
       `--azure-tenant-id=${azure.entra.tenant}`,
@@ -53,6 +56,8 @@ export async function startClouds(emulator: Extract<Emulator, { python: string }
     azure,
     google,
     cluster,
+    /** Has a terminal for the progress of commands. */
+    admin: cluster.admin.with({ stderrIsTerminal: true }),
     open,
     /** From now on, each call waits for the listener before its store handles it. */
     intercept(listener: (call: StoreCall) => Promise<void>): void {
@@ -71,11 +76,6 @@ export async function startClouds(emulator: Extract<Emulator, { python: string }
       };
       google.before = ({ method: operation, request }) =>
         listener({ service: 'Secret Manager', operation, value: String(request.payload?.data ?? '') });
-    },
-    async close(): Promise<void> {
-      await cluster.close();
-      await Promise.all([aws.close(), azure.close(), secrets.client.close()]);
-      google.stop();
     },
   };
 }

@@ -1,12 +1,10 @@
 import { join } from 'node:path';
 
 import { eventually } from '@env-cli/support/testing';
-import { afterAll, beforeAll, describe, expect, jest, test } from '@jest/globals';
+import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 
 import { emulatorOrSkip } from '../../support/aws-emulators.ts';
-import { type Clouds, type Service, startClouds } from './clouds.ts';
-import { cli } from './command-line.ts';
-import { loseAndRestore } from './lost-cluster.ts';
+import { type Clouds, type Service, useClouds } from './clouds.ts';
 
 jest.setTimeout(180_000);
 const ministack = emulatorOrSkip('ministack');
@@ -22,17 +20,15 @@ const ministack = emulatorOrSkip('ministack');
     for (const [key, value] of Object.entries(objects)) await store.add(key, value);
     const command = async (line: string, exitCode = 0): Promise<string> => {
       const words = `${line.replace('STORE', `${store.flags} --target-prefix /`)} -n ${place}`;
-      const { stdout, stderr } = await cli(clouds.cluster, words, exitCode);
-      return (stdout + stderr).replaceAll(/\s+/g, ' ');
+      return (await clouds.admin.output(words, { exitCode })).replaceAll(/\s+/g, ' ');
     };
     const values = async () => Object.values(await store.inspect()).map(({ value }) => value);
     return { place, store, command, values };
   }
 
   beforeAll(async () => {
-    clouds = await startClouds(ministack!, 1);
+    clouds = await useClouds(ministack!);
   });
-  afterAll(() => clouds.close());
 
   test.each(['Key Vault', 'Secret Manager'] as const)(
     'a copy of the only environment does not reach an adopted %s',
@@ -185,10 +181,10 @@ const ministack = emulatorOrSkip('ministack');
     await single.command('mirror create m STORE --layout per-variable');
     await whole.command('mirror create m STORE --layout blob');
     for (const { command } of [single, whole]) await command('create shop KEY=old OLD=1 OTHER=1 --wait mirrored');
-    const backup = join(clouds.cluster.member(1).dataDir, '..', 'night.backup');
-    await cli(clouds.cluster, `backup ${backup}`);
+    const backup = join(clouds.cluster.folder, 'night.backup');
+    await clouds.admin.run(['backup', backup]);
     for (const { command } of [single, whole]) await command('set shop KEY=new LOST=new --wait mirrored');
-    await loseAndRestore(clouds.cluster, backup);
+    await clouds.cluster.restore(backup);
 
     const output = await single.command('set shop OTHER=2 --wait mirrored');
     expect(output).toMatch(/was delivered.*holds back another object of shop.*holds back KEY of shop: it is newer/);

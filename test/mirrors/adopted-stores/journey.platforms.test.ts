@@ -1,12 +1,10 @@
-import { type Client, connect } from '@env-cli/client';
 import { until } from '@env-cli/support/testing';
-import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { beforeAll, describe, expect, test } from '@jest/globals';
 
 import { manualPolicy } from '../../../libs/providers/aws/src/testing/policy.ts';
 import { emulatorOrSkip } from '../../support/aws-emulators.ts';
 import { inAllStores } from './all-stores.ts';
-import { type Clouds, startClouds, type StoreCall } from './clouds.ts';
-import { cli } from './command-line.ts';
+import { type Clouds, useClouds, type StoreCall } from './clouds.ts';
 import { ReadingProgram } from './reading-program.ts';
 import { type TeamStore, teamStores, wholeStoreRegion } from './team-stores.ts';
 import type { SeenObject, VendorStore } from './vendor-store.ts';
@@ -32,45 +30,39 @@ function expected(team: TeamStore, before: Objects, change: (value: string) => o
   'stores that are in use (ministack, our fakes), adopted by three real members',
   () => {
     let clouds: Clouds;
-    let client: Client;
     const opened = new Map<
       TeamStore,
       { readonly store: VendorStore; readonly before: Objects; readonly program: ReadingProgram }
     >();
 
-    async function command(line: string, expectedExitCode = 0): Promise<string> {
-      const { stdout, stderr } = await cli(clouds.cluster, `${line} --timeout 3m`, expectedExitCode);
-      return stdout + stderr;
-    }
+    const command = (line: string, exitCode = 0) => clouds.admin.output(`${line} --timeout 3m`, { exitCode });
     function adopt(team: TeamStore, flags: string): Promise<string> {
       const place = `${opened.get(team)!.store.flags} ${team.prefix === undefined ? '' : `--target-prefix ${team.prefix}`}`;
       return command(
         `cloud adopt ${team.name} ${place} --into ${team.name}/ ${team.layout ? `--layout ${team.layout}` : ''} ${flags}`,
       );
     }
-    /** The programs also read before each write, so that they see states that last only from one call to the next. */
+    /** The programs read before each write, so that they see every state, even one that lasts only until the next call. */
     async function readBefore({ service, operation }: StoreCall): Promise<void> {
       if (/^(get|list|describe|batch|access)/i.test(operation)) return;
       await Promise.all([...opened].flatMap(([team, { program }]) => (team.service === service ? program.readAll() : [])));
     }
 
     beforeAll(async () => {
-      clouds = await startClouds(ministack!, 3);
-      client = await connect(clouds.cluster.addresses, { timeoutMs: 60_000 });
+      clouds = await useClouds(ministack!, 3);
       const { proxy } = clouds.aws;
       proxy.policy = [...proxy.policy!, ...manualPolicy({ 'eu-west-1': wholeStoreRegion, 'env-cli/*': '*' })];
       for (const team of teamStores) {
         const store = clouds.open[team.service](team.place);
         for (const [key, value, , fields] of [...team.adopted, ...team.leftAlone]) await store.add(key, value, fields);
         team.finish?.(clouds);
-        opened.set(team, { store, before: await store.inspect(), program: new ReadingProgram(store, team.adopted) });
+        opened.set(team, {
+          store,
+          before: await store.inspect(),
+          program: new ReadingProgram(store, team.adopted),
+        });
       }
       clouds.intercept(readBefore);
-    });
-    afterAll(async () => {
-      await Promise.all([...opened.values()].map(({ program }) => program.stop()));
-      await client.close();
-      await clouds.close();
     });
 
     test(
@@ -91,7 +83,7 @@ function expected(team: TeamStore, before: Objects, change: (value: string) => o
           expect(new Set(stamped.map(([key]) => key))).toEqual(new Set(adopted.map(([key]) => key)));
           for (const [, , imported] of adopted) {
             const [environment, variable] = imported.split(' ');
-            const { variables } = (await client.environments.get(`${name}/${environment}`)).environment;
+            const { variables } = (await clouds.cluster.client.environments.get(`${name}/${environment}`)).environment;
             expect(variables.map((each) => each.name)).toContain(variable);
           }
           await command(`cloud sync check --mirrors ${name}`);
@@ -140,11 +132,11 @@ function expected(team: TeamStore, before: Objects, change: (value: string) => o
             for (const [key, value, variable] of changedOf(team)) {
               const changed = value.replace('old', newTextOf(team));
               opened.get(team)!.program.accept(key, changed);
-              await command(`set ${team.name}/${variable}=${value.startsWith('{') ? newTextOf(team) : changed}`);
+              await command(`set ${team.name}/${variable}='${value.startsWith('{') ? newTextOf(team) : changed}'`);
             }
           }
           await until(() => [...writeCounts.values()].every((count) => count > 1));
-          await clouds.cluster.end((await client.cluster.status()).leaderId, 'SIGKILL');
+          await clouds.cluster.processes.end((await clouds.cluster.client.cluster.status()).leaderId, 'SIGKILL');
         } finally {
           killed.resolve();
         }
@@ -167,7 +159,7 @@ function expected(team: TeamStore, before: Objects, change: (value: string) => o
             value.includes('old') ? { value: value.replace('old', newTextOf(team)), versions: anyVersions } : {};
           expect(after).toEqual(expected(team, before, change));
           expect(JSON.stringify(after)).not.toContain('env-cli');
-          await program.stop();
+          await program.readAll();
           expect(program.failures).toEqual([]);
           expect(program.readCount).toBeGreaterThan(team.adopted.length);
         }),

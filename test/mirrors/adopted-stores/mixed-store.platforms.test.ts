@@ -1,9 +1,8 @@
-import { afterAll, beforeAll, describe, expect, jest, test } from '@jest/globals';
+import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 
 import { manualPolicy } from '../../../libs/providers/aws/src/testing/policy.ts';
 import { emulatorOrSkip } from '../../support/aws-emulators.ts';
-import { type Clouds, startClouds } from './clouds.ts';
-import { cli } from './command-line.ts';
+import { type Clouds, useClouds } from './clouds.ts';
 import type { VendorStore } from './vendor-store.ts';
 
 jest.setTimeout(300_000);
@@ -47,11 +46,7 @@ function commandsIn(output: string): readonly string[] {
   let clouds: Clouds;
 
   /** Removes quotes, as a shell does. */
-  async function command(line: string): Promise<string> {
-    const { stdout, stderr } = await cli(clouds.cluster, line.replaceAll(/["']/g, ''));
-    return stdout + stderr;
-  }
-
+  const command = (line: string): Promise<string> => clouds.admin.output(line.replaceAll(/["']/g, ''));
   const below = (line: string): Promise<string> => command(`${line} -n below`);
 
   /** Also runs the commands that the output proposes. Returns the number of commands. */
@@ -61,10 +56,9 @@ function commandsIn(output: string): readonly string[] {
   }
 
   beforeAll(async () => {
-    clouds = await startClouds(moto!, 1);
+    clouds = await useClouds(moto!);
     clouds.aws.proxy.policy = manualPolicy({ 'eu-west-1': '*', 'env-cli/*': '*' });
   });
-  afterAll(() => clouds.close());
 
   test('the commands of the plan adopt over 90 % of a mixed Secrets Manager, and each mirror changes only its own secrets', async () => {
     const store = clouds.open['Secrets Manager']('eu-west-1');
@@ -96,7 +90,7 @@ function commandsIn(output: string): readonly string[] {
     const keys = ['/TOKEN', '/prod/shop/API_KEY', '/staging/shop/API_KEY'];
     for (const key of keys) await store.add(key, '1');
     const adopt = `cloud adopt whole ${store.flags} -n whole --yes`;
-    expect((await cli(clouds.cluster, adopt, 3)).stderr).toContain('or / for the whole store');
+    expect((await clouds.admin.run(adopt, { exitCode: 3 })).stderr).toContain('or / for the whole store');
     expect(await follow(`${adopt} --target-prefix /`)).toBe(2);
     expect(await stampedIn(store)).toEqual(keys);
     await command('set prod/shop API_KEY=2 NEW=3 -n whole --wait mirrored');
@@ -136,9 +130,13 @@ function commandsIn(output: string): readonly string[] {
     expect([await store.read('/prod/shop/API_KEY'), await store.read('/staging/db')]).toEqual(['2', json.replace('db', 'new')]);
     expect(await stampedIn(store)).not.toContain('/prod/TOKEN');
     const create = `mirror create late ${store.flags} --target-prefix / --layout per-variable -n below --name-template`;
-    expect((await cli(clouds.cluster, `${create} /prod/x/{environment}/{variable}`, 4)).stderr).toContain('would overlap');
-    expect((await cli(clouds.cluster, `${adopt('late', '/prod/')} -n below`, 4)).stderr).toContain('overlap with mirror prod');
-    expect((await cli(clouds.cluster, `${create} /free/{variable}`, 1)).stderr).toContain('adoption');
+    expect((await clouds.admin.run(`${create} /prod/x/{environment}/{variable}`, { exitCode: 4 })).stderr).toContain(
+      'would overlap',
+    );
+    expect((await clouds.admin.run(`${adopt('late', '/prod/')} -n below`, { exitCode: 4 })).stderr).toContain(
+      'overlap with mirror prod',
+    );
+    expect((await clouds.admin.run(`${create} /free/{variable}`, { exitCode: 1 })).stderr).toContain('adoption');
   });
 
   test('the plan proposes the tags and the KMS key that all secrets have, and a new secret then gets them', async () => {

@@ -1,11 +1,12 @@
-import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { beforeAll, describe, expect, test } from '@jest/globals';
 
 import { FakeParameterManager } from '../../../libs/providers/google/src/testing/fake-parameter-manager.ts';
 import { RawParameters, settingsOf } from '../../../libs/providers/google/src/testing/google-stores.ts';
-import { LocalCluster } from '../../support/cluster.ts';
+import { useCluster } from '../../kit/cluster.ts';
+import { closedAtEnd, stoppedAtEnd } from '../../kit/lifetime.ts';
+import type { User } from '../../kit/user.ts';
 import { hashicorpOrSkip, HashicorpServer, managementToken } from '../../support/hashicorp-servers.ts';
 import { kubernetesOrSkip, KubernetesServer } from '../../support/kubernetes-server.ts';
-import { cli } from './command-line.ts';
 import { teamNote, teamTags } from './vendor-store.ts';
 
 const programs = { consul: hashicorpOrSkip('consul'), nomad: hashicorpOrSkip('nomad'), kubernetes: kubernetesOrSkip() };
@@ -26,19 +27,19 @@ async function call({ address }: HashicorpServer, path: string, body?: string): 
     let kubernetes: KubernetesServer;
     let consul: HashicorpServer;
     let nomad: HashicorpServer;
-    let google: FakeParameterManager;
     let parameters: RawParameters;
-    let cluster: LocalCluster;
+    let admin: User;
 
     beforeAll(async () => {
-      [kubernetes, consul, nomad, google] = await Promise.all([
-        KubernetesServer.start(programs.kubernetes!),
-        HashicorpServer.start('consul', programs.consul!),
-        HashicorpServer.start('nomad', programs.nomad!),
-        FakeParameterManager.start(),
+      [kubernetes, consul, nomad] = await Promise.all([
+        KubernetesServer.start(programs.kubernetes!, { controllers: null }).then(stoppedAtEnd),
+        HashicorpServer.start('consul', programs.consul!).then(stoppedAtEnd),
+        HashicorpServer.start('nomad', programs.nomad!).then(stoppedAtEnd),
       ]);
+      const google = stoppedAtEnd(await FakeParameterManager.start());
       const project = { project: 'test-project', location: '', port: google.port };
       parameters = new RawParameters(project, '');
+      closedAtEnd(parameters.client);
       const env = {
         ...settingsOf(project).env,
         METADATA_SERVER_DETECTION: 'none',
@@ -47,12 +48,7 @@ async function call({ address }: HashicorpServer, path: string, body?: string): 
         CONSUL_HTTP_TOKEN: managementToken,
         NOMAD_ADDR: nomad.address,
       };
-      cluster = await LocalCluster.start({ memberCount: 1, env });
-    });
-    afterAll(async () => {
-      await cluster.close();
-      await Promise.all([kubernetes.stop(), consul.stop(), nomad.stop(), parameters.client.close()]);
-      google.stop();
+      ({ admin } = await useCluster({ needs: 'mirrors', env }));
     });
 
     /** `port` is the environment and the variable that has the value 80. Returns the output of the adoption. */
@@ -61,13 +57,13 @@ async function call({ address }: HashicorpServer, path: string, body?: string): 
       inspect: () => Promise<unknown>,
     ): Promise<string> {
       const before = await inspect();
-      const { stdout, stderr } = await cli(cluster, `cloud adopt ${name} ${place} --into ${name}/ --yes`);
+      const output = await admin.output(`cloud adopt ${name} ${place} --into ${name}/ --yes`);
       expect(await inspect()).not.toEqual(before);
-      expect((await cli(cluster, `get ${name}/${port} --reveal`)).stdout.trim()).toBe('80');
-      await cli(cluster, `cloud sync check --mirrors ${name}`);
-      expect((await cli(cluster, `mirror delete ${name} --timeout 1m`)).stderr).toContain('is deleted');
+      expect((await admin.run(`get ${name}/${port} --reveal`)).stdout.trim()).toBe('80');
+      await admin.run(`cloud sync check --mirrors ${name}`);
+      expect((await admin.run(`mirror delete ${name} --timeout 1m`)).stderr).toContain('is deleted');
       expect(await inspect()).toEqual(before);
-      return stdout + stderr;
+      return output;
     }
 
     test.each([
@@ -92,7 +88,9 @@ async function call({ address }: HashicorpServer, path: string, body?: string): 
     test('after an adoption and its end, all keys of Consul are as they were', async () => {
       const keys = { 'config/': '', 'config/Shop,prod/server.port?flags=7': '80', 'config/mail/EMPTY': '', leader: 'a' };
       for (const [key, value] of Object.entries(keys)) await call(consul, `kv/${key}`, value);
-      expect((await cli(cluster, 'cloud adopt keys --consul --target-prefix /', 1)).stderr).toContain('add --datacenter');
+      expect((await admin.run('cloud adopt keys --consul --target-prefix /', { exitCode: 1 })).stderr).toContain(
+        'add --datacenter',
+      );
       const store = { name: 'keys', place: '--consul --datacenter dc1 --target-prefix /', port: 'config/shop-prod server.port' };
       expect(await adoptAndLeave(store, () => call(consul, 'kv/?recurse'))).toContain('has adopted 2 objects');
     });

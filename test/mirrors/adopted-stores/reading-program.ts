@@ -1,23 +1,15 @@
-import { setTimeout as pause } from 'node:timers/promises';
-
 import type { VendorStore } from './vendor-store.ts';
 
-/** Pause between two rounds of reads, which leaves processor time for the members. */
-const pauseMs = 500;
-
-/** A program that reads its settings all the time. A read fails if it throws, or returns a value that the key never had. */
+/** A program that reads its settings. A read fails if it throws, or returns a value that the key never had. */
 export class ReadingProgram {
   readonly failures: string[] = [];
   readCount = 0;
   readonly #store: VendorStore;
   readonly #accepted: ReadonlyMap<string, Set<string>>;
-  readonly #running: Promise<void>;
-  #isStopped = false;
 
   constructor(store: VendorStore, values: readonly (readonly [key: string, value: string, ...unknown[]])[]) {
     this.#store = store;
     this.#accepted = new Map(values.map(([key, value]) => [key, new Set([value])]));
-    this.#running = this.#run();
   }
 
   accept(key: string, value: string): void {
@@ -33,18 +25,6 @@ export class ReadingProgram {
         this.failures.push(`${key}: ${String(error)}`);
       }
       this.readCount++;
-    }
-  }
-
-  stop(): Promise<void> {
-    this.#isStopped = true;
-    return this.#running;
-  }
-
-  async #run(): Promise<void> {
-    while (!this.#isStopped) {
-      await this.readAll();
-      await pause(pauseMs);
     }
   }
 }

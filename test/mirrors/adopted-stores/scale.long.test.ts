@@ -1,10 +1,9 @@
 import { forEachConcurrently } from '@env-cli/provider-common';
-import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { beforeAll, describe, expect, test } from '@jest/globals';
 
 import { emulatorOrSkip } from '../../support/aws-emulators.ts';
 import { inAllStores } from './all-stores.ts';
-import { type Clouds, type Service, startClouds } from './clouds.ts';
-import { cli } from './command-line.ts';
+import { type Clouds, type Service, useClouds } from './clouds.ts';
 
 /** The two numbers of objects in each store. `ADOPTED_OBJECTS=300,3000` takes about 35 minutes, because of the rate limits. */
 const sizes = (process.env['ADOPTED_OBJECTS'] ?? '10,100').split(',').map(Number) as [number, number];
@@ -102,13 +101,12 @@ const ministack = emulatorOrSkip('ministack');
 
   beforeAll(async () => {
     for (const size of sizes) {
-      const [clouds, seen] = [await startClouds(ministack!, 1), [] as TimedCall[]];
+      const [clouds, seen] = [await useClouds(ministack!), [] as TimedCall[]];
       clouds.google.pageSizeMax = 25_000;
       clouds.intercept(async (call) => void seen.push({ ...call, atMs: performance.now() }));
       runs.push({ size, clouds, seen });
     }
   });
-  afterAll(() => Promise.all(runs.map(({ clouds }) => clouds.close())));
 
   async function adoptAndLeave(
     { name, service, prefix, keyOf, quotas }: LargeStore,
@@ -120,9 +118,9 @@ const ministack = emulatorOrSkip('ministack');
 
     const place = `${store.flags} --target-prefix ${prefix}`;
     const startMs = performance.now();
-    const { stderr: adopted } = await cli(clouds.cluster, `cloud adopt ${name} ${place} --into ${name}/ --yes`);
+    const { stderr: adopted } = await clouds.admin.run(`cloud adopt ${name} ${place} --into ${name}/ --yes`);
     const adoptedMs = performance.now();
-    const { stderr: released } = await cli(clouds.cluster, `mirror delete ${name} --release`);
+    const { stderr: released } = await clouds.admin.run(`mirror delete ${name} --release`);
     const calls = seen.filter((call) => call.service === service && call.atMs >= startMs);
     const quotaShare = Math.max(...quotas.map((quota) => peakShareOf(calls, quota)));
     const seconds = [adoptedMs - startMs, performance.now() - adoptedMs].map((ms) => Math.round(ms / 1_000));

@@ -2,8 +2,9 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { until } from '@env-cli/support/testing';
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { beforeAll, expect, test } from '@jest/globals';
 
+import { closedAtEnd } from '../../kit/lifetime.ts';
 import type { StartedCluster } from '../../readme/installation.ts';
 import { filesBelow } from '../../readme/package-size.ts';
 import { cloudsTranscript, replayTranscript } from '../../readme/transcript.ts';
@@ -22,21 +23,17 @@ describeWhere('a trial with three clouds', linuxMissing ?? ('missing' in moto ? 
   const processes = (word: string) => descendantsOf(trial.pid).filter(({ command }) => command.includes(word));
 
   beforeAll(async () => {
+    decoy = closedAtEnd(await RecordingServer.start());
     user = new TrialUser();
-    decoy = await RecordingServer.start();
     trial = await user.startClouds([], userWithAccounts(user.folder, decoy.url));
-  });
-  afterAll(async () => {
-    await user.close();
-    await decoy.close();
   });
 
   test('the README shows the real output of one write, three clouds, a drift and its repair', async () => {
     expect(cloudsTranscript).toContain('trial drift');
     expect(replayTranscript(user.folder, user.env, cloudsTranscript)).toBe(cloudsTranscript);
     // Without its correction, moto would still return the changed value.
-    expect(await user.run('env-cli cloud sync check')).toContain('All environments are equal (3');
-    await until(async () => /LOG_LEVEL +repaired/.test(await user.run('env-cli mirror status aws')));
+    expect(await user.cli.output('cloud sync check')).toContain('All environments are equal (3');
+    await user.cli.waitFor('mirror status aws', /LOG_LEVEL +repaired/);
   });
 
   test('the commands that a trial with clouds proposes show costs, advice and an adoption', async () => {
@@ -51,17 +48,17 @@ describeWhere('a trial with three clouds', linuxMissing ?? ('missing' in moto ? 
   test('trial drift shows a true repair in Azure and in Google Cloud', async () => {
     const outputs = await Promise.all(['azure', 'google'].map((name) => user.run(`env-cli trial drift ${name}`)));
     for (const output of outputs) expect(output).toContain('restored the value');
-    expect(await user.run('env-cli cloud sync check --mirrors azure,google')).toContain('All environments are equal');
+    expect(await user.cli.output('cloud sync check --mirrors azure,google')).toContain('All environments are equal');
     await until(() => ['azure', 'google'].every((name) => trial.output.includes(`repaired drift mirror=${name}`)));
   });
 
   test('trial drift proposes a repair that works if the mirror only reports drift', async () => {
-    await user.run('env-cli mirror update azure --drift report && env-cli mirror wait azure');
+    await user.cli.runAll('mirror update azure --drift report', 'mirror wait azure');
     const output = await user.run('env-cli trial drift azure');
     expect(output).not.toContain('restored');
     await expect(user.run('env-cli trial drift azure')).rejects.toThrow('is already changed');
     await user.run(/To repair it: (.+)/.exec(output)![1]!);
-    expect(await user.run('env-cli cloud get shop/prod --mirror azure --reveal')).toMatch(/LOG_LEVEL +debug/);
+    expect(await user.cli.output('cloud get shop/prod --mirror azure --reveal')).toMatch(/LOG_LEVEL +debug/);
   });
 
   test('the members of a trial with clouds use no account, login, proxy or setting of the user', async () => {
@@ -81,8 +78,8 @@ describeWhere('a trial with three clouds', linuxMissing ?? ('missing' in moto ? 
       '--azure-key-vault --vault other',
       '--azure-app-configuration --store other --variables plain',
     ];
-    for (const [at, flags] of imitated.entries()) await user.run(`env-cli mirror create own-${at} --prefix shop/ ${flags}`);
-    await user.run('env-cli mirror wait own-0 own-1 own-2');
+    for (const [at, flags] of imitated.entries()) await user.cli.run(`mirror create own-${at} --prefix shop/ ${flags}`);
+    await user.cli.run('mirror wait own-0 own-1 own-2');
     const refused = [
       '--aws-secrets-manager --account 999999999999',
       '--azure-key-vault --vault third --azure-credential azure-cli',
@@ -94,7 +91,7 @@ describeWhere('a trial with three clouds', linuxMissing ?? ('missing' in moto ? 
       '--consul',
     ];
     for (const flags of refused)
-      await expect(user.run(`env-cli cloud list ${flags}`)).rejects.toThrow(/credentials|CONSUL_HTTP_ADDR is not set/);
+      await expect(user.cli.run(`cloud list ${flags}`)).rejects.toThrow(/credentials|CONSUL_HTTP_ADDR is not set/);
     expect(decoy.requests).toEqual([]);
     expect(existsSync(join(user.folder, 'called'))).toBe(false);
   });
@@ -111,7 +108,7 @@ describeWhere('a trial with three clouds', linuxMissing ?? ('missing' in moto ? 
     const [second, plain] = [await user.start(['--clouds']), await user.start([`--data-dir=.data/clouds/${run}`])];
     await expect(second.ready()).rejects.toThrow('a trial with clouds already runs');
     await expect(plain.ready()).rejects.toThrow('has the data of a trial with --clouds');
-    await user.run('env-cli get shop/prod');
+    await user.cli.run('get shop/prod');
   });
 
   test('the emulator of a trial has its own process group, so that Ctrl-C stops the members first', () => {
@@ -130,8 +127,8 @@ describeWhere('a trial with three clouds', linuxMissing ?? ('missing' in moto ? 
     trial = await user.startClouds();
     expect(trial.output).not.toMatch(/^member \d.*(drift|alarm)/m);
     expect(readdirSync(join(user.folder, '.data/clouds')).filter((name) => name.startsWith('run-'))).toHaveLength(1);
-    expect(await user.run('env-cli cloud sync check')).toContain('All environments are equal (3');
-    expect(await user.run('env-cli mirror status aws')).not.toContain('repaired');
+    expect(await user.cli.output('cloud sync check')).toContain('All environments are equal (3');
+    expect(await user.cli.output('mirror status aws')).not.toContain('repaired');
     expect(await user.run(proposedBy(trial).at(-1)!)).toContain('has adopted 4 objects');
   });
 
@@ -139,7 +136,7 @@ describeWhere('a trial with three clouds', linuxMissing ?? ('missing' in moto ? 
     const all = descendantsOf(trial.pid);
     process.kill(processes('moto.server')[0]!.pid, 'SIGKILL');
     await until(() => trial.output.includes('the imitation of AWS has ended'));
-    await user.run('env-cli set shop/prod LOG_LEVEL=warn && env-cli mirror wait azure google');
+    await user.cli.runAll('set shop/prod LOG_LEVEL=warn', 'mirror wait azure google');
     await trial.stop();
     expect(await trial.exitCode()).toBe(0);
     expect(all.filter(isRunning)).toEqual([]);

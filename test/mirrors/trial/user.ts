@@ -1,15 +1,17 @@
-import { execFile } from 'node:child_process';
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { delimiter, join, resolve } from 'node:path';
 
+import { useFolder } from '../../kit/folder.ts';
+import { atEnd } from '../../kit/lifetime.ts';
+import { runProgram } from '../../kit/program.ts';
+import { type User, userAt } from '../../kit/user.ts';
 import { StartedCluster, userEnv } from '../../readme/installation.ts';
 
 const program = resolve('apps/cli/bin/env-cli.js');
 
 /** A user with a directory, in which `env-cli` and `npx env-cli` are the program of this clone. */
 export class TrialUser {
-  readonly folder = mkdtempSync(join(tmpdir(), 'env-cli-trial-user-'));
+  readonly folder = useFolder();
   readonly #bin = join(this.folder, 'node_modules/.bin');
   readonly #trials: StartedCluster[] = [];
   /** The variables of the second terminal. */
@@ -18,6 +20,10 @@ export class TrialUser {
   constructor() {
     mkdirSync(this.#bin, { recursive: true });
     symlinkSync(program, join(this.#bin, 'env-cli'));
+    // A trial can outlive the test that starts it.
+    atEnd(async () => {
+      for (const trial of this.#trials) await trial.stop();
+    });
   }
 
   /** Starts a trial, and does not wait for it. */
@@ -36,19 +42,15 @@ export class TrialUser {
     return trial;
   }
 
-  /** Runs a command line. Resolves to both outputs, and rejects with them if it fails. */
-  run(line: string): Promise<string> {
+  /** Runs a command line with the real program. Resolves to both outputs, and rejects with them if it fails. */
+  async run(line: string): Promise<string> {
     const env = { ...this.env, PATH: `${this.#bin}${delimiter}${this.env['PATH']}` };
-    return new Promise((done, fail) => {
-      execFile('sh', ['-c', `exec 2>&1; ${line}`], { cwd: this.folder, env }, (error, output) =>
-        error === null ? done(output) : fail(new Error(`${line} (exit code ${error.code}): ${output}`)),
-      );
-    });
+    return (await runProgram(['sh', '-c', `exec 2>&1; ${line}`], { cwd: this.folder, env })).stdout;
   }
 
-  async close(): Promise<void> {
-    for (const trial of this.#trials) await trial.stop();
-    rmSync(this.folder, { recursive: true, force: true });
+  /** For commands that only call the trial, and need no process. */
+  get cli(): User {
+    return userAt(this.env['ENV_CLI_ENDPOINT']!);
   }
 }
 

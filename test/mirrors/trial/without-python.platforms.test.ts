@@ -1,12 +1,12 @@
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { until } from '@env-cli/support/testing';
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { beforeAll, expect, test } from '@jest/globals';
 
 import { trialSettings } from '../../../apps/server/src/subcommands/trial/settings.ts';
 import { oldPython } from '../../demo/clouds.ts';
+import { useFolder } from '../../kit/folder.ts';
 import type { StartedCluster } from '../../readme/installation.ts';
 import { describeWhere, linuxMissing } from '../../support/capability.ts';
 import { descendantsOf, isRunning, proposedBy, TrialUser } from './user.ts';
@@ -23,15 +23,11 @@ test('a trial refuses --clouds together with --regions', () => {
 });
 
 test('a trial installs nothing for a Python that is too old for moto', () => {
-  const PATH = mkdtempSync(join(tmpdir(), 'env-cli-old-python-'));
-  try {
-    writeFileSync(join(PATH, 'python3'), '#!/bin/sh\necho Python 3.9.6\n', { mode: 0o700 });
-    expect(oldPython({ PATH })).toEqual({ missing: 'python3 is version 3.9.6' });
-    writeFileSync(join(PATH, 'python3'), '#!/bin/sh\necho Python 3.10.0\n');
-    expect(oldPython({ PATH })).toBeNull();
-  } finally {
-    rmSync(PATH, { recursive: true });
-  }
+  const PATH = useFolder();
+  writeFileSync(join(PATH, 'python3'), '#!/bin/sh\necho Python 3.9.6\n', { mode: 0o700 });
+  expect(oldPython({ PATH })).toEqual({ missing: 'python3 is version 3.9.6' });
+  writeFileSync(join(PATH, 'python3'), '#!/bin/sh\necho Python 3.10.0\n');
+  expect(oldPython({ PATH })).toBeNull();
 });
 
 describeWhere('a trial with clouds and the example, on a machine that cannot install moto', linuxMissing, () => {
@@ -46,7 +42,6 @@ describeWhere('a trial with clouds and the example, on a machine that cannot ins
     writeFileSync(join(PATH, 'python3'), python, { mode: 0o700 });
     trial = await user.startClouds(['--example'], { PATH, XDG_CACHE_HOME: user.folder });
   });
-  afterAll(() => user.close());
 
   test('a trial leaves AWS out with the reason, and the commands that it proposes work', async () => {
     expect(trial.output).toMatch(/AWS is left out: .*No matching distribution found.*needs Python/);
@@ -58,14 +53,14 @@ describeWhere('a trial with clouds and the example, on a machine that cannot ins
   });
 
   test('trial drift changes nothing while a mirror is behind', async () => {
-    await user.run('env-cli mirror pause google && env-cli set shop/prod LOG_LEVEL=warn');
+    await user.cli.runAll('mirror pause google', 'set shop/prod LOG_LEVEL=warn');
     await expect(user.run('env-cli trial drift google')).rejects.toThrow('has not delivered shop/prod, so nothing was changed');
-    expect(await user.run('env-cli cloud get shop/prod --mirror google --reveal')).toMatch(/LOG_LEVEL +debug/);
+    expect(await user.cli.output('cloud get shop/prod --mirror google --reveal')).toMatch(/LOG_LEVEL +debug/);
   });
 
   test('with clouds, the example has no mirror that writes secrets to files', async () => {
-    await user.run('env-cli get payments/prod');
-    expect(await user.run('env-cli mirror list')).not.toContain('file:');
+    await user.cli.run('get payments/prod');
+    expect(await user.cli.output('mirror list')).not.toContain('file:');
   });
 
   test('a killed member of a trial with clouds returns with the same variables', async () => {
