@@ -105,6 +105,15 @@ func TestRateLimitOfABalancerIsRepeatedUnlikeAQuota(t *testing.T) {
 	}
 }
 
+func TestRefusalNamesTheWrongField(t *testing.T) {
+	for value, want := range map[string]string{"CggKA2EuYhIBeA": "a.b", "CggKA2E": "", "": "", "!": ""} {
+		body := `{"reason":"INVALID_FIELD","details":[{"type":"google.rpc.BadRequest","value":"` + value + `"}]}`
+		if got := refusalOf(&response{status: 400, body: []byte(body)}, true).Field; got != want {
+			t.Errorf("%s: got %q", value, got)
+		}
+	}
+}
+
 func TestCallDoesNotWriteThePlaceholderOfASecret(t *testing.T) {
 	client, _ := newClient(t)
 	err := client.Call(context.Background(), "Environments/Write", map[string]any{"value": Secret("planted")}, nil)

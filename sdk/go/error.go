@@ -17,6 +17,8 @@ type Error struct {
 	// "unavailable" for an outage of the token service of a platform.
 	Code     string
 	Metadata map[string]string
+	// Field is the path of the wrong field of the request, such as "operations[0].variables[1].name", or "".
+	Field string `json:"-"`
 	// Status is the HTTP status, or 0 without a response.
 	Status int
 
@@ -84,6 +86,7 @@ func refusalOf(r *response, isCall bool) *Error {
 		refusal = *errorf("OTHER", "%s returned HTTP status %d. Check that it is the HTTP API of env-cli, and not its gRPC port. A connection (ENV_CLI_CONNECTION) has the addresses of both", r.address, r.status)
 	}
 	refusal.Status = r.status
+	refusal.Field = wrongField(r.body)
 	return &refusal
 }
 

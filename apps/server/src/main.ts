@@ -99,14 +99,14 @@ async function run({ values, origins }: Options): Promise<void> {
   try {
     await Promise.race([starting, stopSignal, server.failed]);
   } catch (error) {
-    return exitWith(log, error instanceof StartRefused ? error.reason : 'failed', messageOf(error));
+    return exitWith(log, error instanceof StartRefused ? error.reason : 'failed', messageOf(error), error);
   }
   // A parent process can wait for this message.
   void server.ready.then(() => process.connected && process.send?.({ kind: 'ready' }));
   try {
     await Promise.race([stopSignal, server.failed]);
   } catch (error) {
-    return exitWith(log, error instanceof StartRefused ? error.reason : 'failed', messageOf(error));
+    return exitWith(log, error instanceof StartRefused ? error.reason : 'failed', messageOf(error), error);
   }
   log.info('the member stops');
   // The error of an interrupted start is not reported.
@@ -115,7 +115,7 @@ async function run({ values, origins }: Options): Promise<void> {
     await server.stop();
   } catch (error) {
     const next = 'No acknowledged write is lost: the next start loads the previous checkpoint and replays the log';
-    return exitWith(log, 'failed', `the member did not stop gracefully: ${messageOf(error)}. ${next}`);
+    return exitWith(log, 'failed', `the member did not stop gracefully: ${messageOf(error)}. ${next}`, error);
   }
   log.info('the member has stopped');
   return exitWith(log, 'stopped', null);
@@ -145,9 +145,11 @@ function waitForStopSignal(log: Log): Promise<void> {
 }
 
 /** Ends the process. A failure is the last line of the log. */
-function exitWith(log: Log, reason: ExitReason, message: string | null): void {
+function exitWith(log: Log, reason: ExitReason, message: string | null, cause?: unknown): void {
   if (message !== null) {
-    if (reason === 'failed') log.fatal(message);
+    // The Kubernetes operator reads this field.
+    const facts = (cause as { readonly code?: unknown } | undefined)?.code === 'disk-full' ? { code: 'disk-full' } : {};
+    if (reason === 'failed') log.fatal(facts, message);
     else process.stderr.write(`env-cli-server: ${message}\n`);
   }
   const { code } = exitCodes[reason];

@@ -2,7 +2,7 @@ export { connect, type Client, type ClientOptions } from './client.ts';
 export { connectRegions, type RegionEndpoint, type RouterOptions } from './router/connect-regions.ts';
 export type { RegionOption, Routed, SelectedRegion, TrafficRouter } from './router/traffic-router.ts';
 export type { LivePrefix, LivePrefixOptions, LivePrefixStatus } from './router/live-prefix.ts';
-export { EnvCliError, type ErrorDetails } from './errors/error.ts';
+export { type ConnectionProblem, EnvCliError, type ErrorDetails, type FailedConnection } from './errors/error.ts';
 export { reasonTable, type Reason, type StatusName } from '@env-cli/wire';
 export type {
   AwaitMirrors,

@@ -1,3 +1,5 @@
+import type { SilenceCause } from '@env-cli/support';
+
 import type { LostChanges } from './kept-objects.ts';
 import type { RotationChange, StateEnvironment } from '@env-cli/rotation';
 
@@ -77,6 +79,8 @@ export interface MemberReport {
   readonly member: { readonly memberId: number; readonly role: string; readonly connected: boolean };
   readonly status: MemberStatus | null;
   readonly error: string | null;
+  /** The kind of the error. Members before 0.8.0 do not report it. */
+  readonly silence?: SilenceCause;
 }
 
 export interface CallerFacts extends Numbers<'timeShare' | 'connections' | 'addedBytes'> {

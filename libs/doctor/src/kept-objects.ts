@@ -1,10 +1,10 @@
 /** What the status of a mirror says about the objects that it keeps after a restore. */
-import { keptSentences, shellWord } from '@env-cli/support';
+import { type KeptCause, shellWord } from '@env-cli/support';
 
 interface Delivery {
   readonly environment: string;
-  readonly error: string;
-  readonly variables: readonly { readonly name: string; readonly error: string }[];
+  readonly kept?: KeptCause | undefined;
+  readonly variables: readonly { readonly name: string; readonly error: string; readonly kept?: KeptCause | undefined }[];
 }
 
 /** An environment whose target has changes that a restore has lost. */
@@ -21,10 +21,10 @@ export interface LostChanges {
 }
 
 /** Null if the mirror keeps nothing because of a restore. */
-export function lostChangesIn({ environment, error, variables }: Delivery): LostChanges | null {
-  const having = (sentence: string) => variables.filter((each) => each.error.includes(sentence));
-  const isNewer = error.includes(keptSentences.newer) || having(keptSentences.newer).length > 0;
-  const [removed, derived] = [having(keptSentences.removed).map(({ name }) => name), having(keptSentences.derived)];
+export function lostChangesIn({ environment, kept, variables }: Delivery): LostChanges | null {
+  const having = (cause: KeptCause) => variables.filter((each) => each.kept === cause);
+  const isNewer = kept === 'newer' || having('newer').length > 0;
+  const [removed, derived] = [having('removed').map(({ name }) => name), having('derived')];
   return isNewer || removed.length + derived.length > 0 ? { environment, isNewer, removed, derived } : null;
 }
 

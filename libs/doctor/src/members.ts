@@ -1,4 +1,4 @@
-import { formatCount, shellWord } from '@env-cli/support';
+import { formatCount, shellWord, releasedSilenceCauseIn, type SilenceCause } from '@env-cli/support';
 
 import type { Facts, MemberReport } from './facts.ts';
 import { type Check, type Finding, notChecked, problem, unseen, warning } from './finding.ts';
@@ -10,8 +10,6 @@ import { detailsOf, statusesOf } from './seen-members.ts';
 const lagEntriesMax = 10_000;
 const showStatus = 'env-cli cluster status';
 const apply = 'env-cli cluster apply FOLDER';
-/** The errors of a report that mean that no member listens at its API address. */
-const withoutApi = /^cannot connect to |has this address now$|^the API address is not known/;
 
 export function* quorum(facts: Facts): Check {
   const { gap } = facts.readsAll;
@@ -35,17 +33,19 @@ export function isReplaceable({ readsAll }: Facts, { role }: { readonly role: st
 }
 
 /** The member sent no status, but is connected to the called member as a peer. */
-function isBusy({ member, status, error }: MemberReport): boolean {
-  return status === null && member.connected && !withoutApi.test(error ?? '');
+function isBusy(report: MemberReport): boolean {
+  return report.status === null && report.member.connected && silenceOf(report) !== 'no-api';
+}
+
+function silenceOf({ silence, error }: MemberReport): SilenceCause {
+  return silence ?? releasedSilenceCauseIn(error ?? '');
 }
 
 function findingOfSilent(facts: Facts, report: MemberReport): Finding {
   const { member, error } = report;
   const name = `Member ${member.memberId}`;
   if (isBusy(report)) {
-    const cause = /Deadline exceeded/.test(error ?? '')
-      ? ' in time. It is busy, or a firewall blocks its API port'
-      : `: ${error}`;
+    const cause = silenceOf(report) === 'late' ? ' in time. It is busy, or a firewall blocks its API port' : `: ${error}`;
     return unseen({ cause: 'unavailable', reason: '', message: `${name} is connected, but sent no status${cause}.` });
   }
   if (member.connected)

@@ -6,6 +6,7 @@ export {
   masterKeyCommand,
   masterKeyFile,
   masterKeyOf,
+  ExposedKeyFile,
   MasterKeyProblem,
   type MasterKeySource,
   type MasterKeyUse,

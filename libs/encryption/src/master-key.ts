@@ -31,6 +31,17 @@ export class MasterKeyProblem extends Error {
   override readonly name = 'MasterKeyProblem';
 }
 
+/** Other users can read a key file. */
+export class ExposedKeyFile extends MasterKeyProblem {
+  /** The message without its remedy. */
+  readonly problem: string;
+
+  constructor(problem: string, path: string) {
+    super(`${problem}. Run: chmod 0600 ${shellWord(path)}`);
+    this.problem = problem;
+  }
+}
+
 /** Number of keys in a file. Two are enough: one in use, and the next one during a rotation. */
 const fileKeysMax = 8;
 const fileBytesMax = 4096;
@@ -78,9 +89,7 @@ function readKeyFile(path: string, where: string, ifMissing: string): Buffer {
     if (!stat.isFile()) throw new MasterKeyProblem(`${where} is not a regular file. Specify the file with the key`);
     if (!isKeyFilePrivate(stat)) {
       const mode = (stat.mode & 0o777).toString(8).padStart(4, '0');
-      throw new MasterKeyProblem(
-        `${where} is accessible to other users (mode ${mode}), who could read every secret. Run: chmod 0600 ${shellWord(path)}`,
-      );
+      throw new ExposedKeyFile(`${where} is accessible to other users (mode ${mode}), who could read every secret`, path);
     }
     if (stat.size > fileBytesMax) throw malformed(where);
     return readFileSync(file);

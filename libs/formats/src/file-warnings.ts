@@ -14,6 +14,8 @@ export interface FileWarning {
   readonly line: number;
   /** Sentences with the next step. They do not contain the value. */
   readonly problem: string;
+  /** Set if the value has a reference that was not replaced. */
+  readonly isReference?: true;
 }
 
 export function warning({ name, line }: Pick<FileVariable, 'name' | 'line'>, problem: string): FileWarning {
@@ -36,7 +38,7 @@ const problems = {
 
 export function dotenvWarnings(variables: readonly DotenvVariable[]): readonly FileWarning[] {
   return [
-    ...findUnresolved(variables).map((variable) => warning(variable, problems.reference)),
+    ...findUnresolved(variables).map((variable) => ({ ...warning(variable, problems.reference), isReference: true as const })),
     ...variables.flatMap((variable) => (variable.doubt === null ? [] : [warning(variable, problems[variable.doubt])])),
   ];
 }

@@ -132,3 +132,14 @@ test.each([
     warnings: [{ name: '$schema', line: 1, problem: 'not imported, because it describes the file for editors.' }],
   });
 });
+
+test('only the warning about a reference has the mark of one', async () => {
+  const { warnings } = await parseVariables('.env', Buffer.from('A=1\nB=${A}\nC=a$$b\n'), {
+    format: 'dotenv',
+    resolveReferences: false,
+  });
+  expect(warnings.map(({ name, isReference }) => [name, isReference])).toEqual([
+    ['B', true],
+    ['C', undefined],
+  ]);
+});

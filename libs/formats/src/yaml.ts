@@ -137,16 +137,21 @@ export function stringOf({ value }: Scalar): string {
 /** Tags that do not change the meaning of the visible text. `!` alone marks a string. */
 const stringTags = /^(?:!|tag:yaml\.org,2002:(?:str|int|float|bool|timestamp))$/;
 
-export const nullProblem = `is null, not a string. Write '' for an empty value, or quote the value`;
+/** Whether YAML reads a scalar without an anchor as null, although it has text. */
+export function isWrittenNull({ tag, anchor, type, source }: Scalar): boolean {
+  const isOrdinary = anchor === undefined && (tag === undefined || stringTags.test(tag));
+  return isOrdinary && type === 'PLAIN' && /^(?:~|null|Null|NULL)$/.test(source ?? '');
+}
 
 /** Returns why the value of a scalar differs from its visible text, or null if it does not. */
-export function stringProblem({ value, tag, anchor, type, source, range }: Scalar, text: string): string | null {
+export function stringProblem(scalar: Scalar, text: string): string | null {
+  const { value, tag, anchor, type, source, range } = scalar;
   if (anchor !== undefined) return 'starts with &, which is an anchor in YAML. Quote the value';
   if (value instanceof Uint8Array) return isUtf8(value) ? null : 'contains binary data';
   if (tag === '!vault') return 'is encrypted by Ansible Vault. Decrypt the value';
   if (tag !== undefined && !stringTags.test(tag)) return 'starts with !, which is a tag in YAML. Quote the value';
   if (type !== 'PLAIN') return null;
-  if (/^(?:~|null|Null|NULL)$/.test(source ?? '')) return nullProblem;
+  if (isWrittenNull(scalar)) return `is null, not a string. Write '' for an empty value, or quote the value`;
   const isComment = source === '' && range != null && /^#\S/.test(text.slice(range[0], range[0] + 2));
   return isComment ? 'is empty, because # starts a comment. Quote the value' : null;
 }

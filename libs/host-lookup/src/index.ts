@@ -36,11 +36,6 @@ export function pendingLookupOf(address: string): string | null {
   return host !== null && lookups.get(host)?.isPending === true ? `the DNS lookup of ${host} has not finished` : null;
 }
 
-/** Whether a message contains a result of {@link pendingLookupOf}. */
-export function namesPendingLookup(message: string): boolean {
-  return /the DNS lookup of \S+ has not finished/.test(message);
-}
-
 /** Resolves when a connection to `host:port` no longer has to wait for a slow lookup. */
 export async function lookUpAhead(address: string): Promise<void> {
   if (targetOf(address) !== address) await lookupOf(hostNameOf(address)!).addresses;

@@ -1,6 +1,7 @@
 import { create } from '@bufbuild/protobuf';
 import { anyPack, anyUnpack } from '@bufbuild/protobuf/wkt';
 import {
+  BadRequestSchema,
   clusterReasons,
   type ErrorInfo,
   ErrorInfoSchema,
@@ -60,6 +61,13 @@ export class Failure extends Error {
 export function refusal(reason: keyof typeof reasons, message: string, httpStatus?: number): Failure {
   const details = [anyPack(ErrorInfoSchema, create(ErrorInfoSchema, { reason, domain: 'env-cli' }))];
   return new Failure(create(StatusSchema, { code: statusNames.indexOf(reasons[reason].code), message, details }), httpStatus);
+}
+
+/** Like the refusals of a member, it has the field in its details. The console shows the problem at that field. */
+export function invalidField(field: string, description: string): Failure {
+  const { status } = refusal('INVALID_FIELD', `${field}: ${description}`);
+  const violations = create(BadRequestSchema, { fieldViolations: [{ field, description, reason: 'INVALID_FIELD' }] });
+  return new Failure({ ...status, details: [...status.details, anyPack(BadRequestSchema, violations)] });
 }
 
 export function tooBusy(problem: string): Failure {

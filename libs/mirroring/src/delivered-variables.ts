@@ -1,6 +1,6 @@
 import type { DeliveryRow } from './delivery-rows.ts';
 import { selectsVariable } from './selection.ts';
-import { decodeStatus, type DeliveryState, type StateWithReason, synced } from './status.ts';
+import { decodeStatus, type DeliveryState, type DeliveryStatus, synced } from './status.ts';
 
 /** A variable, and the revision of its last change. */
 export interface ChangedVariable {
@@ -37,7 +37,7 @@ export function deliveredVariablesOf(row: DeliveryRow | null, variables: readonl
 export function reportedContentOf<Variable extends Pick<ChangedVariable, 'name' | 'secret'>>(
   row: DeliveryRow | null,
   variablesAt: (revision: number) => readonly Variable[] | null,
-): { readonly variables: readonly Variable[]; readonly failure: StateWithReason | null }[] {
+): { readonly variables: readonly Variable[]; readonly failure: DeliveryStatus | null }[] {
   if (row === null || row.isAbandoned) return [];
   return [
     { ...row, failed: null },

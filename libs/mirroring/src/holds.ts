@@ -1,15 +1,15 @@
-import { keptSentenceIn } from '@env-cli/support';
+import type { HoldCause } from '@env-cli/support';
 
+import { isKeptCause, keptSentences } from './kept-causes.ts';
 import type { Manager, ObservedKey } from './observed.ts';
 import type { Claim } from './ownership.ts';
 import { isOwn } from './stamp.ts';
+import type { Explanation } from './status.ts';
 import type { VariableRefusal } from './wanted.ts';
 
 /** The reason why a key does not get its wanted content. A `PENDING` hold ends after some time, all others need an operator. */
-export interface Hold {
+export interface Hold extends Explanation {
   readonly state: 'PENDING' | 'UNSYNCED' | 'BLOCKED_BY_POLICY';
-  /** The problem and its solution, without any value. */
-  readonly reason: string;
   /** The variables that cause the problem. Empty if the key as a whole causes it. */
   readonly refusals: readonly VariableRefusal[];
   /** Set if the key is up to date after the step, except for the variables in `refusals`. */
@@ -63,20 +63,22 @@ export function managedBy({ name }: Manager): Hold {
 }
 
 const outranked = 'has the same place at the target and needs more approvals, so the mirror changes nothing there for this one';
-const toDeliver = 'Use another name, or ask an administrator to protect this one in the same way';
-const toWithdraw = 'To remove its variables, ask an administrator to protect its name in the same way';
+const outrankedSteps = {
+  'outranked-delivery': 'Use another name, or ask an administrator to protect this one in the same way',
+  'outranked-withdrawal': 'To remove its variables, ask an administrator to protect its name in the same way',
+} as const;
 
 /** Why a mirror changes nothing for an environment that meets a protected one. */
-export function outrankedReason(superior: string, kind: 'deliver' | 'withdraw'): string {
-  return `the protected environment ${superior} ${outranked}. ${kind === 'deliver' ? toDeliver : toWithdraw}`;
+export function outrankedBy(superior: string, kind: 'deliver' | 'withdraw'): Explanation {
+  const cause = kind === 'deliver' ? 'outranked-delivery' : 'outranked-withdrawal';
+  return { reason: `the protected environment ${superior} ${outranked}. ${outrankedSteps[cause]}`, cause };
 }
 
-/** An {@link outrankedReason}, or that of a kept key, without names, for any reader of the environment. Null for another reason. */
-export function publicSummaryOf(reason: string): string | null {
-  const sentence = keptSentenceIn(reason);
-  if (sentence !== null) return `${sentence} Ask an administrator`;
-  if (!reason.includes(outranked)) return null;
-  return `a protected environment ${outranked}. ${reason.includes(toWithdraw) ? toWithdraw : toDeliver}`;
+/** A reason without names, for any reader of the environment. Null without a cause. */
+export function publicSummaryOf(cause: HoldCause | undefined): string | null {
+  if (cause === undefined) return null;
+  if (isKeptCause(cause)) return `${keptSentences[cause]} Ask an administrator`;
+  return `a protected environment ${outranked}. ${outrankedSteps[cause]}`;
 }
 
 /** Why a scan does not deliver a protected environment to a shared workload. */

@@ -37,6 +37,7 @@ export { type DueEnvironment, type OutboxKind, type OutboxRow, readOutbox, readO
 export { canAbandon, followedHome, isResponsible, isStandby, mayExistElsewhere, placementOfMirror } from './region-scope.ts';
 export { hasRowsIn, homeMirrorsOf } from './placement-mirrors.ts';
 export { isLostStamp, isReplaced, type LostHistory, type RestoreFacts } from './restore-facts.ts';
+export { isKeptCause, keptSentences } from './kept-causes.ts';
 export { commandOfMirror, derivedAdviceOf, disabledByOthers, lostChangesHold, syncCommand } from './kept-holds.ts';
 export { mirrorRowAfterRestore } from './restored-mirror.ts';
 export { renewingIntervalMsOf, scanIntervalMsOf, validityMsOf } from './scan-interval.ts';
@@ -57,7 +58,7 @@ export {
   problemOf,
   type StepResult,
 } from './outcome.ts';
-export { type Hold, outrankedReason, publicSummaryOf, protectedLeftoverReason, takeoverReason } from './holds.ts';
+export { type Hold, outrankedBy, publicSummaryOf, protectedLeftoverReason, takeoverReason } from './holds.ts';
 export { type MirrorChange, protectedAffectedBy } from './protected-deliveries.ts';
 export {
   isFolderScope,
@@ -77,6 +78,8 @@ export {
   type DeliveryState,
   type DeliveryStatus,
   encodeStatus,
+  type Explanation,
+  statusCausesLevel,
   type StateWithReason,
   statusOfAll,
   synced,

@@ -1,9 +1,11 @@
 /** The holds of objects that stay as they are until a person decides, with the commands for that decision. */
-import { keptSentences, shellWord } from '@env-cli/support';
+import { type KeptCause, shellWord } from '@env-cli/support';
 
 import type { Hold } from './holds.ts';
+import { keptSentences } from './kept-causes.ts';
 import type { RestoreFacts } from './restore-facts.ts';
 import type { Stamp } from './stamp.ts';
+import type { Explanation } from './status.ts';
 import type { VariableRefusal } from './wanted.ts';
 
 type Place = Pick<Stamp, 'mirror' | 'environment'>;
@@ -18,7 +20,7 @@ interface LostChanges {
 }
 
 export function disabledByOthers(place: Place): Hold {
-  return kept(`${keptSentences.disabled} Set a new value, or write the same one again with \`${syncCommand('push', place)}\``);
+  return kept(because('disabled', `Set a new value, or write the same one again with \`${syncCommand('push', place)}\``));
 }
 
 /** Null if lost revisions have changed nothing. */
@@ -30,17 +32,17 @@ export function lostChangesHold(place: Place, changes: LostChanges, { sources }:
     const otherMark = commandOfMirror(place, `mark ${words} ${choice === 'plain' ? '--secret' : '--no-secret'}`);
     const mark = choice === undefined ? '' : ` If only its mark had changed, run \`${otherMark}\`.`;
     const unset = `To remove it here too, run \`${commandOfMirror(place, `unset ${words}`)}\`.`;
-    const sentence = sources.get(variable) == null ? keptSentences.removed : keptSentences.derived;
-    return { variable, reason: `${sentence} ${unset}${mark} To write it again, run ${push}` };
+    const cause = sources.get(variable) == null ? 'removed' : 'derived';
+    return { variable, ...because(cause, `${unset}${mark} To write it again, run ${push}`) };
   };
   const refusals = removed.map(removal);
   if (newer === null || newer.some((variable) => !sources.has(variable))) {
     const pull = `To bring its values back, run \`${syncCommand('pull', place)} --yes\`.`;
-    return kept(`${keptSentences.newer} ${pull} To discard them, as far as the delete brake allows, run ${push}`, refusals);
+    return kept(because('newer', `${pull} To discard them, as far as the delete brake allows, run ${push}`), refusals);
   }
   for (const variable of newer)
-    refusals.push({ variable, reason: `${keptSentences.derived} ${derivedAdviceOf(place, variable, sources.get(variable)!)}` });
-  return refusals.length === 0 ? null : kept('the mirror keeps it as it is', refusals);
+    refusals.push({ variable, ...because('derived', derivedAdviceOf(place, variable, sources.get(variable)!)) });
+  return refusals.length === 0 ? null : kept({ reason: 'the mirror keeps it as it is' }, refusals);
 }
 
 /** An import cannot tell whether a lost revision has changed the source of a variable, or has replaced the link. */
@@ -68,6 +70,10 @@ function nameOf({ mirror }: Place): string {
   return mirror.split('/')[1]!;
 }
 
-function kept(reason: string, refusals: readonly VariableRefusal[] = []): Hold {
-  return { state: 'UNSYNCED', reason, refusals, skipped: false, needsPerson: true };
+function because(cause: KeptCause, advice: string): { readonly reason: string; readonly cause: KeptCause } {
+  return { reason: `${keptSentences[cause]} ${advice}`, cause };
+}
+
+function kept(explanation: Explanation, refusals: readonly VariableRefusal[] = []): Hold {
+  return { state: 'UNSYNCED', ...explanation, refusals, skipped: false, needsPerson: true };
 }

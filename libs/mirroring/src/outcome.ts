@@ -99,6 +99,7 @@ export function outcomeOfFailure(failure: Failure, attempt: Attempt): Outcome {
 export function statusOf(items: readonly PlanItem[], results: readonly StepResult[]): DeliveryStatus {
   const byKey = new Map(results.map((result) => [result.key, result]));
   let worst: StateWithReason = { state: 'SYNCED', reason: '' };
+  let worstKey = '';
   const variables: VariableStatus[] = [];
   const skipped: VariableStatus[] = [];
   for (const item of items) {
@@ -108,7 +109,10 @@ export function statusOf(items: readonly PlanItem[], results: readonly StepResul
       skipped.push(...variablesOf(item, state, false));
       continue;
     }
-    if (worse(worst.state, state.state) !== worst.state) worst = { state: state.state, reason: `${item.key}: ${state.reason}` };
+    if (worse(worst.state, state.state) !== worst.state) {
+      worst = { ...state, reason: `${item.key}: ${state.reason}` };
+      worstKey = item.key;
+    }
     variables.push(...variablesOf(item, state, isPartial(item, byKey.get(item.key))));
   }
   const note = items.flatMap((item) => (item.step === null ? (item.found?.note ?? []) : [])).join('; ');
@@ -117,14 +121,15 @@ export function statusOf(items: readonly PlanItem[], results: readonly StepResul
     worst = { state: 'SYNCED', reason: note };
   }
   const sorted = [...variables, ...skipped].toSorted((a, b) => (a.variable < b.variable ? -1 : 1));
+  const whole = { ...worst, ...(worst.state === 'UNSYNCED' && { heldKey: worstKey }) };
   // All variables share one key, so they have the same status. Only the variables that cause a problem are listed.
   const [only] = items;
   if (items.length === 1 && only !== undefined && worst.state !== 'SYNCED') {
     const causes = new Set(only.hold?.refusals.map((refusal) => refusal.variable));
     const others = isPartial(only, byKey.get(only.key)) ? synced.others : worst;
-    return { ...worst, variables: sorted.filter(({ variable }) => causes.has(variable)), others };
+    return { ...whole, variables: sorted.filter(({ variable }) => causes.has(variable)), others };
   }
-  return { ...worst, variables: sorted, others: synced.others };
+  return { ...whole, variables: sorted, others: synced.others };
 }
 
 /** Whether a key is up to date except for the variables in its hold. */
@@ -140,8 +145,9 @@ function stateOfItem(item: PlanItem, result: StepResult | undefined): StateWithR
   if (item.hold !== null) {
     const [first, ...others] = item.hold.refusals;
     const more = others.length === 0 ? '' : ` (and ${others.length} ${others.length === 1 ? 'variable' : 'variables'} more)`;
-    const cause = first === undefined ? '' : `: ${first.variable}: ${first.reason}${more}`;
-    return { state: item.hold.state, reason: `${item.hold.reason}${cause}` };
+    const example = first === undefined ? '' : `: ${first.variable}: ${first.reason}${more}`;
+    const cause = item.hold.cause ?? first?.cause;
+    return { state: item.hold.state, reason: `${item.hold.reason}${example}`, ...(cause && { cause }) };
   }
   if (item.step === null) return { state: 'SYNCED', reason: '' };
   if (result === undefined) return { state: 'PENDING', reason: 'it waits for the other keys' };
@@ -151,13 +157,12 @@ function stateOfItem(item: PlanItem, result: StepResult | undefined): StateWithR
 
 /** A refused variable has its own reason. The other variables of its key have the reason of the key. */
 function variablesOf(item: PlanItem, state: StateWithReason, partial: boolean): VariableStatus[] {
-  const refusals = new Map(item.hold?.refusals.map((refusal) => [refusal.variable, refusal.reason]));
+  const refusals = new Map(item.hold?.refusals.map((refusal) => [refusal.variable, refusal]));
   const variables = partial ? item.variables.filter((variable) => refusals.has(variable)) : item.variables;
-  return variables.map((variable) => ({
-    variable,
-    state: state.state,
-    reason: refusals.get(variable) ?? state.reason,
-  }));
+  return variables.map((variable) => {
+    const { reason, cause } = refusals.get(variable) ?? state;
+    return { variable, state: state.state, reason, ...(cause && { cause }) };
+  });
 }
 
 function stateOf(failure: Failure): 'PENDING' | 'TARGET_ERROR' | 'INTERNAL_ERROR' {

@@ -3,6 +3,7 @@ import { blocked, changedByOthers, deletedByOthers, foreignReason, type Hold, ma
 import type { ObservedKey, ObservedTarget } from './observed.ts';
 import { type Claim, originOf, type Ownership, ownershipOf } from './ownership.ts';
 import { compareStamps, isOwn, isOwnFor, type Stamp } from './stamp.ts';
+import type { Explanation } from './status.ts';
 import type { Source, VariableRefusal, WantedKey } from './wanted.ts';
 
 /**
@@ -106,7 +107,7 @@ export interface PlanRequest extends Claim {
   /** Keys of the mirror that keep their content under each drift policy. */
   readonly keptKeys?: ReadonlyMap<string, Hold>;
   /** Set if a protection forbids each change for this environment. It is the reason in the status. */
-  readonly forbidden?: string;
+  readonly forbidden?: Explanation;
 }
 
 /** Compares the wanted content with the target, and decides every change of a delivery. Makes no calls. */
@@ -152,9 +153,9 @@ function withUpkeep(item: PlanItem, { writer }: Claim): PlanItem {
 }
 
 /** A wanted key is held even if it is current, so that the status warns before the next change. A release changes no value. */
-function withoutStep(item: PlanItem, isWanted: boolean, reason: string): PlanItem {
+function withoutStep(item: PlanItem, isWanted: boolean, why: Explanation): PlanItem {
   if (!isWanted && (item.step?.kind === 'release' || (item.step === null && item.hold === null))) return item;
-  return { ...item, action: 'foreign', step: null, hold: blocked(reason) };
+  return { ...item, action: 'foreign', step: null, hold: { ...blocked(why.reason), ...why } };
 }
 
 /** Refuses variables that have the same name at the target. If both were written, one value would be lost. */

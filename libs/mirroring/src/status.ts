@@ -1,4 +1,4 @@
-import { ByteReader, ByteWriter, MalformedBytes } from '@env-cli/support';
+import { ByteReader, ByteWriter, type HoldCause, MalformedBytes, releasedHoldCauseIn, releasedKeyIn } from '@env-cli/support';
 
 /**
  * The states of a delivery, from best to worst:
@@ -24,10 +24,16 @@ export const deliveryStates = [
 
 export type DeliveryState = (typeof deliveryStates)[number];
 
-/** A state and its reason, without any value. For `SYNCED`, the reason is what the target does with the content, or empty. */
-export interface StateWithReason {
-  readonly state: DeliveryState;
+export interface Explanation {
+  /** For a person, and without any value. */
   readonly reason: string;
+  /** Set if code acts on this reason. */
+  readonly cause?: HoldCause;
+}
+
+/** A state and its reason, without any value. For `SYNCED`, the reason is what the target does with the content, or empty. */
+export interface StateWithReason extends Explanation {
+  readonly state: DeliveryState;
 }
 
 /** The status of one variable at a target. */
@@ -40,6 +46,8 @@ export const namelessVariable = '';
 
 /** The status of one environment at a target. */
 export interface DeliveryStatus extends StateWithReason {
+  /** For `UNSYNCED`: the key that the reason is about. */
+  readonly heldKey?: string;
   /** Variables whose state differs from `others`, sorted by name. */
   readonly variables: readonly VariableStatus[];
   /** The state of all variables that are not listed. */
@@ -71,17 +79,23 @@ const statusBytesMax = 48 * 1024;
 /** Maximum length of a stored reason in characters. Messages of targets can be long. */
 const reasonCharactersMax = 500;
 
-const formatNumber = 1;
+/** From this feature level on, a status has format 2, which stores the causes and the held key. Earlier versions cannot read it. */
+export const statusCausesLevel = 8;
+
+/** The index is stored. */
+const causes = [undefined, 'disabled', 'newer', 'removed', 'derived', 'outranked-delivery', 'outranked-withdrawal'] as const;
 
 const choices = ['secret', 'plain'] as const;
 
 /** Encodes a status in at most 48 KiB. The index of a choice is the last byte. Only mirrors of feature level 6 have one. */
-export function encodeStatus(status: DeliveryStatus): Uint8Array {
-  const head = writeState(writeState(new ByteWriter().u8(formatNumber), status), status.others).take();
+export function encodeStatus(status: DeliveryStatus, featureLevel: number): Uint8Array {
+  const format = featureLevel < statusCausesLevel ? 1 : 2;
+  const start = writeState(writeState(new ByteWriter().u8(format), status, format), status.others, format);
+  const head = (format === 1 ? start : start.text(status.heldKey ?? '')).take();
   const listed: Uint8Array[] = [];
   let remainingBytes = statusBytesMax - head.length;
   for (const variable of status.variables) {
-    const bytes = writeState(new ByteWriter().text(variable.variable), variable).take();
+    const bytes = writeState(new ByteWriter().text(variable.variable), variable, format).take();
     remainingBytes -= bytes.length;
     if (remainingBytes < 0) break;
     listed.push(bytes);
@@ -97,18 +111,21 @@ export function encodeStatus(status: DeliveryStatus): Uint8Array {
 
 export function decodeStatus(bytes: Uint8Array): DeliveryStatus {
   const reader = new ByteReader(bytes);
-  if (reader.u8() !== formatNumber) throw new MalformedBytes('an unknown format of a status');
-  const { state, reason } = readState(reader);
-  const others = readState(reader);
+  const format = reader.u8();
+  if (format !== 1 && format !== 2) throw new MalformedBytes('an unknown format of a status');
+  const whole = readState(reader, format);
+  const others = readState(reader, format);
+  const heldKey = format === 2 ? reader.text() : whole.state === 'UNSYNCED' ? releasedKeyIn(whole.reason) : undefined;
   const listed = reader.varint();
   const unlisted = reader.varint();
   const variables: VariableStatus[] = [];
-  for (let i = 0; i < listed; i++) variables.push({ variable: reader.text(), ...readState(reader) });
+  for (let i = 0; i < listed; i++) variables.push({ variable: reader.text(), ...readState(reader, format) });
   const choice = reader.position < bytes.length ? { choice: readChoice(reader) } : {};
   reader.end();
-  if (unlisted === 0) return { state, reason, variables, others, ...choice };
+  const status = { ...whole, ...(heldKey && { heldKey }), variables, others, ...choice };
+  if (unlisted === 0) return status;
   // The names of the omitted variables are unknown, so no variable outside of the list can count as delivered.
-  return { state, reason, variables, others: { state, reason: `${reason} (and ${unlisted} more variables)` }, ...choice };
+  return { ...status, others: { ...whole, reason: `${whole.reason} (and ${unlisted} more variables)` } };
 }
 
 function readChoice(reader: ByteReader): (typeof choices)[number] {
@@ -117,12 +134,16 @@ function readChoice(reader: ByteReader): (typeof choices)[number] {
   return choice;
 }
 
-function writeState(writer: ByteWriter, { state, reason }: StateWithReason): ByteWriter {
-  return writer.u8(deliveryStates.indexOf(state)).text(reason.slice(0, reasonCharactersMax));
+function writeState(writer: ByteWriter, { state, reason, cause }: StateWithReason, format: 1 | 2): ByteWriter {
+  writer.u8(deliveryStates.indexOf(state)).text(reason.slice(0, reasonCharactersMax));
+  return format === 1 ? writer : writer.u8(causes.indexOf(cause));
 }
 
-function readState(reader: ByteReader): StateWithReason {
+function readState(reader: ByteReader, format: 1 | 2): StateWithReason {
   const state = deliveryStates[reader.u8()];
   if (state === undefined) throw new MalformedBytes('an unknown delivery state');
-  return { state, reason: reader.text() };
+  const reason = reader.text();
+  // A cause of a later version counts as none.
+  const cause = format === 1 ? releasedHoldCauseIn(reason) : causes[reader.u8()];
+  return { state, reason, ...(cause && { cause }) };
 }

@@ -1,8 +1,11 @@
+import type { KeptCause } from '@env-cli/support';
+
 /** A variable that the target does not accept. */
 export interface VariableRefusal {
   readonly variable: string;
   /** The problem and its solution, without the value. */
   readonly reason: string;
+  readonly cause?: KeptCause;
 }
 
 /** The wanted content of one key. In the layout `blob` the key holds all variables of the environment, otherwise one. */

@@ -3,7 +3,8 @@ import {
   type ObservedKey,
   type ObservedTarget,
   originOf,
-  outrankedReason,
+  outrankedBy,
+  type Explanation,
   plan,
   type Plan,
   type PlanItem,
@@ -99,7 +100,8 @@ async function planRequestOf(context: DeliveryContext, environment: string, job:
     ),
   );
   const intrusion = await intrusionOf(context, writer, { job, keys: observed.keys }, calls);
-  const forbidden = (await prohibitionOf(context, environment, job, observed)) ?? intrusion;
+  const forbidden =
+    (await prohibitionOf(context, environment, job, observed)) ?? (intrusion === null ? null : { reason: intrusion });
   return {
     ...policy,
     ...claim,
@@ -118,12 +120,12 @@ async function prohibitionOf(
   environment: string,
   { cause, kind, protections, isProtectedLeftover }: Job,
   { sharers = [], takesVariables }: ObservedTarget,
-): Promise<string | null> {
-  if (isProtectedLeftover) return protectedLeftoverReason;
+): Promise<Explanation | null> {
+  if (isProtectedLeftover) return { reason: protectedLeftoverReason };
   const superior = await precedence.superiorOf(environment, protections, sharers).catch(unavailable);
-  if (superior !== null) return outrankedReason(superior, kind);
+  if (superior !== null) return outrankedBy(superior, kind);
   // Otherwise an upgrade or a new protection would give a running program other values.
-  return takesVariables && cause !== 'due' ? takeoverReason(mirror.definition.name, environment) : null;
+  return takesVariables && cause !== 'due' ? { reason: takeoverReason(mirror.definition.name, environment) } : null;
 }
 
 /** Also renders the keys that can only be written in part. */

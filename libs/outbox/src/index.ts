@@ -41,6 +41,7 @@ export {
   type StoredObject,
   type TargetLimits,
   TargetDenial,
+  InvalidOption,
   TargetError,
   type WriteCalls,
 } from './provider.ts';

@@ -31,8 +31,7 @@ export async function unstampedKeysOf(
     if (failure?.state === 'UNSYNCED' || failure?.state === 'BLOCKED_BY_POLICY') {
       const written = new Set(rendered.map(({ key }) => key));
       for (const [key, ownership] of unstamped) {
-        const isHeld = failure.state === 'UNSYNCED' && failure.reason.startsWith(`${key}: `);
-        if (ownership === 'changed' && !written.has(key) && !isHeld) unstamped.delete(key);
+        if (ownership === 'changed' && !written.has(key) && failure.heldKey !== key) unstamped.delete(key);
       }
     }
     for (const { key, content } of rendered) {

@@ -7,7 +7,6 @@ import type {
   ProtectedScope,
   RestoreFacts,
   Stamp,
-  StateWithReason,
   VariableRefusal,
 } from '@env-cli/mirroring';
 
@@ -63,7 +62,7 @@ export interface OutboxSource {
 export interface ReportedContent {
   readonly variables: readonly PlainVariable[];
   /** Null for the complete delivery. */
-  readonly failure: StateWithReason | null;
+  readonly failure: DeliveryStatus | null;
 }
 
 /** A mirror in the replicated state. */

@@ -95,6 +95,8 @@ export interface StoredObject {
   readonly variables: readonly ImportedVariable[] | null;
   /** Why the value does not consist of variables, as a phrase after the key, such as `is not JSON`. It contains no value. */
   readonly problem?: string;
+  /** Set if the problem is that the object or its newest version is disabled. */
+  readonly isDisabled?: true;
   /** Set if the object refers to a secret in another store. `valueHash` is the keyed hash of that secret, if a mirror of this cluster wrote it. */
   readonly reference?: { readonly variable: string; readonly valueHash: string | null };
   /** The variables that mirrors have written for the environment, in an object that other programs write too. Absent: all. */
@@ -302,5 +304,19 @@ export class TargetDenial extends TargetError {
 
   override get failure(): Failure {
     return this.isExplicit ? super.failure : { ...super.failure, permission: this.permission };
+  }
+}
+
+/** The refusal of a target because of one of its options. */
+export class InvalidOption extends TargetError {
+  /** The key of the option. */
+  readonly option: string;
+  /** The message for a place that already shows the option. */
+  readonly shortProblem: string;
+
+  constructor(option: string, message: string, shortProblem = message) {
+    super('refused', message);
+    this.option = option;
+    this.shortProblem = shortProblem;
   }
 }

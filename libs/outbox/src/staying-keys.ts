@@ -23,7 +23,8 @@ export async function stayingVariablesOf(
   return items.flatMap(({ key, variables, hold }) => {
     if (hold === null || hold.skipped) return [];
     const names = removed.get(key)?.map(({ name }) => name) ?? (variables.length === 0 ? [namelessVariable] : []);
-    return names.map((variable) => ({ variable, state: hold.state, reason: hold.reason }));
+    const { state, reason, cause } = hold;
+    return names.map((variable) => ({ variable, state, reason, ...(cause && { cause }) }));
   });
 }
 

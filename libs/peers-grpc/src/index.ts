@@ -8,4 +8,4 @@ export { http2ServersOf } from './http2-servers.ts';
 export { receiveWindowBytes, widenReceiveWindow } from './receive-window.ts';
 export { PeerAddressUnavailable } from './peer-address-unavailable.ts';
 export { noSecurity, type PeerSecurity, type SecuredCall } from './peer-security.ts';
-export { exchangeHello, type UnaryHello } from './unary-hello.ts';
+export { exchangeHello, LookupPending, type UnaryHello } from './unary-hello.ts';

@@ -4,6 +4,7 @@ import { until } from '@env-cli/support/testing';
 import { expect, jest, test } from '@jest/globals';
 
 import { listen, RecordingHost } from './testing/recording-host.ts';
+import { LookupPending } from './unary-hello.ts';
 
 test('a member connects to a peer whose name takes longer to look up than an attempt may, with one lookup', async () => {
   const slow = Promise.withResolvers<LookupAddress[]>();
@@ -16,7 +17,9 @@ test('a member connects to a peer whose name takes longer to look up than an att
     other.setMembers([{ memberId: 1, address: `127.0.0.1:${own.port}` }]);
     own.setMembers([peer]);
     const cause = 'the DNS lookup of slow.test has not finished';
-    await expect(own.hello(peer, 50)).rejects.toThrow(cause);
+    const hello = own.hello(peer, 50);
+    await expect(hello).rejects.toThrow(cause);
+    await expect(hello).rejects.toBeInstanceOf(LookupPending);
     await until(() => host.reports.some((report) => report.includes(cause)));
     slow.resolve([{ address: '127.0.0.1', family: 4 }]);
     await until(() => own.connected.length === 1);

@@ -17,6 +17,11 @@ export interface UnaryHello {
   readonly onAnnounced?: ((location: MemberLocation, masterKeys: readonly string[] | null) => void) | undefined;
 }
 
+/** A hello has failed because the lookup of the host name has not finished. A later attempt uses its result. */
+export class LookupPending extends Error {
+  override readonly name = 'LookupPending';
+}
+
 /**
  * Exchanges one hello with a member over a temporary connection. Used for members that are still starting or that have no
  * permanent link. Rejects if there is no reply in time, and with `MalformedBytes` if the reply is malformed.
@@ -37,7 +42,7 @@ export async function exchangeHello({ address, hello, credentials, withinMs, onA
           const lookup = pendingLookupOf(address);
           if (error === null && response !== undefined) resolve(response);
           else if (error !== null && lookup === null) reject(error);
-          else reject(new Error(lookup ?? 'no reply'));
+          else reject(lookup === null ? new Error('no reply') : new LookupPending(lookup));
         },
       );
       call.on('metadata', (metadata: Metadata) => onAnnounced?.(locationIn(metadata), masterKeysIn(metadata)));

@@ -2,17 +2,29 @@ export { assert, BrokenInvariant, unreachable } from './assert.ts';
 export { isUnquotedValue } from './unquoted-value.ts';
 export type { Brand } from './brand.ts';
 export { ByteReader, ByteWriter, compareBytes, equalBytes, hexOf, integerMax, varintBytes, MalformedBytes } from './bytes.ts';
+export type { HoldCause, KeptCause, SilenceCause } from './causes.ts';
 export { type Connection, connectionPrefix, formatConnection, InvalidConnection, parseConnection } from './connection-line.ts';
 export { connectionIn, connectionVariableOf } from './connection-variables.ts';
 export { durationText, durationUnitsMs, parseDurationMs } from './duration.ts';
 export { envFileProblem } from './env-file.ts';
 export { EvictingMap } from './evicting-map.ts';
 export { httpAddressOf, isLoopbackHost } from './http-address.ts';
-export { keptSentenceIn, keptSentences } from './kept-objects.ts';
 export { losesDigits } from './exact-number.ts';
 export { expiryForms, parseExpiryMs } from './expiry.ts';
+export { type ProgramResult, programResultIn, programResultLine, programResultVariable } from './program-result.ts';
 export { randomSecret, secretBytes, type SecretFormat, secretFormats } from './random-secret.ts';
-export { formatAge, formatCount, formatDuration, formatSize, formatTime } from './quantities.ts';
+export { formatAge, formatCount, formatDuration, formatSize, formatTime, formatTimeBetween } from './quantities.ts';
+export {
+  isReleasedDiskFull,
+  isReleasedLeftRule,
+  isReleasedWithoutCluster,
+  releasedDroppedRequestsIn,
+  releasedHoldCauseIn,
+  releasedKeyIn,
+  releasedSettingIn,
+  releasedShortProblemIn,
+  releasedSilenceCauseIn,
+} from './released-sentences.ts';
 export { repeatedFlagWarning, repeatedFlagWarnings } from './repeated-flags.ts';
 export { platformIdentityIn } from './platform-identity.ts';
 export { listedAccessMax, notesAboutAccess, readRestoredAccess, type RestoredAccess } from './restored-access.ts';

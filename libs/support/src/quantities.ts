@@ -25,11 +25,16 @@ export function formatTime(time: Date | null): string {
 
 /** Formats the time since `time`: `2 minutes ago`. */
 export function formatAge(time: Date, now: Date): string {
-  const seconds = Math.max(0, Math.round((now.getTime() - time.getTime()) / 1000));
-  if (seconds < 60) return `${formatCount(seconds, 'second')} ago`;
-  if (seconds < 3600) return `${formatCount(Math.floor(seconds / 60), 'minute')} ago`;
-  if (seconds < 86_400) return `${formatCount(Math.floor(seconds / 3600), 'hour')} ago`;
-  return `${formatCount(Math.floor(seconds / 86_400), 'day')} ago`;
+  return `${formatTimeBetween(time, now)} ago`;
+}
+
+/** In the largest unit that fits: `3 minutes`. */
+export function formatTimeBetween(earlier: Date, later: Date): string {
+  const seconds = Math.max(0, Math.round((later.getTime() - earlier.getTime()) / 1000));
+  if (seconds < 60) return formatCount(seconds, 'second');
+  if (seconds < 3600) return formatCount(Math.floor(seconds / 60), 'minute');
+  if (seconds < 86_400) return formatCount(Math.floor(seconds / 3600), 'hour');
+  return formatCount(Math.floor(seconds / 86_400), 'day');
 }
 
 /** `42 s`, `3 min`, `2 h 5 min`. */

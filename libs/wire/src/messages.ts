@@ -12,7 +12,7 @@ export * from './gen/envcli/v1/regions_pb.ts';
 export * from './gen/envcli/v1/redactions_pb.ts';
 export * from './gen/envcli/v1/requests_pb.ts';
 export * from './gen/envcli/v1/sessions_pb.ts';
-export { ErrorInfoSchema } from './gen/google/rpc/error_details_pb.ts';
+export { BadRequestSchema, ErrorInfoSchema } from './gen/google/rpc/error_details_pb.ts';
 export { homeOfferedBy } from './home-offer.ts';
 export { type CostState, costStateOf, type MirrorSite, type MirrorState, mirrorStateOf, siteOf } from './mirror-summary.ts';
 export { reasonTable } from './reason-remedies.ts';

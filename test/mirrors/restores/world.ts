@@ -1,8 +1,8 @@
 import { lostChangesIn } from '@env-cli/doctor';
 import type { Operation } from '@env-cli/environments';
 import { readClusterIdentity } from '@env-cli/keyspace';
-import { decodeStatus, readDeliveries, readMirrors, type Step } from '@env-cli/mirroring';
-import { decodeUtf8 } from '@env-cli/support';
+import { decodeStatus, type Explanation, isKeptCause, readDeliveries, readMirrors, type Step } from '@env-cli/mirroring';
+import { decodeUtf8, type KeptCause } from '@env-cli/support';
 
 import { epochOfRestore } from '../../../apps/server/src/member/bootstrap/first-entry.ts';
 import { Violation } from '../../../libs/simulation/src/checks.ts';
@@ -220,8 +220,8 @@ export class RestoreWorld extends World {
         if (failed === null) continue;
         const place = `${definition.name} ${environment}`;
         const status = decodeStatus(failed.detail);
-        const rows = status.variables.map(({ variable, reason }) => ({ name: variable, error: reason }));
-        const changes = lostChangesIn({ environment, error: status.reason, variables: rows });
+        const rows = status.variables.map((each) => ({ name: each.variable, error: each.reason, kept: keptOf(each) }));
+        const changes = lostChangesIn({ environment, kept: keptOf(status), variables: rows });
         const hasAdvice = said.some((line) => line.startsWith(place) && line.includes('cloud sync push'));
         this.#check(changes !== null && (!changes.isNewer || hasAdvice), 'no mirror waits for an import that cannot help', place);
         if (changes?.isNewer) this.scheduler.count('an outdated object is kept');
@@ -257,4 +257,8 @@ export class RestoreWorld extends World {
   #check(holds: boolean, rule: string, subject: string): void {
     if (!holds) this.scheduler.fail(new Violation(rule, subject));
   }
+}
+
+function keptOf({ cause }: Explanation): KeptCause | undefined {
+  return isKeptCause(cause) ? cause : undefined;
 }

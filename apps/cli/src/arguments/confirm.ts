@@ -1,6 +1,6 @@
 import { Readable } from 'node:stream';
 
-import { refusedError } from '../errors/cli-error.ts';
+import { WithoutEffectError } from '../errors/cli-error.ts';
 import type { Invocation } from '../invocation.ts';
 import { type Io, printMessage, writeTo } from '../output/io.ts';
 
@@ -26,9 +26,9 @@ export function confirmDeletion(invocation: Invocation, flags: ConfirmFlags, los
 export async function confirmChange({ io, settings }: Invocation, flags: ConfirmFlags, sentence?: string): Promise<void> {
   if (flags.yes === true || flags.dryRun === true || !hasUser(io)) return;
   // A flag or a variable can replace the endpoint of the context.
-  const { from } = settings.origins.endpoint;
+  const { from, kind } = settings.origins.endpoint;
   if (sentence !== undefined) await printMessage(io, sentence);
-  await confirm(io, `Continue ${from.startsWith('context ') ? `in the ${from}` : `at ${settings.endpoint}`}?`);
+  await confirm(io, `Continue ${kind === 'context' ? `in the ${from}` : `at ${settings.endpoint}`}?`);
 }
 
 /** A name for a question, with its namespace unless that is the default one. */
@@ -48,8 +48,12 @@ function hasTerminal(io: Io): boolean {
 /** Asks on the terminal, and throws unless the user agrees. The verb has the option `--yes` for other cases. */
 export async function confirm(io: Io, question: string): Promise<void> {
   if (!hasTerminal(io))
-    throw refusedError('there is no terminal for a confirmation. Nothing was changed. If the lines above are correct, add --yes');
-  if (!(await agrees(io, question))) throw refusedError('cancelled. Nothing was changed.');
+    throw new WithoutEffectError(
+      'there is no terminal for a confirmation',
+      'changed',
+      'If the lines above are correct, add --yes',
+    );
+  if (!(await agrees(io, question))) throw new WithoutEffectError('cancelled', 'changed');
 }
 
 export async function agrees(io: Io, question: string): Promise<boolean> {
@@ -57,7 +61,7 @@ export async function agrees(io: Io, question: string): Promise<boolean> {
   const reply = Buffer.from((await nextLine(io)) ?? '').toString();
   // Ctrl-D does not end the line of the question.
   if (!reply.endsWith('\n')) await writeTo(io.stderr, '\n');
-  if (reply === '') throw refusedError('cancelled. Nothing was changed.');
+  if (reply === '') throw new WithoutEffectError('cancelled', 'changed');
   return /^y(es)?$/i.test(reply.trim());
 }
 

@@ -1,4 +1,4 @@
-import { formatAge, parseDurationMs, parseTime, type TimeContext, zoneText } from '@env-cli/support';
+import { formatAge, parseDurationMs, parseTime, type TimeContext, zoneText, formatTimeBetween } from '@env-cli/support';
 import type { Command } from 'commander';
 
 import { usageError } from '../errors/cli-error.ts';
@@ -59,6 +59,6 @@ export function readGivenTimes(command: Command, now: Date): GivenTimes {
 function formatMeaning(time: Date, now: Date): string {
   const offsetMs = localOffsetMs(time.getTime());
   const local = formatTime(new Date(time.getTime() + offsetMs)).replace('Z', zoneText(offsetMs));
-  const distance = time > now ? `in ${formatAge(now, time).replace(' ago', '')}` : formatAge(time, now);
+  const distance = time > now ? `in ${formatTimeBetween(now, time)}` : formatAge(time, now);
   return `${formatTime(time)}${offsetMs === 0 ? '' : ` (${local})`}, ${distance}`;
 }

@@ -1,10 +1,11 @@
-import { mkdirSync, mkdtempSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, mkdtempSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
 
 import { ClusterFolder } from './cluster-folder.ts';
+import { masterKeysIn } from './master-keys.ts';
 import { unitName } from './member-configuration.ts';
 import { environmentOf } from './member-environment.ts';
 
@@ -53,4 +54,11 @@ test.each(['member.env', unitName])('an oversized file %s is refused before it i
   expect(() => environmentOf(folder, 'member-1', '/etc')).toThrow(
     `${name} has more than 1 MiB, the limit for a file in the folder`,
   );
+});
+
+test('a master key that other users can read is refused with a command for the whole folder', () => {
+  mkdirSync(folder.pathOf('member-1'));
+  writeFileSync(folder.pathOf('member-1/master.key'), '');
+  chmodSync(folder.pathOf('member-1/master.key'), 0o644);
+  expect(() => masterKeysIn(folder.path)).toThrow(`who could read every secret. Run: chmod -R go= ${folder.path}`);
 });

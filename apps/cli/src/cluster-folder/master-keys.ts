@@ -1,7 +1,7 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { masterKeyFile, masterKeyOf, MasterKeyProblem, type OpenMasterKey } from '@env-cli/encryption';
+import { ExposedKeyFile, masterKeyFile, masterKeyOf, MasterKeyProblem, type OpenMasterKey } from '@env-cli/encryption';
 import { hexOf, shellWord } from '@env-cli/support';
 
 import { refusedError } from '../errors/cli-error.ts';
@@ -42,6 +42,8 @@ function keyLinesOf(file: string, folder: string): readonly string[] {
   } catch (error) {
     if (!(error instanceof MasterKeyProblem)) throw error;
     // After a clone from Git, all keys of the folder are readable.
-    throw refusedError(error.message.replace(`chmod 0600 ${shellWord(file)}`, () => `chmod -R go= ${shellWord(folder)}`));
+    throw refusedError(
+      error instanceof ExposedKeyFile ? `${error.problem}. Run: chmod -R go= ${shellWord(folder)}` : error.message,
+    );
   }
 }

@@ -20,8 +20,8 @@ export class CliError extends Error {
   override readonly name = 'CliError';
   readonly exitCode: number;
 
-  constructor(exitCode: number, message: string) {
-    super(message);
+  constructor(exitCode: number, message: string, options?: ErrorOptions) {
+    super(message, options);
     this.exitCode = exitCode;
   }
 }
@@ -30,16 +30,28 @@ export function usageError(message: string): CliError {
   return new CliError(exitCodes.usage, message);
 }
 
-export function refusedError(message: string): CliError {
-  return new CliError(exitCodes.refused, message);
+export function refusedError(message: string, options?: ErrorOptions): CliError {
+  return new CliError(exitCodes.refused, message, options);
+}
+
+/** A refusal whose message says that the command has had no effect. */
+export class WithoutEffectError extends CliError {
+  /** The message without this statement, for a command that has had an effect in an earlier step. */
+  readonly problem: string;
+
+  constructor(problem: string, nothingWas: 'written' | 'changed', next = '') {
+    const rest = next === '' ? '' : ` ${next}`;
+    super(exitCodes.refused, `${problem}. Nothing was ${nothingWas}.${rest}`);
+    this.problem = `${problem}.${rest}`;
+  }
 }
 
 /** A write names a protected environment. A verb with `--request` replaces this error with the command that submits it. */
-export class ProtectedError extends CliError {
+export class ProtectedError extends WithoutEffectError {
   readonly environment: string;
 
   constructor(environment: string) {
-    super(exitCodes.refused, `${environment} is protected, and changes only by an approved request. Nothing was written.`);
+    super(`${environment} is protected, and changes only by an approved request`, 'written');
     this.environment = environment;
   }
 }

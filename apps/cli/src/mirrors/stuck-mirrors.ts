@@ -1,5 +1,5 @@
 import type { StuckMirror } from '@env-cli/client';
-import { keptSentenceIn, shellWord } from '@env-cli/support';
+import { shellWord } from '@env-cli/support';
 
 import { cell } from '../output/table.ts';
 import { oneLine } from '../output/text.ts';
@@ -20,7 +20,7 @@ export function formatStoppedMirrors(names: readonly string[]): string {
   );
 }
 
-function formatStuckMirror({ mirror, reason, environment, state, error }: StuckMirror): string {
+function formatStuckMirror({ mirror, reason, environment, state, error, kept }: StuckMirror): string {
   if (mirror === hiddenMirror) return `A mirror that you cannot see needs an operator (${reason}). Ask an administrator.`;
   switch (reason) {
     case 'paused':
@@ -30,8 +30,7 @@ function formatStuckMirror({ mirror, reason, environment, state, error }: StuckM
       if (environment === '') {
         return `Mirror ${mirror} could not deliver an environment. Run 'env-cli mirror status ${shellWord(mirror)} --state dead-letter', fix the error, then run ${retry}.`;
       }
-      if (keptSentenceIn(error) !== null)
-        return `Mirror ${mirror} could not deliver ${environment} (${state}): ${oneLine(error)}.`;
+      if (kept !== undefined) return `Mirror ${mirror} could not deliver ${environment} (${state}): ${oneLine(error)}.`;
       if (state === 'unsynced')
         return `Mirror ${mirror} could not deliver ${environment} (${state}): ${cell(error)}. ${driftAdvice(mirror, environment)}`;
       return `Mirror ${mirror} could not deliver ${environment} (${state}): ${cell(error)}. Fix the error, then run ${retry}.`;

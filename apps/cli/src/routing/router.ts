@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
-import { connectRegions, type RegionEndpoint, type RouterOptions, type TrafficRouter } from '@env-cli/client';
+import { connectRegions, type RegionEndpoint, type RouterOptions, type TrafficRouter, type EnvCliError } from '@env-cli/client';
 import { shellWord } from '@env-cli/support';
 
 import { refusedError } from '../errors/cli-error.ts';
@@ -39,9 +39,12 @@ export async function withRouter<T>(invocation: Invocation, work: (router: Traff
   const path = join(dirname(contextsPath(invocation.io.env)!), 'seen', `${id.slice(0, 16)}.json`);
   const read = (): string[] => (existsSync(path) ? [readFileWithin(path, inputLimits.settings).toString()] : []);
   const before = read();
-  const router = await connectRegions(regions, { ...routerOptionsOf(invocation), seen: before }).catch((error: Error) => {
-    throw error.message.startsWith('`seen`') ? refusedError(`${path} is damaged. Remove it: rm ${shellWord(path)}`) : error;
-  });
+  const router = await connectRegions(regions, { ...routerOptionsOf(invocation), seen: before }).catch(
+    (error: Partial<EnvCliError>) => {
+      const isDamaged = error.details?.violations?.[0]?.field === 'options.seen';
+      throw isDamaged ? refusedError(`${path} is damaged. Remove it: rm ${shellWord(path)}`) : error;
+    },
+  );
   const save = async (): Promise<void> => {
     if (router.seen === before[0]) return;
     await withFileLock(`${path}.lock`, async () => {

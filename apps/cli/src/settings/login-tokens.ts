@@ -25,7 +25,7 @@ export async function discover(
       [oidc.customFetch]: fetchOf(new HttpClient({ env })),
     });
   } catch (error) {
-    throw refusedError(`cannot load the settings of the issuer ${url}: ${issuerErrorText(error)}`);
+    throw refusedError(`cannot load the settings of the issuer ${url}: ${issuerErrorText(error)}`, connectionCauseOf(error));
   }
 }
 
@@ -79,7 +79,7 @@ async function spendRefreshToken(
     const cause = `the issuer ${login.issuer} did not renew it: ${issuerErrorText(error)}`;
     if (!isUnprocessed(error)) throw endedError(`, because ${cause}`);
     store(login);
-    throw refusedError(`your login needs a new token, and ${cause}. Try again later`);
+    throw refusedError(`your login needs a new token, and ${cause}. Try again later`, connectionCauseOf(error));
   }
   store(next);
   return next;
@@ -100,6 +100,12 @@ export async function revokeLogin(io: Io, login: Login): Promise<string | null> 
 
 function endedError(why = ''): CliError {
   return refusedError(`your login has ended${why}. Run 'env-cli login'`);
+}
+
+/** `doctor` reads the failure of a connection. Other causes can contain tokens. */
+function connectionCauseOf(error: unknown): ErrorOptions {
+  const { cause } = error as Error;
+  return cause instanceof HttpError ? { cause } : {};
 }
 
 /** Whether a request certainly had no effect at the issuer. */

@@ -45,9 +45,12 @@ export interface Flags {
   readonly reveal?: boolean;
 }
 
-/** An effective option. `from` is its source: `flag --endpoint`, `ENV_CLI_ENDPOINT`, `context prod` or `default`. */
+/** An effective option. */
 export interface Origin {
   readonly value: string;
+  /** `default` also stands for the current context, and for `PAGER`. */
+  readonly kind: 'flag' | 'variable' | 'context' | 'default';
+  /** Its source for a person: `flag --endpoint`, `ENV_CLI_ENDPOINT`, `context prod` or `default`. */
   readonly from: string;
 }
 
@@ -111,8 +114,8 @@ function regionNamesOf({ regionContexts, endpoint, context }: Settings['origins'
   return [...new Set(regionContexts.value.split(','))];
 }
 
-function rankOf({ from }: Origin): number {
-  return ['context ', 'ENV_CLI_', 'flag '].findIndex((start) => from.startsWith(start));
+function rankOf({ kind }: Origin): number {
+  return ['context', 'variable', 'flag'].indexOf(kind);
 }
 
 /** Like {@link readSettings}, but does not read the contexts of regions, so that `env-cli context` can repair them. */
@@ -125,8 +128,8 @@ export function readOwnSettings(flags: Flags, env: Env): Settings {
   ) as Record<OptionName, Origin>;
   if (connection !== null) {
     const from = connectionVariableOf(env)!;
-    origins.endpoint = { value: connection.endpoints.join(), from };
-    if (origins.namespace.from === 'default') origins.namespace = { value: connection.namespace, from };
+    origins.endpoint = { value: connection.endpoints.join(), kind: 'variable', from };
+    if (origins.namespace.from === 'default') origins.namespace = { value: connection.namespace, kind: 'variable', from };
   }
   for (const option of optionNames) {
     const { value, from } = origins[option];
@@ -198,8 +201,8 @@ function tlsOf({ ca, cert, key }: Settings['origins']): TlsSettings | null {
 /** Earlier versions stored relative paths in contexts. These still work in their directory. Throws in any other directory. */
 export function requireContextFiles({ origins, context }: Settings): void {
   const lost = fileOptionNames.filter((option) => {
-    const { value, from } = origins[option];
-    return from === `context ${context}` && !isAbsolute(value) && !existsSync(value);
+    const { value, kind } = origins[option];
+    return kind === 'context' && !isAbsolute(value) && !existsSync(value);
   });
   if (context === null || lost.length === 0) return;
   const flags = lost.map((option) => `${longFlagOf(option)} ${shellWord(origins[option].value)}`).join(' ');
@@ -229,24 +232,24 @@ function originOf(
   const { variable, default: byDefault } = globalOptions[option];
   const long = longFlagOf(option);
   if (option === 'pager') return pagerOf(flags, env, context, name);
-  if (flags[option] !== undefined) return { value: flags[option], from: `flag ${long}` };
+  if (flags[option] !== undefined) return { value: flags[option], kind: 'flag', from: `flag ${long}` };
   const fromEnv = nonEmpty(env[variable]);
-  if (fromEnv !== undefined) return { value: fromEnv, from: variable };
+  if (fromEnv !== undefined) return { value: fromEnv, kind: 'variable', from: variable };
   const fromContext = context[option];
-  if (fromContext !== undefined) return { value: fromContext, from: `context ${name}` };
-  if (option === 'context') return { value: name ?? '', from: name === null ? 'default' : "'context use'" };
-  return { value: byDefault, from: 'default' };
+  if (fromContext !== undefined) return { value: fromContext, kind: 'context', from: `context ${name}` };
+  if (option === 'context') return { value: name ?? '', kind: 'default', from: name === null ? 'default' : "'context use'" };
+  return { value: byDefault, kind: 'default', from: 'default' };
 }
 
 /** The precedence is that of git. An empty variable turns the pager off. */
 function pagerOf(flags: Flags, env: Env, context: Context, name: string | null): Origin {
-  if (flags.pager === false) return { value: '', from: 'flag --no-pager' };
+  if (flags.pager === false) return { value: '', kind: 'flag', from: 'flag --no-pager' };
   const ownVariable = env['ENV_CLI_PAGER'];
-  if (ownVariable !== undefined) return { value: ownVariable, from: 'ENV_CLI_PAGER' };
-  if (context.pager !== undefined) return { value: context.pager, from: `context ${name}` };
+  if (ownVariable !== undefined) return { value: ownVariable, kind: 'variable', from: 'ENV_CLI_PAGER' };
+  if (context.pager !== undefined) return { value: context.pager, kind: 'context', from: `context ${name}` };
   const pagerVariable = env['PAGER'];
-  if (pagerVariable !== undefined) return { value: pagerVariable, from: 'PAGER' };
-  return { value: pagerDefault, from: 'default' };
+  if (pagerVariable !== undefined) return { value: pagerVariable, kind: 'default', from: 'PAGER' };
+  return { value: pagerDefault, kind: 'default', from: 'default' };
 }
 
 /** An empty environment variable counts as not set. */

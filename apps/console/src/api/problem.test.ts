@@ -1,8 +1,8 @@
 import { Code, ConnectError } from '@connectrpc/connect';
-import { ErrorInfoSchema } from '@env-cli/wire/messages';
+import { BadRequestSchema, ErrorInfoSchema } from '@env-cli/wire/messages';
 import { expect, test } from '@jest/globals';
 
-import { isTemporary } from './problem.ts';
+import { isTemporary, problemOf } from './problem.ts';
 
 test.each([
   ['REQUEST_INCOMPLETE', true],
@@ -11,4 +11,22 @@ test.each([
 ])('the console repeats a call after the reason %s: %s', (reason, isRepeated) => {
   const error = new ConnectError('refused', Code.DeadlineExceeded, {}, [{ desc: ErrorInfoSchema, value: { reason } }]);
   expect(isTemporary(error)).toBe(isRepeated);
+});
+
+function invalidField(field: string, description: string, metadata: Record<string, string>): ConnectError {
+  return new ConnectError(`${field}: ${description}`, Code.InvalidArgument, {}, [
+    { desc: ErrorInfoSchema, value: { reason: 'INVALID_FIELD', metadata } },
+    { desc: BadRequestSchema, value: { fieldViolations: [{ field, description }] } },
+  ]);
+}
+
+test.each([
+  ['has other words', { setting: 'region', short_problem: 'must be a name' }, 'region', 'Must be a name'],
+  ['has other words', { setting: 'min' }, 'min', 'Has other words'],
+  // Version 0.7.0 sends no metadata.
+  ['is not a valid target: the option region must be a name', {}, 'region', 'Must be a name'],
+  ['is not a valid target: the vault is unknown', {}, 'vault', 'The vault is unknown'],
+  ['min must not be above max', {}, 'min', 'Min must not be above max'],
+])('a form finds the setting of the refusal "%s" with the metadata %j', (description, metadata, setting, atSetting) => {
+  expect(problemOf(invalidField('a.b', description, metadata))).toMatchObject({ field: 'a.b', setting, atSetting });
 });

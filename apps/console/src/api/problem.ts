@@ -1,6 +1,8 @@
 import { Code, ConnectError } from '@connectrpc/connect';
+import { releasedSettingIn, releasedShortProblemIn } from '@env-cli/support';
 import { ErrorInfoSchema, type Reason, reasonTable } from '@env-cli/wire/messages';
 
+import { capitalized } from '../base/wording.ts';
 import { wordingOf } from './refusal-wording.ts';
 
 export { namesOfPath } from './refusal-wording.ts';
@@ -15,6 +17,10 @@ export interface Problem {
   readonly field?: string;
   /** The message without the name of the field. */
   readonly atField?: string;
+  /** The setting that causes the problem, if `field` does not name it. */
+  readonly setting?: string | undefined;
+  /** The message for the field of that setting. */
+  readonly atSetting?: string;
 }
 
 const connectionCodes = new Set([Code.Unknown, Code.Unavailable, Code.DeadlineExceeded, Code.Canceled]);
@@ -42,7 +48,15 @@ export function problemOf(error: unknown): Problem {
   const sent = info?.reason === 'REQUEST_INCOMPLETE' ? 'DEADLINE_EXCEEDED' : (info?.reason ?? '');
   const reason = Object.hasOwn(reasonTable, sent) ? (sent as Reason) : 'OTHER';
   const metadata = info?.metadata ?? {};
-  return { reason, metadata, ...wordingOf(reason, error.rawMessage) };
+  const wording = wordingOf(reason, error.rawMessage);
+  const { atField } = wording;
+  if (atField === undefined) return { reason, metadata, ...wording };
+  const { setting, short_problem: short } = metadata;
+  const inForm =
+    setting === undefined && short === undefined
+      ? { setting: releasedSettingIn(atField), atSetting: capitalized(releasedShortProblemIn(atField)) }
+      : { setting, atSetting: short === undefined ? atField : capitalized(wordingOf(reason, short).message) };
+  return { reason, metadata, ...wording, ...inForm };
 }
 
 /** Whether the same call can succeed later. */

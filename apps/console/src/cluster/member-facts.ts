@@ -1,8 +1,11 @@
 import { durationMs, type Timestamp, timestampDate } from '@bufbuild/protobuf/wkt';
 import type { DoctorFacts, MemberStatus } from '@env-cli/doctor';
-import { AlarmKind, type ClusterStatusResponse, LossScope, MemberRole } from '@env-cli/wire/messages';
+import type { SilenceCause } from '@env-cli/support';
+import { AlarmKind, type ClusterStatusResponse, LossScope, MemberRole, SilenceReason } from '@env-cli/wire/messages';
 
 import { enumName } from '../base/wording.ts';
+
+const silenceCauses: Readonly<Record<number, SilenceCause>> = { [SilenceReason.NO_API]: 'no-api', [SilenceReason.LATE]: 'late' };
 
 /** A status, with the time of its call. */
 export interface TimedStatus {
@@ -61,10 +64,11 @@ function statusOf(status: ClusterStatusResponse): MemberStatus {
 }
 
 export function memberFactsOf({ status: { members }, ...times }: TimedStatus): DoctorFacts['members'] {
-  const reports = members.map(({ member, status, error }) => ({
+  const reports = members.map(({ member, status, error, silence }) => ({
     member: { ...numeric(member!), role: wordOf(MemberRole, member!.role) },
     status: status ? statusOf(status) : null,
     error,
+    ...(silence !== SilenceReason.UNSPECIFIED && { silence: silenceCauses[silence] ?? 'other' }),
   }));
   return { value: { reports, ...times } };
 }

@@ -17,3 +17,8 @@ const translations: readonly (readonly [RegExp, string])[] = [
 export function inDialogWords(message: string): string {
   return translations.reduce((text, [advice, words]) => text.replace(advice, words), message);
 }
+
+/** Whether the words of the dialog for this message name the field of an option. */
+export function namesOption(message: string, option: 'nested' | 'select'): boolean {
+  return message.includes(`--${option}`);
+}

@@ -18,7 +18,7 @@ import { NameInput } from '../controls/name-input.tsx';
 import { announce } from '../controls/notice.tsx';
 import { Callout, Failure } from '../controls/states.tsx';
 import { DerivedDialog } from './derived-dialog.tsx';
-import { inDialogWords } from './import-advice.ts';
+import { inDialogWords, namesOption } from './import-advice.ts';
 import { ImportMarks, proposedMarks } from './import-marks.tsx';
 import { importedNames } from './import-run.tsx';
 import { changesOfImport, lossesAmong, parseFile, proposedName, type ReadingOptions } from './imported-file.ts';
@@ -56,7 +56,7 @@ const lossModes = [
 ] as const;
 
 /** One sentence at the field “References” replaces these warnings. */
-const isAboutReference = ({ problem }: { readonly problem: string }): boolean => problem.includes('--templates');
+const isAboutReference = ({ isReference }: FileWarning): boolean => isReference === true;
 
 const listed = (names: readonly string[]): string =>
   names.slice(0, namesShownMax).join(', ') + (names.length > namesShownMax ? ` and ${names.length - namesShownMax} more` : '');
@@ -156,7 +156,7 @@ function ImportDialog({ place, files, cell }: ImportDialogProps): ReactNode {
   // These fields appear when a refusal or a warning names their option.
   const problems = [error?.message, ...parsed.flatMap((file) => file.warnings.map(({ problem }) => problem))];
   const offers = (option: 'nested' | 'select'): boolean =>
-    option in options || problems.some((problem) => problem?.includes(`--${option}`));
+    option in options || problems.some((problem) => namesOption(problem ?? '', option));
 
   const referring = [...new Set(parsed.flatMap((file) => file.warnings.filter(isAboutReference).map(({ name }) => name)))];
   const warnings = parsed.map((file) =>

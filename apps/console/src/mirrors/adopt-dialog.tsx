@@ -22,12 +22,12 @@ import { useMirrors } from './mirror-queries.ts';
 function atField(error: unknown, provider: string): unknown {
   if (error instanceof UnknownExclusion) return new FieldError('exclude', `${capitalized(error.message)}. Use a whole name.`);
   const refusal = placed(error, fieldsOfStore(provider), true);
-  const { field, reason, atField: text } = problemOf(refusal);
+  const { field, reason, setting, atField: text } = problemOf(refusal);
   if (field === undefined || text === undefined) return refusal;
   // A right for the environments is missing, and the folder decides their names.
   if (reason === null && field === 'prefix') return new FieldError('into', text);
   // The folder also decides the placement whose home a mirror follows.
-  if (field === 'mirror.prefix' && /placement|slots/.test(text)) return new FieldError('into', inAdoptionWords(text));
+  if (field === 'mirror.prefix' && setting === 'follow_home') return new FieldError('into', inAdoptionWords(text));
   return new FieldError(
     field.replace(/^(layout|name_template)$/, (name) => `option_${name.replace('_t', 'T')}`),
     inAdoptionWords(text),

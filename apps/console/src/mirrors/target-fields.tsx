@@ -66,16 +66,13 @@ export function targetOf(provider: string, fields: readonly FormField[], form: F
   return create(MirrorTargetSchema, { provider: { case: localName, value } as MirrorTarget['provider'] });
 }
 
-/** Places the refusal of a target at an option, which a member names in the path or at the start of its message. */
-export function refusalOfOption({ field = '', atField = '' }: Problem, fields: readonly FormField[]): FieldError {
-  const text = atField.replace(/^Is not a valid target: /, '');
-  const named = /^the (?:option )?(\w+)/.exec(text)?.[1];
+/** Places the refusal of a target at an option, which a member names in the path or as the setting. */
+export function refusalOfOption({ field = '', setting, atSetting = '' }: Problem, fields: readonly FormField[]): FieldError {
   const inPath = namesOfPath(field)[0]!.replaceAll('_', '');
   const found =
     fields.find(({ property }) => property.replace(/Ms$/, '').toLowerCase() === inPath) ??
-    fields.find(({ key }) => key === named);
-  if (found === undefined) return new FieldError('provider', capitalized(text));
-  return new FieldError(nameOf(found), capitalized(text.replace(/^the option \w+ /, '')));
+    fields.find(({ key }) => key === setting);
+  return new FieldError(found === undefined ? 'provider' : nameOf(found), atSetting);
 }
 
 export function TargetFields({ fields, values }: { readonly fields: readonly FormField[]; readonly values: Values }): ReactNode {

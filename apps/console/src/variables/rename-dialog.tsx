@@ -1,4 +1,6 @@
 import { variablePattern } from '@env-cli/formats';
+import { isReleasedLeftRule } from '@env-cli/support';
+import type { Warning } from '@env-cli/wire/messages';
 import { type ReactNode, useState } from 'react';
 
 import type { Shown } from '../api/environments.ts';
@@ -124,7 +126,7 @@ export function RenameDialog({
             <Effects
               preview={{ ...preview, canFreeze: false }}
               named={plan.written}
-              hasNote={(note) => note.includes(` has a rule for ${from},`)}
+              hasNote={(note) => isAboutLeftRule(preview.result?.consequences?.warnings ?? [], note, from)}
             />
           )}
           {isResolved && (
@@ -163,4 +165,10 @@ export function RenameDialog({
       )}
     </Dialog>
   );
+}
+
+/** Whether a note of the cluster says that a rule of a schema stays with the old name. */
+function isAboutLeftRule(warnings: readonly Warning[], note: string, from: string): boolean {
+  const { code, variables = [] } = warnings.find(({ message }) => message === note) ?? {};
+  return variables.length === 0 ? isReleasedLeftRule(note, from) : code === 'NAME_IN_USE' && variables.includes(from);
 }

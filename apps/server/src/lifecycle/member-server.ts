@@ -169,7 +169,7 @@ export class MemberServer {
     member.stopped.catch((error: unknown) => {
       // Peers can reject this member's data directory at the start or a moment later. Both have the exit code of a refused start.
       if (error instanceof MemberRefused) this.#failed.reject(dataRefusalOf(error));
-      else this.#fail(error instanceof Error ? error.message : String(error));
+      else this.#failed.reject(error instanceof Error ? error : new Error(String(error)));
     });
   }
 

@@ -73,22 +73,25 @@ export type UnavailableCode =
 export class MemberUnavailable extends Error {
   override readonly name = 'MemberUnavailable';
   readonly code: UnavailableCode;
+  /** Whether the disk of this member is the cause. */
+  readonly isStalled: boolean;
 
-  constructor(code: UnavailableCode, message: string) {
+  constructor(code: UnavailableCode, message: string, { isStalled = false } = {}) {
     super(message);
     this.code = code;
+    this.isStalled = isStalled;
   }
 }
 
 /** The error of a stalled member for a request that it has not executed. All clients and regions repeat this code at another member. */
 export function stalledError(): MemberUnavailable {
-  return new MemberUnavailable('no-leader', `${stallProblem}. Retry on another member.`);
+  return new MemberUnavailable('no-leader', `${stallProblem}. Retry on another member.`, { isStalled: true });
 }
 
 /** The error of a stalled member for a call that may have written. */
 export function stalledOutcomeError(): MemberUnavailable {
   const next = 'A write may have been executed. A retry in the same session on another member is applied only once.';
-  return new MemberUnavailable('outcome-unknown', `${stallProblem}. ${next}`);
+  return new MemberUnavailable('outcome-unknown', `${stallProblem}. ${next}`, { isStalled: true });
 }
 
 /** The cluster as this member sees it. The consensus thread updates the view, so reading it is cheap. */

@@ -182,7 +182,7 @@ export class ThreadedMember implements Member {
     const refusal = this.#refusal(deadlineMs);
     if (refusal !== null) {
       this.#pendingProposals.failed[refusal.code]++;
-      return Promise.reject(new MemberUnavailable(refusal.code, refusal.message));
+      return Promise.reject(new MemberUnavailable(refusal.code, refusal.message, refusal));
     }
     const counter = ++this.#lastCounter;
     const requestId = { member: this.identity.memberId, startNonce: this.#parts.startNonce, counter };
@@ -334,9 +334,9 @@ export class ThreadedMember implements Member {
     return undefined;
   }
 
-  #refusal(deadlineMs: number): { readonly code: FailedCode; readonly message: string } | null {
+  #refusal(deadlineMs: number): { readonly code: FailedCode; readonly message: string; readonly isStalled?: true } | null {
     if (this.#state !== 'running') return { code: 'stopping', message: stoppingMessage };
-    if (this.disk.isStalled) return { code: 'no-leader', message: stalledError().message };
+    if (this.disk.isStalled) return { code: 'no-leader', message: stalledError().message, isStalled: true };
     if (deadlineMs <= processMs()) {
       return { code: 'deadline-exceeded', message: 'the deadline passed before the command was proposed.' };
     }

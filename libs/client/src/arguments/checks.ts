@@ -52,12 +52,12 @@ function argumentsCheck(call: string, { parameters }: Signature): ArgumentsCheck
   };
 }
 
-function errorOf(call: string, argument: string, { path, expected, actual }: Mismatch): EnvCliError {
+function errorOf(call: string, argument: string, { path, expected, limitedTypes, actual }: Mismatch): EnvCliError {
   const field = `${argument}${path}`;
   const alternatives = expected.length === 1 ? expected[0] : `${expected.slice(0, -1).join(', ')} or ${expected.at(-1)}`;
   // "not a string" would be misleading where some strings are allowed.
-  const isOtherString = typeof actual === 'string' && expected.some((each) => each.startsWith("'"));
-  const isOtherNumber = typeof actual === 'number' && expected.some((each) => each.endsWith('0 or more'));
+  const isOtherString = typeof actual === 'string' && limitedTypes.includes('string');
+  const isOtherNumber = typeof actual === 'number' && limitedTypes.includes('number');
   const description = `must be ${alternatives}${isOtherString ? '' : `, not ${isOtherNumber ? actual : kindOf(actual)}`}`;
   return new EnvCliError({
     reason: 'INVALID_FIELD',

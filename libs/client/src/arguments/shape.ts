@@ -17,12 +17,16 @@ export interface Signature {
   readonly parameters: Readonly<Record<string, Shape>>;
 }
 
+type LimitedType = 'string' | 'number';
+
 /** The place at which a value differs from its shape. */
 export interface Mismatch {
   /** For example `.variables[0]`. Empty for the value itself. */
   readonly path: string;
   /** The alternatives that are allowed there. */
   readonly expected: readonly string[];
+  /** The types of which only some values are allowed there. */
+  readonly limitedTypes: readonly LimitedType[];
   /** Can be a secret. */
   readonly actual: unknown;
   /** Whether the place is the property that selects a variant, such as `kind`. */
@@ -48,14 +52,14 @@ const simpleShapes = {
   null: ['null', (value) => value === null],
   string: ['a string', (value) => typeof value === 'string'],
   boolean: ['a boolean', (value) => typeof value === 'boolean'],
-  count: ['an integer of 0 or more', (value) => Number.isSafeInteger(value) && (value as number) >= 0],
-  number: ['a finite number of 0 or more', isAmount],
-  limit: ['a number of 0 or more', (value) => isAmount(value) || value === Infinity],
+  count: ['an integer of 0 or more', (value) => Number.isSafeInteger(value) && (value as number) >= 0, 'number'],
+  number: ['a finite number of 0 or more', isAmount, 'number'],
+  limit: ['a number of 0 or more', (value) => isAmount(value) || value === Infinity, 'number'],
   function: ['a function', (value) => typeof value === 'function'],
   bytes: ['a Uint8Array', (value) => classOf(value) === 'Uint8Array'],
   date: ['a valid Date', (value) => classOf(value) === 'Date' && !Number.isNaN((value as Date).getTime())],
   signal: ['an AbortSignal', (value) => typeof (value as Partial<AbortSignal> | null)?.addEventListener === 'function'],
-} satisfies Record<string, readonly [expected: string, isValid: (value: unknown) => boolean]>;
+} satisfies Record<string, readonly [expected: string, isValid: (value: unknown) => boolean, limitedType?: LimitedType]>;
 
 /**
  * Options for which null means the default. Elsewhere null is refused, because an omitted `ifRevision` or `environments` would
@@ -71,23 +75,24 @@ function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
   return Object.getPrototypeOf(value) === Object.prototype || !containers.includes(classOf(value));
 }
 
-function mismatch(expected: readonly string[], actual: unknown): Mismatch {
-  return { path: '', expected, actual, isTag: false };
+function mismatch(expected: readonly string[], actual: unknown, limitedType?: LimitedType): Mismatch {
+  return { path: '', expected, limitedTypes: limitedType === undefined ? [] : [limitedType], actual, isTag: false };
 }
 
-function below(step: string, { path, expected, actual }: Mismatch, isTag = false): Mismatch {
-  return { path: `${step}${path}`, expected, actual, isTag };
+function below(step: string, inner: Mismatch, isTag = false): Mismatch {
+  return { ...inner, path: `${step}${inner.path}`, isTag };
 }
 
 /** Creates the check for a shape once, so that a call does not interpret the shape. */
 export function checkOf(shape: Shape): Check {
   if (typeof shape === 'string') {
-    const [expected, isValid] = simpleShapes[shape];
-    return (value) => (isValid(value) ? null : mismatch([expected], value));
+    const [expected, isValid, limitedType] = simpleShapes[shape];
+    return (value) => (isValid(value) ? null : mismatch([expected], value, limitedType));
   }
   if ('values' in shape) {
     const expected = shape.values.map((each) => (typeof each === 'string' ? `'${each}'` : String(each)));
-    return (value) => (shape.values.includes(value as string) ? null : mismatch(expected, value));
+    const limitedType = shape.values.some((each) => typeof each === 'string') ? 'string' : undefined;
+    return (value) => (shape.values.includes(value as string) ? null : mismatch(expected, value, limitedType));
   }
   if ('items' in shape) return itemsCheck(checkOf(shape.items));
   if ('entries' in shape) return entriesCheck(checkOf(shape.entries));
@@ -158,5 +163,6 @@ function closestOf(mismatches: readonly Mismatch[]): Mismatch {
   const [deepest] = selected.toSorted((a, b) => b.path.split('.').length - a.path.split('.').length);
   const closest = selected.find(({ actual }) => actual !== undefined) ?? deepest ?? inner[0] ?? mismatches[0]!;
   const peers = closest.path === '' || closest.isTag ? mismatches.filter(({ path }) => path === closest.path) : [closest];
-  return { ...closest, expected: [...new Set(peers.flatMap(({ expected }) => expected))] };
+  const limitedTypes = peers.flatMap((peer) => peer.limitedTypes);
+  return { ...closest, expected: [...new Set(peers.flatMap(({ expected }) => expected))], limitedTypes };
 }

@@ -15,7 +15,7 @@ interface PushOptions extends MirrorRepairOptions {
 }
 
 /** See `CloudSyncItem`. */
-interface Pushed {
+interface Pushed extends Pick<EnvironmentDelivery, 'kept'> {
   readonly environment: string;
   readonly outcome: 'delivered' | 'pending' | 'failed';
   readonly variables: readonly CloudVariableDifference[];
@@ -83,15 +83,15 @@ function outcomeOf(
   delivery: EnvironmentDelivery,
   { done, problem }: MirrorRepair,
   isPaused: boolean,
-): Pick<Pushed, 'outcome' | 'error'> {
-  const { state, pendingRevision, nextAttemptTime, error } = delivery;
+): Pick<Pushed, 'outcome' | 'error' | 'kept'> {
+  const { state, pendingRevision, nextAttemptTime, error, kept } = delivery;
   if (state === 'synced') {
     if (!done) return { outcome: 'pending', error: 'the target did not respond to the comparison in time' };
     return { outcome: 'delivered', error: problem === '' ? '' : `drift can remain: ${problem}` };
   }
   // Nothing is pending for an abandoned or frozen environment.
   if (isDeadLetter(delivery) || (state !== 'pending' && pendingRevision === 0 && nextAttemptTime === null))
-    return { outcome: 'failed', error };
+    return { outcome: 'failed', error, ...(kept && { kept }) };
   return { outcome: 'pending', error: isPaused ? 'the mirror is paused' : error };
 }
 

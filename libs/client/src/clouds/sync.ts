@@ -1,3 +1,4 @@
+import type { KeptCause } from '@env-cli/support';
 import type { Reason } from '@env-cli/wire';
 
 import type { CallOptions } from '../calls/options.ts';
@@ -67,10 +68,14 @@ export interface CloudSyncItem {
   readonly repaired?: readonly string[];
   /** The objects that the mirror has deleted during `push`. Absent if there are none. */
   readonly deleted?: readonly string[];
+  /** The keys of the objects that `pull` has left out, with their reasons in `error`. Absent if there are none. */
+  readonly skipped?: readonly string[];
   /** What to check after `pull` has imported lost values. Absent if there is nothing. */
   readonly notes?: readonly string[];
   /** Why the environment is not equal. Never contains a value. Can be empty. */
   readonly error: string;
+  /** Set if `push` has failed because the mirror keeps an object until a person decides. */
+  readonly kept?: KeptCause;
   /** The reason of the failed call; null if no call failed. */
   readonly reason: Reason | null;
 }
@@ -258,6 +263,7 @@ async function pullOne(
     outcome: written ? 'imported' : planned,
     variables: different,
     ...(notes && { notes }),
+    ...(unfitObjects.length > 0 && { skipped: unfitObjects.map(({ key }) => key) }),
     error,
     reason: null,
   };

@@ -1,5 +1,6 @@
 import { create } from '@bufbuild/protobuf';
 import { durationFromMs, durationMs, timestampDate } from '@bufbuild/protobuf/wkt';
+import type { SilenceCause } from '@env-cli/support';
 import {
   type Alarm as WireAlarm,
   AlarmKind as WireAlarmKind,
@@ -31,6 +32,7 @@ import {
   ClusterTransferLeaderRequestSchema,
   MemberRole as WireRole,
   type ClusterStatusResponse,
+  SilenceReason,
 } from '@env-cli/wire';
 
 import { type Backup, beginBackup, type StoredBackup, storedBackupOf } from './backup.ts';
@@ -179,7 +181,11 @@ export interface MemberReport {
   readonly member: MemberInfo;
   readonly status: ClusterStatus | null;
   readonly error: string | null;
+  /** The kind of the error. Absent without an error, and from members before 0.8.0. */
+  readonly silence?: SilenceCause;
 }
+
+const silenceCauses: Readonly<Record<number, SilenceCause>> = { [SilenceReason.NO_API]: 'no-api', [SilenceReason.LATE]: 'late' };
 
 /** A member as another member sees it. */
 export interface MemberInfo {
@@ -317,10 +323,11 @@ export class Cluster {
     const { header, members } = membersOf({ ...response, members: response.members.map(({ member }) => member!) });
     return {
       header,
-      members: response.members.map(({ status, error }, at) => ({
+      members: response.members.map(({ status, error, silence }, at) => ({
         member: members[at]!,
         status: status === undefined ? null : statusOf(status),
         error: error || null,
+        ...(silence !== SilenceReason.UNSPECIFIED && { silence: silenceCauses[silence] ?? 'other' }),
       })),
     };
   }

@@ -22,7 +22,7 @@ import {
 } from '@grpc/grpc-js';
 
 import { isExpired, expiredError, onExpired, type Bounds } from '../calls/bounds.ts';
-import { EnvCliError } from '../errors/error.ts';
+import { type ConnectionProblem, EnvCliError } from '../errors/error.ts';
 import { errorOfCall } from '../errors/grpc-errors.ts';
 import type { AccessTokens } from '../credentials/access-tokens.ts';
 import { AcceptedConnections } from './accepted-connections.ts';
@@ -122,14 +122,16 @@ export class Channel {
       const outcome = await this.#settle(timeoutMs);
       this.#isQueued = outcome === 'late' && (wasQueued || (await accepted.exist()));
       if (outcome === 'connected') return;
-      if (outcome === 'late')
-        throw this.#connectError(pendingLookupOf(this.address) ?? `no connection within ${timeoutMs / 1000} s`);
+      if (outcome === 'late') {
+        const lookup = pendingLookupOf(this.address);
+        const why = lookup ?? `no connection within ${timeoutMs / 1000} s`;
+        throw this.#connectError({ problem: lookup === null ? 'other' : 'dns', why });
+      }
     } finally {
       accepted.end();
     }
-    if (this.#retired) throw this.#connectError('no response to the handshake');
-    const { why, certificateRefused } = await this.#findCause();
-    throw this.#connectError(why, certificateRefused ? 'CERTIFICATE_REFUSED' : undefined);
+    if (this.#retired) throw this.#connectError({ problem: 'other', why: 'no response to the handshake' });
+    throw this.#connectError(await this.#findCause());
   }
 
   /** Whether the member has accepted the TCP connection, but did not complete the handshake during {@link connect}. It is busy, or it hangs. */
@@ -153,8 +155,10 @@ export class Channel {
     });
   }
 
-  #connectError(why: string, reason: Reason = 'CONNECTION_LOST'): EnvCliError {
-    return new EnvCliError({ reason, message: `${this.address}: ${why}` });
+  #connectError({ problem, why, certificateRefused }: ConnectFailure): EnvCliError {
+    const message = `${this.address}: ${why}`;
+    const reason: Reason = certificateRefused ? 'CERTIFICATE_REFUSED' : 'CONNECTION_LOST';
+    return new EnvCliError({ reason, message, failedConnections: [{ address: this.address, problem, message }] });
   }
 
   async #findCause(): Promise<ConnectFailure> {
@@ -163,13 +167,14 @@ export class Channel {
     // A Node.js server that rejects a client certificate closes the connection after the handshake without an alert. If the
     // member requires a certificate and closed this connection, it rejected the certificate.
     if (certFile !== undefined && connectionClosed.test(details) && (await this.#requiresCertificate()))
-      return { why: certificateRefusalCause(certFile), certificateRefused: true };
+      return { problem: 'client-certificate', why: certificateRefusalCause(certFile), certificateRefused: true };
     // A member with TLS closes a connection without it.
     if (this.#settings.tls === null && connectionClosed.test(details) && (await usesTls(this.address)))
-      return { why: tlsRequired, certificateRefused: false };
+      return { problem: 'tls-required', why: 'the member uses TLS: set caFile (--ca) to the certificate of its CA' };
     const problem = memberProblemOf(details);
-    if (problem !== null) return { why: await memberCertificateCause(this.address, problem), certificateRefused: true };
-    return connectFailureOf(details);
+    if (problem === null) return connectFailureOf(details);
+    const why = await memberCertificateCause(this.address, problem);
+    return { problem: problem === 'expired' ? 'member-certificate-expired' : 'tls', why, certificateRefused: true };
   }
 
   /** A failed connection does not report its cause. A call on it fails at once with the cause. */
@@ -189,7 +194,7 @@ export class Channel {
       await anonymous.connect(probeMs);
       return false;
     } catch (error) {
-      return (error as EnvCliError).message.endsWith(certificateRequired);
+      return (error as EnvCliError).failedConnections.some(({ problem }) => problem === 'certificate-required');
     } finally {
       anonymous.close();
     }
@@ -313,9 +318,10 @@ export class Channel {
 
 /** Why a connection failed. */
 interface ConnectFailure {
+  readonly problem: ConnectionProblem;
   readonly why: string;
   /** One side rejected the certificate of the other. Another attempt would fail as well. */
-  readonly certificateRefused: boolean;
+  readonly certificateRefused?: true;
 }
 
 /** Time limit in milliseconds for the test connection without a client certificate. */
@@ -324,21 +330,26 @@ const probeMs = 1_000;
 /** Messages of grpc-js for a connection that was closed before the first HTTP/2 frame. */
 const connectionClosed = /Failed to connect|ECONNRESET|socket hang up|closed before/;
 
-export const tlsRequired = 'the member uses TLS: set caFile (--ca) to the certificate of its CA';
-
-const certificateRequired =
-  'the member requires a client certificate that its CA signed: set certFile and keyFile (--cert, --key)';
-
 /** Certificate errors of OpenSSL and Node.js, each with the message for the user. */
-const certificateProblems: readonly (readonly [RegExp, string])[] = [
-  [/certificate required|alert number 116|bad certificate|alert number 42/i, certificateRequired],
-  [/certificate expired|alert number 45/i, 'the member reports that your certificate has expired: renew it'],
+const certificateProblems: readonly (readonly [RegExp, ConnectionProblem, string])[] = [
+  [
+    /certificate required|alert number 116|bad certificate|alert number 42/i,
+    'certificate-required',
+    'the member requires a client certificate that its CA signed: set certFile and keyFile (--cert, --key)',
+  ],
+  [
+    /certificate expired|alert number 45/i,
+    'client-certificate',
+    'the member reports that your certificate has expired: renew it',
+  ],
   [
     /unknown ca|alert number 48/i,
+    'client-certificate',
     'the member does not trust the CA that signed your certificate: use a certificate that its CA signed',
   ],
   [
     /unable to verify|self-signed|UNABLE_TO_GET_ISSUER|unable to get local issuer/i,
+    'tls',
     'the certificate of the member was not signed by the given CA: check caFile (--ca), or replace the connection',
   ],
 ];
@@ -354,18 +365,20 @@ function connectFailureOf(details: string): ConnectFailure {
   const last = /Last error: (?:Error: )?(?<why>.*?)(?:\. Resolution note: .*)?$/.exec(details)?.groups?.['why'] ?? details;
   const certificateProblem = certificateProblems.find(([sign]) => sign.test(last));
   return certificateProblem === undefined
-    ? { why: otherCauseOf(details, last), certificateRefused: false }
-    : { why: certificateProblem[1], certificateRefused: true };
+    ? otherFailureOf(details, last)
+    : { problem: certificateProblem[1], why: certificateProblem[2], certificateRefused: true };
 }
 
-function otherCauseOf(details: string, last: string): string {
-  if (details.startsWith('Name resolution failed')) return 'the host name cannot be resolved';
-  if (/not yet valid/i.test(last)) return 'the certificate of the member is not valid yet: set the clock of this machine';
-  if (last.includes('ECONNREFUSED')) return 'connection refused';
+function otherFailureOf(details: string, last: string): ConnectFailure {
+  if (details.startsWith('Name resolution failed')) return { problem: 'dns', why: 'the host name cannot be resolved' };
+  if (/not yet valid/i.test(last))
+    return { problem: 'tls', why: 'the certificate of the member is not valid yet: set the clock of this machine' };
+  if (last.includes('ECONNREFUSED')) return { problem: 'other', why: 'connection refused' };
   if (/wrong version number|packet length too long|EPROTO/i.test(last))
-    return 'the member does not use TLS: connect without certificates';
-  if (last.includes('Protocol error')) return 'no gRPC, as at an HTTP port: use the gRPC port, usually 7371';
-  return last === '' ? 'no connection' : last;
+    return { problem: 'tls', why: 'the member does not use TLS: connect without certificates' };
+  if (last.includes('Protocol error'))
+    return { problem: 'other', why: 'no gRPC, as at an HTTP port: use the gRPC port, usually 7371' };
+  return { problem: /(?:^| )(?:TLS|certificate)\b/.test(last) ? 'tls' : 'other', why: last === '' ? 'no connection' : last };
 }
 
 /** Returns the probable cause for a rejected client certificate. */

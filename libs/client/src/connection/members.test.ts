@@ -92,6 +92,9 @@ describe('a client connects to a member that responds', () => {
     const error = await failure(connect([unusedAddress, '127.0.0.1:2'], { ...quick, connectTimeoutMs: 300 }));
     expect(error).toMatchObject({ reason: 'UNREACHABLE', code: 'UNAVAILABLE', outcomeUnknown: false });
     expect(error.message).toBe('cannot connect to any member: 127.0.0.1:1: connection refused; 127.0.0.1:2: connection refused');
+    expect(error.failedConnections).toEqual(
+      [unusedAddress, '127.0.0.1:2'].map((address) => ({ address, problem: 'other', message: `${address}: connection refused` })),
+    );
   });
 
   test('a lazy client connects with the first call, and calls wait within the connect timeout', async () => {

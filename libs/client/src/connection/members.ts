@@ -4,10 +4,10 @@ import { Consistency, Environments } from '@env-cli/wire';
 
 import { backoffMs, type BackoffOptions } from './backoff.ts';
 import { boundsFrom, expiredError, within, type Bounds } from '../calls/bounds.ts';
-import { Channel, type ChannelSettings, tlsRequired } from './channel.ts';
+import { Channel, type ChannelSettings } from './channel.ts';
 import { turnToConnect } from './connection-turns.ts';
 import { type Distance, Distances, measureDistance } from './distances.ts';
-import { EnvCliError, noDetails } from '../errors/error.ts';
+import { EnvCliError, type FailedConnection, noDetails } from '../errors/error.ts';
 import { QueuedAttempts } from './queued-attempts.ts';
 import { staggered } from './staggered.ts';
 
@@ -388,15 +388,28 @@ export class Members {
     if (this.#tokenError !== null) return this.#tokenError;
     if (this.#isWaitingForToken)
       return new EnvCliError({ reason: 'TOKEN_UNAVAILABLE', message: 'no access token: its source has not responded in time' });
-    const problems = new Map([...this.#lastErrors].map(([address, { message }]) => [address, message]));
+    const failed = new Map<string, FailedConnection>();
+    // An invalid address makes grpc-js throw its own error.
+    for (const [address, { message, failedConnections }] of this.#lastErrors)
+      failed.set(address, failedConnections?.[0] ?? { address, problem: 'other', message });
     const lookingUp = this.#configured.filter((address) => pendingLookupOf(address) !== null);
-    for (const address of lookingUp) problems.set(address, `${address}: ${pendingLookupOf(address)}`);
-    const messages = [...problems.values()];
-    const cause = messages.some((message) => message.endsWith(tlsRequired)) ? 'tls' : lookingUp.length > 0 ? 'dns' : null;
+    for (const address of lookingUp)
+      failed.set(address, { address, problem: 'dns', message: `${address}: ${pendingLookupOf(address)}` });
+    const messages = [...failed.values()].map(({ message }) => message);
+    // No attempt has ended yet.
+    if (failed.size === 0)
+      for (const address of this.#configured) failed.set(address, { address, problem: 'other', message: address });
+    const failedConnections = [...failed.values()];
+    const cause = failedConnections.some(({ problem }) => problem === 'tls-required')
+      ? 'tls'
+      : lookingUp.length > 0
+        ? 'dns'
+        : null;
     return new EnvCliError({
       ...(cause !== null && { details: { ...noDetails, metadata: { cause } }, next: nextSteps[cause] }),
       reason: this.#certificateRefused ? 'CERTIFICATE_REFUSED' : 'UNREACHABLE',
       message: `cannot connect to any member: ${messages.length > 0 ? messages.join('; ') : this.#configured.join(', ')}`,
+      failedConnections,
     });
   }
 }

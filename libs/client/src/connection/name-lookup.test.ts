@@ -27,6 +27,7 @@ test('a lookup that outlasts an attempt is named in the error, and its result se
       reason: 'UNREACHABLE',
       message: expect.stringContaining('the DNS lookup of slow.test has not finished'),
       details: { metadata: { cause: 'dns' } },
+      failedConnections: [{ problem: 'dns' }],
     });
   }
   slow.resolve(loopback);

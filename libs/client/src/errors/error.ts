@@ -15,6 +15,28 @@ export interface ErrorDetails {
 /** The details of an error without details. */
 export const noDetails: ErrorDetails = { metadata: {}, violations: [], preconditions: [], retryAfterMs: null };
 
+/**
+ * Why a connection failed:
+ *
+ * - `dns`: the host name cannot be resolved, or its lookup has not finished.
+ * - `tls-required`: the member uses TLS, and the client does not.
+ * - `certificate-required`: the member requires a client certificate.
+ * - `client-certificate`: the member has rejected the certificate of the client.
+ * - `member-certificate-expired`: the certificate of the member, or that of its CA, has expired.
+ * - `tls`: another problem of the handshake.
+ * - `other`: for example a closed port, or no response.
+ */
+export type ConnectionProblem =
+  'dns' | 'tls-required' | 'certificate-required' | 'client-certificate' | 'member-certificate-expired' | 'tls' | 'other';
+
+/** The last attempt to connect to an address. */
+export interface FailedConnection {
+  readonly address: string;
+  readonly problem: ConnectionProblem;
+  /** The address and its problem, for a person. */
+  readonly message: string;
+}
+
 interface EnvCliErrorOptions {
   readonly reason: Reason;
   /** The problem and its location. */
@@ -24,6 +46,7 @@ interface EnvCliErrorOptions {
   readonly next?: string;
   readonly outcomeUnknown?: boolean;
   readonly cause?: unknown;
+  readonly failedConnections?: readonly FailedConnection[];
 }
 
 /** The only error that this client throws. Branch on {@link EnvCliError.reason}. */
@@ -38,6 +61,8 @@ export class EnvCliError extends Error {
   readonly next: string;
   /** Whether the change may have been executed. False: it was not executed. */
   readonly outcomeUnknown: boolean;
+  /** If the client could not connect: the addresses that it has tried. Otherwise empty. */
+  readonly failedConnections: readonly FailedConnection[];
 
   constructor(options: EnvCliErrorOptions) {
     super(options.message, options.cause === undefined ? undefined : { cause: options.cause });
@@ -47,6 +72,7 @@ export class EnvCliError extends Error {
     this.details = options.details ?? noDetails;
     this.next = options.next ?? entry.next;
     this.outcomeUnknown = options.outcomeUnknown ?? false;
+    this.failedConnections = options.failedConnections ?? [];
   }
 
   /** After `NOT_HOME`: the value of the option `home` with which the region forwards the call. Otherwise undefined. */

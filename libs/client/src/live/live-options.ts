@@ -116,6 +116,8 @@ export interface LiveCacheStatus {
   readonly confirmedTime: Date | null;
   /** Why the file was not used or could not be written; null if there is no problem. */
   readonly problem: string | null;
+  /** Set if the problem is only that the file does not exist yet, as at the first start. */
+  readonly isMissing?: true;
 }
 
 /** A change of a live environment. */

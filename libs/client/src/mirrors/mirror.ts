@@ -1,5 +1,6 @@
 import { create } from '@bufbuild/protobuf';
 import { durationFromMs, durationMs, timestampDate } from '@bufbuild/protobuf/wkt';
+import { type KeptCause, releasedHoldCauseIn } from '@env-cli/support';
 import {
   DeliveryState as WireState,
   DriftPolicy as WireDrift,
@@ -10,6 +11,7 @@ import {
   VariableChoice as WireVariables,
   WithdrawalPolicy as WireWithdrawal,
   type EnvironmentDelivery as WireDelivery,
+  KeptReason,
   type Mirror as WireMirror,
   type PlanItem as WirePlanItem,
   type StuckMirror as WireStuckMirror,
@@ -135,6 +137,8 @@ export interface EnvironmentDelivery {
   readonly pendingRevision: number;
   /** Why the environment is not synced. Never contains a value. */
   readonly error: string;
+  /** Set if the error is about an object that the mirror keeps until a person decides. */
+  readonly kept?: KeptCause;
   /** What the target does with the delivered revision, such as the workloads that run it. Can be empty. */
   readonly note: string;
   /** Number of attempts to deliver the pending revision. */
@@ -142,7 +146,12 @@ export interface EnvironmentDelivery {
   /** Time of the next attempt; null if none is scheduled. */
   readonly nextAttemptTime: Date | null;
   /** The variables that the leader has checked. */
-  readonly variables: readonly { readonly name: string; readonly state: DeliveryState; readonly error: string }[];
+  readonly variables: readonly {
+    readonly name: string;
+    readonly state: DeliveryState;
+    readonly error: string;
+    readonly kept?: KeptCause;
+  }[];
   /** The last drift of each object, as far as the present leader has found it. Absent if there is none. */
   readonly drift?: readonly ObjectDrift[];
 }
@@ -151,6 +160,8 @@ export interface EnvironmentDelivery {
 export interface StuckMirror {
   /** `(hidden)` for a mirror that you cannot see. Empty with the reason `unchecked`. */
   readonly mirror: string;
+  /** Set if the error is about an object that the mirror keeps until a person decides. */
+  readonly kept?: KeptCause;
   /**
    * `dead-letter`: the delivery of `environment` failed permanently. Fix the cause in `error`, and call `mirrors.retry` or write
    * the environment again. `paused`: call `mirrors.resume`. `owner-lacks-right`: give the owner the right in `error`, or call
@@ -317,12 +328,31 @@ export function deliveryOf(delivery: WireDelivery): EnvironmentDelivery {
     deliveredRevision: numberOf(delivery.deliveredRevision),
     pendingRevision: numberOf(delivery.pendingRevision),
     error: delivery.error,
+    ...keptOf(delivery),
     note: delivery.note,
     attempts: delivery.attempts,
     nextAttemptTime: delivery.nextAttemptTime === undefined ? null : timestampDate(delivery.nextAttemptTime),
-    variables: delivery.variables.map(({ name, state, error }) => ({ name, state: stateNames[state] ?? 'unknown', error })),
+    variables: delivery.variables.map((each) => ({
+      name: each.name,
+      state: stateNames[each.state] ?? 'unknown',
+      error: each.error,
+      ...keptOf(each),
+    })),
     ...(delivery.drift.length > 0 && { drift: delivery.drift.map(driftOf) }),
   };
+}
+
+const keptCauses: Readonly<Record<number, KeptCause>> = {
+  [KeptReason.DISABLED]: 'disabled',
+  [KeptReason.NEWER]: 'newer',
+  [KeptReason.REMOVED]: 'removed',
+  [KeptReason.DERIVED]: 'derived',
+};
+
+function keptOf({ kept, error }: Pick<WireDelivery, 'kept' | 'error'>): { readonly kept?: KeptCause } {
+  const released = kept === KeptReason.UNSPECIFIED ? releasedHoldCauseIn(error) : undefined;
+  const cause = keptCauses[kept] ?? Object.values(keptCauses).find((each) => each === released);
+  return cause === undefined ? {} : { kept: cause };
 }
 
 const stuckReasons: Readonly<Record<number, StuckMirror['reason']>> = {
@@ -337,8 +367,16 @@ const stuckReasons: Readonly<Record<number, StuckMirror['reason']>> = {
   [WireStuckReason.UNCHECKED]: 'unchecked',
 };
 
-export function stuckMirrorOf({ mirror, reason, environment, state, error }: WireStuckMirror): StuckMirror {
-  return { mirror, reason: stuckReasons[reason] ?? 'unknown', environment, state: stateNames[state] ?? 'unknown', error };
+export function stuckMirrorOf(stuck: WireStuckMirror): StuckMirror {
+  const { mirror, reason, environment, state, error } = stuck;
+  return {
+    mirror,
+    reason: stuckReasons[reason] ?? 'unknown',
+    environment,
+    state: stateNames[state] ?? 'unknown',
+    error,
+    ...keptOf(stuck),
+  };
 }
 
 export function planItemOf(item: WirePlanItem): PlanItem {

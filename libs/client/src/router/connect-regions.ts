@@ -1,6 +1,6 @@
 import { checkMethods, requireArguments } from '../arguments/checks.ts';
 import { connect, type ClientOptions } from '../client.ts';
-import { EnvCliError } from '../errors/error.ts';
+import { EnvCliError, noDetails } from '../errors/error.ts';
 import { RegionLink, regionsMax } from './region-link.ts';
 import { Routing } from './routing.ts';
 import { TrafficRouter } from './traffic-router.ts';
@@ -37,6 +37,7 @@ export async function connectRegions(regions: readonly RegionEndpoint[], options
     throw new EnvCliError({
       reason: 'INVALID_FIELD',
       message: '`seen` is damaged',
+      details: { ...noDetails, violations: [{ field: 'options.seen', description: 'is damaged' }] },
       next: 'Pass `seen` of a router unchanged, or omit it.',
     });
   return new TrafficRouter(routing);

@@ -3,6 +3,7 @@ import type { Reason } from '@env-cli/wire';
 
 import { boundsFrom } from '../calls/bounds.ts';
 import { EnvCliError, noDetails } from '../errors/error.ts';
+import { connectRegions } from './connect-regions.ts';
 import type { RegionLink } from './region-link.ts';
 import { Routing } from './routing.ts';
 import { nothingSeen, SeenStates } from './seen-states.ts';
@@ -94,4 +95,10 @@ test('a router that has seen more names than it keeps still demands the mark of 
   seen.put({ ...scope, ...nothingSeen, marks: { 1: 7 } });
   for (let count = 0; count < 10_000; count++) seen.put({ ...scope, ...nothingSeen, name: `q/${count}` });
   expect(seen.overlapping(scope)).toMatchObject([{ name: '', marks: { 1: 7 } }]);
+});
+
+test('a damaged `seen` is refused with the name of the option', async () => {
+  await expect(connectRegions([{ name: 'eu', addresses: '127.0.0.1:1' }], { seen: ['{'] })).rejects.toMatchObject({
+    details: { violations: [{ field: 'options.seen' }] },
+  });
 });

@@ -38,16 +38,18 @@ function at(field: string, found: Violation | null): Refusal | null {
 function validateRule({ type, min, max, allowed, secret }: VariableRule): Violation | null {
   const bounds = [min, max].filter((bound) => bound !== '');
   if (bounds.length > 0 && type !== 'number' && type !== 'duration')
-    return violation('min and max need the type number or duration');
+    return violation('min and max need the type number or duration', 'min');
   if (secret && allowed.length > 0) return violation('a secret cannot list its allowed values, because a schema is not secret');
-  const validateAs = (what: string) => (value: string) => {
+  const validateAs = (what: string, setting?: string) => (value: string) => {
     const problem = type && problemOfType(type, encodeUtf8(value));
-    return problem === null ? null : violation(`${what} ${problem}`);
+    return problem === null ? null : violation(`${what} ${problem}`, setting);
   };
   return (
     aboveLinkLimit('allowedValuesMax', allowed.length) ??
     firstViolation(allowed, validateAs('each allowed value')) ??
-    firstViolation(bounds, validateAs('min and max')) ??
-    (bounds.length === 2 && magnitudeOf(type, min) > magnitudeOf(type, max) ? violation('min must not be above max') : null)
+    firstViolation(bounds, validateAs('min and max', 'min')) ??
+    (bounds.length === 2 && magnitudeOf(type, min) > magnitudeOf(type, max)
+      ? violation('min must not be above max', 'min')
+      : null)
   );
 }

@@ -34,7 +34,15 @@ export interface CurrentVariable {
  * `field` is the position in the request, such as `operations[2].variables[0].name`. A refused command changes nothing.
  */
 export type Refusal =
-  | { readonly code: 'invalid'; readonly field: string; readonly problem: string }
+  | {
+      readonly code: 'invalid';
+      readonly field: string;
+      readonly problem: string;
+      /** The setting that causes the problem, if `field` does not name it. A stored result does not have it. */
+      readonly setting?: string;
+      /** The problem for a form that shows it at the setting. A stored result does not have it. */
+      readonly shortProblem?: string;
+    }
   | {
       readonly code: 'too-large';
       readonly field: string;

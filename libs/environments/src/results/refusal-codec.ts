@@ -6,7 +6,7 @@ import type { CurrentEnvironment, CurrentVariable, Refusal, RefusalCode } from '
 type FieldKind = 'text' | 'integer' | 'flag' | 'current';
 
 type FieldsOf<Code extends RefusalCode> = Readonly<
-  Record<Exclude<keyof Extract<Refusal, { readonly code: Code }>, 'code'>, FieldKind>
+  Record<Exclude<keyof Extract<Refusal, { readonly code: Code }>, 'code' | 'setting' | 'shortProblem'>, FieldKind>
 >;
 
 const failureFields = { environment: 'text', variable: 'text', source: 'text', detail: 'text', isDependent: 'flag' } as const;

@@ -5,11 +5,11 @@ import type { Refusal } from '../results/command-refusal.ts';
 
 /** A violated rule, without the field of the request. */
 export type Violation =
-  | { readonly kind: 'invalid'; readonly problem: string }
+  | { readonly kind: 'invalid'; readonly problem: string; readonly setting?: string }
   | { readonly kind: 'too-large'; readonly limit: LimitName; readonly max: number; readonly actual: number };
 
-export function violation(problem: string): Violation {
-  return { kind: 'invalid', problem };
+export function violation(problem: string, setting?: string): Violation {
+  return { kind: 'invalid', problem, ...(setting && { setting }) };
 }
 
 /** A value above a limit. */
@@ -19,7 +19,8 @@ export function tooLarge(limit: keyof Limits | keyof typeof entryLimits, limits:
 
 /** The refusal for a violation in a field of the request. */
 export function refusalAt(field: string, found: Violation): Refusal {
-  if (found.kind === 'invalid') return { code: 'invalid', field, problem: found.problem };
+  if (found.kind === 'invalid')
+    return { code: 'invalid', field, problem: found.problem, ...(found.setting && { setting: found.setting }) };
   const { limit, max, actual } = found;
   return { code: 'too-large', field, limit, max, actual };
 }

@@ -3,7 +3,7 @@ import { isAlias, isMap, isNode, isScalar, isSeq, type Node, type Scalar, visit,
 import { depthMax, valuesMax } from '../json-text.ts';
 import { LineError } from '../line-error.ts';
 import {
-  nullProblem,
+  isWrittenNull,
   stringOf,
   stringProblem,
   type YamlDocument,
@@ -90,7 +90,7 @@ class TreeReader {
   #scalar(node: Scalar, line: number): Tree {
     const text = this.#counted(stringOf(node), line);
     const problem = stringProblem(node, this.#origin.source);
-    if (problem !== null) return { kind: problem === nullProblem ? 'null' : 'invalid', line, problem };
+    if (problem !== null) return { kind: isWrittenNull(node) ? 'null' : 'invalid', line, problem };
     const isLiteral = node.type === 'PLAIN' && !/^!$|:(?:str|binary)$/.test(node.tag ?? '') && literalPattern.test(text);
     return isLiteral ? { kind: 'scalar', line, text, literal: text.toLowerCase() || 'null' } : { kind: 'scalar', line, text };
   }

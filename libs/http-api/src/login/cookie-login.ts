@@ -1,7 +1,7 @@
 import { Access } from '@env-cli/wire';
 
 import type { Backend } from '../backend.ts';
-import { Failure, refusal } from '../failure.ts';
+import { Failure, invalidField, refusal } from '../failure.ts';
 import type { Exchange } from '../listener/exchange.ts';
 import { Issuers, type LoginChecks, type LoginIssuer } from './issuers.ts';
 import type { Credentials, Login, LoginState } from './login.ts';
@@ -130,7 +130,7 @@ export class CookieLogin implements Login {
 
   /** Returns until when a login can use a token. */
   async #verify({ caller, signal }: Exchange, token: string): Promise<number> {
-    if (!/^[!-~]+$/.test(token)) throw refusal('INVALID_FIELD', 'token: must be one word of printable ASCII characters');
+    if (!/^[!-~]+$/.test(token)) throw invalidField('token', 'must be one word of printable ASCII characters');
     const bearer = { ...caller, authorization: `Bearer ${token}`, connection: undefined };
     const endMs = await this.#options.backend.identify({
       method: Access.method.whoAmI,

@@ -2,7 +2,7 @@ import { create, type DescMessage, fromBinary, type JsonValue, toBinary } from '
 import { Consistency, Environments, GetRequestSchema, GetResponseSchema, WriteRequestSchema } from '@env-cli/wire';
 
 import type { ApiCall, Backend } from '../backend.ts';
-import { Failure, followingOffers, refusal } from '../failure.ts';
+import { Failure, followingOffers, invalidField } from '../failure.ts';
 
 type JsonUpdate = Readonly<Record<string, JsonValue>> & { readonly name?: string | null };
 type JsonAction = { readonly variables?: readonly JsonUpdate[] | null } | null;
@@ -63,6 +63,6 @@ export async function requireValuesOfSecrets(backend: Backend, call: ApiCall, ab
     if (lost === undefined) continue;
     const field = `${paths.get(lost.name)}.value`;
     const advice = 'To keep its value, send "keepValue": true. To empty it, send "value": ""';
-    throw refusal('INVALID_FIELD', `${field}: is absent, which would empty the secret ${lost.name}. ${advice}`);
+    throw invalidField(field, `is absent, which would empty the secret ${lost.name}. ${advice}`);
   }
 }

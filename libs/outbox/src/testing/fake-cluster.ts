@@ -2,6 +2,7 @@ import {
   deliveredVariablesOf,
   type DeliveryRow,
   encodeStatus,
+  statusCausesLevel,
   type CustodyChange,
   type MirrorDefinition,
   type NameRange,
@@ -349,7 +350,7 @@ export class FakeCluster implements OutboxSource, ReportSink, ImportSink {
 
   #store({ kind, mirror, environment, revision, contentHash, status }: DeliveryReport): void {
     const key = `${mirror}/${environment}`;
-    const common = { revision, timeMs: this.nowMs(), detail: encodeStatus(status) };
+    const common = { revision, timeMs: this.nowMs(), detail: encodeStatus(status, statusCausesLevel) };
     if (kind === 'withdrawn') this.#rows.delete(key);
     else if (kind === 'failed') {
       this.#rows.set(key, { delivered: this.#rows.get(key)?.delivered ?? null, failed: { ...common, status: status.state } });

@@ -1,5 +1,5 @@
 import { type MirrorDefinition, type MirrorLayout, slashTemplateOf } from '@env-cli/mirroring';
-import { TargetError } from '@env-cli/outbox';
+import { InvalidOption, TargetError } from '@env-cli/outbox';
 import {
   defaultTemplates,
   NameTemplate,
@@ -66,7 +66,8 @@ export function withAccount(values: Readonly<Record<string, string>>): Readonly<
   const roleAccount = /^arn:[a-z-]+:iam::(\d{12}):/.exec(values['role_arn'] ?? '')?.[1];
   const account = values['account'] || (roleAccount ?? '');
   if (account === '') {
-    throw refused(
+    throw new InvalidOption(
+      'account',
       'the account is unknown: set its 12 digits in the mirror or as cloud.providers.aws.account_id. The command aws sts get-caller-identity shows them',
     );
   }
@@ -74,7 +75,7 @@ export function withAccount(values: Readonly<Record<string, string>>): Readonly<
     throw refused(`the role belongs to account ${roleAccount}, and the mirror to account ${account}`);
   }
   if ((values['region'] ?? '') === '') {
-    throw refused('the region is unknown: set it in the mirror or as cloud.providers.aws.region');
+    throw new InvalidOption('region', 'the region is unknown: set it in the mirror or as cloud.providers.aws.region');
   }
   return { ...values, account };
 }
@@ -113,8 +114,8 @@ function prefixOf(provider: AwsStore, written: string): string {
   const path = folders.length === 0 ? '' : `${folders.join('/')}/`;
   if (provider === 'aws-secrets-manager') return path;
   if (/^(aws|ssm)/i.test(path))
-    throw refused(`the prefix ${written} cannot be used: AWS reserves names that start with aws or ssm`);
-  if (/[+=@]/.test(path)) throw refused(`the prefix ${written} must consist of letters, digits and _.-/`);
+    throw new InvalidOption('prefix', `the prefix ${written} cannot be used: AWS reserves names that start with aws or ssm`);
+  if (/[+=@]/.test(path)) throw new InvalidOption('prefix', `the prefix ${written} must consist of letters, digits and _.-/`);
   return `/${path}`;
 }
 

@@ -1,5 +1,5 @@
 import type { MirrorLayout } from '@env-cli/mirroring';
-import { type TargetLimits, TargetError } from '@env-cli/outbox';
+import { type TargetLimits, InvalidOption, TargetError } from '@env-cli/outbox';
 import {
   FlatNames,
   objectPoliciesOf,
@@ -91,7 +91,7 @@ function hostOf(written: string): string {
     .toLowerCase()
     .replace(/^https:\/\//, '')
     .replace(/\/$/, '');
-  if (host === '') throw new TargetError('refused', 'the store is missing: name the App Configuration store');
+  if (host === '') throw new InvalidOption('store', 'the store is missing: name the App Configuration store');
   return host.includes('.') ? host : `${host}.azconfig.io`;
 }
 

@@ -1,5 +1,5 @@
 import type { MirrorLayout } from '@env-cli/mirroring';
-import { type TargetLimits, TargetError } from '@env-cli/outbox';
+import { type TargetLimits, InvalidOption, TargetError } from '@env-cli/outbox';
 import {
   FlatNames,
   type FlatNameRules,
@@ -74,7 +74,7 @@ export function keyVaultTargetOf({ options, layout }: Pick<TargetDefinition, 'op
 /** The host of a vault, from its name, its host or its URL. */
 export function vaultHostOf(written: string): string {
   if (written === '') {
-    throw new TargetError('refused', 'the vault is unknown: set it in the mirror or as cloud.providers.azure.key_vault_name');
+    throw new InvalidOption('vault', 'the vault is unknown: set it in the mirror or as cloud.providers.azure.key_vault_name');
   }
   const host = written
     .toLowerCase()

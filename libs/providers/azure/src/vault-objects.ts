@@ -90,7 +90,7 @@ export class VaultObjects {
       changedMs: updatedMsOf(secret),
       secret: true,
       ...storedValueOf(this.#target, key, value, fits ? variable : null),
-      ...(secret.enabled === false && { problem: 'is disabled' }),
+      ...(secret.enabled === false && { problem: 'is disabled', isDisabled: true as const }),
       stamps: async () => (stamp === null ? [] : [stamp]),
       settings: async () => ({ tags: reusableTagsOf(secret.tags, tagRules), kmsKeyId: '' }),
       obstacle: () => this.#obstacleOf(key, secret, calls),

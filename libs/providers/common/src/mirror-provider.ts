@@ -52,9 +52,12 @@ export class InvalidTarget extends Error {
   override readonly name = 'InvalidTarget';
   /** The field below the target, such as `write_interval`; empty for the target as a whole. */
   readonly field: string;
+  /** For a form: the key of the option, and the problem without the words about the target. */
+  readonly inForm: { readonly setting?: string; readonly shortProblem?: string };
 
-  constructor(field: string, problem: string) {
+  constructor(field: string, problem: string, inForm: InvalidTarget['inForm'] = {}) {
     super(problem);
     this.field = field;
+    this.inForm = inForm;
   }
 }

@@ -1,5 +1,5 @@
 import type { MirrorOption } from '@env-cli/mirroring';
-import { TargetError } from '@env-cli/outbox';
+import { InvalidOption, TargetError } from '@env-cli/outbox';
 
 import type { TargetOption } from './target-option.ts';
 
@@ -62,5 +62,5 @@ function rejectUnknown(provider: string, options: readonly TargetOption[], keys:
 }
 
 function invalidValue({ key, allowed }: TargetOption): TargetError {
-  return new TargetError('refused', `the option ${key} must be ${allowed}`);
+  return new InvalidOption(key ?? '', `the option ${key} must be ${allowed}`, `must be ${allowed}`);
 }

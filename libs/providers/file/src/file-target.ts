@@ -1,7 +1,7 @@
 import { dirname, isAbsolute, resolve, sep } from 'node:path';
 
 import type { MirrorDefinition } from '@env-cli/mirroring';
-import { TargetError } from '@env-cli/outbox';
+import { InvalidOption, TargetError } from '@env-cli/outbox';
 
 import { type FileFormatName, isFileFormat } from './format.ts';
 
@@ -46,12 +46,16 @@ export function fileTargetOf({ options, layout }: Pick<MirrorDefinition, 'option
 }
 
 function folderOf(directory: string): string {
-  if (directory === '') throw refused('the option directory is missing');
-  if (directory.includes('\0')) throw refused('the directory contains a zero byte');
+  if (directory === '') throw new InvalidOption('directory', 'the option directory is missing', 'is missing');
+  if (directory.includes('\0')) throw new InvalidOption('directory', 'the directory contains a zero byte');
   if (!isAbsolute(directory))
-    throw refused(`the directory ${directory} is not absolute. Members can have different working directories`);
+    throw new InvalidOption(
+      'directory',
+      `the directory ${directory} is not absolute. Members can have different working directories`,
+    );
   const path = resolve(directory);
-  if (path === dirname(path)) throw refused('the directory is the root of the file system: use a separate directory');
+  if (path === dirname(path))
+    throw new InvalidOption('directory', 'the directory is the root of the file system: use a separate directory');
   return path;
 }
 

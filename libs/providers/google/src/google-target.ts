@@ -1,5 +1,5 @@
 import type { MirrorDefinition, MirrorLayout } from '@env-cli/mirroring';
-import { TargetError } from '@env-cli/outbox';
+import { InvalidOption, TargetError } from '@env-cli/outbox';
 import {
   FlatNames,
   type FlatNameRules,
@@ -85,8 +85,8 @@ function checkLocations({ location, replicaLocations, kmsKey }: GoogleTarget): v
 }
 
 export function projectUnknown(): TargetError {
-  return new TargetError(
-    'refused',
+  return new InvalidOption(
+    'project',
     'the project is unknown: set its ID in the mirror or as cloud.providers.gcp.project_id. The command gcloud projects list shows it',
   );
 }

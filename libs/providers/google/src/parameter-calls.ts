@@ -212,7 +212,7 @@ export class ParameterCalls implements StoreCalls {
     const version = await this.#parameters.version(key, await this.#liveOf(key, parameter, calls), calls);
     if (version === null) return { problem: 'has no version' };
     return version.disabled === true
-      ? { problem: 'has a newest version that is disabled' }
+      ? { problem: 'has a newest version that is disabled', isDisabled: true }
       : storedValueOf(this.#target, key, bytesOf(version));
   }
 

@@ -15,9 +15,9 @@ const foreignAnnotationBytesMax = 14_336;
 const stampLabelCount = 2;
 
 const withoutValue = {
-  none: 'has no version',
-  disabled: 'has a newest version that is disabled',
-  destroyed: 'has a newest version that is destroyed',
+  none: { problem: 'has no version' },
+  disabled: { problem: 'has a newest version that is disabled', isDisabled: true },
+  destroyed: { problem: 'has a newest version that is destroyed' },
 } as const;
 
 /** The secrets below a prefix, also those of other programs. */
@@ -36,7 +36,7 @@ export async function* storedSecrets(
   const valueOf = async (key: string, variable: string | null) => {
     const newest = await secrets.newest(key, calls).catch(problemOf);
     if ('problem' in newest) return newest;
-    return newest.kind === 'value' ? storedValueOf(target, key, newest.bytes, variable) : { problem: withoutValue[newest.kind] };
+    return newest.kind === 'value' ? storedValueOf(target, key, newest.bytes, variable) : withoutValue[newest.kind];
   };
   const found: AsyncIterable<Secret & Partial<Problem>> =
     keys === undefined ? secrets.listed(calls, '') : named(secrets, keys, calls);

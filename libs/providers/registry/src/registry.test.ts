@@ -79,7 +79,11 @@ describe('a new provider', () => {
 
 test('an invalid target is rejected with the name of its field', () => {
   expect(() => adapters.definitionOf({ case: 'memory', value: { store: 'A' } }, settings)).toThrow(
-    expect.objectContaining({ field: 'memory', message: 'is not a valid target: the option store must be lower-case letters' }),
+    expect.objectContaining({
+      field: 'memory',
+      message: 'is not a valid target: the option store must be lower-case letters',
+      inForm: { setting: 'store', shortProblem: 'must be lower-case letters' },
+    }),
   );
   expect(() => adapters.definitionOf({ case: 'awsSsm', value: { layout: 99 } }, settings)).toThrow(
     expect.objectContaining({ field: 'aws_ssm.layout' }),

@@ -1,4 +1,4 @@
-import { type CloudProvider, type ProviderContext, TargetError } from '@env-cli/outbox';
+import { type CloudProvider, type ProviderContext, InvalidOption, TargetError } from '@env-cli/outbox';
 import {
   hasWorkloads,
   InvalidTarget,
@@ -107,8 +107,13 @@ export class TargetAdapters {
 function invalidTargetOf(error: unknown, entry: Entry): unknown {
   const field = fieldOf(entry.case);
   if (error instanceof InvalidTarget)
-    return new InvalidTarget(error.field === '' ? field : `${field}.${error.field}`, error.message);
-  return error instanceof TargetError ? new InvalidTarget(field, `is not a valid target: ${error.message}`) : error;
+    return new InvalidTarget(error.field === '' ? field : `${field}.${error.field}`, error.message, error.inForm);
+  if (!(error instanceof TargetError)) return error;
+  const inForm =
+    error instanceof InvalidOption
+      ? { setting: error.option, shortProblem: error.shortProblem }
+      : { shortProblem: error.message };
+  return new InvalidTarget(field, `is not a valid target: ${error.message}`, inForm);
 }
 
 /** The name of a field in the API: `awsSsm` is `aws_ssm`. */

@@ -196,7 +196,7 @@ func withVariableName(err error, operations []Object) error {
 		set, _ := operation["set"].(Object)
 		updates, _ := set["variables"].([]Object)
 		for j, update := range updates {
-			if strings.Contains(refusal.Message, fmt.Sprintf("operations[%d].variables[%d]", i, j)) {
+			if strings.HasPrefix(refusal.Field, fmt.Sprintf("operations[%d].variables[%d]", i, j)) {
 				refusal.Message += fmt.Sprintf("\n\nThe variable is %q.", update["name"])
 			}
 		}

@@ -63,9 +63,9 @@ export class FollowedEnvironment implements ServedEnvironment {
 
   /** The state for the log. */
   get description(): string {
-    const problem = this.cache?.problem;
+    const { problem = null, isMissing = false } = this.cache ?? {};
     // A missing file is normal at the first start.
-    return `${describeServed(this.served)}${problem?.endsWith('does not exist yet') === false ? `; ${problem}` : ''}`;
+    return `${describeServed(this.served)}${problem === null || isMissing ? '' : `; ${problem}`}`;
   }
 
   get cache(): LiveStatus['cache'] {

@@ -1,6 +1,6 @@
 import { EnvCliError } from '@env-cli/client';
 
-import { CliError, exitCodes, ProtectedError, refusedError } from '../../errors/cli-error.ts';
+import { CliError, exitCodes, ProtectedError, refusedError, WithoutEffectError } from '../../errors/cli-error.ts';
 import { type Attempt, failureOf } from '../../errors/failure.ts';
 import { formatSource, type SchemaManifest, type Source } from '../../manifest-format/manifest.ts';
 import { formatCount } from '../../output/text.ts';
@@ -62,6 +62,6 @@ export function needsSplit({ length }: readonly EnvironmentStep[]): CliError {
 
 export function withNothingWritten(error: CliError): CliError {
   // The outcome of a write without a response is unknown.
-  if (error.exitCode === exitCodes.unavailable || /Nothing was (?:written|changed)/.test(error.message)) return error;
+  if (error.exitCode === exitCodes.unavailable || error instanceof WithoutEffectError) return error;
   return new CliError(error.exitCode, `${error.message} Nothing was written.`);
 }

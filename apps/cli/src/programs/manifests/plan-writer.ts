@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 
 import type { Client, Warning } from '@env-cli/client';
 
-import { CliError } from '../../errors/cli-error.ts';
+import { CliError, WithoutEffectError } from '../../errors/cli-error.ts';
 import type { Invocation } from '../../invocation.ts';
 import { formatCount } from '../../output/text.ts';
 import { MirrorWait } from '../../writing/mirror-wait.ts';
@@ -52,7 +52,7 @@ export class PlanWriter {
         const part = `${this.#writtenObjects} of ${formatCount(schemas.length + environments.length + mirrors.length, 'object')}`;
         throw new CliError(
           error.exitCode,
-          `${error.message.replace(/ Nothing was (?:written|changed)\./, '')} The plan was applied in part: the first ${part}. The next run continues.`,
+          `${error instanceof WithoutEffectError ? error.problem : error.message} The plan was applied in part: the first ${part}. The next run continues.`,
         );
       }
       throw withNothingWritten(error);

@@ -39,7 +39,7 @@ export async function rotate(invocation: Invocation, flags: RotateFlags): Promis
     if (!(await printAsData(invocation, { sql }))) await printData(io, sql);
     return;
   }
-  const namespace = settings.origins.namespace.from.startsWith('flag ') ? ` --namespace ${shellWord(settings.namespace)}` : '';
+  const namespace = settings.origins.namespace.kind === 'flag' ? ` --namespace ${shellWord(settings.namespace)}` : '';
   const command = `env-cli rotate -f ${shellWord(flags.file)}${namespace}${connectionFlagsOf(settings)}`;
   invocation.attempt = { environment: file.environment, checkCommand: `${command} --status` };
   const result = await run(invocation, file, flags, command);

@@ -46,7 +46,7 @@ export async function revoke(invocation: Invocation, selection: Selection, flags
   requireFilled('the scope', scope, 'To revoke the grant for all environments of the namespace, omit the scope');
   const isForCluster = role !== undefined && isClusterRole(role);
   const place = scopeOf(invocation, scope, flags, { what: `the role ${role}`, isForCluster });
-  const isLimited = flags.allNamespaces === true || invocation.settings.origins.namespace.from.startsWith('flag');
+  const isLimited = flags.allNamespaces === true || invocation.settings.origins.namespace.kind === 'flag';
   if (role === undefined && isLimited)
     throw usageError('name the role too, or omit the namespace to revoke all grants of the subject');
   if (flags.andMade === true) {

@@ -23,7 +23,7 @@ export function scopeOf(
   { allNamespaces = false }: { readonly allNamespaces?: boolean },
   { what, isForCluster }: { readonly what: string; readonly isForCluster: boolean },
 ): Scope {
-  const hasNamespaceFlag = settings.origins.namespace.from.startsWith('flag');
+  const hasNamespaceFlag = settings.origins.namespace.kind === 'flag';
   if (allNamespaces && hasNamespaceFlag) throw usageError('--all-namespaces cannot be used with --namespace');
   if (!isForCluster) return { namespace: allNamespaces ? everyNamespace : settings.namespace, environments: environments ?? '' };
   if (environments !== undefined || hasNamespaceFlag)

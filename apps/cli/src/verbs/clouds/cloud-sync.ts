@@ -1,5 +1,5 @@
 import type { CloudPlace, CloudSyncItem, CloudSyncOutcome, CloudSyncStrategy } from '@env-cli/client';
-import { keptSentenceIn, shellWord } from '@env-cli/support';
+import { shellWord } from '@env-cli/support';
 
 import { type ConfirmFlags, isConfirmed } from '../../arguments/confirm.ts';
 import { CliError, exitCodes, usageError } from '../../errors/cli-error.ts';
@@ -75,7 +75,8 @@ export async function sync(
       },
     })),
   })).finally(() => progress.end());
-  const isData = await printAsData(invocation, { strategy, items });
+  const shown = items.map(({ kept: _kept, skipped: _skipped, ...item }) => item);
+  const isData = await printAsData(invocation, { strategy, items: shown });
   if (!isData && items.length > 0) {
     const rows = items.map((item) => [
       cell(formatPlace(item.place)),
@@ -124,7 +125,7 @@ function failureOf(strategy: CloudSyncStrategy, items: readonly CloudSyncItem[])
   if (failed.length > 0) {
     // A comparison that failed says nothing about the values. Scripts must not take it for a difference.
     const exitCode = strategy === 'check' ? exitCodes.unavailable : exitCodes.refused;
-    const hasKept = failed.some(({ error }) => keptSentenceIn(error) !== null);
+    const hasKept = failed.some(({ kept }) => kept !== undefined);
     const keepsDrift = strategy === 'push' && !hasKept && failed.some(({ variables }) => variables.length > 0);
     const next = keepsDrift ? ' The drift policy keeps changes of other programs. To replace them, add --overwrite.' : '';
     return new CliError(exitCode, `${countOf(failed, items)} failed: ${namesOf(failed)}.${next}`);
@@ -148,7 +149,7 @@ function summaryOf(items: readonly CloudSyncItem[], flags: SyncFlags, strategy: 
   if (strategy === 'check') return `All environments are equal (${all}).`;
   if (strategy === 'push') return `The mirrors have delivered all environments (${all}). ${formatRepairs(items)}`;
   const imported = items.filter(({ outcome }) => outcome === 'imported').length;
-  const rest = items.some(({ error }) => error.includes('skipped: ')) ? ', except for the skipped ones' : '';
+  const rest = items.some(({ skipped }) => skipped !== undefined) ? ', except for the skipped ones' : '';
   if (isConfirmed(flags) && flags.lost && imported === 0)
     return 'Nothing was imported. The notes above name the skipped objects.';
   if (isConfirmed(flags) && flags.lost)

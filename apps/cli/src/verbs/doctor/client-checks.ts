@@ -7,7 +7,6 @@ import {
   clusterChecks,
   dayMs,
   formatDay,
-  type Gap,
   notChecked,
   problem,
   resultOf,
@@ -18,22 +17,20 @@ import {
 import { shellWord } from '@env-cli/support';
 
 import { problemText } from '../requests/protection-problems.ts';
-import type { Facts } from './facts.ts';
+import type { AddressGap, Facts } from './facts.ts';
 
 const renewAll = 'env-cli cluster renew FOLDER';
 const renewUser = 'env-cli certs user NAME --renew --directory FOLDER/certs';
 const showContext = 'env-cli context show';
 const noConnection = notChecked('no-connection', 'There is no connection.', showContext);
 
-/** The SDK has one reason for all failed connections, so only its message names the step. */
-function stepOf({ reason, message, cause }: Gap): 'dns' | 'tls' | 'connection' | 'context' {
-  if (/cannot be resolved|\bDNS\b| lookup /.test(message)) return 'dns';
-  if (reason === 'CERTIFICATE_REFUSED' || / (?:TLS|certificate)\b/.test(message)) return 'tls';
+function stepOf({ connection = 'other', cause }: AddressGap): 'dns' | 'tls' | 'connection' | 'context' {
+  if (connection !== 'other') return connection === 'dns' ? 'dns' : 'tls';
   return cause === 'refused' ? 'context' : 'connection';
 }
 
-function failuresAt({ addresses }: Facts, step: ReturnType<typeof stepOf>): string[] {
-  return addresses.value?.flatMap(({ gap }) => (gap !== undefined && stepOf(gap) === step ? [gap.message] : [])) ?? [];
+function failuresAt({ addresses }: Facts, step: ReturnType<typeof stepOf>): AddressGap[] {
+  return addresses.value?.flatMap(({ gap }) => (gap !== undefined && stepOf(gap) === step ? [gap] : [])) ?? [];
 }
 
 export function isConnected({ addresses }: Facts): boolean {
@@ -43,8 +40,9 @@ export function isConnected({ addresses }: Facts): boolean {
 export function* context(facts: Facts): Check {
   const { gap, value } = facts.addresses;
   if (gap) return yield problem('context-unusable', gap.message, showContext);
-  for (const message of new Set(failuresAt(facts, 'context'))) yield problem('context-unusable', message, showContext);
-  for (const message of failuresAt(facts, 'connection'))
+  for (const message of new Set(failuresAt(facts, 'context').map((each) => each.message)))
+    yield problem('context-unusable', message, showContext);
+  for (const { message } of failuresAt(facts, 'connection'))
     yield (isConnected(facts) ? warning : problem)('address-unreachable', message, showContext);
   return `${facts.context ?? 'No context'}: ${value.map(({ address }) => address).join(', ')}`;
 }
@@ -52,15 +50,15 @@ export function* context(facts: Facts): Check {
 export function* dns(facts: Facts): Check {
   const { value } = facts.addresses;
   if (value === undefined || failuresAt(facts, 'context').length > 0) return yield noConnection;
-  for (const message of failuresAt(facts, 'dns')) yield problem('dns-failed', message, showContext);
+  for (const { message } of failuresAt(facts, 'dns')) yield problem('dns-failed', message, showContext);
   const hasNames = value.some(({ address }) => !address.startsWith('[') && isIP(address.split(':')[0]!) === 0);
   return hasNames ? 'All host names of the endpoint resolve.' : 'The endpoint has no host names.';
 }
 
 export function* tls(facts: Facts): Check {
   const failures = failuresAt(facts, 'tls');
-  for (const message of failures)
-    yield problem('tls-failed', message, message.includes('certificate of the member has expired') ? renewAll : showContext);
+  for (const { message, connection } of failures)
+    yield problem('tls-failed', message, connection === 'member-certificate-expired' ? renewAll : showContext);
   const { ca } = facts.ownEnds;
   // If the folder has a newer CA, the renewal updates the context. Otherwise it asks for `--new-ca`.
   if (ca !== null && ca < facts.now && !isConnected(facts))
@@ -82,7 +80,7 @@ export function* identity(facts: Facts): Check {
   if (gap && !hasToken && certificate !== null && certificate < now) {
     const message = `Your certificate ended on ${formatDay(certificate)}.`;
     // These members have presented a valid certificate.
-    if (isConnected(facts) || failuresAt(facts, 'tls').some((failure) => failure.includes('your certificate')))
+    if (isConnected(facts) || failuresAt(facts, 'tls').some(({ connection }) => connection === 'client-certificate'))
       return yield problem('identity-ended', message, renewUser);
     const members = 'Those of the members end on the same day as that of the first administrator, and must then be renewed too.';
     return yield problem('identity-ended', `${message} ${members}`, renewAll);

@@ -1,5 +1,13 @@
-import { type CallOptions, type Client, type Credentials, EnvCliError, type Mirror } from '@env-cli/client';
+import {
+  type CallOptions,
+  type Client,
+  type ConnectionProblem,
+  type Credentials,
+  EnvCliError,
+  type Mirror,
+} from '@env-cli/client';
 import type { Gap, Scan, Seen } from '@env-cli/doctor';
+import { HttpError } from '@env-cli/http';
 import { findChangeSinceRun, stateLabel } from '@env-cli/rotation';
 
 import { certificatesIn } from '../../certificates/pem.ts';
@@ -12,7 +20,7 @@ import { connectionFlagsOf } from '../../settings/connection-flags.ts';
 import { noteIgnoredToken, readyCredentialsOf } from '../../settings/credentials.ts';
 import { requireContextFiles, type Settings } from '../../settings/settings.ts';
 import { lostChangesOf } from '../mirrors/lost-changes.ts';
-import type { ClusterFacts, Facts } from './facts.ts';
+import type { AddressGap, ClusterFacts, Facts } from './facts.ts';
 
 /** The time for all calls without `--timeout`. It covers an election, and the wait of a member for a silent one. */
 const callsMsDefault = 5_000;
@@ -54,7 +62,7 @@ export async function collectFacts(invocation: Invocation): Promise<Facts> {
       credentials = await readyCredentialsOf(io, settings);
       const names = addressesOf(settings);
       for (const address of names) await open(address);
-      return await Promise.all(names.map(async (address, at) => ({ address, gap: (await see(() => clients[at]!.ready())).gap })));
+      return await Promise.all(names.map(async (address, at) => ({ address, gap: await connectionGapOf(clients[at]!) })));
     });
     const reached = addresses.value?.filter(({ gap }) => gap === undefined).map(({ address }) => address) ?? [];
     const hasToken = credentials !== null;
@@ -213,11 +221,34 @@ async function scan<T>(source: AsyncIterable<T>, items: T[] = []): Promise<Scan<
 function gapOf(error: unknown): Gap {
   const { message, exitCode } = failureOf(error, {}, new Date());
   if (!(error instanceof EnvCliError)) return { cause: 'refused', reason: '', message };
-  const { reason, details } = error;
+  const { reason, details, failedConnections } = error;
   if (reason === 'ACCESS_DENIED')
     return { cause: 'denied', reason, message: `This needs the right "${details.metadata['verb']}" for the whole cluster.` };
   if (reason === 'CANCELLED' || reason === 'DEADLINE_EXCEEDED')
     return { cause: 'unavailable', reason: 'DEADLINE_EXCEEDED', message: 'The cluster did not respond in time.' };
   const cause = exitCode === exitCodes.unavailable ? 'unavailable' : 'refused';
-  return { cause, reason, message: error.message.replace(/^cannot connect to any member: /, '') };
+  return { cause, reason, message: failedConnections.map((each) => each.message).join('; ') || error.message };
+}
+
+async function connectionGapOf(client: Client): Promise<AddressGap | undefined> {
+  try {
+    await client.ready();
+    return undefined;
+  } catch (error) {
+    const [failed] = error instanceof EnvCliError ? error.failedConnections : [];
+    return { ...gapOf(error), connection: failed?.problem ?? tokenSourceProblemOf(error) };
+  }
+}
+
+const problemsOfHttp: Partial<Record<HttpError['failure'], ConnectionProblem>> = {
+  'name-lookup': 'dns',
+  'client-certificate': 'tls',
+  'untrusted-server': 'tls',
+  tls: 'tls',
+};
+
+/** The failed call to an issuer or a platform among the causes of an error. */
+function tokenSourceProblemOf(error: unknown): ConnectionProblem | undefined {
+  if (error instanceof HttpError) return problemsOfHttp[error.failure];
+  return error instanceof Error ? tokenSourceProblemOf(error.cause) : undefined;
 }

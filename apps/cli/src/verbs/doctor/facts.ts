@@ -1,5 +1,8 @@
-import type { Identity, ProtectionProblem } from '@env-cli/client';
+import type { ConnectionProblem, Identity, ProtectionProblem } from '@env-cli/client';
 import type { DoctorFacts, Gap, Seen } from '@env-cli/doctor';
+
+/** `connection` is absent if the failure is not about a connection to a member or to the source of a token. */
+export type AddressGap = Gap & { readonly connection?: ConnectionProblem | undefined };
 
 export interface ClusterFacts extends Omit<DoctorFacts, 'now' | 'namespace'> {
   readonly identity: Seen<Identity>;
@@ -22,5 +25,5 @@ export interface Facts extends ClusterFacts {
   /** The token comes from the platform of `ENV_CLI_IDENTITY`. */
   readonly usesPlatform?: boolean;
   /** The result of a connection to each address of the endpoint. A gap: the files or the login of the context cannot be used. */
-  readonly addresses: Seen<readonly { readonly address: string; readonly gap: Gap | undefined }[]>;
+  readonly addresses: Seen<readonly { readonly address: string; readonly gap: AddressGap | undefined }[]>;
 }

@@ -1,5 +1,5 @@
 import type { DeliveryFilter, EnvironmentDelivery, Mirror, MirrorStatusPage, ObjectDrift } from '@env-cli/client';
-import { durationText, keptSentenceIn, shellWord } from '@env-cli/support';
+import { durationText, shellWord } from '@env-cli/support';
 
 import { withClient, type Invocation } from '../../invocation.ts';
 import { printData, printMessage } from '../../output/io.ts';
@@ -40,7 +40,7 @@ export async function status(
     for await (const page of client.mirrors.status(name, { states, pageSize: statusPageSize }).pages()) {
       pages++;
       drifted += page.items.filter(({ state }) => state === 'unsynced').length;
-      hasKept ||= page.items.some((each) => [each, ...each.variables].some(({ error }) => keptSentenceIn(error) !== null));
+      hasKept ||= page.items.some((each) => [each, ...each.variables].some(({ kept }) => kept !== undefined));
       if (totals === null) {
         totals = totalsOf(page);
         if (data === null)
@@ -49,7 +49,7 @@ export async function status(
       const rows = data === null ? page.items.flatMap((delivery) => statusRows(delivery, invocation.style)) : [];
       await printData(
         invocation.io,
-        (await data?.formatPage(totals, page.items)) ?? (rows.length === 0 ? '' : table.formatRows(rows)),
+        (await data?.formatPage(totals, page.items.map(dataOf))) ?? (rows.length === 0 ? '' : table.formatRows(rows)),
       );
     }
   });
@@ -164,6 +164,10 @@ function statusRows(delivery: EnvironmentDelivery, style: Style): string[][] {
     ({ variables, repaired }) => repaired || !delivery.variables.some(({ name }) => variables.includes(name)),
   );
   return [first, ...others, ...unlisted.flatMap((drift) => driftRows(drift, style))];
+}
+
+function dataOf({ kept: _kept, ...delivery }: EnvironmentDelivery): EnvironmentDelivery {
+  return { ...delivery, variables: delivery.variables.map(({ name, state, error }) => ({ name, state, error })) };
 }
 
 function driftRows({ key, variables, deleted, repaired, time }: ObjectDrift, style: Style): string[][] {

@@ -117,12 +117,13 @@ export async function show(invocation: Invocation): Promise<void> {
   const origins = { ...invocation.settings.origins };
   for (const option of fileOptionNames) {
     const { value, from } = origins[option];
-    if (from !== 'default' && !existsSync(value)) origins[option] = { value: shownPath(value), from };
+    if (from !== 'default' && !existsSync(value)) origins[option] = { ...origins[option], value: shownPath(value) };
   }
   const file = contextsPath(invocation.io.env);
   if (invocation.settings.tls?.ca && origins.ca.from === 'default')
     origins.ca = { ...origins.endpoint, value: 'in the connection' };
-  if (await printAsData(invocation, { context, file, options: origins })) return;
+  const options = Object.fromEntries(Object.entries(origins).map(([option, { value, from }]) => [option, { value, from }]));
+  if (await printAsData(invocation, { context, file, options })) return;
   const rows = optionNames.map((option) => [option, cell(origins[option].value), cell(origins[option].from)]);
   await printData(invocation.io, formatTable(showColumns, rows, invocation));
 }

@@ -32,8 +32,8 @@ export async function setup(invocation: Invocation, environment: string | undefi
   if (flags.remove === true) return await remove(invocation, here);
   const proposals = environment === undefined ? await proposalsOfFile(io) : [await personalProposal(io, here, environment)];
   const { context, namespace } = readOwnSettings(flags, io.env);
-  const { value, from } = clusterOf(flags, io.env);
-  const cluster = from.startsWith('context ') ? null : value;
+  const { value, kind, from } = clusterOf(flags, io.env);
+  const cluster = kind === 'context' ? null : value;
   const choices = proposals.map((proposal): Choice => ({ ...proposal, namespace, context, cluster }));
   const before = readChoices(io.env);
   await printMessage(io, `Cluster ${value} (${from}), namespace ${namespace}:`);
@@ -44,8 +44,7 @@ export async function setup(invocation: Invocation, environment: string | undefi
     choices.some(({ folder, file }) => old.folder === folder || (file !== null && old.file === file));
   await changeChoices(io.env, (all) => [...all.filter((old) => !isReplaced(old)), ...choices]);
   await printAsData(invocation, { folders: choices });
-  if (from.startsWith('flag '))
-    await printMessage(io, `Later commands need the ${from} too. To store it, use 'env-cli context set'.`);
+  if (kind === 'flag') await printMessage(io, `Later commands need the ${from} too. To store it, use 'env-cli context set'.`);
   await printMessage(io, "Saved. To start a program, run 'env-cli run -- COMMAND'.");
 }
 

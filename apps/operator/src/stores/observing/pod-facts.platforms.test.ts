@@ -37,6 +37,15 @@ test('a member that stops because its disk became full has the failure disk-full
   expect(podFacts(1, { metadata, spec: {}, status }, null).failure).toBe('disk-full');
 });
 
+test.each(['{"level":"fatal","code":"disk-full","msg":"other words"}', '07:31:05.120 fatal other words code=disk-full'])(
+  'the field in the last line of the log shows a full disk: %s',
+  (message) => {
+    const metadata = { namespace: 'env-cli', name: 'main-1-0', uid: 'u', resourceVersion: '1', creationTimestamp: at(0) };
+    const status = { containerStatuses: [{ name: 'env-cli', state: { terminated: { exitCode: 1, message } } }] };
+    expect(podFacts(1, { metadata, spec: {}, status }, null).failure).toBe('disk-full');
+  },
+);
+
 test.each([
   ['its deletion, if its node is ready', { deletionTimestamp: at(5) }, 'True', 5],
   ['the loss of its node', {}, 'Unknown', 3],

@@ -1,4 +1,5 @@
 import type { PodFacts, PodRole } from '@env-cli/operating';
+import { isReleasedDiskFull } from '@env-cli/support';
 
 import type { Kube } from '../../kube/kube.ts';
 import type { KubeObject } from '../../kube/resource.ts';
@@ -56,8 +57,9 @@ async function newestPod(kube: Kube, { metadata: { namespace, name } }: KubeObje
 }
 
 function failureOf(line: string): string {
-  // A member whose disk fills while it runs ends with a line of its log, which has no reason.
-  return /^env-cli-server: \[([a-z-]+)\]/.exec(line)?.[1] ?? (line.includes('Free space on this disk') ? 'disk-full' : '');
+  // A member whose disk fills while it runs ends with a line of its log, in JSON or as text.
+  const isDiskFull = /\bcode(?:":"|=)disk-full\b/.test(line) || isReleasedDiskFull(line);
+  return /^env-cli-server: \[([a-z-]+)\]/.exec(line)?.[1] ?? (isDiskFull ? 'disk-full' : '');
 }
 
 function problemOf(pod: Pod): string {

@@ -322,6 +322,10 @@ export function refuseUnknownFields(type: DescMessage, message: Message): void {
 }
 
 /** Creates the error for an invalid field of the request. */
-export function invalid(field: string, problem: string): Refused {
-  return new Refused({ code: 'invalid', field, problem });
+export function invalid(
+  field: string,
+  problem: string,
+  inForm: { readonly setting?: string; readonly shortProblem?: string } = {},
+): Refused {
+  return new Refused({ code: 'invalid', field, problem, ...inForm });
 }

@@ -34,6 +34,10 @@ export const refusalRows: Rows = {
     reason: 'INVALID_FIELD',
     problem: ({ field, problem }) => `${field}: ${problem}`,
     namesNextStep: true,
+    metadata: ({ setting, shortProblem }) => ({
+      ...(setting && { setting }),
+      ...(shortProblem && { short_problem: shortProblem }),
+    }),
     field: ({ field, problem }) => ({ field, description: problem }),
   },
   'too-large': {

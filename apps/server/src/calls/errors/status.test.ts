@@ -75,6 +75,11 @@ test('an invalid field is reported as a field violation', () => {
   });
 });
 
+test('the metadata of an invalid field names the setting that a form shows', () => {
+  const { details } = rpcStatusOf({ code: 'invalid', field: 'a', problem: 'b c', setting: 'region', shortProblem: 'c' });
+  expect(anyUnpack(details[0]!, ErrorInfoSchema)?.metadata).toEqual({ setting: 'region', short_problem: 'c' });
+});
+
 test('a temporary error contains the delay before the next attempt', () => {
   const { details } = rpcStatusOf({ code: 'no-leader', problem: 'no member leads' });
   expect(anyUnpack(details.at(-1)!, RetryInfoSchema)?.retryDelay).toMatchObject({ seconds: 0n, nanos: 200_000_000 });

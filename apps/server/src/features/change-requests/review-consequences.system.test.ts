@@ -141,12 +141,15 @@ test('the review of a rename names the schemas and mirrors that know the old nam
   await addMirror();
   await app.schema({ POOL: {} });
   await app.protect(prod);
-  expect((await consequencesFor('lea', await app.submit('eve', [set(prod, { SIZE: '10' }), unset(prod, 'POOL')]))).notes).toEqual(
-    [
-      'The schema rules has a rule for POOL, which no longer applies to the value.',
-      'These replace POOL by SIZE at their targets: the mirror files.',
-    ],
+  const { notes, warnings } = await consequencesFor(
+    'lea',
+    await app.submit('eve', [set(prod, { SIZE: '10' }), unset(prod, 'POOL')]),
   );
+  expect(notes).toEqual([
+    'The schema rules has a rule for POOL, which no longer applies to the value.',
+    'These replace POOL by SIZE at their targets: the mirror files.',
+  ]);
+  expect(warnings.map(({ variables }) => variables)).toEqual([['POOL'], []]);
 });
 
 test('a review shows the protected dependents first, also behind more dependents than one revision resolves', async () => {

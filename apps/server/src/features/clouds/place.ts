@@ -123,7 +123,7 @@ function requestedDefinition(snapshot: Snapshot, request: PlaceRequest, settings
       paused: false,
     };
   } catch (error) {
-    throw error instanceof InvalidTarget ? invalid(`place.target.${error.field}`, error.message) : error;
+    throw error instanceof InvalidTarget ? invalid(`place.target.${error.field}`, error.message, error.inForm) : error;
   }
 }
 

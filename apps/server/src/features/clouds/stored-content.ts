@@ -80,7 +80,7 @@ export function withoutUnfit(
 } {
   const unfitObjects: SkippedObject[] = [];
   const fit = objects.filter((object) => {
-    const isChosen = which === 'all' || (which === 'disabled' && object.problem?.endsWith('is disabled') === true);
+    const isChosen = which === 'all' || (which === 'disabled' && object.isDisabled === true);
     const reason = isChosen && object.reference === undefined ? unfitReasonOf(object) : null;
     if (reason !== null) unfitObjects.push({ key: object.key, reason });
     return reason === null;

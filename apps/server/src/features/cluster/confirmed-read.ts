@@ -1,7 +1,6 @@
 import type { CallContext } from '../../calls/admission/call-context.ts';
 import type { Reads } from '../../calls/reads/reads.ts';
 import type { Snapshot } from '../../calls/reads/snapshot.ts';
-import { stallProblem } from '../../member/disk/member-disk.ts';
 import { MemberUnavailable } from '../../member/member.ts';
 
 /** The share of the time limit of a call for which a change waits for a leader. */
@@ -25,6 +24,6 @@ export async function confirmedRead<T>(reads: Reads, context: CallContext, work:
     return await reads.readLocal({ ...context, deadline }, { freshness: { kind: 'strong' }, appliedIndex: 0 }, work);
   } catch (error) {
     if (!(error instanceof MemberUnavailable) || !(error.code === 'deadline-exceeded' || error.code === 'no-leader')) throw error;
-    throw error.message.startsWith(stallProblem) ? error : new MemberUnavailable('no-leader', noLeaderMessage);
+    throw error.isStalled ? error : new MemberUnavailable('no-leader', noLeaderMessage);
   }
 }

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 
-import { Cluster } from '@env-cli/wire';
+import { Cluster, SilenceReason } from '@env-cli/wire';
 import { expect, test } from '@jest/globals';
 
 import { FakeMember } from '../../testing/fake-member.ts';
@@ -34,6 +34,8 @@ test('the status of all members names each member that is silent, replaced or wi
       [4n, undefined, 'member 2 has this address now'],
       [5n, undefined, 'the API address is not known yet'],
     ]);
+    const { UNSPECIFIED, LATE, NO_API } = SilenceReason;
+    expect(members.map(({ silence }) => silence)).toEqual([UNSPECIFIED, UNSPECIFIED, LATE, NO_API, NO_API]);
   } finally {
     client.close();
     silent.close();

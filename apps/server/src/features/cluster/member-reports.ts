@@ -1,9 +1,12 @@
 import { create, fromBinary, type MessageInitShape } from '@bufbuild/protobuf';
-import { ClusterStatusRequestSchema, ClusterStatusResponseSchema, type MemberReportSchema } from '@env-cli/wire';
+import { ClusterStatusRequestSchema, ClusterStatusResponseSchema, type MemberReportSchema, SilenceReason } from '@env-cli/wire';
+import { status } from '@grpc/grpc-js';
 
 import { every } from '../../base/services.ts';
 import type { CallContext } from '../../calls/admission/call-context.ts';
+import { ForwardedStatus } from '../../calls/errors/faults.ts';
 import { Refused } from '../../calls/errors/refusal.ts';
+import { codeIn } from '../../calls/errors/status.ts';
 import { type ForwardedCall, forwardedRead, type LeaderCalls } from '../../calls/leader-calls.ts';
 import type { Encoded } from '../../calls/requests/service-definition.ts';
 import type { Member } from '../../member/member.ts';
@@ -17,7 +20,8 @@ const waitShare = 0.5;
 const statusCall = forwardedRead('/envcli.v1.Cluster/Status', ClusterStatusRequestSchema, create(ClusterStatusRequestSchema));
 
 type Report<Response> = { readonly member: ReturnType<typeof membersOf>[number] } & (
-  { readonly response: Response } | { readonly response?: undefined; readonly error: string; readonly earlierVersion?: boolean }
+  | { readonly response: Response }
+  | { readonly response?: undefined; readonly error: string; readonly silence: SilenceReason; readonly earlierVersion?: boolean }
 );
 
 interface Question<Response> {
@@ -76,23 +80,34 @@ export async function askMembers<Response extends { readonly memberId: bigint }>
     membersOf(view).map(async (member): Promise<Report<Response>> => {
       const memberId = Number(member.memberId);
       const isOwn = memberId === view.memberId;
-      if (!isOwn && member.apiAddress === '') return { member, error: 'the API address is not known yet' };
+      if (!isOwn && member.apiAddress === '')
+        return { member, error: 'the API address is not known yet', silence: SilenceReason.NO_API };
       try {
         const bytes = await (isOwn ? own : ask(memberId, member.apiAddress));
         const response = decode(bytes);
         // A replacement can have the address of the old member.
         return response.memberId === member.memberId
           ? { member, response }
-          : { member, error: `member ${response.memberId} has this address now` };
+          : { member, error: `member ${response.memberId} has this address now`, silence: SilenceReason.NO_API };
       } catch (error) {
-        if (isOwn || !(error instanceof Refused)) return { member, error: (error as Error).message };
+        if (isOwn || !(error instanceof Refused)) {
+          const silence = isLate(error) ? SilenceReason.LATE : SilenceReason.OTHER;
+          return { member, error: (error as Error).message, silence };
+        }
         return error.refusal.code === 'leader-earlier'
-          ? { member, error: 'it runs an earlier version', earlierVersion: true }
-          : { member, error: `cannot connect to ${member.apiAddress}` };
+          ? { member, error: 'it runs an earlier version', silence: SilenceReason.OTHER, earlierVersion: true }
+          : { member, error: `cannot connect to ${member.apiAddress}`, silence: SilenceReason.NO_API };
       }
     }),
   );
   // A member that has just frozen loses its connection during the wait.
   const present = new Map(membersOf(self.view()).map((member) => [member.memberId, member]));
   return reports.map((report) => ({ ...report, member: present.get(report.member.memberId) ?? report.member }));
+}
+
+/** A status without details comes from the connection, and not from the other member. */
+function isLate(error: unknown): boolean {
+  return (
+    error instanceof ForwardedStatus && codeIn(error.status) === status.DEADLINE_EXCEEDED && error.status.details.length === 0
+  );
 }

@@ -1,5 +1,4 @@
 import { type CommandBody, memberIdStepMax, membersMax } from '@env-cli/environments';
-import { namesPendingLookup } from '@env-cli/host-lookup';
 import { type MemberIdentity, readRoster, type Roster } from '@env-cli/keyspace';
 import { endedSurvival, type LocatedMember, loseRedundancyConfirmation } from '@env-cli/operating';
 import type { MemberId, MembershipChange } from '@env-cli/raft';
@@ -201,7 +200,7 @@ export class Membership {
       return { diskId: reply.diskId, location: reply.location };
     }
     // The next attempt uses the result of this lookup.
-    if (reply.kind === 'unreachable' && namesPendingLookup(reply.problem) && withinMs === helloTimeoutMs)
+    if (reply.kind === 'unreachable' && reply.isLookupPending && withinMs === helloTimeoutMs)
       return this.#greet(context, memberId, address);
     const problem =
       reply.kind === 'rejected' ? reply.refusal.message : `no response${reply.kind === 'unreachable' ? reply.problem : ''}`;

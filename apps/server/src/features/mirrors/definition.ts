@@ -181,10 +181,8 @@ function requireEnvironmentInNames(target: TargetDefinition): void {
   const { provider } = target;
   const template = slashTemplateOf(target)?.rest ?? templateOf(target);
   if (template !== '{variable}' || !['aws-ssm', 'aws-secrets-manager', 'consul-kv'].includes(provider)) return;
-  throw invalid(
-    `mirror.target.${provider.replaceAll('-', '_')}`,
-    'is not a valid target: the name template {variable} is not valid without an adoption. Use {environment}/{variable}',
-  );
+  const shortProblem = 'the name template {variable} is not valid without an adoption. Use {environment}/{variable}';
+  throw invalid(`mirror.target.${provider.replaceAll('-', '_')}`, `is not a valid target: ${shortProblem}`, { shortProblem });
 }
 
 function templateOf({ options }: TargetDefinition): string {

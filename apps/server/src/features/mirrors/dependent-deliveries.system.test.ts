@@ -1,8 +1,15 @@
 import { readProgress } from '@env-cli/keyspace';
-import { type DeliveryStatus, namelessVariable, readOutbox, statusOfAll, synced } from '@env-cli/mirroring';
-import { keptSentences } from '@env-cli/support';
+import {
+  type DeliveryStatus,
+  keptSentences,
+  namelessVariable,
+  type StateWithReason,
+  readOutbox,
+  statusOfAll,
+  synced,
+} from '@env-cli/mirroring';
 import { until } from '@env-cli/support/testing';
-import { DeliveryState, Environments, Mirrors, StuckReason } from '@env-cli/wire';
+import { DeliveryState, Environments, KeptReason, Mirrors, StuckReason } from '@env-cli/wire';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 
 import { plainSecrets } from '../../calls/secrets/secrets.ts';
@@ -124,11 +131,11 @@ test('a write finds the dead letter of its last dependent, and ignores those of 
   expect((await write('small', '1', short)).mirrorsBehind).toEqual([]);
 });
 
-const kept = { state: 'UNSYNCED', reason: keptSentences.newer } as const;
-const keeping = (variable: string, reason: string = kept.reason): DeliveryStatus => ({
+const kept = { state: 'UNSYNCED', reason: keptSentences.newer, cause: 'newer' } as const;
+const keeping = (variable: string, own: StateWithReason = kept): DeliveryStatus => ({
   ...synced,
   ...kept,
-  variables: [{ ...kept, variable, reason }],
+  variables: [{ ...own, variable }],
 });
 const setOwn = () => setOperation('app/one', { OWN: String(readProgress(member.tables).revision) }, false);
 const setSource = () => setOperation('small', { A: String(readProgress(member.tables).revision) }, false);
@@ -150,8 +157,13 @@ test.each([
   ['its rollback', () => [rollback()], keeping('OWN'), false],
   ['its removal', () => [unset('OWN')], keeping('OWN'), false],
   ['the removal of a variable that only the target has', () => [setOwn(), unset('LOST')], keeping(namelessVariable), false],
-  ['a field of an object that is kept as a whole', () => [setOwn()], statusOfAll(kept.state, kept.reason), false],
-  ['another variable, beside drift', () => [setOwn()], keeping('A', 'another program changed it'), false],
+  ['a field of an object that is kept as a whole', () => [setOwn()], { ...kept, variables: [], others: kept }, false],
+  [
+    'another variable, beside drift',
+    () => [setOwn()],
+    keeping('A', { state: 'UNSYNCED', reason: 'another program changed it' }),
+    false,
+  ],
 ])('a kept object fails a wait only if the target lacks the write: %s', async (title, operationsOf, status, isDelivered) => {
   const isTemplate = title.includes('template');
   await api.write('root', setOwn(), isTemplate ? templateOperation('app/one', 'URL', '${OWN}') : (unset('URL') as never));
@@ -164,12 +176,26 @@ test.each([
   await deliver('app/one', status);
   const expected = isDelivered
     ? { mirrorsBehind: [], mirrorsStuck: [], heldVariables: [{ environment: 'app/one', name: status.variables[0]!.variable }] }
-    : { mirrorsBehind: ['files'], mirrorsStuck: [{ reason: StuckReason.DEAD_LETTER }], heldVariables: [] };
+    : {
+        mirrorsBehind: ['files'],
+        mirrorsStuck: [{ reason: StuckReason.DEAD_LETTER, kept: KeptReason.NEWER }],
+        heldVariables: [],
+      };
   expect(await writing).toMatchObject(expected);
   // Without a change, the history does not show what these two ask for, so their repetition fails.
   const isUnknown = title.includes('rollback') || title.includes('removal of another');
   const { changed, mirrorsBehind } = await calls.call(Environments.method.write, request, 'root');
   expect([changed, mirrorsBehind]).toEqual([false, isDelivered && !isUnknown ? [] : ['files']]);
+});
+
+test.each([
+  [keeping('A'), KeptReason.NEWER],
+  [keeping('A', { state: 'UNSYNCED', reason: keptSentences.newer }), KeptReason.NONE],
+])('the status of a mirror has a field for the cause of a kept object (%#)', async (status, ofVariable) => {
+  await api.write('root', setOwn());
+  await deliver('app/one', status);
+  const { environments } = await calls.call(Mirrors.method.status, { name: 'files', environment: 'app/one' }, 'root');
+  expect(environments).toMatchObject([{ kept: KeptReason.NEWER, variables: [{ name: 'A', kept: ofVariable }] }]);
 });
 
 test('the wait of a writer that cannot see the mirror succeeds beside a kept object, and names nothing', async () => {

@@ -1,6 +1,13 @@
 import { type EnvironmentReader, readClusterIdentity } from '@env-cli/keyspace';
-import { decodeStatus, type Failed, type MirrorRow, namelessVariable, selects } from '@env-cli/mirroring';
-import { keptSentenceIn } from '@env-cli/support';
+import {
+  decodeStatus,
+  type Failed,
+  isKeptCause,
+  keptSentences,
+  type MirrorRow,
+  namelessVariable,
+  selects,
+} from '@env-cli/mirroring';
 import type { Operation } from '@env-cli/wire';
 
 import type { Snapshot } from '../../calls/reads/snapshot.ts';
@@ -95,9 +102,8 @@ function keptVariablesOf(detail: Uint8Array): ReadonlyMap<string, string> | null
   for (const each of variables) {
     // This state is worse than that of the delivery, so the policy of the mirror skips the variable.
     if (each.state === 'BLOCKED_BY_POLICY') continue;
-    const reason = keptSentenceIn(each.reason);
-    if (reason === null) return null;
-    held.set(each.variable, reason);
+    if (!isKeptCause(each.cause)) return null;
+    held.set(each.variable, keptSentences[each.cause]);
   }
   return held.size === 0 ? null : held;
 }

@@ -158,7 +158,9 @@ test('a mirror follows one placement until its deletion, also after an update by
   await define(eu, 'create', 'other', RegionPolicy.COPIES);
   await expect(define(eu, 'update', 'fixed', RegionPolicy.HOME)).rejects.toThrow(/cannot change to or from/);
   await expect(define(eu, 'update', 'other', RegionPolicy.FOLLOW_HOME)).rejects.toThrow(/cannot change to or from/);
-  await expect(define(eu, 'update', 'fixed', RegionPolicy.UNSPECIFIED, 'other/')).rejects.toThrow(/must stay in the placement/);
+  const moving = define(eu, 'update', 'fixed', RegionPolicy.UNSPECIFIED, 'other/');
+  await expect(moving).rejects.toThrow(/must stay in the placement/);
+  await expect(moving).rejects.toMatchObject({ facts: { setting: 'follow_home' } });
   expect((await define(eu, 'update', 'fixed', RegionPolicy.UNSPECIFIED, 'fixed/a')).regions).toBe(RegionPolicy.FOLLOW_HOME);
 });
 

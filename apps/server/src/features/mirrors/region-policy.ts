@@ -5,6 +5,9 @@ import { RegionPolicy } from '@env-cli/wire';
 
 import { invalid } from '../../calls/errors/refusal.ts';
 
+/** The prefix is wrong only for a mirror that follows the home of its placement. */
+const followHome = { setting: 'follow_home' };
+
 export const wireRegionPolicies = { copies: RegionPolicy.COPIES, 'follow-home': RegionPolicy.FOLLOW_HOME } as const;
 
 /** Converts the policy of a request. Without one, a mirror keeps its policy, because earlier clients do not know the field. */
@@ -32,12 +35,17 @@ export function requireFollowedPlacement(
     (definition) => federation && definition && placementOfMirror({ namespace, definition }, federation)?.placement,
   );
   if (!after || (current === null && after.settings.isRemoved))
-    throw invalid('mirror.prefix', 'must start with the prefix of a placement to follow its home: see `env-cli placement list`');
+    throw invalid(
+      'mirror.prefix',
+      'must start with the prefix of a placement to follow its home: see `env-cli placement list`',
+      followHome,
+    );
   if (isHead(after))
     throw invalid(
       'mirror.prefix',
       `selects several slots of ${after.prefix}, which have their own homes: add a segment with its /, or create a mirror without --follow-home in each region`,
+      followHome,
     );
   if (current !== null && after.id !== before?.id)
-    throw invalid('mirror.prefix', 'must stay in the placement whose home the mirror follows: create another mirror');
+    throw invalid('mirror.prefix', 'must stay in the placement whose home the mirror follows: create another mirror', followHome);
 }

@@ -29,7 +29,8 @@ export class MemberReportSink implements ReportSink {
 
   async propose(term: number, reports: readonly DeliveryReport[]): Promise<void> {
     const deadline = performance.now() + reportTimeoutMs;
-    await Promise.all(reports.map((report) => this.#propose(bodyOf(report, term), deadline)));
+    const { featureLevel } = this.#member.view();
+    await Promise.all(reports.map((report) => this.#propose(bodyOf(report, term, featureLevel), deadline)));
   }
 
   async record({ namespace, definition }: MirrorRecord, change: CustodyChange): Promise<boolean> {
@@ -54,18 +55,19 @@ export class MemberReportSink implements ReportSink {
 function bodyOf(
   { kind, mirror, environment, revision, enqueuedIndex, contentHash, remoteVersion, status }: DeliveryReport,
   term: number,
+  featureLevel: number,
 ): CommandBody {
   const report = { mirror, environment, revision: toRevision(revision), enqueuedIndex, term };
   switch (kind) {
     case 'delivered': {
       const isPlain = status.variables.length === 0 && status.state === 'SYNCED' && status.reason === '' && !status.choice;
-      const detail = isPlain ? new Uint8Array() : encodeStatus(status);
+      const detail = isPlain ? new Uint8Array() : encodeStatus(status, featureLevel);
       return { kind: 'delivered', ...report, contentHash, remoteVersion: encodeUtf8(remoteVersion), detail };
     }
     case 'withdrawn':
       return { kind: 'withdrawn', ...report };
     case 'failed':
-      return { kind: 'delivery-failed', ...report, status: status.state, detail: encodeStatus(status) };
+      return { kind: 'delivery-failed', ...report, status: status.state, detail: encodeStatus(status, featureLevel) };
     default:
       return unreachable(kind);
   }

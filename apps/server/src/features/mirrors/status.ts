@@ -13,6 +13,8 @@ import {
   type MirrorRow,
   mirrorVerdict,
   namelessVariable,
+  type Explanation,
+  isKeptCause,
   publicSummaryOf,
   readDeliveries,
   readMirror,
@@ -21,11 +23,13 @@ import {
   synced,
 } from '@env-cli/mirroring';
 import type { LiveStatus } from '@env-cli/outbox';
+import type { KeptCause } from '@env-cli/support';
 import {
   DeliveryState,
   type EnvironmentDeliverySchema,
   type MirrorsStatusRequest,
   MirrorsStatusResponseSchema,
+  KeptReason,
 } from '@env-cli/wire';
 
 import { decodePageToken, type PageScope, encodePageToken } from '../../calls/cursors/page-token.ts';
@@ -218,23 +222,37 @@ function environmentRowsOf({ tables }: Snapshot, { id }: MirrorRow, after: strin
 function deliveryOf({ environment, due, row }: EnvironmentRows, live: LiveStatus | null, showsErrors: boolean) {
   const status = live?.status ?? storedStatus(due, row);
   const full = live?.hangsForMs === undefined ? status.reason : `${status.reason} (since ${isoTimeOf(-live.hangsForMs)})`;
-  const text = showsErrors || full === '' ? full : status.state === 'SYNCED' ? '' : (publicSummaryOf(full) ?? concealedError);
+  const text =
+    showsErrors || full === '' ? full : status.state === 'SYNCED' ? '' : (publicSummaryOf(status.cause) ?? concealedError);
   return {
     environment,
     state: wireStates[status.state],
     deliveredRevision: BigInt(row?.delivered?.revision ?? 0),
     pendingRevision: BigInt(due?.revision ?? row?.failed?.revision ?? 0),
     ...(status.state === 'SYNCED' ? { note: text } : { error: text }),
+    kept: wireKeptOf(status, status.state === 'SYNCED' ? '' : text),
     attempts: live?.attempts ?? 0,
     ...(live === null || live.nextAttemptInMs === null ? {} : { nextAttemptTime: timestampIn(live.nextAttemptInMs) }),
     variables: status.variables
       .filter(({ variable }) => variable !== namelessVariable)
-      .map(({ variable, state, reason }) => ({
-        name: variable,
-        state: wireStates[state],
-        error: showsErrors ? reason : '',
-      })),
+      .map((each) => {
+        const error = showsErrors ? each.reason : '';
+        return { name: each.variable, state: wireStates[each.state], error, kept: wireKeptOf(each, error) };
+      }),
   };
+}
+
+const wireKept: Readonly<Record<KeptCause, KeptReason>> = {
+  disabled: KeptReason.DISABLED,
+  newer: KeptReason.NEWER,
+  removed: KeptReason.REMOVED,
+  derived: KeptReason.DERIVED,
+};
+
+/** The field says no more than the error that the caller sees. */
+export function wireKeptOf({ cause }: Explanation, error: string): KeptReason {
+  if (error === '') return KeptReason.UNSPECIFIED;
+  return isKeptCause(cause) ? wireKept[cause] : KeptReason.NONE;
 }
 
 /** The status of an environment in the replicated state. */
@@ -250,12 +268,12 @@ function correctionOf(
   verdict: DeliveryVerdict,
   reported: DeliveryState,
   { definition }: MirrorRow,
-): { readonly state: DeliveryState; readonly error?: string } | null {
+): { readonly state: DeliveryState; readonly error?: string; readonly kept?: KeptReason } | null {
   if (verdict === 'abandoned' || verdict === 'fenced')
-    return { state: DeliveryState.BLOCKED_BY_POLICY, error: obstacleMessage(verdict, definition) };
+    return { state: DeliveryState.BLOCKED_BY_POLICY, error: obstacleMessage(verdict, definition), kept: KeptReason.NONE };
   if (verdict === 'delivered' || reported !== DeliveryState.SYNCED) return null;
   return verdict === 'frozen'
-    ? { state: DeliveryState.SOURCE_ERROR, error: obstacleMessage(verdict, definition) }
+    ? { state: DeliveryState.SOURCE_ERROR, error: obstacleMessage(verdict, definition), kept: KeptReason.NONE }
     : { state: DeliveryState.PENDING };
 }
 

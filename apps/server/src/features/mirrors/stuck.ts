@@ -6,7 +6,7 @@ import type { Snapshot } from '../../calls/reads/snapshot.ts';
 import type { StuckMirror } from '../../calls/writes/proposal-result.ts';
 import { canSee, missingRightOfOwner, seesTarget } from './mirror-rights.ts';
 import { obstacleMessage } from './obstacle-messages.ts';
-import { wireStateOf } from './status.ts';
+import { wireKeptOf, wireStateOf } from './status.ts';
 
 /** Stands for mirrors that the caller cannot see. No mirror can have this name. */
 export const hiddenMirror = '(hidden)';
@@ -38,13 +38,9 @@ export function stuckOf(
   if (verdict !== 'dead-letter')
     return { ...stuck, ...(isShown && { environment }), error: obstacleMessage(verdict, definition) };
   if (!isShown) return stuck;
-  const { state, reason } = decodeStatus(readDelivery(tables, mirror.id, environment)!.failed!.detail);
-  return {
-    ...stuck,
-    environment,
-    state: wireStateOf(state),
-    error: seesTarget(rights, mirror) ? reason : (publicSummaryOf(reason) ?? ''),
-  };
+  const status = decodeStatus(readDelivery(tables, mirror.id, environment)!.failed!.detail);
+  const error = seesTarget(rights, mirror) ? status.reason : (publicSummaryOf(status.cause) ?? '');
+  return { ...stuck, environment, state: wireStateOf(status.state), error, kept: wireKeptOf(status, error) };
 }
 
 /** In a restore drill, each mirror that is behind stays behind. */

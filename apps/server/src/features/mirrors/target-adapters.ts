@@ -17,5 +17,5 @@ export function refusingInvalidTarget<T>(convert: () => T): T {
 
 /** The refusal of the API for an invalid target; any other error as it is. */
 export function refusalOf(error: unknown): unknown {
-  return error instanceof InvalidTarget ? invalid(`mirror.target.${error.field}`, error.message) : error;
+  return error instanceof InvalidTarget ? invalid(`mirror.target.${error.field}`, error.message, error.inForm) : error;
 }

@@ -93,6 +93,11 @@ test.each([
   expect([await outcomeOf(put(policy)), await outcomeOf(pagesOf('', 'root', policy))]).toEqual(['invalid', 'invalid']);
 });
 
+test('the refusal of a bound names its setting', async () => {
+  const policy = schemaPolicy('bad', '', { variables: [{ name: 'A', min: '1' }] });
+  await expect(put(policy)).rejects.toMatchObject({ refusal: { code: 'invalid', setting: 'min' } });
+});
+
 test('List returns each policy once over several pages', async () => {
   for (let n = 10; n < 55; n++) await put(schemaPolicy(`many-${n}`, 'many/', {}));
   const first = await api.calls.call(Policies.method.list, { environment: 'many/a' }, 'root');

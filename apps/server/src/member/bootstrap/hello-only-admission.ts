@@ -1,5 +1,4 @@
-import { namesPendingLookup } from '@env-cli/host-lookup';
-import type { GrpcPeers, SnapshotLease, PeersHost, SnapshotSink } from '@env-cli/peers-grpc';
+import { type GrpcPeers, LookupPending, type PeersHost, type SnapshotLease, type SnapshotSink } from '@env-cli/peers-grpc';
 import {
   type Hello,
   type HelloReply,
@@ -109,7 +108,7 @@ export async function listenForHellos<T>(
 
 /** Returns the certificate problem or the pending lookup for which a hello failed, in parentheses. Empty for all other errors. */
 export function helloProblemOf(error: unknown): string {
-  const { details = '', message = '' } = error as { readonly details?: string; readonly message?: string };
-  if (namesPendingLookup(message)) return ` (${message})`;
+  if (error instanceof LookupPending) return ` (${error.message})`;
+  const { details = '' } = error as { readonly details?: string };
   return /certificate|self-signed|SSL|TLS/i.test(details) ? ` (${details})` : '';
 }

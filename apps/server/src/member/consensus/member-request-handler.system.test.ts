@@ -1,3 +1,4 @@
+import { LookupPending } from '@env-cli/peers-grpc';
 import { expect, test } from '@jest/globals';
 import type { MemberId, Status } from '@env-cli/raft';
 import { type Hello, noDiskClaims, noLocation, type Replica } from '@env-cli/replica';
@@ -36,6 +37,16 @@ test('a hello to a waiting member returns its disk id', async () => {
     location: noLocation,
     masterKeys: null,
   });
+});
+
+test.each([
+  [new LookupPending('other words'), true],
+  [new Error('no reply'), false],
+])('a failed hello reports whether a lookup is pending: %s', async (failure, isLookupPending) => {
+  const peers = { connected: [], hello: () => Promise.reject(failure) };
+  const handler = new MemberRequestHandler({ replica: {} as never, memberId: 1, peers, featureLevel: () => 2 });
+  const request = { kind: 'send-hello', memberId: 4, address: 'd:7381', withinMs: 1_000 } as const;
+  expect(await new Promise((done) => handler.handle(request, done))).toMatchObject({ kind: 'unreachable', isLookupPending });
 });
 
 test('a waiting member is refused if it does not support the feature level of the cluster', async () => {

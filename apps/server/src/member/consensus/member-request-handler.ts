@@ -1,4 +1,4 @@
-import type { GrpcPeers } from '@env-cli/peers-grpc';
+import { type GrpcPeers, LookupPending } from '@env-cli/peers-grpc';
 import type { MemberId } from '@env-cli/raft';
 import { noLocation, refuseFeatureLevel, type Replica } from '@env-cli/replica';
 
@@ -69,8 +69,8 @@ export class MemberRequestHandler {
     let announced = { location: noLocation, masterKeys: null as readonly string[] | null };
     const reply = await this.#peers
       .hello({ memberId, address }, withinMs, (location, masterKeys) => (announced = { location, masterKeys }))
-      .catch(helloProblemOf);
-    if (typeof reply === 'string') return done({ kind: 'unreachable', problem: reply });
+      .catch((error: unknown) => ({ problem: helloProblemOf(error), isLookupPending: error instanceof LookupPending }));
+    if ('problem' in reply) return done({ kind: 'unreachable', ...reply });
     if ('refusal' in reply) return done({ kind: 'rejected', refusal: reply.refusal });
     const { hello } = reply.welcome;
     // The cluster would refuse this member after it was added.

@@ -34,7 +34,7 @@ export type MemberReply =
       readonly masterKeys: readonly string[] | null;
     }
   /** There is no response from the address. */
-  | { readonly kind: 'unreachable'; readonly problem: string }
+  | { readonly kind: 'unreachable'; readonly problem: string; readonly isLookupPending: boolean }
   /** The process at the address is another member, or it refuses this cluster. */
   | { readonly kind: 'rejected'; readonly refusal: HelloRefusal }
   | { readonly kind: 'done' }

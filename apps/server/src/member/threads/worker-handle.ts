@@ -133,8 +133,9 @@ export class WorkerHandle<Opened> {
   }
 }
 
-function errorOf({ message, refused }: Extract<WorkerEvent<never>, { kind: 'failed' }>): Error {
-  return refused === null ? new Error(message) : new MemberRefused(refused, message);
+function errorOf({ message, diskFull, refused }: Extract<WorkerEvent<never>, { kind: 'failed' }>): Error {
+  if (refused !== null) return new MemberRefused(refused, message);
+  return Object.assign(new Error(message), diskFull && { code: 'disk-full' });
 }
 
 function stackOf(error: unknown): string {

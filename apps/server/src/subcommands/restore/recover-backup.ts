@@ -6,7 +6,7 @@ import { readClusterIdentity } from '@env-cli/keyspace';
 import { LogFile } from '@env-cli/log-file';
 import type { Entry, Index } from '@env-cli/raft';
 import { type BackupFacts, checkBackup } from '@env-cli/snapshot-file';
-import { DataDirectory, DataDirectoryRefused, openState, readRepaired, spool, type Store, syncFile } from '@env-cli/store-lmdb';
+import { DataDirectory, openState, readRepaired, spool, type Store, syncFile } from '@env-cli/store-lmdb';
 import { assert } from '@env-cli/support';
 import { renameOverSync, syncDirectoryIfSupported } from '@env-cli/system';
 
@@ -35,6 +35,9 @@ export interface RecoverResult {
 export class RecoveryRefused extends Error {
   override readonly name = 'RecoveryRefused';
 }
+
+/** The directory belongs to a member that has never been part of a cluster. */
+export class NothingToRecover extends RecoveryRefused {}
 
 /** Maximum size in bytes of the entries that are applied in one transaction. */
 const replayBytesMax = 4 * 1024 * 1024;
@@ -67,12 +70,7 @@ export async function recoverBackup({ dataDir, to, mapBytes }: RecoverOptions): 
     const { identity } = directory;
     if (identity === null || identity.clusterId === null) {
       const what = 'its cluster was never bootstrapped, so there is nothing to recover';
-      throw new DataDirectoryRefused(
-        'identity-missing',
-        dataDir,
-        what,
-        'Name the data directory of a member that was part of a cluster.',
-      );
+      throw new NothingToRecover(`${dataDir}: ${what}. Name the data directory of a member that was part of a cluster`);
     }
     const { clusterId, memberId, diskId } = identity;
     const failure = Promise.withResolvers<never>();
@@ -154,7 +152,7 @@ async function writeBackup(
   const pin = store.pin();
   try {
     if (readClusterIdentity(pin.tables) === null)
-      throw new RecoveryRefused(
+      throw new NothingToRecover(
         `${store.path}: the state and the log contain no cluster. Recover from the directory of another member`,
       );
     const backup = { takenAtMs: Date.now(), memberId, version: softwareVersion };

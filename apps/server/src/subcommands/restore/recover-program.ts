@@ -6,7 +6,8 @@ import { shellWord } from '@env-cli/support';
 
 import { StartRefused } from '../../base/options/exit-codes.ts';
 import type { OptionValues } from '../../base/options/table.ts';
-import { recoverBackup, RecoveryRefused } from './recover-backup.ts';
+import { printJobResult } from './job-result.ts';
+import { NothingToRecover, recoverBackup, RecoveryRefused } from './recover-backup.ts';
 import type { ProgramOutput } from './restore-program.ts';
 
 /** `env-cli-server recover --from-data-dir DIR --to FILE`. Throws {@link StartRefused}, and then leaves no backup file. */
@@ -21,6 +22,7 @@ export async function runRecover(dataDir: string, to: string, options: OptionVal
         'Writes that only the lost members had are lost. Make sure that these members cannot start again.\n',
     );
   } catch (error) {
+    printJobResult(output, { lacksCluster: error instanceof NothingToRecover });
     if (error instanceof StoreFailed)
       throw new StartRefused(
         'data',

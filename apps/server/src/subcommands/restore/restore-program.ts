@@ -11,7 +11,8 @@ import type { OptionValues } from '../../base/options/table.ts';
 import { regionCertificateOf } from '../../base/tls/region-certificate.ts';
 import { knownClusterOf } from '../../member/bootstrap/known-cluster.ts';
 import { MemberRefused } from '../../member/member-refused.ts';
-import { aboutRequests } from './dropped-requests.ts';
+import { aboutRequests, droppedRequestLines } from './dropped-requests.ts';
+import { printJobResult } from './job-result.ts';
 import { restoreMember, type RestoreMemberOptions } from './restore-member.ts';
 import { checkRestoredKeys } from './restored-keys.ts';
 
@@ -96,6 +97,7 @@ async function restoreFile(
     if (region !== null) output.write(`Then run ${rejoin} the region ${region}. Until then, it is the home of no placement.\n`);
     if (!isDrill)
       output.write(`${aboutRequests(droppedRequests)}${[...accessNotes, ...notesAfterRestore(rotations)].join('\n')}\n`);
+    printJobResult(output, { droppedRequests: droppedRequestLines(droppedRequests) });
   } catch (error) {
     if (percent >= 0) output.write('\r\u001B[2K');
     if (error instanceof StoreFailed)

@@ -31,7 +31,9 @@ export interface CacheBinding {
   readonly view: 'masked' | 'full';
 }
 
-export type Loaded = { readonly kind: 'loaded'; readonly cached: Cached } | { readonly kind: 'refused'; readonly why: string };
+export type Loaded =
+  | { readonly kind: 'loaded'; readonly cached: Cached }
+  | { readonly kind: 'refused'; readonly why: string; readonly isMissing?: boolean };
 
 /** Maximum size of a valid file. An environment has at most 2 MiB of values, and JSON needs up to 6 bytes for one byte. */
 const fileBytesMax = 32 * 1024 * 1024;
@@ -48,6 +50,7 @@ export class CacheFile {
   /** What this process has last loaded or written. */
   #own: Cached | null = null;
   #problem: string | null = null;
+  #isMissing = false;
   #confirmedMs: number | null = null;
 
   constructor(directory: string, key: Uint8Array, binding: CacheBinding) {
@@ -61,6 +64,11 @@ export class CacheFile {
   /** Why the file was not used or could not be written; null if there is no problem. */
   get problem(): string | null {
     return this.#problem;
+  }
+
+  /** Whether the problem is only that the file does not exist yet. */
+  get isMissing(): boolean {
+    return this.#problem !== null && this.#isMissing;
   }
 
   /**
@@ -87,6 +95,7 @@ export class CacheFile {
   /** Records that the loaded content is not used. */
   markUnusable(why: string): void {
     this.#problem = why;
+    this.#isMissing = false;
     this.#confirmedMs = null;
   }
 
@@ -96,6 +105,7 @@ export class CacheFile {
     const why = loaded.kind === 'refused' ? loaded.why : rejectionReason(loaded.cached);
     this.#own = loaded.kind === 'refused' ? null : loaded.cached;
     if (why !== null) this.markUnused(why);
+    this.#isMissing = loaded.kind === 'refused' && loaded.isMissing === true;
     return why === null ? this.#own : null;
   }
 
@@ -136,6 +146,7 @@ export class CacheFile {
 
   async #onFailure(error: unknown, isOutdated: boolean): Promise<void> {
     this.#problem = await afterFailedWrite(this.path, error, isOutdated);
+    this.#isMissing = false;
     if (isOutdated) this.#confirmedMs = null;
   }
 
@@ -152,7 +163,8 @@ export class CacheFile {
       }
     } catch (error) {
       const { code } = error as NodeJS.ErrnoException;
-      return { kind: 'refused', why: code === 'ENOENT' ? 'it does not exist yet' : `it cannot be read (${code})` };
+      if (code === 'ENOENT') return { kind: 'refused', why: 'it does not exist yet', isMissing: true };
+      return { kind: 'refused', why: `it cannot be read (${code})` };
     }
     const content = unseal(bytes, this.#key, this.#binding);
     if (content.kind === 'refused') return content;

@@ -52,8 +52,8 @@ export class LiveCache {
   }
 
   get status(): LiveCacheStatus {
-    const { path, confirmedMs, problem } = this.#file;
-    return { path, confirmedTime: confirmedMs === null ? null : new Date(confirmedMs), problem };
+    const { path, confirmedMs, problem, isMissing } = this.#file;
+    return { path, confirmedTime: confirmedMs === null ? null : new Date(confirmedMs), problem, ...(isMissing && { isMissing }) };
   }
 
   /** The origin of the file at the start, even if its values are not usable. */

@@ -1,4 +1,4 @@
-import { type TargetLimits, TargetError } from '@env-cli/outbox';
+import { type TargetLimits, InvalidOption } from '@env-cli/outbox';
 import {
   optionValuesOf,
   storedOptionsOf,
@@ -26,13 +26,13 @@ const fold = (name: string) => name.toLowerCase().replaceAll(/[/._]/g, '-');
 
 /**
  * Creates a definition. `part` is the part of the workloads that the mirror writes, such as a slot. Mirrors to the same part of a resource group
- * overlap if their name templates are equal. Throws {@link TargetError} (`refused`) for invalid options.
+ * overlap if their name templates are equal. Throws `TargetError` (`refused`) for invalid options.
  */
 export function workloadDefinition(provider: Provider, values: Readonly<Record<string, string>>, part: string): TargetDefinition {
   const subscription = values['subscription_id'] ?? '';
   if (subscription === '') {
     const next = 'set it in the mirror or as cloud.providers.azure.subscription_id';
-    throw new TargetError('refused', `the subscription is unknown: ${next}`);
+    throw new InvalidOption('subscription', `the subscription is unknown: ${next}`);
   }
   const resourceGroup = (values['resource_group'] ?? '').toLowerCase();
   const options = storedOptionsOf(provider, targetOptions[provider], { ...values, resource_group: resourceGroup });
@@ -43,7 +43,7 @@ export function workloadDefinition(provider: Provider, values: Readonly<Record<s
   return definition;
 }
 
-/** Reads a definition. Throws {@link TargetError} (`refused`) if it is not valid. */
+/** Reads a definition. Throws `TargetError` (`refused`) if it is not valid. */
 export function azureWorkloadsOf(
   provider: Provider,
   { options }: Pick<TargetDefinition, 'options'>,

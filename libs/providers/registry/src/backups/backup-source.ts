@@ -92,7 +92,7 @@ async function namedObject(store: ObjectStore, name: string, { location, signal,
   let unchecked = '';
   const all = await store.listHidden(name, signal).catch((error: unknown) => {
     if (!(error instanceof BackupStoreError)) throw error;
-    unchecked = `. It can be behind a delete marker: ${error.message.replace(`${store.location}: `, '')}`;
+    unchecked = `. It can be behind a delete marker: ${error.problem}`;
     return [];
   });
   const hidden = all.find((file) => file.name === name);

@@ -29,9 +29,12 @@ export interface StoredFile {
 export class BackupStoreError extends Error {
   override readonly name = 'BackupStoreError';
   readonly code: 'invalid-url' | 'not-found' | 'refused' | 'unavailable';
+  /** The message without the location of the store at its start. */
+  readonly problem: string;
 
-  constructor(code: BackupStoreError['code'], message: string) {
-    super(message);
+  constructor(code: BackupStoreError['code'], problem: string, location?: string) {
+    super(location === undefined ? problem : `${location}: ${problem}`);
     this.code = code;
+    this.problem = problem;
   }
 }

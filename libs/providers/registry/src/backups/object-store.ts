@@ -153,7 +153,8 @@ export class ObjectStore implements BackupStore {
     }
     throw new BackupStoreError(
       'refused',
-      `${this.location}: the list has more than ${pagesMax} pages. Delete old backups, or use another prefix`,
+      `the list has more than ${pagesMax} pages. Delete old backups, or use another prefix`,
+      this.location,
     );
   }
 
@@ -171,7 +172,7 @@ export class ObjectStore implements BackupStore {
       return result;
     } catch (error) {
       if (!(error instanceof TargetError)) throw error;
-      throw new BackupStoreError(error.class === 'refused' ? 'refused' : 'unavailable', `${this.location}: ${error.message}`);
+      throw new BackupStoreError(error.class === 'refused' ? 'refused' : 'unavailable', error.message, this.location);
     }
   }
 }

@@ -3,6 +3,7 @@ import { pipeline } from 'node:stream/promises';
 
 import { BackupReader } from '@env-cli/snapshot-file';
 import { renameOverSync } from '@env-cli/system';
+import { isReleasedWithoutCluster, programResultIn, programResultVariable } from '@env-cli/support';
 
 import { withBackupFile } from '../../../backups/stored-backups.ts';
 import type { FolderBackups } from '../../../cluster-folder/folder-backups.ts';
@@ -16,8 +17,6 @@ import { quoted } from './restore-machine.ts';
 /** In the folder, from the stop of the survivors to the end of the restore: the newest of their data, as a backup. */
 export const recoveredFile = 'recovered.backup';
 const work = '/var/lib/env-cli-recover';
-/** All versions of `recover` say this about a member that has never had data of the cluster. */
-const withoutData = /was never bootstrapped|contain no cluster/;
 
 /** Epoch, term and index. Raft has the same order for the logs of candidates. */
 type Rank = readonly [number, number, number];
@@ -93,7 +92,8 @@ async function recover(job: Job, survivor: Reached, file: string): Promise<boole
   const machine = await job.machine(survivor.host);
   const { dataDir, options } = configurationOn(survivor);
   const mapSize = options.get('storage.map_size') as string | number | undefined;
-  const { code, stderr } = await machine.run(`umask 077
+  const { code, stdout, stderr } = await machine.run(`umask 077
+export ${programResultVariable}=1
 rm -rf ${work} && mkdir ${work} && cd ${quoted(dataDir)} || exit 1
 ${mapSize === undefined ? '' : `export ENV_CLI_STORAGE_MAP_SIZE=${quoted(String(mapSize))}`}
 /opt/env-cli/node_modules/.bin/node /opt/env-cli/apps/server/bin/env-cli-server.js recover --from-data-dir "$(pwd -P)" --to ${work}/backup
@@ -101,7 +101,7 @@ code=$?
 chown -R --reference=. .
 exit $code`);
   try {
-    if (code !== 0 && withoutData.test(stderr)) return false;
+    if (code !== 0 && (programResultIn(stdout)?.lacksCluster ?? isReleasedWithoutCluster(stderr))) return false;
     if (code !== 0) throw refusedError(printable(stderr));
     await pipeline(machine.download(`${work}/backup`), createWriteStream(file, { mode: 0o600, flush: true })).catch(
       (error: Error) => {

@@ -2,6 +2,7 @@ import { createReadStream } from 'node:fs';
 import { Readable } from 'node:stream';
 
 import { isShellName } from '@env-cli/formats';
+import { programResultIn, programResultVariable, releasedDroppedRequestsIn } from '@env-cli/support';
 
 import type { FolderMember } from '../../../cluster-folder/cluster-folder.ts';
 import { environmentOf, installedDirectories } from '../../../cluster-folder/member-environment.ts';
@@ -52,8 +53,8 @@ export async function restoreMachine(
 }
 
 /** The lines about requests in the output of `env-cli-server restore`. */
-export function droppedRequestsIn(output: string): string[] {
-  return /^The restore drops .*(?:\n {2}.*)+/m.exec(output)?.[0].split('\n') ?? [];
+export function droppedRequestsIn(output: string): readonly string[] {
+  return programResultIn(output)?.droppedRequests ?? releasedDroppedRequestsIn(output);
 }
 
 function restoreScript(data: string, accessFlag: string): string {
@@ -64,6 +65,7 @@ trap 'rm -rf ${work}' EXIT
 cd ${staged.files}
 sed '${toStaged}' member.toml >${work}/member.toml
 . ${work}/variables
+export ${programResultVariable}=1
 ${staged.program}/node_modules/.bin/node ${staged.program}/apps/server/bin/env-cli-server.js \\
   restore --from ${work}/backup --config ${work}/member.toml --data-dir ${data} ${accessFlag}
 chown -R --reference=${data} ${data}/`;

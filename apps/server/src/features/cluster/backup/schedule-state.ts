@@ -14,6 +14,8 @@ export interface ScheduleState {
   readonly futureName?: string | undefined;
   /** Why the last check failed; empty if it succeeded. */
   readonly problem: string;
+  /** The same, for a sentence that already names the destination. Defaults to `problem`. */
+  readonly shortProblem?: string;
   /** Why an expired backup remains; empty if none does. */
   readonly retentionProblem?: string;
   /** Whether another cluster with the same id stores its backups in the same place. */

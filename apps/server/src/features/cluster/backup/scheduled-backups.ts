@@ -2,7 +2,15 @@ import { rm } from 'node:fs/promises';
 
 import { restoreRevisionStep } from '@env-cli/environments';
 import { readProgress, type ReadTables } from '@env-cli/keyspace';
-import { backupName, backupsIn, backupsOf, isFromFuture, type NamedBackup, type Retention } from '@env-cli/provider-registry';
+import {
+  backupName,
+  backupsIn,
+  backupsOf,
+  BackupStoreError,
+  isFromFuture,
+  type NamedBackup,
+  type Retention,
+} from '@env-cli/provider-registry';
 import { hexOf } from '@env-cli/support';
 
 import type { Log } from '../../../base/observability/log.ts';
@@ -58,6 +66,7 @@ export class ScheduledBackups {
   #newest: NamedBackup | null | undefined;
   #futureName: string | undefined;
   #problem = '';
+  #shortProblem = '';
   #retentionProblem = '';
   #hidden: HiddenBackups | null = null;
   /** The newest known backup of this cluster's own history. Its key is unknown if version 0.5.0 wrote it. */
@@ -96,6 +105,7 @@ export class ScheduledBackups {
       hidden: this.#hidden,
       futureName: this.#futureName,
       problem: this.#problem,
+      shortProblem: this.#shortProblem,
       retentionProblem: this.#retentionProblem,
       hasRival: this.#hasRival(),
       leadingSinceMs: this.#leadingSinceMs,
@@ -139,7 +149,7 @@ export class ScheduledBackups {
   #lead(sinceMs: number | null): void {
     this.#leadingSinceMs = sinceMs;
     this.#newest = undefined;
-    this.#problem = '';
+    this.#setProblem('');
     this.#requested?.resolve(null);
     this.#requested = null;
     this.#check();
@@ -168,6 +178,11 @@ export class ScheduledBackups {
       this.#cancel = this.#options.after(Math.min(waitMs, checkIntervalMsMax), () => this.#check());
   }
 
+  #setProblem(problem: string, error?: unknown): void {
+    this.#problem = problem;
+    this.#shortProblem = error instanceof BackupStoreError ? error.problem : problem;
+  }
+
   /** Writes a backup if one is due. Returns the delay until the next check. */
   async #takeIfDue(isRequested: boolean): Promise<number> {
     const { store, intervalMs, nowMs, log } = this.#options;
@@ -182,7 +197,7 @@ export class ScheduledBackups {
       const waitMs =
         isRequested || this.#own === null || (await this.#lacksKey()) ? 0 : this.#own.takenAtMs + intervalMs - nowMs();
       if (waitMs <= 0) await this.#take();
-      this.#problem = '';
+      this.#setProblem('');
       await this.#markKey();
       // The first backup after a restore deletes none, because the operator may need another attempt.
       this.#isRetentionDue = (this.#isRetentionDue || waitMs <= 0) && !isForeign && !this.#hasRival();
@@ -193,7 +208,7 @@ export class ScheduledBackups {
     } catch (error) {
       if (this.#stop.signal.aborted) return intervalMs;
       this.#failed++;
-      this.#problem = error instanceof Error ? error.message : String(error);
+      this.#setProblem(error instanceof Error ? error.message : String(error), error);
       log.error(
         { folder: store.location, problem: this.#problem },
         'the scheduled backup failed and will be retried; older backups are kept',
@@ -260,7 +275,7 @@ export class ScheduledBackups {
     const problem = await obstacle();
     if (problem === null) return false;
     if (problem !== this.#problem) log.warn({ folder: store.location, problem }, 'scheduled backups to the object store wait');
-    this.#problem = problem;
+    this.#setProblem(problem);
     return true;
   }
 

@@ -45,24 +45,25 @@ export class StoreUpkeep {
   async removeExpired(backups: readonly NamedBackup[]): Promise<string> {
     const { store, nowMs, log } = this.#options;
     const files = { deleted: [] as string[], hidden: [] as string[] };
-    const problems: string[] = [];
+    const failures: { readonly name: string; readonly error: Error }[] = [];
     // Oldest first, because a bucket can lock its recent objects.
     for (const { name } of expiredBackups(backups, this.#options, nowMs()).toReversed()) {
       try {
         files[await store.remove(name, this.#signal)].push(name);
       } catch (error) {
         this.#signal.throwIfAborted();
-        problems.push(`${name} cannot be deleted: ${(error as Error).message}`);
-        if (problems.length === failedDeletionsMax) break;
+        failures.push({ name, error: error as Error });
+        if (failures.length === failedDeletionsMax) break;
       }
     }
     const folder = store.location;
-    const [problem = ''] = problems;
     this.#markersAdded += files.hidden.length;
     if (files.deleted.length > 0) log.info({ folder, files: files.deleted }, 'old backups were deleted');
     if (files.hidden.length > 0) log.info({ folder, files: files.hidden }, 'the bucket keeps old backups behind delete markers');
-    if (problem !== '') log.warn({ folder, problem }, 'expired backups remain');
-    return problem;
+    if (failures.length === 0) return '';
+    const { name, error } = failures[0]!;
+    log.warn({ folder, problem: `${name} cannot be deleted: ${error.message}` }, 'expired backups remain');
+    return `${name} cannot be deleted: ${error instanceof BackupStoreError ? error.problem : error.message}`;
   }
 
   /** Null if there are none. Both rights are optional, because the policies for version 0.5.0 lack them. */
@@ -77,7 +78,7 @@ export class StoreUpkeep {
       return { count, expires: await store.expiresHidden(nameStartOf(this.#clusterId), this.#signal), problem: '' };
     } catch (error) {
       if (!(error instanceof BackupStoreError)) throw error;
-      return { count, expires: false, problem: error.message };
+      return { count, expires: false, problem: error.problem };
     }
   }
 }

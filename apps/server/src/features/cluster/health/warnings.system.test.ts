@@ -43,7 +43,14 @@ test.each([
 });
 
 test('a failed upload names its URL once, and proposes a command with the credentials of the members', () => {
-  const schedule = { destination: 's3://b', intervalMs: dayMs, newestMs: nowMs, problem: 's3://b: denied', leadingSinceMs: 0 };
+  const schedule = {
+    destination: 's3://b',
+    intervalMs: dayMs,
+    newestMs: nowMs,
+    problem: 's3://b: denied',
+    shortProblem: 'denied',
+    leadingSinceMs: 0,
+  };
   expect(backupWarnings(schedule, nowMs)).toMatchObject([
     { description: 'The last backup to s3://b failed: denied.', command: 'env-cli backup --now' },
   ]);

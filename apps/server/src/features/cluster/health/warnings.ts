@@ -92,7 +92,7 @@ export function backupWarnings(schedule: ScheduleState, nowMs: number): Warning[
     warnings.push({ kind: 'backups-earlier-key', description, command: storeNow });
   }
   if (hidden?.expires === false) {
-    const unknown = hidden.problem && ` The leader cannot read the rules: ${hidden.problem.replace(`${destination}: `, '')}.`;
+    const unknown = hidden.problem && ` The leader cannot read the rules: ${hidden.problem}.`;
     const description = `${destination} keeps deleted backups behind delete markers. The bucket needs a lifecycle rule with NoncurrentVersionExpiration.${unknown}`;
     warnings.push({ kind: 'backups-hidden', description, command: `env-cli backup list --hidden ${shellWord(destination)}` });
   }
@@ -110,16 +110,19 @@ function scheduleWarnings(schedule: ScheduleState, nowMs: number): Warning[] {
   // A listing that fails says nothing about the age. One that never ends is a schedule that hangs.
   const isStuck = isAgeKnown && newestMs === null && problem === '';
   const command = isShared ? 'env-cli backup list FOLDER' : 'env-cli backup FILE';
-  const causeOf = (text: string): string => `${text.replace(`${destination}: `, '').replace(/\.$/, '')}.`;
   if (isOverdue || isStuck) {
     const newest = newestMs ? `the newest is from ${timeOf(newestMs)}` : 'none is known';
-    const description = `The backup to ${destination} is overdue: ${newest}.${problem && ` The last attempt failed: ${causeOf(problem)}`}`;
+    const description = `The backup to ${destination} is overdue: ${newest}.${problem && ` The last attempt failed: ${causeOf(schedule.shortProblem ?? problem)}`}`;
     return [{ kind: 'backup-overdue', description, command: storeNow }];
   }
   const warn = (kind: Warning['kind'], description: string): Warning[] => [{ kind, description, command }];
   if (problem !== '')
     return [
-      { kind: 'backup-failed', description: `The last backup to ${destination} failed: ${causeOf(problem)}`, command: storeNow },
+      {
+        kind: 'backup-failed',
+        description: `The last backup to ${destination} failed: ${causeOf(schedule.shortProblem ?? problem)}`,
+        command: storeNow,
+      },
     ];
   if (hasRival === true)
     return warn(
@@ -134,6 +137,10 @@ function scheduleWarnings(schedule: ScheduleState, nowMs: number): Warning[] {
   return retentionProblem === ''
     ? []
     : warn('backup-not-deleted', `Expired backups remain in ${destination}: ${causeOf(retentionProblem)}`);
+}
+
+function causeOf(problem: string): string {
+  return `${problem.replace(/\.$/, '')}.`;
 }
 
 function timeOf(ms: number): string {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 
 import { toRevision } from '@env-cli/keyspace';
-import { disabledByOthers, encodeStatus, synced } from '@env-cli/mirroring';
+import { disabledByOthers, encodeStatus, statusCausesLevel, synced } from '@env-cli/mirroring';
 import { Environments } from '@env-cli/wire';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 
@@ -26,8 +26,9 @@ beforeAll(async () => {
   } as const;
   const rules = { labels: [], onLeave: 'delete', onDrift: 'overwrite', deleteShareMaxPercent: 50, paused: false } as const;
   const definition = { name: 'm', prefix: 'app/p', ...target, ...rules };
-  const { state, reason } = disabledByOthers({ mirror: 'default/m', environment: prod });
-  const detail = encodeStatus({ state, reason, variables: [{ variable: 'KEY', state, reason }], others: synced.others });
+  const hold = disabledByOthers({ mirror: 'default/m', environment: prod });
+  const { state } = hold;
+  const detail = encodeStatus({ ...hold, variables: [{ ...hold, variable: 'KEY' }], others: synced.others }, statusCausesLevel);
   const report = { mirror: 1, environment: prod, revision, enqueuedIndex: 0, term: member.view().term, status: state, detail };
   for (const body of [
     { kind: 'create-mirror', definition },

@@ -1,7 +1,7 @@
 import { parseReason } from '@env-cli/editing';
 import { getEnvironment } from '@env-cli/environments';
 import { decodeStatus, readDelivery } from '@env-cli/mirroring';
-import { decodeUtf8, equalBytes, keptSentenceIn, keptSentences } from '@env-cli/support';
+import { decodeUtf8, equalBytes } from '@env-cli/support';
 
 import type { Snapshot } from '../../../calls/reads/snapshot.ts';
 import { plaintextOf } from '../../../calls/secrets/secrets.ts';
@@ -63,15 +63,11 @@ function disabledValuesOf(
     const failed = readDelivery(tables, id, environment)?.failed;
     if (failed == null || failed.detail.length === 0) continue;
     const { variables, others } = decodeStatus(failed.detail);
-    const reasons = new Map(variables.map(({ variable, reason }) => [variable, reason]));
+    const byName = new Map(variables.map((each) => [each.variable, each]));
     const cursor = found.environment.variables();
     while (cursor.next() && values.length < valuesMax) {
       const { name } = cursor;
-      if (
-        cursor.changedRevision > failed.revision ||
-        keptSentenceIn(reasons.get(name) ?? others.reason) !== keptSentences.disabled
-      )
-        continue;
+      if (cursor.changedRevision > failed.revision || (byName.get(name) ?? others).cause !== 'disabled') continue;
       values.push({
         mirror: definition.name,
         environment,

@@ -32,9 +32,11 @@ export function warningsOfNames(snapshot: Snapshot, users: NameUsers, write: Tri
     ),
     ...[...Map.groupBy(changes, renameOf)].slice(0, subjectsMax).flatMap(([rename, family]) => {
       const subject = family.find(({ name }) => named.has(name));
-      return rename === '' || !subject
-        ? []
-        : warningsOf('NAME_IN_USE', subject.name, notesOfRename(users, rename, family, named));
+      if (rename === '' || !subject) return [];
+      return [
+        ...warningsOfLeftRules(users, subject.name, rename.split(' ')[0]!, family),
+        ...warningsOf('NAME_IN_USE', subject.name, notesOfRename(users, rename, family, named)),
+      ];
     }),
   ];
 }
@@ -82,14 +84,23 @@ function renameOf(change: ChangeReader): string {
   return removed.length === 1 && added.length === 1 ? `${removed[0]} ${added[0]}` : '';
 }
 
+/** Of the warnings about a rename, only these name a variable. The console has its own sentence for them. */
+function warningsOfLeftRules(users: NameUsers, environment: string, from: string, family: readonly ChangeReader[]): Warning[] {
+  return family
+    .flatMap(({ name }) => users.schemasWithRule(name, from))
+    .map((schema) => {
+      const message = `The schema ${schema} has a rule for ${from}, which no longer applies to the value.`;
+      return { code: 'NAME_IN_USE', environment, variables: [from], message };
+    });
+}
+
 function notesOfRename(users: NameUsers, rename: string, family: readonly ChangeReader[], named: ReadonlySet<string>): string[] {
   const [from = '', to = ''] = rename.split(' ');
-  const withRule = (variable: string): string[] => family.flatMap(({ name }) => users.schemasWithRule(name, variable));
+  const schemas = family.flatMap(({ name }) => users.schemasWithRule(name, to));
   const mirrors = family.flatMap((change) => users.mirrorsOf(change.name, change.labelsAfter()));
   const written = family.filter(({ name }) => named.has(name));
   return [
-    ...withRule(from).map((schema) => `The schema ${schema} has a rule for ${from}, which no longer applies to the value.`),
-    ...withRule(to).map((schema) => `The schema ${schema} has a rule for ${to}.`),
+    ...schemas.map((schema) => `The schema ${schema} has a rule for ${to}.`),
     ...listNote(
       `These replace ${from} by ${to} at their targets`,
       mirrors.map(({ definition }) => `the mirror ${definition.name}`),
