@@ -1,0 +1,87 @@
+import { globSync, readFileSync } from 'node:fs';
+
+import { expect, test } from '@jest/globals';
+
+import { messageReadersIn, messageReadersInSdks } from './message-readers.ts';
+
+/** By reason: the files that may search text, with the largest number of lines that do. */
+const allowed: Readonly<Record<string, Readonly<Record<string, number>>>> = {
+  'the sentences of released versions, for a response or a stored status without the field': {
+    'libs/support/src/released-sentences.ts': 7,
+  },
+  'the words of other programs, or words that are no message': {
+    'apps/cli/src/arguments/parser-message.ts': 3,
+    'apps/cli/src/programs/rotator/postgres-session.ts': 1,
+    'apps/server/src/calls/leader-calls.ts': 1,
+    'deploy/machine/dependencies.mjs': 1,
+    'libs/client/src/connection/channel.ts': 5,
+    'libs/formats/src/json-file.ts': 3,
+    'libs/http-api/src/methods/bounded-json.ts': 1,
+    'libs/providers/google/src/failure.ts': 1,
+    'libs/providers/hashicorp/src/http-api.ts': 2,
+    'libs/providers/registry/src/options-table.ts': 1,
+    'tools/setup/version.ts': 1,
+    'tools/site/src/search.ts': 1,
+  },
+  'formats that cannot change: reasons in a history, names of CAs, the prefix of a line, the end of a stream': {
+    'apps/cli/src/programs/machines/fetch/fetched-certificates.ts': 1,
+    'apps/cli/src/verbs/backup/temporary-restore.ts': 1,
+    'apps/operator/src/stores/observing/pod-facts.ts': 1,
+    'apps/server/src/features/cluster/health/warnings.ts': 1,
+    'libs/client/src/errors/grpc-errors.ts': 3,
+    'libs/editing/src/reason.ts': 4,
+  },
+  'a secret, a name or the text of another field is hidden or not repeated, whatever the words around it are': {
+    'apps/cli/src/arguments/misplaced-token.ts': 1,
+    'apps/cli/src/backups/store-now.ts': 1,
+    'apps/cli/src/programs/notifier/receiver.ts': 1,
+    'apps/cli/src/verbs/mirrors/mirror-status.ts': 1,
+    'libs/outbox/src/provider.ts': 1,
+    'libs/providers/registry/src/backups/backup-source.ts': 1,
+  },
+  // This is not ideal, because the advice in a message has no structure yet.
+  'advice is adapted or shortened for display; with other words, a person sees the original': {
+    'apps/cli/src/output/proposed-commands.ts': 1,
+    'apps/cli/src/programs/machines/rebuild/retire-machine.ts': 1,
+    'apps/console/src/api/refusal-wording.ts': 1,
+    'apps/console/src/editing/import-advice.ts': 4,
+    'apps/console/src/mirrors/adoption-advice.ts': 4,
+    'apps/console/src/mirrors/target-fields.tsx': 1,
+    'apps/server/src/calls/errors/rows.ts': 1,
+    'apps/server/src/subcommands/trial/trial-member.ts': 1,
+  },
+};
+
+/** The simulator is a test too. */
+const notProduct = /(?:^|\/)(?:node_modules|dist|gen|testing|tests?|simulation)(?:\/|\.ts$)|[._]test\./;
+
+function programsOf(pattern: string): Map<string, string> {
+  const paths = globSync(pattern, { exclude: (path: string) => notProduct.test(path) });
+  return new Map(paths.filter((path) => !notProduct.test(path)).map((path) => [path, readFileSync(path, 'utf8')]));
+}
+
+test('no code matches or cuts a message of this project, because a field says the same', () => {
+  const programs = programsOf('{apps,libs,deploy,tools}/**/*.{ts,tsx,js,mjs}');
+  expect(programs.size).toBeGreaterThan(1_000);
+  const places = [...messageReadersIn(programs), ...messageReadersInSdks(programsOf('sdk/**/*.{go,py,java}'))];
+  const counts = new Map(Object.values(allowed).flatMap((files) => Object.entries(files)));
+  const byFile = Map.groupBy(places, (place) => place.split(':')[0]!);
+  expect([...byFile].flatMap(([file, lines]) => (lines.length <= (counts.get(file) ?? 0) ? [] : lines))).toEqual([]);
+  expect([...counts.keys()].filter((file) => !programs.has(file))).toEqual([]);
+});
+
+test.each([
+  ["line.includes('is not ready')", true],
+  ['/^the \\w+ is not ready/.test(line)', true],
+  ["error.message === 'the member is not ready'", true],
+  ['error.message.endsWith(notReady)', true],
+  ["problem.split('. ')[0]", true],
+  ["error.message.includes('Connection dropped')", false],
+  ["error.message.replace(/\\.$/, '')", false],
+])('the check for readers of messages finds %s: %s', (code, isFound) => {
+  const programs = new Map([
+    ['writer.ts', "throw new Error('the member is not ready');"],
+    ['reader.ts', code],
+  ]);
+  expect(messageReadersIn(programs)).toEqual(isFound ? ['reader.ts:1'] : []);
+});
