@@ -1,8 +1,10 @@
 import { loadavg } from 'node:os';
+import { resolve } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 
+import { endScope } from '../kit/lifetime.ts';
 import { Driver } from '../sdks/driver.ts';
-import { SecuredCluster } from '../sdks/secured-cluster.ts';
+import { type SdkCluster, useSdkCluster } from '../sdks/sdk-cluster.ts';
 import { buildDrivers, type Sdk } from '../sdks/tools.ts';
 import { quantile } from './quantile.ts';
 import { figure, textTable } from './text-table.ts';
@@ -18,9 +20,10 @@ type Sample = readonly number[];
 /** Measures the SDKs for Python and Go with their default timeout, at three members with TLS and access control. */
 export async function measureSdks(directory: string): Promise<string> {
   const sdks = await buildDrivers(directory);
-  const cluster = new SecuredCluster(directory);
+  // The members must use the disk that is measured.
+  process.env['TMPDIR'] = resolve(directory);
   try {
-    await cluster.start();
+    const cluster = await useSdkCluster({ members: 3, needs: 'speed' });
     await cluster.create(name);
     const lines: Record<string, Sample[]> = { 'start of a write': await samplesOf(cluster, sdks, null) };
     for (const role of ['follower', 'leader'] as const)
@@ -35,18 +38,18 @@ export async function measureSdks(directory: string): Promise<string> {
     const table = textTable(['until the callback, from the', 'SDK', 'samples', 'p50 ms', 'p99 ms', 'max ms'], rows);
     return `${table}\nLoad of the machine: ${figure(loadavg()[0])}.`;
   } finally {
-    await cluster.close();
+    await endScope();
   }
 }
 
 /** The SDKs use the member that is killed, or else a follower. The writes go to another member. */
-async function samplesOf(cluster: SecuredCluster, sdks: readonly Sdk[], killed: 'leader' | 'follower' | null): Promise<Sample[]> {
-  await cluster.startStopped();
+async function samplesOf(cluster: SdkCluster, sdks: readonly Sdk[], killed: 'leader' | 'follower' | null): Promise<Sample[]> {
+  await cluster.processes.startStopped();
   await cluster.set(name, '0');
-  const leaderId = (await cluster.admin.cluster.status()).leaderId!;
+  const leaderId = (await cluster.client.cluster.status()).leaderId!;
   const followerId = (leaderId % 3) + 1;
   const [usedId, otherId] = killed === 'leader' ? [leaderId, followerId] : [followerId, leaderId];
-  const writer = await cluster.connect(cluster.members.member(otherId).apiAddress);
+  const writer = await cluster.admin.with({ env: { ENV_CLI_ENDPOINT: cluster.processes.member(otherId).apiAddress } }).client();
   const drivers = sdks.map(
     (sdk) => new Driver(sdk, { args: ['live', name], env: cluster.env(name, usedId), timeoutSeconds: 10 }),
   );

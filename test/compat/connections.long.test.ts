@@ -1,15 +1,12 @@
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { dirname, join, resolve } from 'node:path';
-import { promisify } from 'node:util';
+import { dirname, resolve } from 'node:path';
 
-import { afterAll, beforeAll, describe, expect, jest, test } from '@jest/globals';
+import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 
-import { run } from '../../apps/cli/src/testing/run-program.ts';
+import { useFolder, writeIn } from '../kit/folder.ts';
+import { runProgram } from '../kit/program.ts';
 import { Driver, keyHash } from '../sdks/driver.ts';
-import { SecuredCluster } from '../sdks/secured-cluster.ts';
+import { useSdkCluster } from '../sdks/sdk-cluster.ts';
 import { buildDrivers, type Sdk, sdksMissing } from '../sdks/tools.ts';
 import { describeWhere } from '../support/capability.ts';
 import { bundledMember } from '../support/cluster.ts';
@@ -44,35 +41,33 @@ describeWhere('clients that have nothing but ENV_CLI_CONNECTION', sdksMissing, (
   let path: string;
 
   beforeAll(async () => {
-    home = mkdtempSync(join(tmpdir(), 'env-cli-connections-'));
+    home = useFolder();
     const tofu = condaPrograms(requirements.tofu);
     assert.ok('bin' in tofu);
     path = [dirname(await buildEnvCliRun()), resolve('node_modules/.bin'), tofu.bin, process.env['PATH']].join(':');
     sdks = await buildDrivers(home);
     await install(home);
-    writeFileSync(join(home, 'main.tf'), configuration);
-    writeFileSync(join(home, 'main.mjs'), program);
+    writeIn(home, 'main.tf', configuration);
+    writeIn(home, 'main.mjs', program);
   });
-  afterAll(() => rmSync(home, { recursive: true, force: true }));
 
   describe.each(['0.6.0', 'this version'])('at members of %s, after the first one was killed', (version) => {
-    let cluster: SecuredCluster;
     let ENV_CLI_CONNECTION: string;
 
     beforeAll(async () => {
       const isEarlier = version === '0.6.0';
-      cluster = new SecuredCluster(mkdtempSync(join(home, 'cluster-')));
-      await cluster.start(isEarlier ? serverOf('level-6-b6c5635') : bundledMember);
+      const cluster = await useSdkCluster({
+        members: 3,
+        program: () => (isEarlier ? serverOf('level-6-b6c5635') : bundledMember),
+      });
       await cluster.set('shop/prod', 'connected');
       await cluster.kill(1);
       await cluster.set('shop/other', 'after the election');
-      const create = (...flags: string[]) =>
-        run([...'token create shop/web --read shop/prod -o connection'.split(' '), ...flags], { env: cluster.env(null) });
+      const create = (flags = '') => cluster.admin.attempt(`token create shop/web --read shop/prod -o connection ${flags}`);
       const first = await create();
       assert.equal(first.stderr.includes('do not report their HTTP port'), isEarlier, first.stderr);
-      ENV_CLI_CONNECTION = (isEarlier ? await create('--program-url', cluster.origins.join()) : first).stdout;
+      ENV_CLI_CONNECTION = (isEarlier ? await create(`--program-url ${cluster.origins.join()}`) : first).stdout;
     });
-    afterAll(() => cluster?.close());
 
     test.each([
       ['env-cli run shop/prod -- printenv LEVEL', 'connected'],
@@ -82,7 +77,7 @@ describeWhere('clients that have nothing but ENV_CLI_CONNECTION', sdksMissing, (
       ['tofu init && tofu plan -no-color', 'Open complete'],
     ])('%s reads the environment', async (script, expected) => {
       const env = { HOME: home, PATH: path, CHECKPOINT_DISABLE: '1', ENV_CLI_CONNECTION };
-      expect((await promisify(execFile)('sh', ['-c', script], { cwd: home, env })).stdout).toContain(expected);
+      expect((await runProgram(['sh', '-c', script], { cwd: home, env })).stdout).toContain(expected);
     });
 
     test('the SDKs for Python and Go read the environment', async () => {

@@ -1,12 +1,11 @@
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { beforeAll, expect, test } from '@jest/globals';
 
 import { keyHash } from '../sdks/driver.ts';
 import { Scene } from '../sdks/scene.ts';
-import { SecuredCluster } from '../sdks/secured-cluster.ts';
+import { type SdkCluster, useSdkCluster } from '../sdks/sdk-cluster.ts';
 import { buildDrivers, sdksMissing } from '../sdks/tools.ts';
 import { describeWhere } from '../support/capability.ts';
 import { folderOf, releasedBuilds, unpackBuild } from './packed-build.ts';
@@ -14,25 +13,20 @@ import { folderOf, releasedBuilds, unpackBuild } from './packed-build.ts';
 const builds = releasedBuilds().filter((build) => existsSync(join(folderOf(build), 'sdk/go/go.mod')));
 
 describeWhere('released SDKs for Python and Go', sdksMissing, () => {
-  let cluster: SecuredCluster;
+  let cluster: SdkCluster;
 
   beforeAll(async () => {
-    cluster = new SecuredCluster(mkdtempSync(join(tmpdir(), 'env-cli-compat-')));
-    await cluster.start();
-  });
-  afterAll(async () => {
-    await cluster.close();
-    rmSync(cluster.directory, { recursive: true, force: true });
+    cluster = await useSdkCluster({ members: 1 });
   });
 
   test.each(builds)(
     'the SDKs of %s read, write and follow at current members and through a current agent',
     async (build) => {
-      const root = join(cluster.directory, build);
+      const root = join(cluster.folder, build);
       unpackBuild(build, root);
       const scene = new Scene(cluster, await buildDrivers(root, root), build);
       const env = { PYTHONPATH: join(root, 'sdk/python/src') };
-      const { environments, links } = cluster.admin;
+      const { environments, links } = cluster.client;
       await cluster.create(build);
       try {
         await scene.returns({ level: '0', keyHash }, { env });

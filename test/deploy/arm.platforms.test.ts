@@ -1,13 +1,11 @@
-import { execFile } from 'node:child_process';
-import { mkdtempSync, rmSync, statSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { statSync } from 'node:fs';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 
-import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
+import { beforeAll, expect, jest, test } from '@jest/globals';
 
+import { Program } from '../kit/program.ts';
 import { secret } from '../sdks/driver.ts';
-import { SecuredCluster } from '../sdks/secured-cluster.ts';
+import { type SdkCluster, useSdkCluster } from '../sdks/sdk-cluster.ts';
 import { describeWhere, missingOf } from '../support/capability.ts';
 import { debianPrograms } from '../support/debian-programs.ts';
 import { buildEnvCliRun, programBytesMax, withoutWaitNotices } from '../support/env-cli-run.ts';
@@ -16,20 +14,15 @@ import { goMissing } from '../support/go-checks.ts';
 jest.setTimeout(900_000);
 
 describeWhere('env-cli-run for ARM under qemu-user', goMissing ?? missingOf('dpkg'), () => {
-  let cluster: SecuredCluster;
+  let cluster: SdkCluster;
   let emulators: string;
 
   beforeAll(async () => {
     const found = debianPrograms('qemu-user', ['qemu-user-static']);
     if ('missing' in found) throw new Error(found.missing);
     emulators = join(found.root, 'usr/bin');
-    cluster = new SecuredCluster(mkdtempSync(join(tmpdir(), 'env-cli-arm-')));
-    await cluster.start();
+    cluster = await useSdkCluster({ members: 1 });
     await cluster.create('shop/prod');
-  });
-  afterAll(async () => {
-    await cluster?.close();
-    if (cluster) rmSync(cluster.directory, { recursive: true });
   });
 
   test.each([
@@ -42,11 +35,11 @@ describeWhere('env-cli-run for ARM under qemu-user', goMissing ?? missingOf('dpk
       const program = await buildEnvCliRun(platform);
       expect(statSync(program).size).toBeLessThan(programBytesMax);
       const command = ['/bin/sh', '-c', 'test "$KEY" = "$EXPECTED" && echo "$$ $LEVEL"'];
-      const running = promisify(execFile)(join(emulators, qemu), ['-cpu', cpu, program, 'shop/prod', '--', ...command], {
+      const running = new Program([join(emulators, qemu), '-cpu', cpu, program, 'shop/prod', '--', ...command], {
         env: { ...cluster.env('shop/prod'), EXPECTED: secret },
       });
-      const { stdout, stderr } = await running;
-      expect([stdout, withoutWaitNotices(stderr)]).toEqual([`${running.child.pid} 0\n`, '']);
+      const { exitCode, stdout, stderr } = await running.result();
+      expect([exitCode, stdout, withoutWaitNotices(stderr)]).toEqual([0, `${running.pid} 0\n`, '']);
     },
   );
 });

@@ -1,13 +1,14 @@
 import { once } from 'node:events';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { beforeAll, describe, expect, test } from '@jest/globals';
 
 import { ServedApi } from '../http/served-api.ts';
+import { useFolder } from '../kit/folder.ts';
+import { closedAtEnd } from '../kit/lifetime.ts';
 import { describeWhere } from '../support/capability.ts';
 import { Driver, type Env } from './driver.ts';
 import { buildDrivers, type Sdk, sdksMissing } from './tools.ts';
@@ -75,15 +76,11 @@ describeWhere('bad options and responses', sdksMissing, () => {
   });
 
   beforeAll(async () => {
-    folder = mkdtempSync(join(tmpdir(), 'env-cli-sdks-'));
+    folder = useFolder();
     sdks = await buildDrivers(folder);
-    await once(server.listen(0, '127.0.0.1'), 'listening');
+    await once(closedAtEnd(server).listen(0, '127.0.0.1'), 'listening');
     host = `127.0.0.1:${(server.address() as AddressInfo).port}`;
   }, 600_000);
-  afterAll(() => {
-    server.close();
-    rmSync(folder, { recursive: true });
-  });
 
   describe.each(['Python', 'Go'])('%s', (language) => {
     const result = (args: readonly string[], env: Env) =>
@@ -118,13 +115,9 @@ describeWhere('bad options and responses', sdksMissing, () => {
     });
 
     test('a member that requires a client certificate causes an error that names it', async () => {
-      const api = await ServedApi.start('required');
-      try {
-        const { message } = await result(load, { ENV_CLI_URL: api.origin, ENV_CLI_CA: join(api.folder, 'ca') });
-        expect(message).toMatch(/^CERTIFICATE_REFUSED.*ENV_CLI_CERT/);
-      } finally {
-        await api.close();
-      }
+      const api = closedAtEnd(await ServedApi.start('required'));
+      const { message } = await result(load, { ENV_CLI_URL: api.origin, ENV_CLI_CA: join(api.folder, 'ca') });
+      expect(message).toMatch(/^CERTIFICATE_REFUSED.*ENV_CLI_CERT/);
     });
   });
 });

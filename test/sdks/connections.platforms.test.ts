@@ -1,45 +1,32 @@
-import { execFile } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
-import { promisify } from 'node:util';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 
 import { connect } from '@env-cli/client';
 import { parseConnection } from '@env-cli/support';
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { expect, test } from '@jest/globals';
 
-import { run } from '../../apps/cli/src/testing/run-program.ts';
+import { User } from '../kit/user.ts';
 import type { Env } from './driver.ts';
-import { cliProgram, SecuredCluster } from './secured-cluster.ts';
+import { useSdkCluster } from './sdk-cluster.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'env-cli-connections-'));
-const cluster = new SecuredCluster(folder);
-let line: string;
+const cluster = await useSdkCluster({ members: 3 });
+const { folder } = cluster;
+for (const name of ['shop/prod', 'shop/prod/old', 'shop/dev', 'shared/a']) await cluster.set(name, '7');
+const line = (await cluster.admin.run('token create shop/web --read shop/prod --read shared/ -o connection')).stdout;
 
-const cli = (words: string, env: Env = cluster.env(null)) => run(words.split(' '), { env, now: () => new Date() });
+const cli = (words: string, env: Env = cluster.env(null)) => new User({ env }).attempt(words.split(' '));
 const program = (words: string, env: Env = {}) => cli(words, { ENV_CLI_CONNECTION: line, ...env });
 const rules = async (): Promise<string> =>
   (await cli('token list')).stdout.replaceAll(/ .*/g, '') + (await cli('access status')).stdout;
 
 async function started(words: readonly string[], env: Env): Promise<string> {
-  const options = { cwd: folder, env: { PATH: process.env['PATH'], XDG_CONFIG_HOME: join(folder, 'user'), ...env } };
-  const { stdout, stderr } = await promisify(execFile)(process.execPath, [resolve(cliProgram), ...words], options);
-  return stdout + stderr;
+  const user = new User({ env: { XDG_CONFIG_HOME: join(folder, 'user'), ...env } });
+  return (await user.spawn(words, { cwd: folder }).result()).expecting(0, words.join(' ')).output;
 }
-
-beforeAll(async () => {
-  await cluster.start();
-  for (const name of ['shop/prod', 'shop/prod/old', 'shop/dev', 'shared/a']) await cluster.set(name, '7');
-  line = (await cli('token create shop/web --read shop/prod --read shared/ -o connection')).stdout;
-});
-afterAll(async () => {
-  await cluster.close();
-  rmSync(folder, { recursive: true, force: true });
-});
 
 test('one command prints one line with the addresses of all members, which reads exactly the named environments', async () => {
   expect(line).toMatch(/^[\w.-]{1,1999}\n$/);
-  expect(parseConnection(line, 'it')).toMatchObject({ endpoints: cluster.members.addresses.split(','), urls: cluster.origins });
+  expect(parseConnection(line, 'it')).toMatchObject({ endpoints: cluster.addresses.split(','), urls: cluster.origins });
   for (const name of ['shop/prod', 'shared/a'])
     expect((await program(`get ${name} --reveal`)).stdout).toContain('planted last line');
   for (const words of ['get shop/dev', 'get shop/prod/old', 'set shop/prod A=1'])
@@ -75,7 +62,7 @@ test('token create changes nothing if the token, a grant or an address is refuse
 
 test('a caller that lacks the CA gets no connection without TLS, also with --program-url', async () => {
   const words = 'token create shop/x -o connection --program-url http://localhost:1 --timeout 1s';
-  const { exitCode, stdout } = await cli(words, { ENV_CLI_ENDPOINT: cluster.members.addresses });
+  const { exitCode, stdout } = await cli(words, { ENV_CLI_ENDPOINT: cluster.addresses });
   expect([exitCode > 0, stdout]).toEqual([true, '']);
 });
 
@@ -119,7 +106,7 @@ test('no other setting sends the token of a connection to its own address', asyn
   await started(['context', 'use', 'other'], {});
   await started(['setup', 'shop/prod', '--namespace', 'other'], {});
   expect(await started(['get', '.'], { ENV_CLI_CONNECTION: line })).toContain('LEVEL');
-  const flagged = await program(`get shop/prod -e ${cluster.members.addresses} --ca ${cluster.pem('ca')}`);
+  const flagged = await program(`get shop/prod -e ${cluster.addresses} --ca ${cluster.pem('ca')}`);
   expect(flagged).toMatchObject({ stdout: '', stderr: expect.stringMatching(/token/) });
   for (const name of ['ENDPOINT', 'CONTEXT', 'CA', 'TOKEN'])
     expect((await program('get shop/prod', { [`ENV_CLI_${name}`]: 'x' })).stderr).toContain('cannot be used together');

@@ -1,13 +1,10 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-
 import { type Client, connect } from '@env-cli/client';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 
-import { run } from '../../apps/cli/src/testing/run-program.ts';
 import { PlacedRegions } from '../../apps/server/src/testing/placed-regions.ts';
 import { listenerOf } from '../http/served-api.ts';
+import { useFolder } from '../kit/folder.ts';
+import { User } from '../kit/user.ts';
 import { OperatedRegions } from '../regions/admin/operated-regions.ts';
 import { describeWhere } from '../support/capability.ts';
 import { buildEnvCliRun } from '../support/env-cli-run.ts';
@@ -22,14 +19,12 @@ describeWhere('programs that start a command with environments of several region
   let regions: PlacedRegions;
   let eu: Client;
   let listener: Awaited<ReturnType<typeof listenerOf>>;
-  let folder: string;
   let program: string;
   /** Names of a spread placement that us lacks. */
   let far: string[];
 
   beforeAll(async () => {
     program = await buildEnvCliRun();
-    folder = mkdtempSync(join(tmpdir(), 'env-cli-run-'));
     regions = await PlacedRegions.start(['eu', 'us']);
     eu = await connect(regions.all.get('eu').server.address, { followLeader: false });
     listener = await listenerOf(regions.all.get('us').server);
@@ -45,7 +40,6 @@ describeWhere('programs that start a command with environments of several region
     await eu.close();
     await listener.close(0);
     await regions.close();
-    rmSync(folder, { recursive: true });
   });
 
   const cases = ['env-cli-run', 'env-cli run', 'env-cli run --region-contexts'].flatMap((starter) =>
@@ -64,10 +58,10 @@ describeWhere('programs that start a command with environments of several region
         target,
         async () => (writes += 1) <= writesMax && (await write()),
         async (address) => {
-          const env = { XDG_CONFIG_HOME: mkdtempSync(join(folder, 'user-')), ENV_CLI_URL: `http://${address}` };
+          const env = { XDG_CONFIG_HOME: useFolder(), ENV_CLI_URL: `http://${address}` };
           const flags = isGo ? [] : starter === 'env-cli run' ? ['--endpoint', address] : ['--context', 'world'];
           const contexts = [`us --endpoint ${address}`, `eu --endpoint ${address}`, 'world --region-contexts us,eu'];
-          for (const line of flags.includes('world') ? contexts : []) await run(['context', 'set', ...line.split(' ')], { env });
+          if (flags.includes('world')) await new User({ env }).runAll(...contexts.map((line) => `context set ${line}`));
           return new Start(isGo ? [program] : nodeStarter, [`local,${a},${b}`, '--timeout=1m', ...flags, ...printVariables], env)
             .outcome;
         },

@@ -1,24 +1,24 @@
-import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import type { Live } from '@env-cli/client';
 import { until } from '@env-cli/support/testing';
-import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
+import { beforeAll, expect, jest, test } from '@jest/globals';
 
-import { run as runInProcess } from '../../apps/cli/src/testing/run-program.ts';
 import { freePorts } from '../../apps/server/src/testing/free-ports.ts';
 import { folderOf } from '../compat/packed-build.ts';
+import { useFolder, writeIn } from '../kit/folder.ts';
+import { closedAtEnd } from '../kit/lifetime.ts';
+import { cliCommand, User } from '../kit/user.ts';
 import { Rotation } from '../rotation/rotation.ts';
 import { describeWhere, linuxMissing } from '../support/capability.ts';
 import { buildEnvCliRun } from '../support/env-cli-run.ts';
 import { goMissing } from '../support/go-checks.ts';
 import { type Env, secret } from './driver.ts';
-import { cliProgram, SecuredCluster } from './secured-cluster.ts';
+import { type SdkCluster, useSdkCluster } from './sdk-cluster.ts';
 import { pairThroughRelay, starterCases } from './starter-cases.ts';
 import { nodeStarter, type Outcome, printVariables, Start } from './starters.ts';
 import { pairWriter } from './write-relay.ts';
@@ -49,7 +49,7 @@ test('env-cli run and env-cli-run take the same values for harmless', () => {
 });
 
 describeWhere('programs that start a command with variables', linuxMissing ?? goMissing, () => {
-  let cluster: SecuredCluster;
+  let cluster: SdkCluster;
   let program: string;
 
   const start = (line: string, env: Env = {}): Start =>
@@ -60,13 +60,8 @@ describeWhere('programs that start a command with variables', linuxMissing ?? go
     new Start(['bash', '--norc', '-c'], [script, program], cluster.env('app')).outcome;
 
   beforeAll(async () => {
-    cluster = new SecuredCluster(mkdtempSync(join(tmpdir(), 'env-cli-run-')));
-    [program] = await Promise.all([buildEnvCliRun(), cluster.start()]);
+    [program, cluster] = await Promise.all([buildEnvCliRun(), useSdkCluster({ members: 3 })]);
   }, 600_000);
-  afterAll(async () => {
-    await cluster.close();
-    rmSync(cluster.directory, { recursive: true, force: true });
-  });
 
   starterCases(() => cluster);
 
@@ -82,11 +77,10 @@ describeWhere('programs that start a command with variables', linuxMissing ?? go
   test.each(['--cache-dir', '--watch --debounce=1h --cache-dir'])(
     'env-cli run %s starts with one state, although a transaction has reached only one environment',
     async (flags) => {
-      const key = join(cluster.directory, 'cache.key');
-      writeFileSync(key, 'ab'.repeat(32), { mode: 0o600 });
-      const write = pairWriter(cluster.admin, ['app/one', 'app/two']);
+      const key = writeIn(cluster.folder, 'cache.key', 'ab'.repeat(32));
+      const write = pairWriter(cluster.client, ['app/one', 'app/two']);
       await write();
-      const sample = cluster.admin.live('app/one');
+      const sample = cluster.client.live('app/one');
       await sample.close();
       const loaded: Live<unknown>[] = [];
       let torn: Promise<unknown> | undefined;
@@ -104,7 +98,7 @@ describeWhere('programs that start a command with variables', linuxMissing ?? go
         return (torn ??= Promise.resolve().then(tear)).then(() => this);
       });
       try {
-        const cache = [mkdtempSync(join(cluster.directory, 'cache-')), '--cache-key-file', key];
+        const cache = [useFolder(), '--cache-key-file', key];
         const args = [
           'run',
           'app/one,app/two',
@@ -116,7 +110,7 @@ describeWhere('programs that start a command with variables', linuxMissing ?? go
           '-c',
           'exit $A$B',
         ];
-        expect(await runInProcess(args, { env: cluster.env('app') })).toMatchObject({ exitCode: 22 });
+        expect(await new User({ env: cluster.env('app') }).attempt(args)).toMatchObject({ exitCode: 22 });
       } finally {
         ready.mockRestore();
       }
@@ -160,7 +154,7 @@ describeWhere('programs that start a command with variables', linuxMissing ?? go
     const names = Object.keys((await run('app/empty', identity)).variables);
     expect(names).toEqual(['ENV_CLI_CA', 'ENV_CLI_ENDPOINT', 'ENV_CLI_URL', 'XDG_CONFIG_HOME']);
     expect((await run('app/empty --pass-token', identity)).variables).toEqual({ ...cluster.env('app'), ...identity });
-    await cluster.admin.environments.create('app/own-token', { variables: { ENV_CLI_TOKEN: 'own' } });
+    await cluster.client.environments.create('app/own-token', { variables: { ENV_CLI_TOKEN: 'own' } });
     expect((await run('app/own-token --preserve-env', { ENV_CLI_TOKEN: token })).variables['ENV_CLI_TOKEN']).toBe('own');
   });
 
@@ -180,7 +174,7 @@ describeWhere('programs that start a command with variables', linuxMissing ?? go
     'env-cli-run explains the address of a gRPC port',
     async () => {
       const { stdout, stderr } = await run('app/base --timeout 5s', {
-        ENV_CLI_URL: `https://${cluster.members.member(1).apiAddress}`,
+        ENV_CLI_URL: `https://${cluster.processes.member(1).apiAddress}`,
       });
       expect([stdout, stderr]).toEqual(['', expect.stringContaining('gRPC')]);
     },
@@ -200,7 +194,7 @@ describeWhere('programs that start a command with variables', linuxMissing ?? go
     const options = /optionsOfRun = strings.Fields\(`(.*?)`/s
       .exec(readFileSync(join(folder, 'options.go'), 'utf8'))![1]!
       .split(/\s+/);
-    const pages = await Promise.all([runInProcess(['run', '--help']), runInProcess(['help', 'options'])]);
+    const pages = await Promise.all(['run --help', 'help options'].map((line) => cluster.admin.run(line)));
     expect(pages.flatMap(({ stdout }) => stdout.match(/(?<=^ {2})--[\w-]+/gm))).toEqual(expect.arrayContaining(options));
   });
 
@@ -208,7 +202,8 @@ describeWhere('programs that start a command with variables', linuxMissing ?? go
     'env-cli-run explains http:// at a port with TLS while it waits',
     async () => {
       const waiting = start('app/base', { ENV_CLI_URL: cluster.origins[0]!.replace('https', 'http'), ENV_CLI_TOKEN_FILE: '' });
-      const message = await waiting.waits();
+      await waiting.waitFor('waiting for');
+      const message = waiting.stderr;
       waiting.process.kill('SIGTERM');
       expect([message, (await waiting.outcome).exitCode]).toEqual([expect.stringContaining('needs https://'), 143]);
     },
@@ -216,7 +211,7 @@ describeWhere('programs that start a command with variables', linuxMissing ?? go
   );
 
   test('--install replaces a file, also the running one, by an executable copy, and needs no cluster', async () => {
-    const target = join(cluster.directory, 'installed');
+    const target = join(cluster.folder, 'installed');
     const copy = join(target, 'env-cli-run');
     const refused = await shell(`"$0" --install ${target}/`);
     expect([refused.exitCode, refused.stderr]).toEqual([1, expect.stringContaining('its folder exists')]);
@@ -241,11 +236,11 @@ describeWhere('programs that start a command with variables', linuxMissing ?? go
       for (let count = 0; count < 60; count++) expect((await run('spread', cluster.env('spread'))).exitCode).toBe(0);
       await until(async () => {
         const memberIds = new Set<number>();
-        for await (const { records } of cluster.admin.access.audit({ principal: 'service:default/spread', verb: 'reveal' }))
+        for await (const { records } of cluster.client.access.audit({ principal: 'service:default/spread', verb: 'reveal' }))
           for (const { memberId } of records) memberIds.add(memberId);
         return memberIds.size === 3;
       });
-      const { revision, instances } = await cluster.admin.instances.list('spread');
+      const { revision, instances } = await cluster.client.instances.list('spread');
       expect(instances).toMatchObject([{ principal: 'service:default/spread', host: '127.0.0.1', subscribed: false, revision }]);
     },
     testMsMax,
@@ -255,8 +250,8 @@ describeWhere('programs that start a command with variables', linuxMissing ?? go
     'a start with %s keeps the old login of a rotation until the next start',
     async (line) => {
       const name = line.split(',').at(-1)!;
-      await cluster.admin.environments.create(name);
-      const rotation = new Rotation(cluster.directory, name, cluster.env(null));
+      await cluster.client.environments.create(name);
+      const rotation = new Rotation(cluster.folder, name, cluster.env(null));
       rotation.set({ consumers: ['service:default/app'] });
       await rotation.step();
       expect((await run(line)).variables['DB_USER']).toBe('a');
@@ -271,33 +266,26 @@ describeWhere('programs that start a command with variables', linuxMissing ?? go
   );
 
   test.each([
-    ['this version', () => cliProgram],
-    ['0.5.0', () => join(folderOf('level-5-5b21c1f'), 'dist/cli.js')],
+    ['this version', () => cliCommand],
+    ['0.5.0', () => [process.execPath, join(folderOf('level-5-5b21c1f'), 'dist/cli.js')]],
   ])(
     'env-cli-run waits for an agent of %s, and needs no identity there',
     async (_version, cliOf) => {
       const address = `127.0.0.1:${(await freePorts(1))[0]}`;
-      const passwordFile = join(cluster.directory, 'password');
-      writeFileSync(passwordFile, 'planted-password-of-the-agent-0123456789\n', { mode: 0o600 });
+      const passwordFile = writeIn(cluster.folder, 'password', 'planted-password-of-the-agent-0123456789\n');
       const env = { ENV_CLI_AGENT_URL: `http://${address}`, ENV_CLI_AGENT_PASSWORD_FILE: passwordFile, ENV_CLI_TOKEN_FILE: '' };
-      const args = [cliOf(), 'agent', 'app/base', 'app/prod', '--listen', address, '--password-file', passwordFile];
+      const agent = [...cliOf(), 'agent', 'app/base', 'app/prod', '--listen', address, '--password-file', passwordFile];
       const early = start('app/base,app/prod --timeout 3m', env);
-      await early.waits();
-      const agent = spawn(process.execPath, args, { env: cluster.env('app'), stdio: 'ignore' });
-      const exited = once(agent, 'exit');
-      try {
-        const { variables, stderr } = await early.outcome;
-        expect(variables).toMatchObject({ A: 'prod', B: 'base', KEY: secret });
-        expect(stderr).not.toContain('outdated');
-        expect(await run('app/base,app/odd', env)).toMatchObject({
-          exitCode: 1,
-          stdout: '',
-          stderr: expect.stringContaining('PATH_NOT_FOUND'),
-        });
-      } finally {
-        agent.kill('SIGKILL');
-        await exited;
-      }
+      await early.waitFor('waiting for');
+      new User({ env: cluster.env('app') }).start(agent);
+      const { variables, stderr } = await early.outcome;
+      expect(variables).toMatchObject({ A: 'prod', B: 'base', KEY: secret });
+      expect(stderr).not.toContain('outdated');
+      expect(await run('app/base,app/odd', env)).toMatchObject({
+        exitCode: 1,
+        stdout: '',
+        stderr: expect.stringContaining('PATH_NOT_FOUND'),
+      });
     },
     testMsMax,
   );
@@ -306,27 +294,23 @@ describeWhere('programs that start a command with variables', linuxMissing ?? go
     const agent = createServer((_request, response) =>
       response.writeHead(200, { age: '90', etag: '"1"', 'x-env-cli-revision': 1 }).end('{"A":"1"}'),
     );
-    await once(agent.listen(0, '127.0.0.1'), 'listening');
-    try {
-      expect(await run('old', { ENV_CLI_AGENT_URL: `http://127.0.0.1:${(agent.address() as AddressInfo).port}` })).toMatchObject({
-        variables: { A: '1' },
-        stderr: 'env-cli-run: the values of old can be outdated: the cluster confirmed them 1m30s ago.\n',
-      });
-    } finally {
-      agent.close();
-    }
+    await once(closedAtEnd(agent).listen(0, '127.0.0.1'), 'listening');
+    expect(await run('old', { ENV_CLI_AGENT_URL: `http://127.0.0.1:${(agent.address() as AddressInfo).port}` })).toMatchObject({
+      variables: { A: '1' },
+      stderr: 'env-cli-run: the values of old can be outdated: the cluster confirmed them 1m30s ago.\n',
+    });
   });
 
   test(
     'env-cli-run passes over a member that does not respond',
     async () => {
-      const silent = ((await cluster.admin.cluster.status()).leaderId % 3) + 1;
-      cluster.members.signal(silent, 'SIGSTOP');
+      const silent = ((await cluster.client.cluster.status()).leaderId % 3) + 1;
+      cluster.processes.signal(silent, 'SIGSTOP');
       try {
         const outcomes = await Promise.all(Array.from({ length: 12 }, () => run('app/base,app/prod')));
         expect(outcomes.map(({ variables }) => variables['A'])).toEqual(Array.from(outcomes, () => 'prod'));
       } finally {
-        cluster.members.signal(silent, 'SIGCONT');
+        cluster.processes.signal(silent, 'SIGCONT');
       }
     },
     testMsMax,
@@ -337,10 +321,10 @@ describeWhere('programs that start a command with variables', linuxMissing ?? go
     async () => {
       await cluster.kill(1, 2);
       const starts = ['app/base', 'app/base,app/prod', 'app/base', 'app/base'].map((names) => start(`${names} --timeout 3m`));
-      await Promise.all(starts.map((each) => each.waits()));
+      await Promise.all(starts.map((each) => each.waitFor('waiting for')));
       starts[2]!.process.kill('SIGTERM');
       starts[3]!.process.kill('SIGINT');
-      await cluster.startStopped();
+      await cluster.processes.startStopped();
       const outcomes = await Promise.all(starts.map(({ outcome }) => outcome));
       expect(outcomes.map(({ exitCode, variables }) => [exitCode, variables['A']])).toEqual([
         [0, 'base'],

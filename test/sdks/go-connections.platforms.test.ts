@@ -1,15 +1,13 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { readFileSync } from 'node:fs';
 
 import { type Connection, connectionIn, formatConnection, parseConnection } from '@env-cli/support';
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { beforeAll, expect, test } from '@jest/globals';
 
-import { run as runCli } from '../../apps/cli/src/testing/run-program.ts';
+import { useFolder, writeIn } from '../kit/folder.ts';
 import { describeWhere, linuxMissing } from '../support/capability.ts';
 import { buildEnvCliRun } from '../support/env-cli-run.ts';
 import { Driver, type Env, secret } from './driver.ts';
-import { SecuredCluster } from './secured-cluster.ts';
+import { type SdkCluster, useSdkCluster } from './sdk-cluster.ts';
 import { type Outcome, printVariables, Start } from './starters.ts';
 import { buildDrivers, type Sdk, sdksMissing } from './tools.ts';
 
@@ -19,7 +17,7 @@ const vectors = JSON.parse(readFileSync('sdk/connection-vectors.json', 'utf8')) 
 
 describeWhere('connections in env-cli-run and the Go SDK', linuxMissing ?? sdksMissing, () => {
   const values = { LEVEL: '7', KEY: secret };
-  let cluster: SecuredCluster;
+  let cluster: SdkCluster;
   let program: string;
   let sdks: readonly Sdk[];
   let line: string;
@@ -29,23 +27,14 @@ describeWhere('connections in env-cli-run and the Go SDK', linuxMissing ?? sdksM
   const changed = (parts: Partial<Connection>): Env => ({
     ENV_CLI_CONNECTION: formatConnection({ ...parseConnection(line, 'it'), ...parts }),
   });
-  function fileOf(text: string, encoding: BufferEncoding = 'utf8'): string {
-    const path = join(cluster.directory, 'line');
-    writeFileSync(path, text, encoding);
-    return path;
-  }
+  const fileOf = (text: string, encoding?: BufferEncoding): string =>
+    writeIn(cluster.folder, 'line', Buffer.from(text, encoding));
 
   beforeAll(async () => {
-    cluster = new SecuredCluster(mkdtempSync(join(tmpdir(), 'env-cli-go-connections-')));
-    [program, sdks] = await Promise.all([buildEnvCliRun(), buildDrivers(cluster.directory), cluster.start()]);
+    [program, sdks, cluster] = await Promise.all([buildEnvCliRun(), buildDrivers(useFolder()), useSdkCluster({ members: 1 })]);
     await cluster.set('shop/prod', '7');
-    const words = 'token create shop/web --read shop/prod -o connection'.split(' ');
-    line = (await runCli(words, { env: cluster.env(null), now: () => new Date() })).stdout.trim();
+    line = (await cluster.admin.run('token create shop/web --read shop/prod -o connection')).stdout.trim();
   }, 600_000);
-  afterAll(async () => {
-    await cluster.close();
-    rmSync(cluster.directory, { recursive: true, force: true });
-  });
 
   test('the Go SDK needs only a connection', async () => {
     const go = sdks.find(({ name }) => name === 'Go')!;
@@ -97,7 +86,7 @@ describeWhere('connections in env-cli-run and the Go SDK', linuxMissing ?? sdksM
   test('the messages for no address and for the gRPC port lead to a connection', async () => {
     expect(await run({})).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('-o connection') });
     expect(await run(changed({ urls: [] }))).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('http.listen') });
-    const env = { ...cluster.env(null), ENV_CLI_URL: `https://${cluster.members.member(1).apiAddress}` };
+    const env = { ...cluster.env(null), ENV_CLI_URL: `https://${cluster.processes.member(1).apiAddress}` };
     expect((await run(env, ['shop/prod', '--timeout=1s'])).stderr).toContain('ENV_CLI_CONNECTION');
   });
 

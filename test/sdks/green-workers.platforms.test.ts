@@ -1,12 +1,9 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
-
-import { eventually } from '@env-cli/support/testing';
-import { afterAll, beforeAll, beforeEach, expect, jest, test } from '@jest/globals';
+import { beforeAll, beforeEach, expect, jest, test } from '@jest/globals';
 
 import { freePorts } from '../../apps/server/src/testing/free-ports.ts';
 import { python } from '../clients/tools.ts';
-import { type LoginCluster, startLoginCluster } from '../http/login-cluster.ts';
+import { type Cluster, useCluster } from '../kit/cluster.ts';
+import type { Program } from '../kit/program.ts';
 import { describeWhere } from '../support/capability.ts';
 import { pythonEnv } from './tools.ts';
 import { changeMsMax, workersWith } from './wsgi-workers.ts';
@@ -16,44 +13,32 @@ jest.setTimeout(4 * changeMsMax);
 // Later versions of gunicorn have no worker for eventlet.
 const tool = python('python-green', ['gevent==26.9.0', 'eventlet==0.41.4', 'gunicorn==25.3.0']);
 const levels = ['0', '1', '2'] as const;
-let cluster: LoginCluster;
+let cluster: Cluster;
 
 /** Runs Python, and calls `expectLevel` after each change. Returns the output. */
 async function outputOf(
   args: readonly string[],
   env: Readonly<Record<string, string>>,
-  expectLevel: (level: string, output: () => string) => Promise<unknown>,
+  expectLevel: (level: string, program: Program) => Promise<unknown>,
 ): Promise<string> {
-  const child = spawn('path' in tool ? tool.path : '', args, {
+  const program = cluster.admin.start(['path' in tool ? tool.path : '', ...args], {
     cwd: 'sdk/python/tests',
-    env: { ...pythonEnv, ...cluster.adminEnv, ENV_CLI_URL: cluster.origins[0], ...env },
-    detached: true,
+    env: { ...pythonEnv, ENV_CLI_URL: cluster.origins[0], ...env },
   });
-  const closed = once(child, 'close');
-  let output = '';
-  for (const stream of [child.stdout, child.stderr]) stream.on('data', (part) => (output += String(part)));
-  try {
-    for (const level of levels) {
-      await cluster.admin.environments.set('web', { LEVEL: level });
-      await expectLevel(level, () => output).catch((cause: unknown) => Promise.reject(new Error(output, { cause })));
-    }
-    if (args.includes('gunicorn')) process.kill(-child.pid!, 'SIGKILL');
-  } catch (error) {
-    if (child.exitCode === null) process.kill(-child.pid!, 'SIGKILL');
-    throw error;
-  } finally {
-    await closed;
+  for (const level of levels) {
+    await cluster.client.environments.set('web', { LEVEL: level });
+    await expectLevel(level, program);
   }
-  return output;
+  if (args.includes('gunicorn')) await program.kill();
+  return (await program.result()).output;
 }
 
 describeWhere('the Python SDK under gevent and eventlet', 'missing' in tool ? tool.missing : null, () => {
   beforeAll(async () => {
-    cluster = await startLoginCluster(1);
-    await cluster.admin.environments.create('web');
+    cluster = await useCluster({ access: true, http: true });
+    await cluster.client.environments.create('web');
   });
-  beforeEach(async () => void (await cluster.admin.environments.set('web', { LEVEL: levels[0] })));
-  afterAll(() => cluster.close());
+  beforeEach(async () => void (await cluster.client.environments.set('web', { LEVEL: levels[0] })));
 
   for (const library of ['gevent', 'eventlet']) {
     test.each([
@@ -86,12 +71,8 @@ describeWhere('the Python SDK under gevent and eventlet', 'missing' in tool ? to
       `parent and child follow changes and close if ${library} patches %s, and os.fork follows after %d s`,
       async (patch, seconds) => {
         const env = { LIBRARY: library, PATCH: patch, FORK_AFTER_SECONDS: String(seconds) };
-        const output = await outputOf(['green_app.py'], env, (level, printed) =>
-          eventually(
-            `both processes have the level ${level}`,
-            () => ['parent', 'child'].every((role) => printed().includes(`${role} ${level} following`)),
-            changeMsMax,
-          ),
+        const output = await outputOf(['green_app.py'], env, (level, program) =>
+          Promise.all(['parent', 'child'].map((role) => program.waitFor(`${role} ${level} following`))),
         );
         expect(output).not.toContain('Traceback');
       },

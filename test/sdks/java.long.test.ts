@@ -1,5 +1,4 @@
 import { once } from 'node:events';
-import { writeFileSync } from 'node:fs';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { join } from 'node:path';
 
@@ -7,6 +6,7 @@ import { until } from '@env-cli/support/testing';
 import { expect, test } from '@jest/globals';
 
 import { serverOf } from '../compat/packed-build.ts';
+import { writeIn } from '../kit/folder.ts';
 import { describeWhere, missingOf } from '../support/capability.ts';
 import { bundledMember } from '../support/cluster.ts';
 import { javaPrograms, page } from './java/build.ts';
@@ -26,28 +26,28 @@ describeWhere('the Java example with faults', javaMissing, () => {
 
   /** A token with the rights of the page, in its own file. */
   async function ownToken(): Promise<{ id: string; env: { ENV_CLI_TOKEN_FILE: string } }> {
-    const { id, token } = await example.cluster.admin.identities.createToken('shop');
-    writeFileSync(join(example.cluster.directory, 'own.token'), token);
+    const { id, token } = await example.cluster.client.identities.createToken('shop');
+    writeIn(example.cluster.folder, 'own.token', token);
     return { id, env: { ENV_CLI_TOKEN_FILE: 'own.token' } };
   }
 
   test(
     'the follower leaves a silent member, and stays at an idle one that sends progress',
     async () => {
-      const { members, admin } = example.cluster;
+      const { processes, client } = example.cluster;
       const [leaderId, silentId] = [await example.leaderId(), await followerId()];
       const idle = await example.follow(leaderId);
       const run = await example.follow(silentId);
-      members.signal(silentId, 'SIGSTOP');
+      processes.signal(silentId, 'SIGSTOP');
       try {
-        await run.prints('the member has sent nothing for 30 s');
+        await run.waitFor('the member has sent nothing for 30 s');
       } finally {
-        members.signal(silentId, 'SIGCONT');
+        processes.signal(silentId, 'SIGCONT');
       }
-      await admin.environments.set('shop/prod', { LEVEL: 'last' });
-      for (const each of [run, idle]) await each.prints('LEVEL=last\n');
+      await client.environments.set('shop/prod', { LEVEL: 'last' });
+      for (const each of [run, idle]) await each.waitFor('LEVEL=last\n');
       expect(run.levels).toEqual(['read', 'watched', 'last']);
-      expect(idle.log).not.toContain('has sent nothing');
+      expect(idle.stderr).not.toContain('has sent nothing');
     },
     testMsMax,
   );
@@ -55,7 +55,7 @@ describeWhere('the Java example with faults', javaMissing, () => {
   test(
     'the follower replaces a connection that has died without a sign, if it has only the address of a load balancer',
     async () => {
-      const { hostname, port } = new URL(`https://${example.cluster.members.member(1).apiAddress}`);
+      const { hostname, port } = new URL(`https://${example.cluster.processes.member(1).apiAddress}`);
       const sockets: Socket[] = [];
       const balancer = createServer((client) => {
         const member = connect(Number(port), hostname);
@@ -67,7 +67,7 @@ describeWhere('the Java example with faults', javaMissing, () => {
         const run = await example.follow(1, { ENV_CLI_ENDPOINT: `127.0.0.1:${(balancer.address() as AddressInfo).port}` });
         for (const socket of sockets) socket.unpipe();
         await example.setLevel('last');
-        await run.prints('LEVEL=last\n');
+        await run.waitFor('LEVEL=last\n');
         expect(run.levels).toEqual(['read', 'watched', 'last']);
       } finally {
         for (const socket of sockets) socket.destroy();
@@ -83,10 +83,10 @@ describeWhere('the Java example with faults', javaMissing, () => {
       const memberId = await followerId();
       const run = await example.follow(memberId);
       await example.cluster.kill(...[1, 2, 3].filter((id) => id !== memberId));
-      await run.prints(`a failure at ${example.cluster.members.member(memberId).apiAddress}: UNAVAILABLE`);
-      await example.cluster.startStopped();
+      await run.waitFor(`a failure at ${example.cluster.processes.member(memberId).apiAddress}: UNAVAILABLE`);
+      await example.cluster.processes.startStopped();
       await example.setLevel('last');
-      await run.prints('LEVEL=last\n');
+      await run.waitFor('LEVEL=last\n');
       expect(run.levels).toEqual(['read', 'watched', 'last']);
     },
     testMsMax,
@@ -101,17 +101,17 @@ describeWhere('the Java example with faults', javaMissing, () => {
       run.process.kill('SIGSTOP');
       await cluster.kill(memberId);
       for (const level of ['missed', 'also missed', 'newest']) await example.setLevel(level);
-      const { header } = await cluster.admin.environments.get('shop/prod', { consistency: 'strong' });
-      await cluster.admin.cluster.compact(header.revision);
-      const { commitIndex } = await cluster.admin.cluster.status({ address: header.leaderAddress });
-      for (const { apiAddress: address } of cluster.members.members.filter(({ id }) => id !== memberId))
-        await until(async () => (await cluster.admin.cluster.status({ address })).appliedIndex >= commitIndex);
+      const { header } = await cluster.client.environments.get('shop/prod', { consistency: 'strong' });
+      await cluster.client.cluster.compact(header.revision);
+      const { commitIndex } = await cluster.client.cluster.status({ address: header.leaderAddress });
+      for (const { apiAddress: address } of cluster.processes.members.filter(({ id }) => id !== memberId))
+        await until(async () => (await cluster.client.cluster.status({ address })).appliedIndex >= commitIndex);
       run.process.kill('SIGCONT');
-      await run.prints('LEVEL=newest\n');
+      await run.waitFor('LEVEL=newest\n');
       await example.setLevel('last');
-      await run.prints('LEVEL=last\n');
+      await run.waitFor('LEVEL=last\n');
       expect(run.levels).toEqual(['read', 'watched', 'newest', 'last']);
-      expect(run.log).toContain('COMPACTED');
+      expect(run.stderr).toContain('COMPACTED');
     },
     testMsMax,
   );
@@ -119,15 +119,15 @@ describeWhere('the Java example with faults', javaMissing, () => {
   test(
     'the follower continues with a replaced token, and ends when that token is deleted too',
     async () => {
-      const { identities } = example.cluster.admin;
+      const { identities } = example.cluster.client;
       const first = await ownToken();
       const run = await example.follow(1, first.env);
       const second = await ownToken();
       await identities.deleteToken(first.id);
       await example.setLevel('last');
-      await run.prints('LEVEL=last\n');
+      await run.waitFor('LEVEL=last\n');
       await identities.deleteToken(second.id);
-      expect(await run.result()).toMatchObject({ code: 1, log: expect.stringMatching(/\nTOKEN_REJECTED: .*\n$/) });
+      expect(await run.result()).toMatchObject({ exitCode: 1, stderr: expect.stringMatching(/\nTOKEN_REJECTED: .*\n$/) });
     },
     testMsMax,
   );
@@ -135,12 +135,12 @@ describeWhere('the Java example with faults', javaMissing, () => {
   test(
     'the follower drops a deleted variable, and ends when the environment is deleted',
     async () => {
-      const { environments } = example.cluster.admin;
+      const { environments } = example.cluster.client;
       const run = await example.follow(1);
       await environments.unset('shop/prod', ['KEY']);
-      await run.prints(': LEVEL=watched\n');
+      await run.waitFor(': LEVEL=watched\n');
       await environments.delete('shop/prod');
-      expect(await run.result()).toMatchObject({ code: 1, log: expect.stringMatching(/^ENVIRONMENT_NOT_FOUND: /m) });
+      expect(await run.result()).toMatchObject({ exitCode: 1, stderr: expect.stringMatching(/^ENVIRONMENT_NOT_FOUND: /m) });
     },
     testMsMax,
   );
@@ -150,13 +150,13 @@ describeWhere('the Java example with faults', javaMissing, () => {
     async () => {
       await example.setLevel('1');
       const relay = await startLosingRelay(example.cluster, 'Write', async () => undefined);
-      try {
-        const { code, output, log } = await example.run(page.set, { ENV_CLI_ENDPOINT: relay.address }).result();
-        expect({ code, output, retries: log.match(/trying again/g)?.length }).toEqual({ code: 1, output: '', retries: 11 });
-        expect(log).toContain('\nthe write may have been applied');
-      } finally {
-        relay.close();
-      }
+      const { exitCode, stdout, stderr } = await example.run(page.set, { ENV_CLI_ENDPOINT: relay }).result();
+      expect({ exitCode, stdout, retries: stderr.match(/trying again/g)?.length }).toEqual({
+        exitCode: 1,
+        stdout: '',
+        retries: 11,
+      });
+      expect(stderr).toContain('\nthe write may have been applied');
     },
     testMsMax,
   );
@@ -165,8 +165,8 @@ describeWhere('the Java example with faults', javaMissing, () => {
     'the example does not trust a member with a certificate of another CA, and names the cause',
     async () => {
       const run = example.run(page.get, { ENV_CLI_CA: '' });
-      await run.prints('unable to find valid certification path');
-      expect(run.output).toBe('');
+      await run.waitFor('unable to find valid certification path');
+      expect(run.stdout).toBe('');
     },
     testMsMax,
   );
@@ -178,13 +178,9 @@ describeWhere('the Java example with faults', javaMissing, () => {
       const relay = await startLosingRelay(example.cluster, 'WatchSet', async () => {
         for (const level of ['first', 'last']) await example.setLevel(level);
       });
-      try {
-        const run = example.run(page.follow, { ENV_CLI_ENDPOINT: `${relay.address},${example.cluster.members.addresses}` });
-        await run.prints('LEVEL=last\n');
-        expect(run.levels).toEqual(['read', 'first', 'last']);
-      } finally {
-        relay.close();
-      }
+      const run = example.run(page.follow, { ENV_CLI_ENDPOINT: `${relay},${example.cluster.addresses}` });
+      await run.waitFor('LEVEL=last\n');
+      expect(run.levels).toEqual(['read', 'first', 'last']);
     },
     testMsMax,
   );
@@ -198,11 +194,11 @@ describeWhere('the Java example with faults', javaMissing, () => {
     ['ENV_CLI_TOKEN_FILE', 'ca.pem', 1, 'must contain one token'],
   ])(
     'the example refuses %s=%s with a message',
-    async (name, value, code, message) => {
+    async (name, value, exitCode, message) => {
       expect(await example.run(page.get, { [name]: value }).result()).toEqual({
-        code,
-        output: '',
-        log: expect.stringContaining(message),
+        exitCode,
+        stdout: '',
+        stderr: expect.stringContaining(message),
       });
     },
     testMsMax,
@@ -212,10 +208,11 @@ describeWhere('the Java example with faults', javaMissing, () => {
     'the follower returns to the values of a backup after a restore',
     async () => {
       await example.setLevel('saved');
-      const backup = await example.cluster.backUp();
+      const backup = join(example.cluster.folder, 'backup');
+      await example.cluster.admin.run(['backup', backup]);
       const run = await example.follow(1);
-      await example.cluster.restore(backup);
-      await run.prints('LEVEL=saved\n');
+      await example.cluster.restore(backup, '--access=keep');
+      await run.waitFor('LEVEL=saved\n');
       expect(run.levels).toEqual(['read', 'watched', 'saved']);
     },
     testMsMax,

@@ -1,17 +1,17 @@
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { closeSync, globSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs';
-import { constants, setPriority, tmpdir } from 'node:os';
+import { closeSync, globSync, openSync, readFileSync } from 'node:fs';
+import { constants, setPriority } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { beforeAll, expect, test } from '@jest/globals';
 
 import { markedOf, newSecrets, type Secrets } from '../bench/production.ts';
 import { describeWhere, linuxMissing } from '../support/capability.ts';
 import { buildEnvCliRun } from '../support/env-cli-run.ts';
 import { goMissing } from '../support/go-checks.ts';
-import { SecuredCluster } from './secured-cluster.ts';
+import { type SdkCluster, useSdkCluster } from './sdk-cluster.ts';
 
 const testMsMax = 900_000;
 /** The starts share the processors with the members, so a slow machine can need more than the default of two minutes. */
@@ -30,26 +30,18 @@ interface Reveal {
 
 describeWhere('many starts of env-cli-run', linuxMissing ?? goMissing, () => {
   const environments = newSecrets(50);
-  let cluster: SecuredCluster;
+  let cluster: SdkCluster;
   let program: string;
 
   beforeAll(async () => {
     program = await buildEnvCliRun();
-    cluster = new SecuredCluster(mkdtempSync(join(tmpdir(), 'env-cli-starts-')));
-    await cluster.start();
-    const { admin } = cluster;
-    await admin.access.change([
-      { give: { subject: 'service:default/fleet', role: 'consumer', namespace: 'default', environments: 'bench/' } },
-    ]);
+    cluster = await useSdkCluster({ members: 3, needs: 'speed' });
+    await cluster.admin.run('access grant service:default/fleet consumer bench/');
     await cluster.replaceToken('fleet');
     await Promise.all(
-      environments.map(({ name, values }) => admin.environments.set(name, markedOf(values), { createIfAbsent: true })),
+      environments.map(({ name, values }) => cluster.client.environments.set(name, markedOf(values), { createIfAbsent: true })),
     );
   }, testMsMax);
-  afterAll(async () => {
-    await cluster?.close();
-    if (cluster) rmSync(cluster.directory, { recursive: true });
-  });
 
   /** Begins when the pipe `gate` closes. Returns why the start failed, or null. */
   async function start({ name, values }: Secrets, gate: number, env: NodeJS.ProcessEnv): Promise<string | null> {
@@ -67,12 +59,12 @@ describeWhere('many starts of env-cli-run', linuxMissing ?? goMissing, () => {
 
   /** Reads the logs, because a call would wait behind the starts. */
   function newestLeader(): { readonly id: number; readonly term: number } {
-    const reports = cluster.members.members.flatMap(({ log }) => [...log.matchAll(/member (\d) leads in term (\d+)/g)]);
+    const reports = cluster.processes.members.flatMap(({ log }) => [...log.matchAll(/member (\d) leads in term (\d+)/g)]);
     return reports.map(([, id, term]) => ({ id: Number(id), term: Number(term) })).toSorted((a, b) => b.term - a.term)[0]!;
   }
 
   function revealsOf(memberId: number): Reveal[] {
-    return globSync(join(cluster.members.member(memberId).dataDir, 'audit/*.jsonl'))
+    return globSync(join(cluster.processes.member(memberId).dataDir, 'audit/*.jsonl'))
       .flatMap((path) => readFileSync(path, 'utf8').split('\n').slice(0, -1))
       .map((line) => JSON.parse(line) as Reveal)
       .filter(({ verb, outcome }) => verb === 'reveal' && outcome === 'allowed');
@@ -81,7 +73,7 @@ describeWhere('many starts of env-cli-run', linuxMissing ?? goMissing, () => {
   test(
     '1,000 starts at once get their 50 secrets from all members while the leader is killed',
     async () => {
-      const pipe = join(cluster.directory, 'gate');
+      const pipe = join(cluster.folder, 'gate');
       execFileSync('mkfifo', [pipe]);
       const [writer, gate] = [openSync(pipe, 'r+'), openSync(pipe, 'r')];
       const first = newestLeader();
@@ -93,7 +85,7 @@ describeWhere('many starts of env-cli-run', linuxMissing ?? goMissing, () => {
         const failure = await start(environment, gate, env);
         if (++endedCount !== startsBeforeKill) return failure;
         const leader = newestLeader();
-        await cluster.members.end(leader.id, 'SIGKILL');
+        await cluster.processes.end(leader.id, 'SIGKILL');
         killed = { ...leader, atMs: Date.now() };
         return failure;
       });
@@ -110,7 +102,7 @@ describeWhere('many starts of env-cli-run', linuxMissing ?? goMissing, () => {
 
       // A member that stops writes its remaining records.
       const survivors = [1, 2, 3].filter((id) => id !== killed.id);
-      await Promise.all(survivors.map((id) => cluster.members.end(id, 'SIGTERM')));
+      await Promise.all(survivors.map((id) => cluster.processes.end(id, 'SIGTERM')));
       const served = survivors.map(revealsOf);
       const late = served.flat().filter(({ time }) => Date.parse(time) > killed.atMs);
       const lateCount = new Set(late.flatMap((reveal) => reveal.environments)).size;

@@ -1,25 +1,25 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { createAuthority, issue } from '@env-cli/certificates';
 import { eventually } from '@env-cli/support/testing';
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { beforeAll, expect, test } from '@jest/globals';
 
 import { HttpUser } from '../http/requests.ts';
+import { useFolder } from '../kit/folder.ts';
 import { describeWhere } from '../support/capability.ts';
 import { type Env, keyHash } from './driver.ts';
 import { Scene } from './scene.ts';
-import { SecuredCluster } from './secured-cluster.ts';
+import { type SdkCluster, useSdkCluster } from './sdk-cluster.ts';
 import { buildDrivers, type Sdk, sdksMissing } from './tools.ts';
 
-let cluster: SecuredCluster;
+let cluster: SdkCluster;
 
 const tokenOf = ({ name }: Scene): string => readFileSync(cluster.tokenFile(name), 'utf8').trim();
-const remove = ({ name }: Scene) => cluster.admin.environments.write({ operations: [{ kind: 'delete', environment: name }] });
+const remove = ({ name }: Scene) => cluster.client.environments.write({ operations: [{ kind: 'delete', environment: name }] });
 
 async function freezeAndResume(scene: Scene, env: Env): Promise<void> {
-  const { links } = cluster.admin;
+  const { links } = cluster.client;
   const base = `base/${scene.name}`;
   await cluster.set(base, '0');
   await links.grant(base, { scope: scene.name });
@@ -36,7 +36,7 @@ async function freezeAndResume(scene: Scene, env: Env): Promise<void> {
 
 const scenarios: Readonly<Record<string, (scene: Scene, tokenId: string) => Promise<void>>> = {
   'a program starts with a token file, a token or a certificate': async (scene) => {
-    const token = { ENV_CLI_TOKEN: tokenOf(scene), ENV_CLI_TOKEN_FILE: join(cluster.directory, 'absent') };
+    const token = { ENV_CLI_TOKEN: tokenOf(scene), ENV_CLI_TOKEN_FILE: join(cluster.folder, 'absent') };
     const certificate = { ...cluster.env(null), ENV_CLI_TOKEN: 'ignored' };
     for (const env of [{}, token, certificate]) await scene.returns({ level: '0', keyHash }, { env });
   },
@@ -64,7 +64,7 @@ const scenarios: Readonly<Record<string, (scene: Scene, tokenId: string) => Prom
   },
 
   'a program is a subscribed instance, and a write can wait for it': async (scene) => {
-    const { environments, instances } = cluster.admin;
+    const { environments, instances } = cluster.client;
     const isSubscribed = async () => (await instances.list(scene.name)).instances.some(({ subscribed }) => subscribed);
     await scene.follow();
     await eventually('a long poll has started', isSubscribed);
@@ -93,9 +93,9 @@ const scenarios: Readonly<Record<string, (scene: Scene, tokenId: string) => Prom
   'the deletion of a replaced token has no effect, and that of the present one is a revocation': async (scene, tokenId) => {
     await scene.follow();
     const newId = await cluster.replaceToken(scene.name);
-    await cluster.admin.identities.deleteToken(tokenId);
+    await cluster.client.identities.deleteToken(tokenId);
     await scene.delivers('1');
-    await cluster.admin.identities.deleteToken(newId);
+    await cluster.client.identities.deleteToken(newId);
     await scene.changes({ state: 'revoked', level: '1' });
   },
 
@@ -109,9 +109,9 @@ const scenarios: Readonly<Record<string, (scene: Scene, tokenId: string) => Prom
       writeFileSync(env.ENV_CLI_KEY, key, { mode: 0o600 });
     };
     await install('bob');
-    await cluster.admin.access.change([{ give: grant }]);
+    await cluster.client.access.change([{ give: grant }]);
     await scene.follow({ env });
-    await cluster.admin.access.change([{ revoke: grant }]);
+    await cluster.client.access.change([{ revoke: grant }]);
     await scene.changes({ state: 'revoked' });
     await install('alice');
     await scene.changes({ level: '0' });
@@ -150,23 +150,24 @@ const scenarios: Readonly<Record<string, (scene: Scene, tokenId: string) => Prom
     await scene.follow({ env: await scene.startAgent(), timeoutSeconds: 2 });
     await cluster.kill(1, 2, 3);
     await scene.reports({ state: 'away', reason: 'UNREACHABLE', isAged: true, level: '0' });
-    await cluster.startStopped();
+    await cluster.processes.startStopped();
     await scene.reports({ state: 'following', isAged: false });
     await scene.delivers('1');
   },
 
   'programs leave a member that hangs': async (scene) => {
-    const leaderId = (await cluster.admin.cluster.status()).leaderId!;
+    const leaderId = (await cluster.client.cluster.status()).leaderId!;
     const id = (leaderId % 3) + 1;
     await scene.follow({ env: cluster.env(scene.name, id), timeoutSeconds: 2 });
-    const writer = await cluster.connect(cluster.members.member(leaderId).apiAddress);
-    cluster.members.signal(id, 'SIGSTOP');
+    const writer = await cluster.admin
+      .with({ env: { ENV_CLI_ENDPOINT: cluster.processes.member(leaderId).apiAddress } })
+      .client();
+    cluster.processes.signal(id, 'SIGSTOP');
     try {
       await cluster.set(scene.name, '1', writer);
       await scene.changes({ level: '1' });
     } finally {
-      cluster.members.signal(id, 'SIGCONT');
-      await writer.close();
+      cluster.processes.signal(id, 'SIGCONT');
     }
   },
 
@@ -180,26 +181,27 @@ const scenarios: Readonly<Record<string, (scene: Scene, tokenId: string) => Prom
   'programs keep their values in an outage, and take no earlier ones from a member that is behind': async (scene) => {
     await scene.follow();
     // A graceful shutdown stores the applied state.
-    await cluster.members.end(1, 'SIGTERM');
+    await cluster.processes.end(1, 'SIGTERM');
     await scene.delivers('1');
     await cluster.kill(2, 3);
     await scene.reports({ state: 'away', reason: 'UNREACHABLE', isAged: true, level: '1', keyHash });
     await scene.returns({ reason: 'UNREACHABLE' }, { timeoutSeconds: 0.2 });
-    cluster.members.startMember(1);
+    cluster.processes.startMember(1);
     const user = new HttpUser(cluster.origins[0]!, { ca: readFileSync(cluster.pem('ca'), 'utf8') });
     const read = () => user.send(`/v1/environments/${scene.name}`, { headers: { authorization: `Bearer ${tokenOf(scene)}` } });
     await eventually('member 1 serves earlier values', async () => (await read()).json['LEVEL'] === '0', 60_000);
     await scene.reports({ state: 'away', reason: 'NO_LEADER', level: '1' });
-    await cluster.startStopped();
+    await cluster.processes.startStopped();
     await scene.reports({ state: 'following', isAged: false, level: '1' });
     await scene.delivers('2');
   },
 
   'after a restore, programs get the restored values despite their later ETag': async (scene) => {
     await scene.follow();
-    const backup = await cluster.backUp();
+    const backup = join(cluster.folder, 'backup');
+    await cluster.admin.run(['backup', backup]);
     await scene.delivers('1');
-    await cluster.restore(backup);
+    await cluster.restore(backup, '--access=keep');
     await scene.changes({ level: '0', changed: ['LEVEL'] });
     await scene.delivers('2');
   },
@@ -210,26 +212,21 @@ describeWhere('the SDKs for Python and Go at three members with TLS and access c
   let count = 0;
 
   beforeAll(async () => {
-    cluster = new SecuredCluster(mkdtempSync(join(tmpdir(), 'env-cli-sdks-')));
-    sdks = await buildDrivers(cluster.directory);
-    await cluster.start();
+    sdks = await buildDrivers(useFolder());
+    cluster = await useSdkCluster({ members: 3 });
   }, 600_000);
-  afterAll(async () => {
-    await cluster.close();
-    rmSync(cluster.directory, { recursive: true });
-  });
 
   test.each(Object.entries(scenarios))(
     '%s',
     async (_title, play) => {
-      await cluster.startStopped();
+      await cluster.processes.startStopped();
       const scene = new Scene(cluster, sdks, `shop/${++count}`);
       try {
         await play(scene, await cluster.create(scene.name));
       } finally {
         await scene.close();
       }
-      for (const { log } of cluster.members.members) expect(log).not.toContain('planted');
+      for (const { log } of cluster.processes.members) expect(log).not.toContain('planted');
     },
     300_000,
   );

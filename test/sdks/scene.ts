@@ -1,14 +1,11 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-
 import { eventually } from '@env-cli/support/testing';
 import { expect } from '@jest/globals';
 
 import { freePorts } from '../../apps/server/src/testing/free-ports.ts';
+import { writeIn } from '../kit/folder.ts';
+import { User } from '../kit/user.ts';
 import { Driver, type DriverOptions, type Env, keyHash, type Line } from './driver.ts';
-import { cliProgram, type SecuredCluster } from './secured-cluster.ts';
+import type { SdkCluster } from './sdk-cluster.ts';
 import type { Sdk } from './tools.ts';
 
 function expectAll(lines: readonly Line[], expected: Partial<Line>): void {
@@ -20,11 +17,10 @@ function expectAll(lines: readonly Line[], expected: Partial<Line>): void {
 export class Scene {
   readonly name: string;
   drivers: readonly Driver[] = [];
-  readonly #cluster: SecuredCluster;
+  readonly #cluster: SdkCluster;
   readonly #sdks: readonly Sdk[];
-  #stopAgent: (() => Promise<unknown>) | undefined;
 
-  constructor(cluster: SecuredCluster, sdks: readonly Sdk[], name: string) {
+  constructor(cluster: SdkCluster, sdks: readonly Sdk[], name: string) {
     this.#cluster = cluster;
     this.#sdks = sdks;
     this.name = name;
@@ -61,21 +57,16 @@ export class Scene {
   /** Returns the variables for its clients. */
   async startAgent(): Promise<Env> {
     const address = `127.0.0.1:${(await freePorts(1))[0]}`;
-    const passwordFile = join(this.#cluster.directory, 'password');
-    writeFileSync(passwordFile, 'planted-password-of-the-agent-0123456789\n', { mode: 0o600 });
-    const args = [cliProgram, 'agent', this.name, '--listen', address, '--password-file', passwordFile];
-    const agent = spawn(process.execPath, args, { env: this.#cluster.env(this.name), stdio: 'ignore' });
-    const exited = once(agent, 'exit');
-    this.#stopAgent = () => {
-      agent.kill('SIGKILL');
-      return exited;
-    };
+    const passwordFile = writeIn(this.#cluster.folder, 'password', 'planted-password-of-the-agent-0123456789\n');
+    new User({ env: this.#cluster.env(this.name) }).spawn(
+      `agent ${this.name} --listen ${address} --password-file ${passwordFile}`,
+    );
     await eventually('the agent is ready', async () => (await fetch(`http://${address}/readyz`)).ok, 60_000);
     return { ENV_CLI_AGENT_URL: `http://${address}`, ENV_CLI_AGENT_PASSWORD_FILE: passwordFile };
   }
 
   async close(): Promise<void> {
-    await Promise.all([...this.drivers.map((driver) => driver.close()), this.#stopAgent?.()]);
+    await Promise.all(this.drivers.map((driver) => driver.close()));
   }
 
   #options(verb: string, options: Partial<DriverOptions>): DriverOptions {

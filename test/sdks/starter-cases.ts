@@ -1,4 +1,3 @@
-import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { createAuthority } from '@env-cli/certificates';
@@ -6,9 +5,10 @@ import { until } from '@env-cli/support/testing';
 import { beforeAll, describe, expect, test } from '@jest/globals';
 
 import { freePorts } from '../../apps/server/src/testing/free-ports.ts';
+import { writeIn } from '../kit/folder.ts';
 import { buildEnvCliRun } from '../support/env-cli-run.ts';
 import { type Env, secret } from './driver.ts';
-import type { SecuredCluster } from './secured-cluster.ts';
+import type { SdkCluster } from './sdk-cluster.ts';
 import { nodeStarter, printVariables, Start, type Starter } from './starters.ts';
 import { pairWriter, withWriteRelay } from './write-relay.ts';
 
@@ -177,8 +177,8 @@ const cases: Readonly<Record<string, Case>> = {
   'a folder gives 126': { line: 'app/base -- BIN', exitCode: 126, message: /not executable/ },
 };
 
-async function createEnvironments(cluster: SecuredCluster, bin: string): Promise<void> {
-  const { environments, links, access } = cluster.admin;
+async function createEnvironments(cluster: SdkCluster, bin: string): Promise<void> {
+  const { environments, links, access } = cluster.client;
   const contents = {
     'app/base': { A: 'base', B: 'base', KEY: { value: secret, secret: true } },
     'app/prod': { A: 'prod', C: 'prod' },
@@ -211,15 +211,14 @@ async function createEnvironments(cluster: SecuredCluster, bin: string): Promise
     { give: { ...grant, role: 'viewer', environments: 'viewed' } },
   ]);
   await cluster.replaceToken('app');
-  mkdirSync(bin);
-  writeFileSync(join(bin, 'other-ca'), (await createAuthority()).certificate);
+  writeIn(bin, 'other-ca', (await createAuthority()).certificate);
   const scripts = { exits: '#!/bin/sh\nexit $1\n', bare: 'echo $A $1\n', orphan: '#!/absent/sh\n', echo: '' };
-  for (const [name, text] of Object.entries(scripts)) writeFileSync(join(bin, name), text, { mode: text === '' ? 0o644 : 0o755 });
+  for (const [name, text] of Object.entries(scripts)) writeIn(bin, name, text, text === '' ? 0o644 : 0o755);
 }
 
 /** The rules that `env-cli run` and `env-cli-run` share. It creates environments below `app/`, which the service `app` can read. */
-export function starterCases(clusterOf: () => SecuredCluster): void {
-  const bin = (): string => join(clusterOf().directory, 'bin');
+export function starterCases(clusterOf: () => SdkCluster): void {
+  const bin = (): string => join(clusterOf().folder, 'bin');
   beforeAll(() => createEnvironments(clusterOf(), bin()));
 
   describe.each(['env-cli run', 'env-cli-run'])('%s', (program) => {
@@ -252,7 +251,7 @@ export function starterCases(clusterOf: () => SecuredCluster): void {
       for (const environment of names) {
         const counts = await until(async () => {
           const found = [];
-          for await (const { records } of cluster.admin.access.audit({ environment, verb: 'reveal' })) found.push(...records);
+          for await (const { records } of cluster.client.access.audit({ environment, verb: 'reveal' })) found.push(...records);
           return found.length > 0 && found.map(({ principal, count }) => [principal, count]);
         });
         expect(counts).toEqual([['service:default/app', 1]]);
@@ -267,12 +266,12 @@ export function starterCases(clusterOf: () => SecuredCluster): void {
 }
 
 /** Returns the variables of a command that starts while each request waits for a transaction over two environments. */
-export async function pairThroughRelay(cluster: SecuredCluster, starter: Starter, flags: readonly string[]): Promise<Env> {
-  const write = pairWriter(cluster.admin, ['app/one', 'app/two']);
+export async function pairThroughRelay(cluster: SdkCluster, starter: Starter, flags: readonly string[]): Promise<Env> {
+  const write = pairWriter(cluster.client, ['app/one', 'app/two']);
   await write();
   // A client of gRPC would leave a relay to a follower.
-  const leaderId = (await cluster.admin.cluster.status()).leaderId;
-  const target = starter === nodeStarter ? cluster.members.member(leaderId).apiAddress : cluster.origins[0]!;
+  const leaderId = (await cluster.client.cluster.status()).leaderId;
+  const target = starter === nodeStarter ? cluster.processes.member(leaderId).apiAddress : cluster.origins[0]!;
   const { variables, stderr } = await withWriteRelay(target, write, (address) => {
     const env = { ...cluster.env('app'), ENV_CLI_ENDPOINT: address, ENV_CLI_URL: `https://${address}` };
     return new Start(starter, ['app/one,app/two', '--timeout=1m', ...flags, ...printVariables], env).outcome;

@@ -1,18 +1,21 @@
-import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
-import { once } from 'node:events';
-
-import { until } from '@env-cli/support/testing';
-
+import { Program } from '../kit/program.ts';
+import { cliCommand } from '../kit/user.ts';
 import type { Env } from './driver.ts';
-import { cliProgram } from './secured-cluster.ts';
 
 /** A program that starts a command with variables, and its first arguments. */
-export type Starter = readonly [string, ...string[]];
+export type Starter = readonly string[];
 
-export const nodeStarter: Starter = [process.execPath, cliProgram, 'run'];
+/** The tests give a starter no home folder for its compiled code. */
+export const nodeStarter: Starter = [
+  '/usr/bin/env',
+  `NODE_COMPILE_CACHE=${process.env['NODE_COMPILE_CACHE'] ?? ''}`,
+  ...cliCommand,
+  'run',
+];
 export const printVariables = ['--', '/usr/bin/env', '-0'] as const;
 
 export interface Outcome {
+  /** Null if a signal has ended the starter. */
   readonly exitCode: number | null;
   readonly stdout: string;
   readonly stderr: string;
@@ -21,28 +24,16 @@ export interface Outcome {
 }
 
 /** One run of a starter. */
-export class Start {
-  readonly process: ChildProcessWithoutNullStreams;
-  readonly outcome: Promise<Outcome>;
-  #stderr = '';
+export class Start extends Program {
+  readonly outcome: Promise<Outcome> = this.result().then(({ stdout, stderr }) => {
+    const pairs = stdout
+      .split('\0')
+      .slice(0, -1)
+      .map((entry) => entry.split(/=(.*)/s, 2));
+    return { exitCode: this.process.exitCode, stdout, stderr, variables: Object.fromEntries(pairs) as Env };
+  });
 
-  constructor([program, ...first]: Starter, args: readonly string[], env: Env) {
-    this.process = spawn(program, [...first, ...args], { env, timeout: 180_000, killSignal: 'SIGKILL' });
-    this.process.stdin.end();
-    let stdout = '';
-    this.process.stdout.setEncoding('utf8').on('data', (text: string) => (stdout += text));
-    this.process.stderr.setEncoding('utf8').on('data', (text: string) => (this.#stderr += text));
-    this.outcome = once(this.process, 'close').then(([exitCode]) => {
-      const pairs = stdout
-        .split('\0')
-        .slice(0, -1)
-        .map((entry) => entry.split(/=(.*)/s, 2));
-      return { exitCode: exitCode as number | null, stdout, stderr: this.#stderr, variables: Object.fromEntries(pairs) as Env };
-    });
-  }
-
-  /** Resolves with the messages when the starter has reported that it waits. */
-  waits(): Promise<string> {
-    return until(() => this.#stderr.includes('waiting for') && this.#stderr, 60_000);
+  constructor(starter: Starter, args: readonly string[], env: Env) {
+    super([...starter, ...args], { env });
   }
 }

@@ -12,7 +12,8 @@ const pythonFound = spawnSync(pythonProgram, ['-c', 'import sys; assert sys.vers
 
 export const sdksMissing: string | null = pythonFound.status === 0 ? goMissing : 'it needs Python 3.10 or newer';
 
-export const pythonEnv = { PYTHONPATH: resolve('sdk/python/src'), PYTHONDONTWRITEBYTECODE: '1' } as const;
+/** Python compiles each module once, and writes nothing beside the sources. */
+export const pythonEnv = { PYTHONPATH: resolve('sdk/python/src'), PYTHONPYCACHEPREFIX: resolve('.cache/python') } as const;
 
 /** A Python with the tools that check and build the SDK. */
 export function pythonTools(): Tool {

@@ -1,5 +1,3 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { dirname, join } from 'node:path';
 
 import { eventually } from '@env-cli/support/testing';
@@ -8,6 +6,8 @@ import { expect, test } from '@jest/globals';
 import { freePorts } from '../../apps/server/src/testing/free-ports.ts';
 import { HttpUser, writeOf } from '../http/requests.ts';
 import { ServedApi } from '../http/served-api.ts';
+import { closedAtEnd } from '../kit/lifetime.ts';
+import { User } from '../kit/user.ts';
 import { describeWhere } from '../support/capability.ts';
 import { condaPrograms } from '../support/conda-programs.ts';
 import { pythonEnv } from './tools.ts';
@@ -25,25 +25,13 @@ async function withUwsgi(
   options: readonly string[],
   use: (address: string, setLevel: SetLevel) => Promise<void>,
 ): Promise<void> {
-  const api = await ServedApi.start();
+  const api = closedAtEnd(await ServedApi.start());
   const user = new HttpUser(api.origin);
   await user.call('Environments/Write', writeOf('create', 'web', { LEVEL: '0' }));
   const address = `127.0.0.1:${(await freePorts(1))[0]}`;
   const env = { ...pythonEnv, PYTHONHOME: dirname(bin), ENV_CLI_URL: api.origin, READS: reads };
-  const server = spawn(join(bin, 'uwsgi'), [...flags.split(' '), ...options, '--http-socket', address], {
-    env,
-    stdio: 'ignore',
-    detached: true,
-  });
-  const exited = once(server, 'exit');
-  try {
-    await use(address, (level) => user.call('Environments/Write', writeOf('set', 'web', { LEVEL: level })));
-  } finally {
-    // Without a master, no process stops the workers.
-    if (server.pid !== undefined && server.exitCode === null) process.kill(-server.pid, 'SIGKILL');
-    await exited;
-    await api.close();
-  }
+  new User({ env }).start([join(bin, 'uwsgi'), ...flags.split(' '), ...options, '--http-socket', address]);
+  await use(address, (level) => user.call('Environments/Write', writeOf('set', 'web', { LEVEL: level })));
 }
 
 describeWhere('the Python SDK under uWSGI', 'missing' in uwsgi ? uwsgi.missing : null, () => {

@@ -1,107 +1,78 @@
 import assert from 'node:assert/strict';
-import { type ChildProcessWithoutNullStreams, execFile, spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { mkdtempSync, rmSync, symlinkSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
-import { promisify } from 'node:util';
+import { symlinkSync } from 'node:fs';
+import { join } from 'node:path';
 
-import { until } from '@env-cli/support/testing';
-import { afterAll, afterEach, beforeAll } from '@jest/globals';
+import { afterEach, beforeAll } from '@jest/globals';
 
+import { Program } from '../../kit/program.ts';
+import { cliCommand } from '../../kit/user.ts';
 import { replaced } from '../../support/examples.ts';
 import type { Env } from '../driver.ts';
-import { cliProgram, SecuredCluster } from '../secured-cluster.ts';
+import { type SdkCluster, useSdkCluster } from '../sdk-cluster.ts';
 import { buildExample, page } from './build.ts';
 
 export const testMsMax = 300_000;
-const outputMsMax = 150_000;
 const startsMax = 3;
+/** The runs are too short for the second compiler of the JVM and for its parallel garbage collector. */
+const java = 'java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC';
 
 /** A process of the example. */
-export class Run {
-  readonly process: ChildProcessWithoutNullStreams;
-  readonly #closed: Promise<unknown[]>;
-  output = '';
-  log = '';
-
-  constructor(script: string, cwd: string) {
-    this.process = spawn('sh', ['-c', script], { cwd });
-    this.#closed = once(this.process, 'close');
-    this.process.stdout.setEncoding('utf8').on('data', (text: string) => (this.output += text));
-    this.process.stderr.setEncoding('utf8').on('data', (text: string) => (this.log += text));
-  }
-
+export class Run extends Program {
   /** The value of LEVEL in each line of the output. */
   get levels(): string[] {
-    return [...this.output.matchAll(/ LEVEL=(.*)\n/g)].map(([, level]) => level!);
-  }
-
-  async prints(text: string): Promise<void> {
-    await until(() => `${this.output}${this.log}`.includes(text), outputMsMax).catch((cause: unknown) => {
-      throw new Error(`the example did not print '${text}':\n${this.output}${this.log}`, { cause });
-    });
-  }
-
-  async result(): Promise<{ readonly code: unknown; readonly output: string; readonly log: string }> {
-    const [code] = await this.#closed;
-    return { code, output: this.output, log: this.log };
+    return [...this.stdout.matchAll(/ LEVEL=(.*)\n/g)].map(([, level]) => level!);
   }
 }
 
 /** The example with three members of a server program, set up as in docs/java.md. It registers the hooks of its suite. */
 export class Example {
-  cluster!: SecuredCluster;
+  cluster!: SdkCluster;
   readonly #runs: Run[] = [];
 
   constructor(program: () => string) {
     beforeAll(async () => {
       const target = await buildExample();
-      this.cluster = new SecuredCluster(mkdtempSync(join(tmpdir(), 'env-cli-java-')));
-      symlinkSync(target, join(this.cluster.directory, 'target'));
-      await this.cluster.start(program());
-      symlinkSync(this.cluster.pem('ca'), join(this.cluster.directory, 'ca.pem'));
-      const script = page.setUp.replaceAll('env-cli ', `'${process.execPath}' '${resolve(cliProgram)}' `);
-      const env = { ...process.env, ...this.cluster.env(null) };
-      await promisify(execFile)('sh', ['-ec', script], { cwd: this.cluster.directory, env });
+      this.cluster = await useSdkCluster({ members: 3, program });
+      const { admin, folder, pem } = this.cluster;
+      symlinkSync(target, join(folder, 'target'));
+      symlinkSync(pem('ca'), join(folder, 'ca.pem'));
+      const script = page.setUp.replaceAll('env-cli ', `'${cliCommand.join("' '")}' `);
+      (await admin.start(['sh', '-ec', script], { cwd: folder }).result()).expecting(0, script);
     }, 900_000);
     afterEach(async () => {
       const runs = this.#runs.splice(0);
       for (const run of runs) run.process.kill('SIGKILL');
-      await this.cluster.startStopped();
+      await this.cluster.processes.startStopped();
       // No run prints a secret, a token or a stack trace.
       for (const run of runs) assert.doesNotMatch(JSON.stringify(await run.result()), /planted|envcli_\w{8}|\\tat /);
-    });
-    afterAll(async () => {
-      await this.cluster.close();
-      rmSync(this.cluster.directory, { recursive: true });
     });
   }
 
   /** Runs a command with the variables of the page, and with `changed` ones. */
   run(command: string, changed: Env = {}): Run {
     const variables = replaced(page.variables, {
-      'env-1.example.com:7371,env-2.example.com:7371,env-3.example.com:7371': this.cluster.members.addresses,
+      'env-1.example.com:7371,env-2.example.com:7371,env-3.example.com:7371': this.cluster.addresses,
     });
     const overrides = Object.entries(changed).map(([name, value]) => `export ${name}='${value}'`);
-    const run = new Run([variables, ...overrides, `exec ${command}`].join('\n'), this.cluster.directory);
+    const script = [variables, ...overrides, `exec ${command.replace(/^java/, java)}`].join('\n');
+    const run = new Run(['sh', '-c', script], { cwd: this.cluster.folder });
     this.#runs.push(run);
     return run;
   }
 
   /** Follows the environment at this member, and waits until the watch has delivered a change: LEVEL is `read`, then `watched`. */
   async follow(memberId: number, changed: Env = {}): Promise<Run> {
-    const addresses = this.cluster.members.addresses.split(',');
+    const addresses = this.cluster.addresses.split(',');
     const ENV_CLI_ENDPOINT = [...addresses.slice(memberId - 1), ...addresses.slice(0, memberId - 1)].join();
     for (let start = 1; ; start++) {
       await this.setLevel('read');
       const run = this.run(page.follow, { ENV_CLI_ENDPOINT, ...changed });
-      await run.prints('LEVEL=read\n');
+      await run.waitFor('LEVEL=read\n');
       await this.setLevel('watched');
-      await run.prints('LEVEL=watched\n');
+      await run.waitFor('LEVEL=watched\n');
       // On a slow machine, the first call can exceed its deadline. The follower is then at another member.
-      if (!run.log.includes('a failure at')) return run;
-      assert.ok(start < startsMax, `the follower did not stay at member ${memberId}:\n${run.log}`);
+      if (!run.stderr.includes('a failure at')) return run;
+      assert.ok(start < startsMax, `the follower did not stay at member ${memberId}:\n${run.stderr}`);
       run.process.kill('SIGKILL');
     }
   }
@@ -112,7 +83,7 @@ export class Example {
   }
 
   async leaderId(): Promise<number> {
-    const { header } = await this.cluster.admin.environments.get('shop/prod', { consistency: 'strong' });
-    return this.cluster.members.members.find(({ apiAddress }) => apiAddress === header.leaderAddress)!.id;
+    const { header } = await this.cluster.client.environments.get('shop/prod', { consistency: 'strong' });
+    return this.cluster.processes.members.find(({ apiAddress }) => apiAddress === header.leaderAddress)!.id;
   }
 }

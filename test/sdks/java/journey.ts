@@ -1,8 +1,9 @@
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { expect, test } from '@jest/globals';
 
+import { writeIn } from '../../kit/folder.ts';
 import { secret } from '../driver.ts';
 import { page } from './build.ts';
 import { type Example, testMsMax } from './example.ts';
@@ -15,9 +16,9 @@ export function testJourney(example: Example): void {
     async () => {
       await example.setLevel('1');
       const written = await example.run(page.set).result();
-      expect(written).toMatchObject({ code: 0, output: expect.stringMatching(/^revision \d+: written\n$/) });
-      const output = written.output.replace('written', `KEY=(secret, ${secret.length} characters) LEVEL=2`);
-      expect(await example.run(page.get).result()).toMatchObject({ code: 0, output });
+      expect(written).toMatchObject({ exitCode: 0, stdout: expect.stringMatching(/^revision \d+: written\n$/) });
+      const stdout = written.stdout.replace('written', `KEY=(secret, ${secret.length} characters) LEVEL=2`);
+      expect(await example.run(page.get).result()).toMatchObject({ exitCode: 0, stdout });
     },
     testMsMax,
   );
@@ -25,7 +26,7 @@ export function testJourney(example: Example): void {
   test(
     'the Java example writes, reads and follows in the namespace of ENV_CLI_NAMESPACE',
     async () => {
-      const { access, environments } = example.cluster.admin;
+      const { access, environments } = example.cluster.client;
       const namespace = 'staging';
       await example.setLevel('of default');
       await access.change([
@@ -40,9 +41,9 @@ export function testJourney(example: Example): void {
       await environments.write({ operations: [operation] }, { namespace });
       const variables = { ENV_CLI_NAMESPACE: namespace };
       const follower = example.run(page.follow, variables);
-      await follower.prints('LEVEL=of ');
-      expect(await example.run(page.set, variables).result()).toMatchObject({ code: 0 });
-      await follower.prints('LEVEL=2\n');
+      await follower.waitFor('LEVEL=of ');
+      expect(await example.run(page.set, variables).result()).toMatchObject({ exitCode: 0 });
+      await follower.waitFor('LEVEL=2\n');
       expect(follower.levels).toEqual(['of staging', '2']);
     },
     testMsMax,
@@ -53,19 +54,15 @@ export function testJourney(example: Example): void {
     async () => {
       const { cluster } = example;
       await example.setLevel('1');
-      const before = await cluster.admin.environments.get('shop/prod', { consistency: 'strong' });
+      const before = await cluster.client.environments.get('shop/prod', { consistency: 'strong' });
       // A second execution of the write would replace this value.
       const relay = await startLosingRelay(cluster, 'Write', () => example.setLevel('later'));
-      try {
-        const run = example.run(page.set, { ENV_CLI_ENDPOINT: `${relay.address},${cluster.members.member(2).apiAddress}` });
-        expect(await run.result()).toMatchObject({
-          code: 0,
-          output: `revision ${before.header.revision + 1}: written by an earlier attempt\n`,
-        });
-      } finally {
-        relay.close();
-      }
-      const { environment } = await cluster.admin.environments.get('shop/prod', { consistency: 'strong' });
+      const run = example.run(page.set, { ENV_CLI_ENDPOINT: `${relay},${cluster.processes.member(2).apiAddress}` });
+      expect(await run.result()).toMatchObject({
+        exitCode: 0,
+        stdout: `revision ${before.header.revision + 1}: written by an earlier attempt\n`,
+      });
+      const { environment } = await cluster.client.environments.get('shop/prod', { consistency: 'strong' });
       expect(environment.version).toBe(before.environment.version + 2);
     },
     testMsMax,
@@ -87,9 +84,9 @@ export function testJourney(example: Example): void {
         if (level === '20') run.process.kill('SIGCONT');
         await written;
       }
-      await run.prints('LEVEL=29\n');
+      await run.waitFor('LEVEL=29\n');
       expect(run.levels).toEqual(['read', 'watched', ...levels]);
-      expect(run.log).toContain(`a failure at ${example.cluster.members.member(leaderId).apiAddress}`);
+      expect(run.stderr).toContain(`a failure at ${example.cluster.processes.member(leaderId).apiAddress}`);
     },
     testMsMax,
   );
@@ -97,18 +94,18 @@ export function testJourney(example: Example): void {
   test(
     'the Java example names the reason for a wrong token and for a missing right',
     async () => {
-      const { directory } = example.cluster;
-      const token = readFileSync(join(directory, 'shop.token'), 'utf8').trim();
-      writeFileSync(join(directory, 'wrong.token'), `${token.slice(0, -8)}${'A'.repeat(8)}`);
+      const { folder } = example.cluster;
+      const token = readFileSync(join(folder, 'shop.token'), 'utf8').trim();
+      writeIn(folder, 'wrong.token', `${token.slice(0, -8)}${'A'.repeat(8)}`);
       expect(await example.run(page.follow, { ENV_CLI_TOKEN_FILE: 'wrong.token' }).result()).toEqual({
-        code: 1,
-        output: '',
-        log: expect.stringMatching(/^TOKEN_REJECTED: .*token/m),
+        exitCode: 1,
+        stdout: '',
+        stderr: expect.stringMatching(/^TOKEN_REJECTED: .*token/m),
       });
       expect(await example.run(page.set.replace('shop/prod', 'payroll')).result()).toEqual({
-        code: 1,
-        output: '',
-        log: expect.stringMatching(/^ACCESS_DENIED: .*payroll/m),
+        exitCode: 1,
+        stdout: '',
+        stderr: expect.stringMatching(/^ACCESS_DENIED: .*payroll/m),
       });
     },
     testMsMax,

@@ -3,19 +3,20 @@ import { readFileSync } from 'node:fs';
 import { connect, createSecureServer, type Http2Session, type OutgoingHttpHeaders } from 'node:http2';
 import type { AddressInfo } from 'node:net';
 
-import type { SecuredCluster } from '../secured-cluster.ts';
+import { atEnd } from '../../kit/lifetime.ts';
+import type { SdkCluster } from '../sdk-cluster.ts';
 
 /**
  * Relays calls to the first member. When the member has responded to `method`, the relay calls `onLost` and then breaks the connection
- * of the client, which never gets the response.
+ * of the client, which never gets the response. Returns the address of the relay.
  */
 export async function startLosingRelay(
-  cluster: SecuredCluster,
+  cluster: SdkCluster,
   method: 'Write' | 'WatchSet',
   onLost: () => Promise<unknown>,
-): Promise<{ readonly address: string; close(): void }> {
+): Promise<string> {
   const pem = (name: string): Buffer => readFileSync(cluster.pem(name));
-  const member = connect(`https://${cluster.members.member(1).apiAddress}`, { ca: pem('ca') });
+  const member = connect(`https://${cluster.processes.member(1).apiAddress}`, { ca: pem('ca') });
   const sessions: Http2Session[] = [member];
   const server = createSecureServer({ cert: pem('member-1'), key: pem('member-1-key') });
   server.on('session', (session) => sessions.push(session));
@@ -33,11 +34,9 @@ export async function startLosingRelay(
     call.pipe(client).on('wantTrailers', () => client.sendTrailers(trailers));
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
-  return {
-    address: `127.0.0.1:${(server.address() as AddressInfo).port}`,
-    close: () => {
-      for (const session of sessions) session.destroy();
-      server.close();
-    },
-  };
+  atEnd(() => {
+    for (const session of sessions) session.destroy();
+    server.close();
+  });
+  return `127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
