@@ -1,14 +1,17 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, readFileSync, rmSync } from 'node:fs';
 import { connect } from 'node:http2';
-import { dirname, join, resolve } from 'node:path';
+import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 
-import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { beforeAll, describe, expect, test } from '@jest/globals';
 
+import { type Cluster, useCluster } from '../kit/cluster.ts';
+import { writeIn } from '../kit/folder.ts';
+import { atEnd } from '../kit/lifetime.ts';
+import { cliCommand } from '../kit/user.ts';
 import { describeWhere, missingOf } from '../support/capability.ts';
-import { LocalCluster } from '../support/cluster.ts';
 import { commandsBelow, envWith, newProject, page, shell } from './page.ts';
 import { grpcurl, pathOf } from './tools.ts';
 
@@ -35,37 +38,27 @@ const admin = 'env-cli --cert user-alice.pem --key user-alice-key.pem';
 class Terminal {
   readonly folder = newProject();
   readonly env = envWith(this.folder, dirname(tool!));
-  cluster!: LocalCluster;
+  cluster!: Cluster;
   #options = '-plaintext';
 
   async start({ tls }: { readonly tls: boolean }): Promise<void> {
-    const script = `#!/bin/sh\nexec "${process.execPath}" "${resolve('dist/lib/env-cli.js')}" "$@"\n`;
-    writeFileSync(join(this.folder, 'env-cli'), script, { mode: 0o755 });
-    this.env['XDG_CONFIG_HOME'] = join(this.folder, 'config');
-    if (tls) await this.sh('env-cli certs create certs --user alice && cp certs/*.pem .');
-    const tlsFlags = (id: number): string[] => [
-      `--tls-ca=${this.folder}/ca.pem`,
-      `--tls-cert=${this.folder}/member-${id}.pem`,
-      `--tls-key=${this.folder}/member-${id}-key.pem`,
-      '--client-certificates=optional',
-      '--first-admin=alice',
-    ];
-    this.cluster = await LocalCluster.start({
-      flags: ['--watch-progress-interval=1s'],
-      ...(tls ? { memberFlags: tlsFlags } : { memberCount: 1 }),
+    atEnd(() => rmSync(this.folder, { recursive: true }));
+    writeIn(this.folder, 'env-cli', `#!/bin/sh\nexec '${cliCommand.join("' '")}' "$@"\n`, 0o755);
+    this.cluster = await useCluster({
+      admin: 'alice',
+      tls,
+      members: tls ? 3 : 1,
+      flags: ['--watch-progress-interval=1s', ...(tls ? ['--first-admin=alice'] : [])],
     });
+    this.env['XDG_CONFIG_HOME'] = this.cluster.folder;
     this.env['ENV_CLI_ENDPOINT'] = this.cluster.addresses;
     if (tls) {
+      cpSync(join(this.cluster.folder, 'certs'), this.folder, { recursive: true });
       this.#options = tokenOptions;
       this.env['ENV_CLI_CA'] = 'ca.pem';
       this.env['ENV_CLI_TOKEN'] = await this.tokenOf('shop/api', 'developer');
     }
     await this.sh(commandsBelow('The gRPC API'));
-  }
-
-  async close(): Promise<void> {
-    await this.cluster?.close();
-    rmSync(this.folder, { recursive: true });
   }
 
   sh(commands: string): Promise<string> {
@@ -74,13 +67,12 @@ class Terminal {
 
   /** Creates a token for a service that has one role, and only for `shop/`. */
   async tokenOf(service: string, role: string): Promise<string> {
-    await this.sh(`${admin} access grant service:default/${service} ${role} shop/`);
-    return (await this.sh(`${admin} token create ${service} --for 1h 2>/dev/null`)).trim();
+    return (await this.cluster.addService(service, `${role} shop/`)).env['ENV_CLI_TOKEN']!;
   }
 
   /** Returns the output as a terminal shows it, and the exit code. The code is null after an interruption. */
   async run({ command, shown }: Step, env: NodeJS.ProcessEnv = {}): Promise<{ output: string; code: number | null }> {
-    const { members } = this.cluster;
+    const { members } = this.cluster.processes;
     const line = command
       .replace('-plaintext', () => this.#options)
       .replace(
@@ -132,7 +124,6 @@ describeWhere('docs/grpc.md', tool === null ? 'it needs grpcurl' : missingOf('jq
   describe('one member without TLS', () => {
     let terminal: Terminal;
     beforeAll(() => (terminal = new Terminal()).start({ tls: false }));
-    afterAll(() => terminal.close());
 
     test('each grpcurl command prints what the page shows', async () => {
       expect(steps).toHaveLength(page.match(/^\$ /gm)!.length);
@@ -140,7 +131,7 @@ describeWhere('docs/grpc.md', tool === null ? 'it needs grpcurl' : missingOf('jq
     });
 
     test('a member accepts frequent pings on a connection without calls', async () => {
-      const session = connect(`http://${terminal.cluster.member(1).apiAddress}`);
+      const session = connect(`http://${terminal.cluster.addresses}`);
       try {
         await once(session, 'connect');
         for (let count = 0; count < 100; count++) await promisify(session.ping.bind(session))();
@@ -154,7 +145,6 @@ describeWhere('docs/grpc.md', tool === null ? 'it needs grpcurl' : missingOf('jq
   describe('three members with TLS and access control', () => {
     let terminal: Terminal;
     beforeAll(() => (terminal = new Terminal()).start({ tls: true }));
-    afterAll(() => terminal.close());
 
     test('each grpcurl command prints the same with TLS and a token for one folder', async () => {
       expect(await terminal.replay(steps)).toEqual([]);

@@ -1,26 +1,12 @@
-import { spawnSync } from 'node:child_process';
-import { fileURLToPath } from 'node:url';
+import { expect, test } from '@jest/globals';
 
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { useCluster } from '../kit/cluster.ts';
+import { runProgram } from '../kit/program.ts';
 
-import { LocalCluster } from '../support/cluster.ts';
-
-let cluster: LocalCluster;
-beforeAll(async () => {
-  cluster = await LocalCluster.start({ memberCount: 1 });
-});
-afterAll(() => cluster.close());
-
-test('a program can write and read with the published proto files, which it loads at run time', () => {
-  const { stdout, stderr } = spawnSync(
-    process.execPath,
-    [
-      '--disable-warning=ExperimentalWarning',
-      fileURLToPath(import.meta.resolve('./proto-loader-client.ts')),
-      cluster.member(1).apiAddress,
-    ],
-    { encoding: 'utf8' },
-  );
+test('a program can write and read with the published proto files, which it loads at run time', async () => {
+  const { addresses } = await useCluster();
+  const program = 'test/clients/proto-loader-client.ts';
+  const { stdout, stderr } = await runProgram([process.execPath, '--disable-warning=ExperimentalWarning', program, addresses]);
   expect(stderr).toBe('');
   expect(stdout).toMatch(/^GREETING=hello \(revision \d+\)\n$/);
 });

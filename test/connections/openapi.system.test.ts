@@ -1,13 +1,11 @@
 import { join } from 'node:path';
 
-import { connect } from '@env-cli/client';
 import { openapiJson } from '@env-cli/wire/openapi';
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { expect, test } from '@jest/globals';
 
 import { apiServices } from '../../apps/server/src/calls/rights/rules.ts';
 import { loadExample } from '../../apps/server/src/subcommands/trial/example.ts';
-import { freePorts } from '../../apps/server/src/testing/free-ports.ts';
-import { LocalCluster } from '../support/cluster.ts';
+import { useCluster } from '../kit/cluster.ts';
 
 interface Schema {
   readonly $ref?: string;
@@ -29,16 +27,8 @@ const { paths, components } = JSON.parse(openapiJson) as {
   readonly paths: Readonly<Record<string, Readonly<Record<'get' | 'post', Operation>>>>;
   readonly components: { readonly schemas: Readonly<Record<string, Schema>> };
 };
-const [port] = await freePorts(1);
-let cluster: LocalCluster;
-
-beforeAll(async () => {
-  cluster = await LocalCluster.start({ memberCount: 1, memberFlags: () => [`--http-listen=127.0.0.1:${port}`] });
-  const client = await connect(cluster.addresses);
-  await loadExample(client, { mirrorDirectory: join(cluster.directory, 'example') });
-  await client.close();
-});
-afterAll(() => cluster.close());
+const { client, folder, origins } = await useCluster({ http: true });
+await loadExample(client, { mirrorDirectory: join(folder, 'example') });
 
 /** The places at which a value has another form than its schema, or has no schema. */
 function misfitsOf(value: unknown, schema: Schema | undefined, place = ''): string[] {
@@ -74,7 +64,7 @@ test.each<[string, object, number]>([
   ['Environments/Get', { unknown: 1 }, 400],
 ])('the response to %s with %j fits the OpenAPI document', async (method, request, status) => {
   const path = `/envcli.v1.${method}`;
-  const response = await fetch(`http://127.0.0.1:${port}${path}`, {
+  const response = await fetch(`${origins[0]}${path}`, {
     method: 'POST',
     headers: { 'content-type': 'application/json' },
     body: JSON.stringify(request),
@@ -88,7 +78,7 @@ test('the values route accepts each documented choice, and returns a documented 
   const queries = parameters.flatMap(({ name, schema }) => (schema.enum ?? []).map((word) => `${name}=${word}`));
   expect(queries).toContain('format=dotenv');
   for (const query of queries) {
-    const response = await fetch(`http://127.0.0.1:${port}/v1/environments/ledger%2Fprod?${query}`, {
+    const response = await fetch(`${origins[0]}/v1/environments/ledger%2Fprod?${query}`, {
       headers: { 'x-env-cli': 'true' },
     });
     const type = response.headers.get('content-type')!.split(';')[0]!;
@@ -98,13 +88,8 @@ test('the values route accepts each documented choice, and returns a documented 
 });
 
 test('the variable of a reveal reaches the audit file and returns to the SDK', async () => {
-  const client = await connect(cluster.addresses);
-  try {
-    await client.environments.get('web/prod', { view: 'full', variables: ['COOKIE_KEY'] });
-    const found = [];
-    for await (const { records } of client.access.audit({ verb: 'reveal', environment: 'web/prod' })) found.push(...records);
-    expect(found).toContainEqual(expect.objectContaining({ variables: ['COOKIE_KEY'] }));
-  } finally {
-    await client.close();
-  }
+  await client.environments.get('web/prod', { view: 'full', variables: ['COOKIE_KEY'] });
+  const found = [];
+  for await (const { records } of client.access.audit({ verb: 'reveal', environment: 'web/prod' })) found.push(...records);
+  expect(found).toContainEqual(expect.objectContaining({ variables: ['COOKIE_KEY'] }));
 });

@@ -1,7 +1,8 @@
-import { connect, type Client } from '@env-cli/client';
-import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { describe, expect, test } from '@jest/globals';
 
-import { LocalCluster } from '../support/cluster.ts';
+import { useCluster } from '../kit/cluster.ts';
+import { closedAtEnd } from '../kit/lifetime.ts';
+import { loopback } from '../support/cluster.ts';
 import { HoldingProxy } from '../support/holding-proxy.ts';
 
 const valueBytes = 256 * 1024;
@@ -9,37 +10,22 @@ const valueBytes = 256 * 1024;
 const variables = Object.fromEntries(['A', 'B', 'C', 'D'].map((name) => [name, name.repeat(valueBytes)]));
 const bytes = 4 * valueBytes;
 
-let cluster: LocalCluster;
 /** One proxy for the API of the member, and one for its peer port. */
 const proxies: HoldingProxy[] = [];
-let proxy: HoldingProxy;
-let client: Client;
-
-beforeAll(async () => {
-  cluster = await LocalCluster.start({
-    memberCount: 1,
-    network: {
-      hostOf: () => '127.0.0.1',
-      launcherOf: () => [],
-      started: () => undefined,
-      reachedBy: async (_memberId, listen) => {
-        const each = await HoldingProxy.to(Number(listen.split(':')[1]));
-        proxies.push(each);
-        return `127.0.0.1:${each.port}`;
-      },
+const { client } = await useCluster({
+  network: {
+    ...loopback,
+    reachedBy: async (_memberId, listen) => {
+      const each = closedAtEnd(await HoldingProxy.to(Number(listen.split(':')[1])));
+      proxies.push(each);
+      return `127.0.0.1:${each.port}`;
     },
-  });
-  [proxy] = proxies as [HoldingProxy];
-  client = await connect(cluster.addresses);
-  // These calls open the streams and the session.
-  await client.environments.create('large');
-  await client.environments.get('large');
+  },
 });
-afterAll(async () => {
-  await client.close();
-  await Promise.all(proxies.map((each) => each.close()));
-  await cluster.close();
-});
+const proxy = proxies[0]!;
+// These calls open the streams and the session.
+await client.environments.create('large');
+await client.environments.get('large');
 
 describe('1 MiB crosses a connection in one round trip', () => {
   test('a member receives a write of 1 MiB although the client receives nothing meanwhile', async () => {

@@ -1,27 +1,21 @@
 import { once } from 'node:events';
-import { type ClientHttp2Session, connect, type IncomingHttpHeaders } from 'node:http2';
+import { connect, type IncomingHttpHeaders } from 'node:http2';
 import { createConnection } from 'node:net';
 import { gzipSync } from 'node:zlib';
 
 import { create, fromBinary, type MessageInitShape, toBinary } from '@bufbuild/protobuf';
 import { GetRequestSchema, GetResponseSchema, WriteRequestSchema, WriteResponseSchema } from '@env-cli/wire';
-import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { beforeAll, describe, expect, test } from '@jest/globals';
 
-import { LocalCluster } from '../support/cluster.ts';
+import { useCluster } from '../kit/cluster.ts';
+import { atEnd } from '../kit/lifetime.ts';
 
-let cluster: LocalCluster;
-let session: ClientHttp2Session;
+const { addresses, processes } = await useCluster({ members: 1 });
+const session = connect(`http://${addresses}`);
+atEnd(() => session.destroy());
+await once(session, 'remoteSettings');
 
-beforeAll(async () => {
-  cluster = await LocalCluster.start({ memberCount: 1 });
-  session = connect(`http://${cluster.member(1).apiAddress}`);
-  await once(session, 'remoteSettings');
-  await call({ path: write, parts: [framed(toBinary(WriteRequestSchema, created))] });
-});
-afterAll(async () => {
-  session.destroy();
-  await cluster.close();
-});
+beforeAll(() => call({ path: write, parts: [framed(toBinary(WriteRequestSchema, created))] }));
 
 const get = '/envcli.v1.Environments/Get';
 const write = '/envcli.v1.Environments/Write';
@@ -108,7 +102,7 @@ const setting = (environment: string, value: string) => ({
 
 /** The counters of calls, by name and labels. */
 async function callCounts(): Promise<ReadonlyMap<string, number>> {
-  const { metricsHost, metricsPort } = cluster.member(1);
+  const { metricsHost, metricsPort } = processes.member(1);
   const text = await (await fetch(`http://${metricsHost}:${metricsPort}/metrics`)).text();
   const lines = text.matchAll(/^(env_cli_api_request(?:s_total|_duration_seconds_count)\S+) (\d+)$/gm);
   return new Map([...lines].map(([, series, count]) => [series!, Number(count)]));
@@ -167,7 +161,7 @@ describe('members serve frequent methods without grpc-js, and clients see no dif
     ['half a request', [web.subarray(0, 7)]],
     ['a request', [web]],
   ])('a client can reset a call after %s', async (_what, parts) => {
-    const { hostname, port } = new URL(`http://${cluster.member(1).apiAddress}`);
+    const { hostname, port } = new URL(`http://${addresses}`);
     const socket = createConnection(Number(port), hostname);
     /** Resolves after the member has received all frames. */
     const send = async (...frames: readonly Buffer[]): Promise<void> => {
@@ -181,7 +175,7 @@ describe('members serve frequent methods without grpc-js, and clients see no dif
     await send(frame(frameTypes.reset, 1, Buffer.alloc(4)));
     socket.destroy();
     expect(await call({ parts: [web] })).toMatchObject({ status: '0' });
-    expect(cluster.member(1).log).not.toContain('uncaught exception');
+    expect(processes.member(1).log).not.toContain('uncaught exception');
   });
 
   test.each([{}, { 'grpc-encoding': 'identity' }])(

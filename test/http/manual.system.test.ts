@@ -1,9 +1,10 @@
-import { exec, spawnSync } from 'node:child_process';
+import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import { promisify } from 'node:util';
 
 import { expect, test } from '@jest/globals';
 
+import { closedAtEnd } from '../kit/lifetime.ts';
+import { runProgram } from '../kit/program.ts';
 import { describeWhere } from '../support/capability.ts';
 import { ServedApi } from './served-api.ts';
 
@@ -13,20 +14,16 @@ describeWhere('docs/http.md', curlMissing, () => {
   test('each command for the HTTP API prints what the manual shows', async () => {
     const steps = [...readFileSync('docs/http.md', 'utf8').matchAll(/^\$ (.+)\n([^$`]+)/gm)];
     expect(steps).toHaveLength(6);
-    const api = await ServedApi.start();
-    try {
-      for (const [, command, shown] of steps) {
-        expect(command).toContain('localhost:7391');
-        const line = command!.replaceAll('localhost:7391', api.origin);
-        const { stdout } = await promisify(exec)(line, { cwd: api.folder, env: { PATH: process.env['PATH'] } });
-        const pattern = shown!
-          .trim()
-          .replaceAll(/[.{}[\]]/g, '\\$&')
-          .replaceAll('…', '.*');
-        expect(stdout.trim()).toMatch(new RegExp(`^${pattern}$`));
-      }
-    } finally {
-      await api.close();
+    const api = closedAtEnd(await ServedApi.start());
+    for (const [, command, shown] of steps) {
+      expect(command).toContain('localhost:7391');
+      const line = command!.replaceAll('localhost:7391', api.origin);
+      const { stdout } = await runProgram(['sh', '-c', line], { cwd: api.folder, env: { PATH: process.env['PATH'] } });
+      const pattern = shown!
+        .trim()
+        .replaceAll(/[.{}[\]]/g, '\\$&')
+        .replaceAll('…', '.*');
+      expect(stdout.trim()).toMatch(new RegExp(`^${pattern}$`));
     }
   });
 });

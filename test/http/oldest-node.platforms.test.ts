@@ -1,11 +1,10 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { join } from 'node:path';
 
 import { createAuthority, issue } from '@env-cli/certificates';
 import type * as httpApi from '@env-cli/http-api';
 import { expect, test } from '@jest/globals';
 
+import { Program } from '../kit/program.ts';
 import { describeWhere } from '../support/capability.ts';
 import { condaPrograms } from '../support/conda-programs.ts';
 import { HttpUser } from './requests.ts';
@@ -25,18 +24,13 @@ describeWhere('the oldest Node.js that members accept', 'missing' in node ? node
   test('on Node.js 22.19 with TLS, headers of HTTP/1.1 may have 32 KiB', async () => {
     const authority = await createAuthority();
     const { certificate, key } = await issue(authority, { memberId: 1, hosts: ['127.0.0.1'] }, 1);
-    const child = spawn(join(bin, 'node'), ['--conditions=@env-cli/source', '--input-type=module', '--eval', program], {
+    const child = new Program([join(bin, 'node'), '--conditions=@env-cli/source', '--input-type=module', '--eval', program], {
       env: { CERT: certificate, KEY: key },
-      stdio: ['ignore', 'pipe', 'inherit'],
     });
-    try {
-      const [port] = (await once(child.stdout, 'data')) as [Buffer];
-      const user = new HttpUser(`https://127.0.0.1:${Number(port.toString())}`, { ca: authority.certificate });
-      const statusWith = async (kiB: number): Promise<number> =>
-        (await user.open('/readyz', { headers: { cookie: 'x'.repeat(kiB * 1024) } })).status;
-      expect([await statusWith(31), await statusWith(32), await statusWith(1)]).toEqual([200, 431, 200]);
-    } finally {
-      child.kill();
-    }
+    const [port] = await child.waitFor(/^\d+(?=\n)/);
+    const user = new HttpUser(`https://127.0.0.1:${port}`, { ca: authority.certificate });
+    const statusWith = async (kiB: number): Promise<number> =>
+      (await user.open('/readyz', { headers: { cookie: 'x'.repeat(kiB * 1024) } })).status;
+    expect([await statusWith(31), await statusWith(32), await statusWith(1)]).toEqual([200, 431, 200]);
   });
 });

@@ -1,8 +1,7 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { join } from 'node:path';
 
 import { freePorts } from '../../apps/server/src/testing/free-ports.ts';
+import { Program } from '../kit/program.ts';
 
 /** A span as the query service of Jaeger returns it. Times are microseconds. */
 export interface JaegerSpan {
@@ -18,7 +17,6 @@ export interface Jaeger {
   readonly endpoint: string;
   /** Empty while Jaeger starts or does not know the trace. */
   spansOf(traceId: string): Promise<readonly JaegerSpan[]>;
-  stop(): Promise<void>;
 }
 
 const listeners = [
@@ -39,19 +37,14 @@ export async function startJaeger(bin: string): Promise<Jaeger> {
     ...udpListeners.map((name) => `--processor.${name}.server-host-port=127.0.0.1:0`),
   ];
   // Jaeger would send its own traces to a default port.
-  const child = spawn(join(bin, 'jaeger-all-in-one'), flags, { stdio: 'ignore', env: { JAEGER_DISABLED: 'true' } });
-  const exited = once(child, 'exit');
+  const jaeger = new Program([join(bin, 'jaeger-all-in-one'), ...flags], { env: { JAEGER_DISABLED: 'true' } });
   return {
     endpoint: `http://127.0.0.1:${ports[0]}/api/traces`,
     spansOf: async (traceId) => {
-      if (child.exitCode !== null) throw new Error(`Jaeger has ended with code ${child.exitCode}`);
+      if (!jaeger.isRunning) throw new Error(`Jaeger has ended: ${jaeger.output}`);
       const response = await fetch(`http://127.0.0.1:${ports[1]}/api/traces/${traceId}`).catch(() => null);
       const body = (await response?.json()) as { data: { spans: JaegerSpan[] }[] | null } | undefined;
       return body?.data?.[0]?.spans ?? [];
-    },
-    stop: async () => {
-      child.kill('SIGKILL');
-      await exited;
     },
   };
 }

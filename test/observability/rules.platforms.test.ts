@@ -1,6 +1,5 @@
 import { execSync, spawnSync } from 'node:child_process';
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 
 import { status } from '@grpc/grpc-js';
@@ -10,6 +9,7 @@ import { parse } from 'yaml';
 import { failureCodes } from '../../apps/server/src/base/observability/call-counts.ts';
 import { metricNameOf } from '../../apps/server/src/base/observability/catalogue.ts';
 import { dashboardFiles } from '../../apps/server/src/base/observability/dashboards/dashboards.ts';
+import { useFolder } from '../kit/folder.ts';
 import { describeWhere } from '../support/capability.ts';
 import { alertCases, type Inputs } from './alert-cases.ts';
 import { alertSummaries } from './alert-summaries.ts';
@@ -40,15 +40,11 @@ const alertsOf = (text: string): RuleGroup['rules'] => (parse(text) as { groups:
 
 /** Runs promtool on a file with this content, beside `rules.yaml` with these groups. Returns its output if it fails. */
 function problemsOf(verb: 'check' | 'test', content: object, groups: readonly RuleGroup[] = []): string {
-  const folder = mkdtempSync(join(tmpdir(), 'env-cli-rules-'));
-  try {
-    writeFileSync(join(folder, 'input.yaml'), JSON.stringify(content));
-    writeFileSync(join(folder, 'rules.yaml'), JSON.stringify({ groups }));
-    const run = spawnSync(promtool.path, [verb, 'rules', join(folder, 'input.yaml')], { encoding: 'utf8' });
-    return run.status === 0 ? '' : `${run.status}: ${run.stdout}${run.stderr}`;
-  } finally {
-    rmSync(folder, { recursive: true });
-  }
+  const folder = useFolder();
+  writeFileSync(join(folder, 'input.yaml'), JSON.stringify(content));
+  writeFileSync(join(folder, 'rules.yaml'), JSON.stringify({ groups }));
+  const run = spawnSync(promtool.path, [verb, 'rules', join(folder, 'input.yaml')], { encoding: 'utf8' });
+  return run.status === 0 ? '' : `${run.status}: ${run.stdout}${run.stderr}`;
 }
 
 /** A test of promtool: the value of each query after 30 minutes. */

@@ -1,18 +1,19 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { randomBytes } from 'node:crypto';
-import { join } from 'node:path';
 
 import { create, type DescMethodUnary, type MessageInitShape, toBinary } from '@bufbuild/protobuf';
 import { type Client, connect } from '@env-cli/client';
 import { until } from '@env-cli/support/testing';
 import { Environments } from '@env-cli/wire';
 import { credentials, Client as GrpcClient, Metadata } from '@grpc/grpc-js';
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { beforeAll, expect, test } from '@jest/globals';
 import { type Context, context, type ContextManager, ROOT_CONTEXT, trace } from '@opentelemetry/api';
 
-import { unpackBuild } from '../compat/packed-build.ts';
+import { serverOf } from '../compat/packed-build.ts';
+import { useCluster } from '../kit/cluster.ts';
+import { closedAtEnd } from '../kit/lifetime.ts';
 import { describeWhere } from '../support/capability.ts';
-import { LocalCluster } from '../support/cluster.ts';
+import type { LocalCluster } from '../support/cluster.ts';
 import { condaPrograms } from '../support/conda-programs.ts';
 import { type Jaeger, type JaegerSpan, startJaeger } from './jaeger.ts';
 
@@ -86,23 +87,17 @@ describeWhere('traces of three members in Jaeger', 'missing' in found ? found.mi
     jaeger = await startJaeger(found.bin);
     // The tests need one leader throughout, also on a busy machine.
     const steady = ['--election-ticks=30', '--slow-leader-timeout=1m'];
-    cluster = await LocalCluster.create({
+    const started = await useCluster({
+      members: 3,
       flags: [`--tracing-endpoint=${jaeger.endpoint}`, '--tracing-sample-one-in=0', ...steady],
     });
-    for (const { id } of cluster.members) cluster.startMember(id);
-    await cluster.ready(limitMs / 2);
-    const first = await connect(cluster.addresses);
-    await first.mirrors.create({
-      name: 'files',
-      target: { provider: 'file', directory: join(cluster.directory, 'files'), format: 'dotenv' },
-    });
-    const { leaderId } = await first.cluster.status();
-    await first.close();
+    await started.admin.run(`mirror create files --file ${started.folder}/files --format dotenv`);
+    const { leaderId } = await started.client.cluster.status();
+    cluster = started.processes;
     leader = cluster.member(leaderId).apiAddress;
     follower = cluster.member((leaderId % 3) + 1).apiAddress;
-    client = await connect(leader);
+    client = closedAtEnd(await connect(leader));
   });
-  afterAll(() => Promise.all([client?.close(), cluster?.close(), jaeger?.stop()]));
 
   test(
     'calls in one message of the SDK continue their own traces, up to the mirror',
@@ -161,24 +156,12 @@ describeWhere('traces of three members in Jaeger', 'missing' in found ? found.mi
 test(
   'traced calls of the SDK succeed once at a member of an earlier version',
   async () => {
-    const cluster: LocalCluster = await LocalCluster.create({
-      memberCount: 1,
-      program: () => unpackBuild('level-2-9a997e8', join(cluster.directory, 'build')),
+    const { environments } = (await useCluster({ program: () => serverOf('level-2-9a997e8') })).client;
+    await inSpan(async () => {
+      const writes = await Promise.all([environments.create('a'), environments.create('b')]);
+      expect(writes.map(({ revision }) => revision)).toEqual([1, 2]);
+      expect((await environments.get('a')).environment.name).toBe('a');
     });
-    let client: Client | undefined;
-    try {
-      cluster.startMember(1);
-      await cluster.ready();
-      const { environments } = (client = await connect(cluster.addresses));
-      await inSpan(async () => {
-        const writes = await Promise.all([environments.create('a'), environments.create('b')]);
-        expect(writes.map(({ revision }) => revision)).toEqual([1, 2]);
-        expect((await environments.get('a')).environment.name).toBe('a');
-      });
-    } finally {
-      await client?.close();
-      await cluster.close();
-    }
   },
   limitMs,
 );

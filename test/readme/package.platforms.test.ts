@@ -1,12 +1,12 @@
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { beforeAll, describe, expect, test } from '@jest/globals';
 
 import { oldestNode } from '../client/oldest-node.ts';
 import { pathOf } from '../clients/tools.ts';
+import { useFolder } from '../kit/folder.ts';
 import { startAlteredRegistry } from '../support/altered-registry.ts';
 import { describeWhere } from '../support/capability.ts';
 import { packedFile } from '../support/packed.ts';
@@ -19,14 +19,12 @@ import { fileBytes, filesBelow, packageBytesMax } from './package-size.ts';
 const fullFile = `env-cli-${version}.tgz`;
 const node = pathOf(oldestNode());
 const env = userEnv(node ?? process.execPath);
-let folder: string;
+const folder = useFolder();
 let user: string;
 
 beforeAll(async () => {
-  folder = mkdtempSync(join(tmpdir(), 'env-cli-readme-'));
   user = install(await packedFile('full'), folder, env);
 }, installMsMax);
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 describeWhere('the oldest Node.js', node === null ? 'it needs Node.js 20' : null, () => {
   describeInstalledPackage('the file that npm run pack makes', node!, () => user);
@@ -39,7 +37,7 @@ describeWhere('the oldest Node.js', node === null ? 'it needs Node.js 20' : null
 
   test('env-cli start refuses an altered Node.js, and keeps nothing of it', async () => {
     const { url, spec, close } = await startAlteredRegistry(`node-linux-${process.arch}`);
-    const home = mkdtempSync(join(folder, 'home-'));
+    const home = useFolder();
     const settings = {
       XDG_CACHE_HOME: home,
       npm_config_cache: join(folder, 'npm'),
