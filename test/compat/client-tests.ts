@@ -1,74 +1,46 @@
-import { execFile } from 'node:child_process';
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { dirname, join, resolve } from 'node:path';
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
 
 import * as presentSdk from '@env-cli/client';
 import { linksLevel, requestsLevel } from '@env-cli/environments';
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { beforeAll, expect, test } from '@jest/globals';
 
-import { run } from '../../apps/cli/src/testing/run-program.ts';
+import { useCluster } from '../kit/cluster.ts';
+import { writeIn } from '../kit/folder.ts';
+import { closedAtEnd } from '../kit/lifetime.ts';
+import type { Result } from '../kit/program.ts';
+import { cliCommand, type User, wordsOf } from '../kit/user.ts';
 import { all } from '../support/all-items.ts';
-import { LocalCluster } from '../support/cluster.ts';
-import { folderOf, levelOf, releasedBuilds, serverOf } from './packed-build.ts';
+import { bundledMember } from '../support/cluster.ts';
+import { cliOf, folderOf, levelOf, releasedBuilds, sdkOf, serverOf } from './packed-build.ts';
 
 type Sdk = typeof presentSdk;
-
-/** The exit code and the standard output of a command. */
-interface Result {
-  readonly code: number;
-  readonly stdout: string;
-}
 
 export const buildsWithClients: string[] = releasedBuilds().filter((build) => existsSync(join(folderOf(build), 'dist/sdk.js')));
 
 /** `released` is the side that runs the build. The other side runs the current sources. */
 export function clientTests(build: string, released: 'clients' | 'member'): void {
   let folder: string;
-  let cluster: LocalCluster;
+  let admin: User;
   let sdk: Sdk;
   let client: presentSdk.Client;
-  let commandLine: string;
 
-  function cli(...args: readonly string[]): Promise<Result> {
-    const env = {
-      PATH: process.env['PATH'],
-      NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'],
-      HOME: folder,
-      ENV_CLI_ENDPOINT: cluster.addresses,
-    };
-    return new Promise((done) => {
-      execFile(process.execPath, [commandLine, ...args], { env, cwd: folder }, (error, stdout) =>
-        done({ code: Number(error?.code ?? 0), stdout }),
-      );
-    });
-  }
-
-  async function output(...args: readonly string[]): Promise<string> {
-    const { code, stdout } = await cli(...args);
-    expect({ args, code }).toEqual({ args, code: 0 });
-    return stdout;
-  }
+  const spawn = (line: string): Promise<Result> =>
+    admin.start([...(released === 'clients' ? cliOf(build) : cliCommand), ...wordsOf(line)]).result();
+  const cli = (line: string): Promise<Result> => (released === 'clients' ? spawn(line) : admin.attempt(line));
+  const output = async (line: string): Promise<string> => (await cli(line)).expecting(0, line).stdout;
 
   beforeAll(async () => {
-    folder = mkdtempSync(join(tmpdir(), 'env-cli-compat-'));
-    const server = serverOf(build);
-    const hasReleasedClients = released === 'clients';
-    sdk = hasReleasedClients ? ((await import(join(dirname(server), 'sdk.js'))) as Sdk) : presentSdk;
-    commandLine = hasReleasedClients ? join(dirname(server), 'cli.js') : resolve('apps/cli/bin/env-cli.js');
-    cluster = await LocalCluster.start({ memberCount: 1, ...(hasReleasedClients ? {} : { program: () => server }) });
-    client = await sdk.connect(cluster.addresses, { timeoutMs: 60_000 });
-  });
-  afterAll(async () => {
-    await client?.close();
-    await cluster?.close();
-    rmSync(folder, { recursive: true, force: true });
+    const cluster = await useCluster({ program: () => (released === 'member' ? serverOf(build) : bundledMember) });
+    ({ admin, folder } = cluster);
+    sdk = released === 'clients' ? await sdkOf(build) : presentSdk;
+    client = closedAtEnd(await sdk.connect(cluster.addresses, { timeoutMs: 60_000 }));
   });
 
   // This test precedes the links, whose table an earlier program does not know.
   test('the command line gets a backup in a format that it can verify', async () => {
-    await output('backup', 'first.backup');
-    expect(await output('backup', 'verify', 'first.backup')).toContain('is valid');
+    await output(`backup ${folder}/first.backup`);
+    expect(await output(`backup verify ${folder}/first.backup`)).toContain('is valid');
   });
 
   test('the SDK writes, reads and compares environments', async () => {
@@ -115,14 +87,10 @@ export function clientTests(build: string, released: 'clients' | 'member'): void
 
   if (released === 'clients') {
     test('the SDK follows a dependent through changes of its base, and cannot replace its links', async () => {
-      const present = await presentSdk.connect(cluster.addresses);
-      try {
-        await present.environments.create('base', { variables: { KEY: { value: 'a', secret: true }, OLD: '1' } });
-        await present.links.grant('base', { scope: 'child' });
-        await present.environments.create('child', { parents: ['base'], variables: { URL: { template: 'x:${KEY|url}' } } });
-      } finally {
-        await present.close();
-      }
+      const present = await admin.client();
+      await present.environments.create('base', { variables: { KEY: { value: 'a', secret: true }, OLD: '1' } });
+      await present.links.grant('base', { scope: 'child' });
+      await present.environments.create('child', { parents: ['base'], variables: { URL: { template: 'x:${KEY|url}' } } });
       const { environments } = client;
       const live = await client.live('child').ready;
       const changed = new Promise((done) => live.onChange(() => live.get('OLD') === undefined && done(live.get('URL'))));
@@ -146,7 +114,7 @@ export function clientTests(build: string, released: 'clients' | 'member'): void
 
   if (released === 'clients')
     test('the SDK and the command line get PROTECTED, read a temporary value, and list no protection as a schema', async () => {
-      const present = await presentSdk.connect(cluster.addresses);
+      const present = await admin.client();
       try {
         await present.environments.set('guarded', { A: '1' }, { createIfAbsent: true });
         await present.protections.put([{ scope: 'guarded', selfApproval: true }]);
@@ -154,14 +122,13 @@ export function clientTests(build: string, released: 'clients' | 'member'): void
         await expect(client.environments.set('guarded', { A: '3' })).rejects.toMatchObject({
           details: { metadata: { reason: 'PROTECTED' } },
         });
-        expect([(await cli('set', 'guarded', 'A=3')).code, await output('get', 'guarded', 'A')]).toEqual([1, '2\n']);
+        expect([(await cli('set guarded A=3')).exitCode, await output('get guarded A')]).toEqual([1, '2\n']);
         expect((await client.cluster.alarms()).alarms).toMatchObject([
           { kind: levelOf(build) < requestsLevel ? 'unknown' : 'emergency-write' },
         ]);
         expect(levelOf(build) < linksLevel ? [] : await all(client.schemas.list())).toEqual([]);
       } finally {
         await present.cluster.alarms([{ kind: 'emergency-write', memberId: 0 }]);
-        await present.close();
       }
     });
 
@@ -170,7 +137,7 @@ export function clientTests(build: string, released: 'clients' | 'member'): void
       const { environments } = client;
       const { revision } = await environments.create('leak', { variables: { KEY: { value: 'leaked', secret: true } } });
       await environments.set('leak', { KEY: 'fresh' });
-      expect((await run(['redact', 'leak', 'KEY', '--yes'], { env: { ENV_CLI_ENDPOINT: cluster.addresses } })).exitCode).toBe(0);
+      await admin.run('redact leak KEY --yes');
       const past = { view: 'full', revision } as const;
       for (const read of [
         () => environments.get('leak', past),
@@ -182,8 +149,8 @@ export function clientTests(build: string, released: 'clients' | 'member'): void
         await expect(read()).rejects.toMatchObject({ reason: 'COMPACTED' });
       const shown = [await all(environments.history('leak', { view: 'full' })), await environments.diff('leak', past)];
       expect(JSON.stringify(shown)).toMatch(/^(?!.*leaked).*fresh/);
-      expect(await output('history', 'leak', '--reveal', '-o', 'json')).toMatch(/^(?![^]*leaked)[^]*fresh/);
-      expect(await cli('export', 'leak', '--reveal', '--revision', String(revision))).toEqual({ code: 1, stdout: '' });
+      expect(await output('history leak --reveal -o json')).toMatch(/^(?![^]*leaked)[^]*fresh/);
+      expect(await cli(`export leak --reveal --revision ${revision}`)).toMatchObject({ exitCode: 1, stdout: '' });
     });
 
   test('the SDK manages mirrors and grants, and reads the status of the cluster', async () => {
@@ -199,20 +166,20 @@ export function clientTests(build: string, released: 'clients' | 'member'): void
   });
 
   test('the command line writes, imports, exports and runs an environment', async () => {
-    writeFileSync(join(folder, 'input.env'), 'MODE=fast\nOLD=1\n');
-    await output('set', 'cli/prod', '--create', '--secret', 'KEY=hush');
-    await output('import', 'input.env', 'cli/prod');
-    await output('unset', 'cli/prod', 'OLD');
-    expect(await output('get', 'cli/prod')).toMatch(/^NAME +VALUE +REVISION\nKEY +(?!.*hush).*\nMODE +fast +\d+\n$/);
-    expect(JSON.parse(await output('export', 'cli/prod', '-o', 'json', '--reveal'))).toEqual({ KEY: 'hush', MODE: 'fast' });
-    expect(await output('run', 'cli/prod', '--', process.execPath, '-p', 'process.env.KEY')).toBe('hush\n');
-    expect(await output('history', 'cli/prod')).toContain('OLD');
-    await output('grant', 'frank', 'viewer', 'cli/');
-    expect(await output('cluster', 'status')).toContain('leader');
-    await output('backup', 'cluster.backup');
-    expect([await cli('get', 'none'), await cli('create', 'cli/prod')]).toEqual([
-      { code: 3, stdout: '' },
-      { code: 4, stdout: '' },
+    writeIn(folder, 'input.env', 'MODE=fast\nOLD=1\n');
+    await output('set cli/prod --create --secret KEY=hush');
+    await output(`import ${folder}/input.env cli/prod`);
+    await output('unset cli/prod OLD');
+    expect(await output('get cli/prod')).toMatch(/^NAME +VALUE +REVISION\nKEY +(?!.*hush).*\nMODE +fast +\d+\n$/);
+    expect(JSON.parse(await output('export cli/prod -o json --reveal'))).toEqual({ KEY: 'hush', MODE: 'fast' });
+    expect(await spawn('run cli/prod -- printenv KEY')).toMatchObject({ exitCode: 0, stdout: 'hush\n' });
+    expect(await output('history cli/prod')).toContain('OLD');
+    await output('grant frank viewer cli/');
+    expect(await output('cluster status')).toContain('leader');
+    await output(`backup ${folder}/cluster.backup`);
+    expect([await cli('get none'), await cli('create cli/prod')]).toMatchObject([
+      { exitCode: 3, stdout: '' },
+      { exitCode: 4, stdout: '' },
     ]);
   });
 }

@@ -1,10 +1,8 @@
-import * as presentSdk from '@env-cli/client';
 import { linksLevel } from '@env-cli/environments';
 import { describe, expect, test } from '@jest/globals';
 
-import { run } from '../../apps/cli/src/testing/run-program.ts';
+import { useCluster } from '../kit/cluster.ts';
 import { all } from '../support/all-items.ts';
-import { LocalCluster } from '../support/cluster.ts';
 import { buildsWithClients, clientTests } from './client-tests.ts';
 import { levelOf, releasedBuilds, serverOf } from './packed-build.ts';
 
@@ -15,25 +13,16 @@ describe.each(buildsWithClients)('the clients of %s with a current member', (bui
 test.each(releasedBuilds().filter((build) => levelOf(build) < linksLevel))(
   'a member of %s executes no dry run, and stores no template, expiry or kept value wrongly',
   async (build) => {
-    const cluster = await LocalCluster.start({ memberCount: 1, program: () => serverOf(build) });
-    const client = await presentSdk.connect(cluster.addresses, { timeoutMs: 60_000 });
-    try {
-      await expect(client.environments.create('dry', { dryRun: true })).rejects.toMatchObject({ code: 'UNIMPLEMENTED' });
-      expect(await all(client.environments.list())).toEqual([]);
-      const { revision } = await client.environments.create('old', { variables: { A: '1' } });
-      for (const A of [{ template: 'x' }, { value: '2', expireTime: new Date() }, { keepValue: true }] as const)
-        await expect(client.environments.set('old', { A })).rejects.toMatchObject({ code: 'UNIMPLEMENTED' });
-      const env = { ENV_CLI_ENDPOINT: cluster.addresses, XDG_CONFIG_HOME: cluster.directory };
-      for (const [condition, exitCode] of [
-        [revision, 0],
-        [revision + 1, 4],
-      ])
-        expect(await run(`rollback old ${revision} --dry-run --if-revision ${condition}`.split(' '), { env })).toMatchObject({
-          exitCode,
-        });
-    } finally {
-      await client.close();
-      await cluster.close();
-    }
+    const { admin, client } = await useCluster({ program: () => serverOf(build) });
+    await expect(client.environments.create('dry', { dryRun: true })).rejects.toMatchObject({ code: 'UNIMPLEMENTED' });
+    expect(await all(client.environments.list())).toEqual([]);
+    const { revision } = await client.environments.create('old', { variables: { A: '1' } });
+    for (const A of [{ template: 'x' }, { value: '2', expireTime: new Date() }, { keepValue: true }] as const)
+      await expect(client.environments.set('old', { A })).rejects.toMatchObject({ code: 'UNIMPLEMENTED' });
+    for (const [condition, exitCode] of [
+      [revision, 0],
+      [revision + 1, 4],
+    ] as const)
+      await admin.run(`rollback old ${revision} --dry-run --if-revision ${condition}`, { exitCode });
   },
 );
