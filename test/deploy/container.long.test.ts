@@ -2,9 +2,10 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 
 import { eventually } from '@env-cli/support/testing';
-import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
+import { beforeAll, expect, jest, test } from '@jest/globals';
 import { validate } from 'dockerfile-utils';
 
+import { stoppedAtEnd } from '../kit/lifetime.ts';
 import { billedFor, installedBelow, specOf } from '../readme/bill-of-materials.ts';
 import { version } from '../readme/installation.ts';
 import { describeWhere, missingOf, rootMissing } from '../support/capability.ts';
@@ -29,8 +30,9 @@ const curl = 'curl --silent --show-error --fail';
 let engine: DockerEngine;
 
 // Compose would otherwise ask for a newer API than this engine has.
+const forCompose = { DOCKER_API_VERSION: '1.41', COMPOSE_PROGRESS: 'quiet' };
 const sh = (script: string, env: NodeJS.ProcessEnv = {}): Promise<string> =>
-  engine.sh(`cd sources\n${script}`, { DOCKER_API_VERSION: '1.41', COMPOSE_PROGRESS: 'quiet', ...env });
+  engine.sh(`cd sources\n${script}`, { ...forCompose, ...env });
 const inImage = (script: string): Promise<string> =>
   sh('docker run --rm --entrypoint sh env-cli -ec "$SCRIPT"', { SCRIPT: script });
 
@@ -51,7 +53,7 @@ describeWhere(
     beforeAll(async () => {
       const plugin = condaPrograms('docker-compose=5.5.1');
       if ('missing' in plugin) throw new Error(plugin.missing);
-      engine = await DockerEngine.start(dockerOrSkip()!, 'bridges');
+      engine = stoppedAtEnd(await DockerEngine.start(dockerOrSkip()!, 'bridges'));
       await engine.sh('mkdir -p .docker/cli-plugins; ln -s "$BIN/docker-compose" .docker/cli-plugins', { BIN: plugin.bin });
       await prepareBuild(engine);
       await sh(start!);
@@ -59,7 +61,6 @@ describeWhere(
       await sh(`for path in /opt/env-cli /keys; do docker cp "$(${compose} ps -q member-1):$path" ~; done`);
       process.stderr.write(await sh(`docker images --format 'The image has {{.Size}}.' env-cli`));
     }, buildMsMax);
-    afterAll(() => engine?.stop());
 
     test('the files of the image equal the package, and its programs are those that the other tests run', async () => {
       const differences = await engine.sh(
@@ -127,10 +128,10 @@ describeWhere(
     });
 
     test('the link of the service console logs in as admin, and reads a variable', async () => {
-      await sh(`${openConsole} >~/console.log 2>&1 &`);
-      const [, origin, code] = await eventually('the link', async () =>
-        /as admin.*(http:\S+)\/ui\/#code=(\S+)\s/s.exec(await sh('cat ~/console.log')),
-      );
+      engine.removeAtEnd('console');
+      const served = engine.spawn(`cd sources\n${openConsole}`, forCompose);
+      await served.waitFor('as admin');
+      const [, origin, code] = await served.waitFor(/(http:\S+)\/ui\/#code=(\S+)\s/);
       expect(await sh(`${curl} ${origin}/ui/`)).toContain('/ui/assets/');
       const post = (path: string, body: object, key: string): Promise<string> =>
         sh(`${curl} -H 'x-env-cli: ${key}' --json '${JSON.stringify(body)}' ${origin}${path}`);

@@ -15,6 +15,8 @@ import { request } from 'node:http';
 import { machine, tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 
+import { atEnd } from '../kit/lifetime.ts';
+import { Program } from '../kit/program.ts';
 import { debianPrograms } from './debian-programs.ts';
 
 /** BusyBox is the only program in the image of the tests. The engine has no network to pull another one. */
@@ -107,14 +109,26 @@ export class DockerEngine {
 
   /** Runs a script in the folder and the network of the engine, with the command `docker`. Returns both outputs. Its processes end with the engine. */
   sh(script: string, variables: NodeJS.ProcessEnv = {}): Promise<string> {
-    const { pid } = this.#process;
-    const child = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').trim();
-    const args = [`--target=${child}`, '--net', '--mount', '--pid', 'sh', '-ec', `cd "$0"\n${script}`, this.folder];
-    const env = { PATH: this.#path, HOME: this.folder, DOCKER_HOST: `unix://${this.socketPath}`, ...variables };
+    const { args, env } = this.#entering(script, variables);
     return new Promise((done, reject) => {
       execFile('nsenter', args, { env }, (error, stdout, stderr) =>
         error === null ? done(stdout + stderr) : reject(new Error(error.message + stdout)),
       ).stdin?.end();
+    });
+  }
+
+  /** Starts a script like {@link sh}, and keeps its two outputs apart. Docker forwards those of a container in any order. */
+  spawn(script: string, variables: NodeJS.ProcessEnv = {}): Program {
+    const { args, env } = this.#entering(script, variables);
+    return new Program(['nsenter', ...args], { env });
+  }
+
+  /** Removes the containers with this text in their name at the end of the running test, block or file, also after a failure. */
+  removeAtEnd(name: string): void {
+    atEnd(async () => {
+      const filters = encodeURIComponent(JSON.stringify({ name: [name] }));
+      for (const { Id } of (await this.call<{ Id: string }[]>('GET', `/containers/json?all=true&filters=${filters}`))!)
+        await this.call('DELETE', `/containers/${Id}?force=true`);
     });
   }
 
@@ -141,6 +155,13 @@ export class DockerEngine {
     await this.#exited;
     removeCgroups(basename(this.folder));
     rmSync(this.folder, { recursive: true, force: true });
+  }
+
+  #entering(script: string, variables: NodeJS.ProcessEnv): { readonly args: string[]; readonly env: NodeJS.ProcessEnv } {
+    const { pid } = this.#process;
+    const child = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').trim();
+    const args = [`--target=${child}`, '--net', '--mount', '--pid', 'sh', '-ec', `cd "$0"\n${script}`, this.folder];
+    return { args, env: { PATH: this.#path, HOME: this.folder, DOCKER_HOST: `unix://${this.socketPath}`, ...variables } };
   }
 
   async #ready(): Promise<void> {
