@@ -139,7 +139,8 @@ async function startProcesses(options: KitOptions, site: Site): Promise<LocalClu
     `--tls-ca=${pem('ca')}`,
     `--tls-cert=${pem(`member-${id}`)}`,
     `--tls-key=${pem(`member-${id}-key`)}`,
-    `--client-certificates=${tls === 'required' ? tls : 'optional'}`,
+    // The default is `required`, and the oldest builds lack this flag.
+    ...(tls === 'required' ? [] : ['--client-certificates=optional']),
   ];
   const keepsDefaults = needs === 'disks' || needs === 'speed';
   const cluster = await LocalCluster.create({
