@@ -1,8 +1,9 @@
-import type { Client } from '@env-cli/client';
-import { until } from '@env-cli/support/testing';
+import { eventually, until } from '@env-cli/support/testing';
 import { expect } from '@jest/globals';
 
-import { bundledMember, LocalCluster } from '../support/cluster.ts';
+import { type Cluster, type KitOptions, useCluster } from '../kit/cluster.ts';
+import { bundledMember, type LocalCluster } from '../support/cluster.ts';
+import { serverOf } from './packed-build.ts';
 
 /** The version of a member: the packed build or the current sources. */
 export type Version = 'earlier' | 'present';
@@ -16,28 +17,27 @@ export const waitMs = 180_000;
 
 /** A cluster in which each member can run another version. */
 export class MixedCluster {
+  readonly kit: Cluster;
   readonly cluster: LocalCluster;
   readonly #versions: Map<number, Version>;
 
-  private constructor(cluster: LocalCluster, versions: Map<number, Version>) {
-    this.cluster = cluster;
+  private constructor(kit: Cluster, versions: Map<number, Version>) {
+    this.kit = kit;
+    this.cluster = kit.processes;
     this.#versions = versions;
   }
 
-  /** Starts a cluster with the packed build `earlier` on all members. */
-  static async start(
-    memberCount: number,
-    earlier: string,
-    flagsOf: (memberId: number) => readonly string[] = () => [],
-  ): Promise<MixedCluster> {
+  /** Starts a cluster of the kit with a packed build on all members. */
+  static async start(build: string, options: KitOptions = {}): Promise<MixedCluster> {
+    const earlier = serverOf(build);
     const versions = new Map<number, Version>();
     const runsPresent = (memberId: number): boolean => versions.get(memberId) === 'present';
-    const cluster = await LocalCluster.start({
-      memberCount,
+    const kit = await useCluster({
+      ...options,
       program: (memberId) => (runsPresent(memberId) ? bundledMember : earlier),
-      memberFlags: (memberId) => [...flagsOf(memberId), ...(runsPresent(memberId) ? [raiseAfter, alwaysBuffered] : [])],
+      memberFlags: (memberId) => (runsPresent(memberId) ? [raiseAfter, alwaysBuffered] : []),
     });
-    return new MixedCluster(cluster, versions);
+    return new MixedCluster(kit, versions);
   }
 
   /** Stops a member gracefully and starts it with another version. Returns the exit code of the previous process. */
@@ -50,7 +50,8 @@ export class MixedCluster {
   }
 
   /** Resolves once a member has applied all entries that were committed at the time of the call. */
-  async waitUntilApplied(client: Client, memberId: number): Promise<void> {
+  async waitUntilApplied(memberId: number): Promise<void> {
+    const { client } = this.kit;
     const { commitIndex } = await client.cluster.status();
     const address = this.cluster.member(memberId).apiAddress;
     await until(async () => (await client.cluster.status({ address })).appliedIndex >= commitIndex);
@@ -65,11 +66,7 @@ export class MixedCluster {
   /** Resolves once the log of a member contains a string. */
   async waitForLog(memberId: number, text: string): Promise<void> {
     const member = this.cluster.member(memberId);
-    await until(() => member.log.includes(text), waitMs).catch((error: unknown) => {
-      throw new Error(`member ${memberId} did not log '${text}'. Its log ends with:\n${member.log.slice(-4000)}`, {
-        cause: error,
-      });
-    });
+    await eventually(`'${text}' in the log of member ${memberId}`, () => member.log.includes(text), waitMs);
   }
 }
 

@@ -1,20 +1,13 @@
-import { execFile } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { promisify } from 'node:util';
 
-import { type Client, type ClientOptions, connect } from '@env-cli/client';
+import type { Client } from '@env-cli/client';
 import { featureLevelMax, writeBufferLevel } from '@env-cli/environments';
 import { until } from '@env-cli/support/testing';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 
 import { Ledger } from '../support/ledger.ts';
 import { expectOnlyStreams, MixedCluster, type Version, waitMs } from './mixed-cluster.ts';
-import { levelOf, serverOf } from './packed-build.ts';
-
-const execute = promisify(execFile);
+import { levelOf } from './packed-build.ts';
 
 const loaded = ['load/a', 'load/b'];
 /** Pause between two writes of the load. It leaves processor time to start members. */
@@ -34,12 +27,6 @@ export function rollingUpgradeTests(build: string): void {
   const ledger = new Ledger();
   const stop = new AbortController();
   let load: Promise<unknown>;
-  let certificates: string;
-
-  function tlsOf(user: string): NonNullable<ClientOptions['tls']> {
-    const [certFile, keyFile] = [`user-${user}.pem`, `user-${user}-key.pem`].map((name) => join(certificates, name));
-    return { caFile: join(certificates, 'ca.pem'), certFile: certFile!, keyFile: keyFile! };
-  }
 
   /**
    * Writes values and reads each of them, until the test stops it. It makes one call at a time.
@@ -68,32 +55,18 @@ export function rollingUpgradeTests(build: string): void {
   async function restarted(memberId: number, version: Version): Promise<number | null> {
     const exitCode = await mixed.change(memberId, version);
     await mixed.cluster.ready();
-    await mixed.waitUntilApplied(client, memberId);
+    await mixed.waitUntilApplied(memberId);
     await waitForWrites();
     return exitCode;
   }
 
-  /** Calls `work` with a client that is connected to one member. */
-  async function withMember<T>(memberId: number, work: (one: Client) => Promise<T>): Promise<T> {
-    const one = await connect(mixed.cluster.member(memberId).apiAddress, { tls: tlsOf('alice') });
-    try {
-      return await work(one);
-    } finally {
-      await one.close();
-    }
-  }
+  /** A new client that is connected to member 2. */
+  const atSecond = (): Promise<Client> =>
+    mixed.kit.admin.with({ env: { ENV_CLI_ENDPOINT: mixed.cluster.member(2).apiAddress } }).client();
 
   beforeAll(async () => {
-    const earlier = serverOf(build);
-    certificates = mkdtempSync(join(tmpdir(), 'env-cli-compat-'));
-    await execute(process.execPath, ['apps/cli/bin/env-cli.js', 'certs', 'create', certificates, '--user', 'alice']);
-    await execute(process.execPath, ['apps/cli/bin/env-cli.js', 'certs', 'user', 'mallory', '--directory', certificates]);
-    mixed = await MixedCluster.start(3, earlier, (memberId) => [
-      `--tls-ca=${join(certificates, 'ca.pem')}`,
-      `--tls-cert=${join(certificates, `member-${memberId}.pem`)}`,
-      `--tls-key=${join(certificates, `member-${memberId}-key.pem`)}`,
-    ]);
-    client = await connect(mixed.cluster.addresses, { tls: tlsOf('alice') });
+    mixed = await MixedCluster.start(build, { members: 3, tls: 'required', admin: 'alice', users: { mallory: [] } });
+    ({ client } = mixed.kit);
     await client.environments.set('shop/prod', { URL: 'x', KEY: { value: 'hush', secret: true } }, { createIfAbsent: true });
     load = Promise.all(loaded.map((environment) => writeAndRead(environment)));
     await waitForWrites();
@@ -101,9 +74,6 @@ export function rollingUpgradeTests(build: string): void {
   afterAll(async () => {
     stop.abort();
     await load;
-    await client?.close();
-    await mixed?.cluster.close();
-    rmSync(certificates, { recursive: true, force: true });
   });
 
   test('two members can be upgraded, and one of them can return to the earlier build', async () => {
@@ -125,16 +95,16 @@ export function rollingUpgradeTests(build: string): void {
         [1, featureLevelMax, unready],
       ] as const) {
         await client.cluster.transferLeader(leader);
-        expect(await withMember(2, ({ cluster }) => cluster.level())).toMatchObject({
+        expect(await (await atSecond()).cluster.level()).toMatchObject({
           level: levelBefore,
           readyLevel: levelBefore,
           levelMax,
           raisesInMs: null,
         });
-        const { members } = await withMember(2, ({ cluster }) => cluster.level());
+        const { members } = await (await atSecond()).cluster.level();
         expect(members.map((member) => member.featureLevelMax)).toEqual([featureLevelMax, featureLevelMax, levelBefore]);
-        expect(await reasonOf(withMember(2, ({ cluster }) => cluster.raiseLevel()))).toContain(raised);
-        await withMember(2, ({ environments }) => environments.set('shop/prod', { KEY: 'hush' }));
+        expect(await reasonOf((await atSecond()).cluster.raiseLevel())).toContain(raised);
+        await (await atSecond()).environments.set('shop/prod', { KEY: 'hush' });
         await waitForWrites();
       }
       // Member 3 would have stopped at the first command that it does not understand.
@@ -168,14 +138,10 @@ export function rollingUpgradeTests(build: string): void {
 
   test('access control can be switched on under load, and denies only callers without a grant', async () => {
     const admin = { subject: 'alice', role: 'admin', namespace: '*', environments: '' } as const;
-    const mallory = await connect(mixed.cluster.addresses, { tls: tlsOf('mallory') });
-    try {
-      expect(await reasonOf(mallory.environments.get('shop/prod'))).toBe('success');
-      await client.access.change([{ give: admin }, { setMode: 'on' }]);
-      expect(await reasonOf(mallory.environments.get('shop/prod'))).toContain('ACCESS_DENIED');
-    } finally {
-      await mallory.close();
-    }
+    const mallory = await mixed.kit.as('mallory').client();
+    expect(await reasonOf(mallory.environments.get('shop/prod'))).toBe('success');
+    await client.access.change([{ give: admin }, { setMode: 'on' }]);
+    expect(await reasonOf(mallory.environments.get('shop/prod'))).toContain('ACCESS_DENIED');
     await waitForWrites();
   }, 600_000);
 
@@ -192,7 +158,7 @@ export function rollingUpgradeTests(build: string): void {
     ]);
     const hashes = new Set<string>();
     for (const { id, apiAddress } of mixed.cluster.members) {
-      await mixed.waitUntilApplied(client, id);
+      await mixed.waitUntilApplied(id);
       const status = await client.cluster.status({ address: apiAddress });
       expect(status).toMatchObject({ featureLevel: featureLevelMax, alarms: [] });
       hashes.add(JSON.stringify(status.hashes));
