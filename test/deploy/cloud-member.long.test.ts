@@ -1,23 +1,25 @@
 import { generateKeyPairSync, randomBytes } from 'node:crypto';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Client, connect } from '@env-cli/client';
+import type { Client } from '@env-cli/client';
 import { eventually, until } from '@env-cli/support/testing';
 import { Cluster } from '@env-cli/wire';
 import { ServerCredentials } from '@grpc/grpc-js';
-import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { beforeAll, describe, expect, test } from '@jest/globals';
 
 import { TestAuthority } from '../../apps/server/src/testing/certificates.ts';
 import { freePorts } from '../../apps/server/src/testing/free-ports.ts';
-import { Program } from '../../apps/server/src/testing/program.ts';
 import { TestClient } from '../../apps/server/src/testing/test-server.ts';
 import { FakeSecretManager } from '../../libs/providers/google/src/testing/fake-secret-manager.ts';
-import { envCli } from '../regions/command-line.ts';
+import { useCluster } from '../kit/cluster.ts';
+import { useFolder, writeIn } from '../kit/folder.ts';
+import { closedAtEnd, stoppedAtEnd } from '../kit/lifetime.ts';
+import type { Program } from '../kit/program.ts';
+import { User, userAt } from '../kit/user.ts';
 import { emulatorOrSkip, RunningEmulator } from '../support/aws-emulators.ts';
 import { EmulatedStore } from '../support/aws-store.ts';
 import { AzureFake } from '../support/azure/azure-fake.ts';
-import { LocalCluster } from '../support/cluster.ts';
+import { bundledMember, smallFiles } from '../support/cluster.ts';
 import { replaced } from '../support/examples.ts';
 import { RecordingServer } from '../support/recording-server.ts';
 
@@ -27,7 +29,6 @@ const email = 'env-cli@test-project.iam.gserviceaccount.com';
 (moto === null ? describe.skip : describe)(
   'a member with deploy/cloud-member.toml (moto, and our fakes of Azure and Google)',
   () => {
-    let folder: string;
     let aws: RunningEmulator;
     let azure: AzureFake;
     let google: FakeSecretManager;
@@ -35,22 +36,18 @@ const email = 'env-cli@test-project.iam.gserviceaccount.com';
     let member: Program;
     let client: Client;
     let ports: readonly number[];
-    const cli = (line: string): Promise<string> => envCli(`127.0.0.1:${ports[0]}`, line);
-
-    function file(name: string, content: string): string {
-      writeFileSync(join(folder, name), content, { mode: 0o600 });
-      return join(folder, name);
-    }
+    const cli = (line: string): Promise<string> => userAt(`127.0.0.1:${ports[0]}`).output(line);
 
     beforeAll(async () => {
-      folder = mkdtempSync(join(tmpdir(), 'env-cli-cloud-member-'));
+      const folder = useFolder();
+      const file = (name: string, content: string): string => writeIn(folder, name, content);
       const { caFile, certFile, keyFile } = new TestAuthority(folder, 'ca').issue('google', 'DNS:localhost');
       const pair = { cert_chain: readFileSync(certFile), private_key: readFileSync(keyFile) };
       [aws, azure, google, jaeger] = await Promise.all([
-        RunningEmulator.start(moto!),
-        AzureFake.start(),
-        FakeSecretManager.start(ServerCredentials.createSsl(null, [pair])),
-        RecordingServer.start(),
+        RunningEmulator.start(moto!).then(stoppedAtEnd),
+        AzureFake.start().then(closedAtEnd),
+        FakeSecretManager.start(ServerCredentials.createSsl(null, [pair])).then(stoppedAtEnd),
+        RecordingServer.start().then(closedAtEnd),
       ]);
       ports = await freePorts(3);
       const key = generateKeyPairSync('rsa', { modulusLength: 2_048 }).privateKey.export({ type: 'pkcs8', format: 'pem' });
@@ -72,25 +69,20 @@ const email = 'env-cli@test-project.iam.gserviceaccount.com';
         `--listen=127.0.0.1:${ports[0]}`,
         `--peer-listen=127.0.0.1:${ports[1]}`,
       ];
-      member = new Program(flags, {
-        ...aws.clientEnv,
-        ...azure.env,
-        AZURE_CLIENT_ID: azure.entra.clientId,
-        AZURE_CLIENT_SECRET: azure.entra.clientSecret,
-        NODE_EXTRA_CA_CERTS: file('all-ca.pem', [caFile, azure.caFile].map((path) => readFileSync(path, 'utf8')).join('')),
-        CLOUDSDK_API_ENDPOINT_OVERRIDES_SECRETMANAGER: `https://localhost:${google.port}/`,
-        ...jaeger.confinement,
+      member = new User().start([process.execPath, bundledMember, ...flags], {
+        env: {
+          ...smallFiles,
+          ...aws.clientEnv,
+          ...azure.env,
+          AZURE_CLIENT_ID: azure.entra.clientId,
+          AZURE_CLIENT_SECRET: azure.entra.clientSecret,
+          NODE_EXTRA_CA_CERTS: file('all-ca.pem', [caFile, azure.caFile].map((path) => readFileSync(path, 'utf8')).join('')),
+          CLOUDSDK_API_ENDPOINT_OVERRIDES_SECRETMANAGER: `https://localhost:${google.port}/`,
+          ...jaeger.confinement,
+        },
       });
-      await member.ready();
-      client = await connect(`127.0.0.1:${ports[0]}`, { timeoutMs: 60_000 });
-    });
-
-    afterAll(async () => {
-      await member.stop('SIGKILL');
-      await Promise.all([aws.stop(), azure.close(), jaeger.close()]);
-      google.stop();
-      await client.close();
-      rmSync(folder, { recursive: true });
+      await until(async () => (await fetch(`http://127.0.0.1:${ports[2]}/readyz`).catch(() => null))?.ok);
+      client = await userAt(`127.0.0.1:${ports[0]}`).client();
     });
 
     test('[cloud] gives mirrors their provider, their places and their credentials', async () => {
@@ -120,8 +112,8 @@ const email = 'env-cli@test-project.iam.gserviceaccount.com';
     });
 
     test('[distributed] and [autoscaling] set the election timeout, and the advice on voters and readers', async () => {
-      await member.waitForOutput('the election timeout is 9s');
-      await member.waitForOutput('the cluster has 1 of the 3 voters');
+      await member.waitFor('the election timeout is 9s');
+      await member.waitFor('the cluster has 1 of the 3 voters');
       const status = await cli('cluster status');
       expect(status).toContain('distributed.replication_factor asks for 2 more voters');
       expect(status).toContain('The cluster has 0 readers, and autoscaling recommends 2.');
@@ -144,42 +136,36 @@ const email = 'env-cli@test-project.iam.gserviceaccount.com';
 
 test('a cluster with the heartbeats of the example measures its readers, survives its leader, and cannot run alone', async () => {
   const [distributed = ''] = /\[distributed\][^[]*/.exec(readFileSync('deploy/cloud-member.toml', 'utf8'))!;
+  const configuration = writeIn(useFolder(), 'member.toml', distributed);
   let ownFlags: readonly string[] = [];
-  const cluster: LocalCluster = await LocalCluster.create({
+  const { admin, processes: cluster } = await useCluster({
+    members: 3,
     spareCount: 2,
     flags: ['--autoscaling', '--autoscaling-min-replicas=1', '--autoscaling-target-cpu=1000', '--autoscaling-down-cooldown=0s'],
-    memberFlags: () => [`--config=${join(cluster.directory, 'member.toml')}`, ...ownFlags],
+    memberFlags: () => [`--config=${configuration}`, ...ownFlags],
   });
-  writeFileSync(join(cluster.directory, 'member.toml'), distributed);
-  const client = await connect(cluster.addresses, { lazy: true, timeoutMs: 120_000, connectTimeoutMs: 120_000 });
-  try {
-    for (const id of [1, 2, 3]) cluster.startMember(id);
-    await cluster.ready();
-    for (const memberId of [4, 5]) {
-      const { peerAddress } = cluster.joinMember(memberId, memberId);
-      await eventually('the new reader', () => client.cluster.addMember({ memberId, peerAddress, learner: true }));
-    }
-    const { leaderId, missingVoters } = await client.cluster.status({ address: cluster.member(1).apiAddress });
-    expect(missingVoters).toBe(0);
-    // The advice falls only if both readers have reported their load.
-    await eventually('the advice', async () => {
-      const { readers } = await client.cluster.status({ address: cluster.member(leaderId).apiAddress });
-      return readers?.count === 2 && readers.recommended === 1;
-    });
-
-    await cluster.end(leaderId, 'SIGTERM');
-    ownFlags = ['--distributed=false', '--members='];
-    const alone = cluster.startMember(leaderId);
-    expect(await cluster.exited(leaderId, 120_000)).toBe(2);
-    expect(alone.log).toContain('the cluster of this member has 5 members');
-    ownFlags = [];
-    cluster.startMember(leaderId);
-    await cluster.ready();
-
-    await cluster.end((await client.cluster.status()).leaderId);
-    await client.environments.create('after-the-election');
-  } finally {
-    await cluster.close();
-    await client.close();
+  const client = await admin.client({ timeoutMs: 120_000, connectTimeoutMs: 120_000 });
+  for (const memberId of [4, 5]) {
+    const { peerAddress } = cluster.joinMember(memberId, memberId);
+    await eventually('the new reader', () => client.cluster.addMember({ memberId, peerAddress, learner: true }));
   }
+  const { leaderId, missingVoters } = await client.cluster.status({ address: cluster.member(1).apiAddress });
+  expect(missingVoters).toBe(0);
+  // The advice falls only if both readers have reported their load.
+  await eventually('the advice', async () => {
+    const { readers } = await client.cluster.status({ address: cluster.member(leaderId).apiAddress });
+    return readers?.count === 2 && readers.recommended === 1;
+  });
+
+  await cluster.end(leaderId, 'SIGTERM');
+  ownFlags = ['--distributed=false', '--members='];
+  const alone = cluster.startMember(leaderId);
+  expect(await cluster.exited(leaderId, 120_000)).toBe(2);
+  expect(alone.log).toContain('the cluster of this member has 5 members');
+  ownFlags = [];
+  cluster.startMember(leaderId);
+  await cluster.ready();
+
+  await cluster.end((await client.cluster.status()).leaderId);
+  await client.environments.create('after-the-election');
 }, 400_000);

@@ -1,28 +1,22 @@
-import { type Client, connect } from '@env-cli/client';
-import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import type { Client } from '@env-cli/client';
+import { beforeAll, describe, expect, test } from '@jest/globals';
 
 import { RawServices } from '../../libs/providers/aws/src/testing/ecs-services.ts';
 import { RawFunctions } from '../../libs/providers/aws/src/testing/lambda-functions.ts';
+import { useCluster } from '../kit/cluster.ts';
+import { stoppedAtEnd } from '../kit/lifetime.ts';
 import { emulatorOrSkip, RunningEmulator } from '../support/aws-emulators.ts';
-import { LocalCluster } from '../support/cluster.ts';
 
 const ministack = emulatorOrSkip('ministack');
 
 (ministack === null ? describe.skip : describe)('mirrors of a real member to AWS workloads (ministack)', () => {
   let aws: RunningEmulator;
-  let cluster: LocalCluster;
   let client: Client;
 
   beforeAll(async () => {
-    aws = await RunningEmulator.start(ministack!);
+    aws = stoppedAtEnd(await RunningEmulator.start(ministack!));
     const flags = ['--aws-region=eu-west-1', `--aws-account-id=${aws.account}`];
-    cluster = await LocalCluster.start({ memberCount: 1, env: aws.clientEnv, flags });
-    client = await connect(cluster.addresses, { timeoutMs: 30_000 });
-  });
-  afterAll(async () => {
-    await client.close();
-    await cluster.close();
-    await aws.stop();
+    ({ client } = await useCluster({ needs: 'mirrors', env: aws.clientEnv, flags }));
   });
 
   test('a function and a service restart with the variables of their environment, and the status names the revision', async () => {

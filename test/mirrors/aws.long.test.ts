@@ -1,22 +1,23 @@
-import { type Client, connect } from '@env-cli/client';
+import type { Client } from '@env-cli/client';
 import { until } from '@env-cli/support/testing';
-import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { beforeAll, describe, expect, test } from '@jest/globals';
 
+import { useCluster } from '../kit/cluster.ts';
+import { stoppedAtEnd } from '../kit/lifetime.ts';
 import { emulatorOrSkip, RunningEmulator } from '../support/aws-emulators.ts';
 import { EmulatedStore } from '../support/aws-store.ts';
-import { LocalCluster } from '../support/cluster.ts';
+import type { LocalCluster } from '../support/cluster.ts';
 
 const moto = emulatorOrSkip('moto');
 const variables = Object.fromEntries(Array.from({ length: 24 }, (_, i) => [`KEY_${i}`, `value ${i}`]));
 
 (moto === null ? describe.skip : describe)('mirrors of real members to Parameter Store (moto)', () => {
-  let aws: RunningEmulator;
   let store: EmulatedStore;
   let cluster: LocalCluster;
   let client: Client;
 
   beforeAll(async () => {
-    aws = await RunningEmulator.start(moto!);
+    const aws = stoppedAtEnd(await RunningEmulator.start(moto!));
     store = new EmulatedStore(aws);
     const { AWS_ENDPOINT_URL = '', AWS_ACCESS_KEY_ID = '', AWS_SECRET_ACCESS_KEY = '' } = aws.clientEnv;
     // The credentials are in variables that only the configuration names. The AWS SDK would not find them by itself.
@@ -33,13 +34,7 @@ const variables = Object.fromEntries(Array.from({ length: 24 }, (_, i) => [`KEY_
       '--aws-secret-access-key-env=OUR_SECRET',
       '--mirror-scan-interval=2s',
     ];
-    cluster = await LocalCluster.start({ env, flags });
-    client = await connect(cluster.addresses, { timeoutMs: 30_000 });
-  });
-  afterAll(async () => {
-    await client.close();
-    await cluster.close();
-    await aws.stop();
+    ({ client, processes: cluster } = await useCluster({ members: 3, needs: 'mirrors', env, flags }));
   });
 
   test('after the leader fails during a burst, all values are written exactly once', async () => {
@@ -52,8 +47,7 @@ const variables = Object.fromEntries(Array.from({ length: 24 }, (_, i) => [`KEY_
     expect(behind).toEqual([]);
     expect(Object.fromEntries(await store.parameters('/env-cli/shop/prod'))).toEqual(variables);
     expect(new Set((await store.versions('/env-cli/shop/prod')).values())).toEqual(new Set([1]));
-    cluster.startMember(leaderId);
-    await cluster.ready();
+    await cluster.startStopped();
   }, 240_000);
 
   test('a change at the target is imported and appears in the history', async () => {

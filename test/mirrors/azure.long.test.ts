@@ -1,34 +1,22 @@
-import { type Client, connect } from '@env-cli/client';
-import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { describe, expect, test } from '@jest/globals';
 
+import { useCluster } from '../kit/cluster.ts';
+import { closedAtEnd } from '../kit/lifetime.ts';
 import { AzureFake } from '../support/azure/azure-fake.ts';
-import { LocalCluster } from '../support/cluster.ts';
+
+const azure = closedAtEnd(await AzureFake.start());
+// The credentials are in variables that only the configuration names. The SDK of Azure would not find them by itself.
+const flags = [
+  `--azure-tenant-id=${azure.entra.tenant}`,
+  '--azure-client-id-env=FAKE_CLIENT_ID',
+  '--azure-client-secret-env=FAKE_CLIENT_SECRET',
+  '--azure-key-vault-name=payments-prod',
+  `--azure-subscription-id=${azure.management.subscription}`,
+  '--mirror-scan-interval=2s',
+];
+const { client, processes } = await useCluster({ members: 3, needs: 'mirrors', env: azure.env, flags });
 
 describe('mirrors of real members to Azure (our own fake)', () => {
-  let azure: AzureFake;
-  let cluster: LocalCluster;
-  let client: Client;
-
-  beforeAll(async () => {
-    azure = await AzureFake.start();
-    // The credentials are in variables that only the configuration names. The SDK of Azure would not find them by itself.
-    const flags = [
-      `--azure-tenant-id=${azure.entra.tenant}`,
-      '--azure-client-id-env=FAKE_CLIENT_ID',
-      '--azure-client-secret-env=FAKE_CLIENT_SECRET',
-      '--azure-key-vault-name=payments-prod',
-      `--azure-subscription-id=${azure.management.subscription}`,
-      '--mirror-scan-interval=2s',
-    ];
-    cluster = await LocalCluster.start({ env: azure.env, flags });
-    client = await connect(cluster.addresses, { timeoutMs: 30_000 });
-  });
-  afterAll(async () => {
-    await client.close();
-    await cluster.close();
-    await azure.close();
-  });
-
   test('a write arrives in the vault, and a change of another program is replaced', async () => {
     const vault = azure.vault('payments-prod');
     const { mirror } = await client.mirrors.create({ name: 'vault', target: { provider: 'azure-key-vault' } });
@@ -51,14 +39,13 @@ describe('mirrors of real members to Azure (our own fake)', () => {
     await client.environments.set('burst', variables, { createIfAbsent: true });
     await vault.written('burst--key-9', 'value 9');
     const { leaderId } = await client.cluster.status();
-    await cluster.end(leaderId, 'SIGKILL');
+    await processes.end(leaderId, 'SIGKILL');
     expect((await client.mirrors.wait({ names: ['vault'], timeoutMs: 120_000 })).behind).toEqual([]);
     const names = Object.keys(variables).map((name) => `burst--${name.toLowerCase().replace('_', '-')}`);
     expect(names.map((name) => vault.versions(name).map(({ value }) => value))).toEqual(
       Object.values(variables).map((value) => [value]),
     );
-    cluster.startMember(leaderId);
-    await cluster.ready();
+    await processes.startStopped();
   }, 240_000);
 
   test('a store gets plain variables, and references to the secrets in the vault', async () => {

@@ -1,43 +1,32 @@
-import { type Client, type CloudPlace, connect } from '@env-cli/client';
-import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import type { Client, CloudPlace } from '@env-cli/client';
+import { beforeAll, describe, expect, test } from '@jest/globals';
 
-import { run } from '../../apps/cli/src/testing/run-program.ts';
+import { useCluster } from '../kit/cluster.ts';
+import { stoppedAtEnd } from '../kit/lifetime.ts';
+import type { User } from '../kit/user.ts';
 import { emulatorOrSkip, RunningEmulator } from '../support/aws-emulators.ts';
 import { EmulatedStore } from '../support/aws-store.ts';
-import { LocalCluster } from '../support/cluster.ts';
 
 const moto = emulatorOrSkip('moto');
 
 (moto === null ? describe.skip : describe)('environments in Parameter Store (moto), seen through a real member', () => {
-  let aws: RunningEmulator;
   let store: EmulatedStore;
-  let cluster: LocalCluster;
+  let admin: User;
   let client: Client;
   const place: CloudPlace = { target: { provider: 'aws-ssm' } };
-  const cli = (...args: readonly string[]) =>
-    run(['cloud', ...args, '--timeout', '30s'], { env: { ENV_CLI_ENDPOINT: cluster.addresses } });
+  const cli = (...args: readonly string[]) => admin.attempt(['cloud', ...args]);
   const sync = (...args: readonly string[]) => cli('sync', ...args);
   const byHand = (verb: string, ...more: readonly string[]) => cli(verb, 'by-hand', ...more, '--aws-ssm');
 
   beforeAll(async () => {
-    aws = await RunningEmulator.start(moto!);
+    const aws = stoppedAtEnd(await RunningEmulator.start(moto!));
     store = new EmulatedStore(aws);
-    const env = { ...aws.clientEnv, AWS_EC2_METADATA_DISABLED: 'true' };
-    cluster = await LocalCluster.start({
-      memberCount: 1,
-      env,
-      flags: ['--aws-region=eu-west-1', `--aws-account-id=${aws.account}`],
-    });
-    client = await connect(cluster.addresses, { timeoutMs: 30_000 });
+    const flags = ['--aws-region=eu-west-1', `--aws-account-id=${aws.account}`];
+    ({ admin, client } = await useCluster({ needs: 'mirrors', env: aws.clientEnv, flags }));
     await store.putParameter('/env-cli/Legacy/Prod/DB_URL', 'postgres://legacy');
     await store.putParameter('/env-cli/Legacy/Prod/API_KEY', 'hunter2');
     await client.mirrors.create({ name: 'params', target: { provider: 'aws-ssm' }, prefix: 'shop/' });
     await client.environments.set('shop/prod', { PORT: '80' }, { createIfAbsent: true, awaitMirrors: { names: ['params'] } });
-  });
-  afterAll(async () => {
-    await client.close();
-    await cluster.close();
-    await aws.stop();
   });
 
   test('cloud list shows environments of a mirror and of other programs with their owners', async () => {
@@ -58,7 +47,7 @@ const moto = emulatorOrSkip('moto');
       const hidden = await cli('get', 'Legacy/Prod', '--mirror', 'params', '-o', output);
       expect(hidden).toMatchObject({ exitCode: 0 });
       expect(hidden.stdout).toContain('API_KEY');
-      expect(hidden.stdout + hidden.stderr).not.toContain('hunter2');
+      expect(hidden.output).not.toContain('hunter2');
     }
     expect((await cli('get', 'Legacy/Prod', '--mirror', 'params', '--reveal')).stdout).toContain('hunter2');
   });
@@ -102,8 +91,8 @@ const moto = emulatorOrSkip('moto');
     ]) {
       await client.environments.set('masked', { KEY: { value: 'real', secret: true } }, { createIfAbsent: true });
       const command = [...words, '--aws-ssm', '--yes', '--overwrite'];
-      const { exitCode, stdout, stderr } = await cli(...command);
-      expect((stdout + stderr).replaceAll(/\s+/g, ' ')).toContain('would replace KEY in masked, which also needs --allow-empty');
+      const { exitCode, output } = await cli(...command);
+      expect(output.replaceAll(/\s+/g, ' ')).toContain('would replace KEY in masked, which also needs --allow-empty');
       expect([exitCode, await valueOfKey()]).toEqual([1, 'real']);
       expect([(await cli(...command, '--allow-empty')).exitCode, await valueOfKey()]).toEqual([0, '[SENSITIVE]']);
       expect(await cli(...command)).toMatchObject({ exitCode: 0 });

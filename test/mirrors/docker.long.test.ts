@@ -1,25 +1,19 @@
-import { type Client, connect } from '@env-cli/client';
-import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import type { Client } from '@env-cli/client';
+import { beforeAll, describe, expect, test } from '@jest/globals';
 
-import { LocalCluster } from '../support/cluster.ts';
+import { useCluster } from '../kit/cluster.ts';
+import { stoppedAtEnd } from '../kit/lifetime.ts';
 import { DockerEngine, dockerOrSkip } from '../support/docker-engine.ts';
 
 const root = dockerOrSkip();
 
 (root === null ? describe.skip : describe)('mirrors of a cluster to Docker Swarm', () => {
   let engine: DockerEngine;
-  let cluster: LocalCluster;
   let client: Client;
 
   beforeAll(async () => {
-    engine = await DockerEngine.start(root!);
-    cluster = await LocalCluster.start({ memberCount: 1, env: { DOCKER_HOST: `unix://${engine.socketPath}` } });
-    client = await connect(cluster.addresses, { timeoutMs: 30_000 });
-  });
-  afterAll(async () => {
-    await client?.close();
-    await cluster?.close();
-    await engine?.stop();
+    engine = stoppedAtEnd(await DockerEngine.start(root!));
+    ({ client } = await useCluster({ needs: 'mirrors', env: { DOCKER_HOST: `unix://${engine.socketPath}` } }));
   });
 
   test('a committed environment arrives as secrets, and only members choose the engine', async () => {

@@ -1,25 +1,24 @@
-import { execFile } from 'node:child_process';
 import { createVerify, generateKeyPairSync } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { promisify } from 'node:util';
 
 import { ServerCredentials } from '@grpc/grpc-js';
-import { afterAll, afterEach, beforeAll, describe, expect, test } from '@jest/globals';
+import { describe, expect, test } from '@jest/globals';
 
 import { TestAuthority } from '../../apps/server/src/testing/certificates.ts';
 import { FakeCloudRun } from '../../libs/providers/google/src/testing/fake-cloud-run.ts';
 import { FakeParameterManager } from '../../libs/providers/google/src/testing/fake-parameter-manager.ts';
 import { FakeSecretManager } from '../../libs/providers/google/src/testing/fake-secret-manager.ts';
 import { folderOf } from '../compat/packed-build.ts';
-import { LocalCluster } from '../support/cluster.ts';
+import { type Cluster, useCluster } from '../kit/cluster.ts';
+import { useFolder } from '../kit/folder.ts';
+import { closedAtEnd, stoppedAtEnd } from '../kit/lifetime.ts';
+import { runProgram } from '../kit/program.ts';
 
-const execute = promisify(execFile);
 const email = 'env-cli@test-project.iam.gserviceaccount.com';
 const { publicKey, privateKey } = generateKeyPairSync('rsa', { modulusLength: 2_048 });
 const closedPort = 'http://127.0.0.1:9';
@@ -64,44 +63,29 @@ async function startTokenServer(): Promise<Server> {
   return server;
 }
 
-describe('a mirror of a real member to Google Cloud (our fakes)', () => {
-  let folder: string;
-  let caFile: string;
-  let fake: FakeSecretManager;
-  let parameters: FakeParameterManager;
-  let services: FakeCloudRun;
-  let tokens: Server;
-  let tokenUrl: string;
-  let cluster: LocalCluster | null = null;
+const folder = useFolder();
+const files = new TestAuthority(folder, 'ca').issue('google', 'DNS:localhost,IP:127.0.0.1');
+const pair = { cert_chain: readFileSync(files.certFile), private_key: readFileSync(files.keyFile) };
+const fake = stoppedAtEnd(await FakeSecretManager.start(ServerCredentials.createSsl(null, [pair])));
+const parameters = stoppedAtEnd(await FakeParameterManager.start());
+const services = stoppedAtEnd(await FakeCloudRun.start(files));
+const tokenUrl = `http://127.0.0.1:${(closedAtEnd(await startTokenServer()).address() as AddressInfo).port}`;
 
-  beforeAll(async () => {
-    folder = mkdtempSync(join(tmpdir(), 'env-cli-google-'));
-    const files = new TestAuthority(folder, 'ca').issue('google', 'DNS:localhost,IP:127.0.0.1');
-    ({ caFile } = files);
-    const pair = { cert_chain: readFileSync(files.certFile), private_key: readFileSync(files.keyFile) };
-    fake = await FakeSecretManager.start(ServerCredentials.createSsl(null, [pair]));
-    parameters = await FakeParameterManager.start();
-    services = await FakeCloudRun.start(files);
-    tokens = await startTokenServer();
-    tokenUrl = `http://127.0.0.1:${(tokens.address() as AddressInfo).port}`;
-  });
-  afterEach(async () => {
-    await cluster?.close();
-    cluster = null;
-  });
-  afterAll(() => {
-    fake.stop();
-    parameters.stop();
-    services.stop();
-    tokens.close();
-    rmSync(folder, { recursive: true });
-  });
+/** The token and the resource of the write of a secret. */
+function writeOf(secretId: string) {
+  const call = fake.calls.find(({ method, request }) => method === 'addSecretVersion' && request.parent.endsWith(`/${secretId}`));
+  return ['authorization', 'x-goog-request-params'].map((name) => String(call?.metadata.get(name)[0]));
+}
+
+describe('a mirror of a real member to Google Cloud (our fakes)', () => {
+  let cluster: Cluster;
+  const cli = async (...words: string[]): Promise<string> => (await cluster.admin.run(words)).stdout;
 
   async function start(credentials: object): Promise<void> {
     const path = join(folder, 'credentials.json');
     writeFileSync(path, JSON.stringify(credentials));
     const env = {
-      NODE_EXTRA_CA_CERTS: caFile,
+      NODE_EXTRA_CA_CERTS: files.caFile,
       // gRPC would prefer the certificates in this variable.
       GRPC_DEFAULT_SSL_ROOTS_FILE_PATH: '',
       CLOUDSDK_API_ENDPOINT_OVERRIDES_SECRETMANAGER: `https://localhost:${fake.port}/`,
@@ -119,20 +103,7 @@ describe('a mirror of a real member to Google Cloud (our fakes)', () => {
       GOOGLE_SDK_NODE_LOGGING: 'all',
     };
     const flags = ['--gcp-project-id=test-project', `--gcp-credentials-file=${path}`];
-    cluster = await LocalCluster.start({ memberCount: 1, env, flags });
-  }
-
-  async function cli(...args: string[]): Promise<string> {
-    const env = { ...process.env, ENV_CLI_ENDPOINT: cluster!.addresses };
-    return (await execute(process.execPath, ['apps/cli/bin/env-cli.js', ...args], { env })).stdout;
-  }
-
-  /** The token and the resource of the write of a secret. */
-  function writeOf(secretId: string) {
-    const call = fake.calls.find(
-      ({ method, request }) => method === 'addSecretVersion' && request.parent.endsWith(`/${secretId}`),
-    );
-    return ['authorization', 'x-goog-request-params'].map((name) => String(call?.metadata.get(name)[0]));
+    cluster = await useCluster({ needs: 'mirrors', env, flags });
   }
 
   test('a write of the command line arrives as a secret and a parameter, with the service account of the configuration', async () => {
@@ -150,8 +121,8 @@ describe('a mirror of a real member to Google Cloud (our fakes)', () => {
     const mirrors = await cli('mirror', 'list');
     expect(mirrors).toContain('gcp-secret-manager:test-project/global:env-cli- (per-variable)');
     expect(mirrors).toContain('gcp-parameter-manager:test-project/global:env-cli- (blob)');
-    expect(cluster!.members[0]!.log).not.toContain('postgres://prod');
-    expect(cluster!.members[0]!.log).not.toContain(Buffer.from('postgres://prod').toString('base64'));
+    expect(cluster.processes.member(1).log).not.toContain('postgres://prod');
+    expect(cluster.processes.member(1).log).not.toContain(Buffer.from('postgres://prod').toString('base64'));
   });
 
   test('the tags of a mirror survive an update by 0.6.0, and an empty option removes them', async () => {
@@ -159,7 +130,7 @@ describe('a mirror of a real member to Google Cloud (our fakes)', () => {
     const tags = async (): Promise<unknown> => JSON.parse(await cli('mirror', 'list', '-o', 'json')).mirrors[0].target.tags;
     await cli('mirror', 'create', 'tagged', '--gcp-secret-manager', '--tag', 'team=shop');
     const released = [join(folderOf('level-6-b6c5635'), 'dist/cli.js'), 'mirror', 'update', 'tagged', '--drift=report'];
-    await execute(process.execPath, released, { env: { ...process.env, ENV_CLI_ENDPOINT: cluster!.addresses } });
+    await runProgram([process.execPath, ...released], { env: cluster.admin.env });
     expect(await tags()).toBe('team=shop');
     await cli('mirror', 'update', 'tagged', '--tag', '');
     // A client sends back what it has read, and a member of 0.6.0 would refuse even an empty field.
@@ -199,7 +170,7 @@ describe('a mirror of a real member to Google Cloud (our fakes)', () => {
     expect(claimsOf(String(services.requests[0]!.headers['authorization']))).toMatchObject({ iss: email });
     expect(await cli('mirror', 'list')).toContain('gcp-cloud-run:test-project/europe-west1:{environment}');
     expect(await cli('mirror', 'status', 'run')).toContain('service shop-prod runs revision');
-    expect(cluster!.members[0]!.log).not.toContain('s3cret');
+    expect(cluster.processes.member(1).log).not.toContain('s3cret');
   });
 
   test('a mirror uses workload identity federation, and impersonates its own service account', async () => {
@@ -214,7 +185,7 @@ describe('a mirror of a real member to Google Cloud (our fakes)', () => {
     await cli('mirror', 'create', 'own', '--gcp-secret-manager', '--target-prefix', 'own');
     await cli('mirror', 'create', 'other', '--gcp-secret-manager', '--target-prefix', 'other', '--service-account', email);
     await cli('set', 'shop', '--create', 'A=1');
-    while (!(await cli('mirror', 'status', 'own')).includes('the credentials could not be renewed'));
+    await cluster.admin.waitFor('mirror status own', 'the credentials could not be renewed');
     writeFileSync(join(folder, 'subject-token'), 'a token of another identity provider');
     await cli('mirror', 'wait');
     expect(writeOf('own-shop--A')[0]).toBe('Bearer federated');

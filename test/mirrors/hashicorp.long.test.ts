@@ -1,8 +1,9 @@
-import { type Client, connect } from '@env-cli/client';
+import type { Client } from '@env-cli/client';
 import { until } from '@env-cli/support/testing';
-import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { beforeAll, describe, expect, test } from '@jest/globals';
 
-import { LocalCluster } from '../support/cluster.ts';
+import { useCluster } from '../kit/cluster.ts';
+import { stoppedAtEnd } from '../kit/lifetime.ts';
 import { DueEnvironments } from '../support/due-environments.ts';
 import { HashicorpServer, hashicorpOrSkip, managementToken } from '../support/hashicorp-servers.ts';
 
@@ -12,13 +13,12 @@ const isMissing = Object.values(bins).includes(null);
 (isMissing ? describe.skip : describe)('mirrors of a real member to real servers of Consul and Nomad', () => {
   let consul: HashicorpServer;
   let nomad: HashicorpServer;
-  let cluster: LocalCluster;
   let client: Client;
 
   beforeAll(async () => {
     [consul, nomad] = await Promise.all([
-      HashicorpServer.start('consul', bins.consul!),
-      HashicorpServer.start('nomad', bins.nomad!),
+      HashicorpServer.start('consul', bins.consul!).then(stoppedAtEnd),
+      HashicorpServer.start('nomad', bins.nomad!).then(stoppedAtEnd),
     ]);
     const env = {
       CONSUL_HTTP_ADDR: consul.address,
@@ -27,13 +27,7 @@ const isMissing = Object.values(bins).includes(null);
       CONSUL_HTTP_ADDR_DEAD: 'http://127.0.0.1:1',
       CONSUL_HTTP_ADDR_NO_TOKEN: consul.address,
     };
-    cluster = await LocalCluster.start({ memberCount: 1, env });
-    client = await connect(cluster.addresses, { timeoutMs: 30_000 });
-  });
-  afterAll(async () => {
-    await client?.close();
-    await cluster?.close();
-    await Promise.all([consul?.stop(), nomad?.stop()]);
+    ({ client } = await useCluster({ needs: 'mirrors', env }));
   });
 
   test('a committed environment arrives as keys of Consul and as items of a Nomad variable', async () => {

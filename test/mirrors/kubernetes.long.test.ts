@@ -1,25 +1,19 @@
-import { type Client, connect, type EnvironmentDelivery } from '@env-cli/client';
-import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import type { Client, EnvironmentDelivery } from '@env-cli/client';
+import { beforeAll, describe, expect, test } from '@jest/globals';
 
-import { LocalCluster } from '../support/cluster.ts';
+import { useCluster } from '../kit/cluster.ts';
+import { stoppedAtEnd } from '../kit/lifetime.ts';
 import { kubernetesOrSkip, KubernetesServer } from '../support/kubernetes-server.ts';
 
 const programs = kubernetesOrSkip();
 
 (programs === null ? describe.skip : describe)('mirrors of a real member to a real control plane of Kubernetes', () => {
   let server: KubernetesServer;
-  let cluster: LocalCluster;
   let client: Client;
 
   beforeAll(async () => {
-    server = await KubernetesServer.start(programs!);
-    cluster = await LocalCluster.start({ memberCount: 1, env: { KUBECONFIG: server.kubeconfig('members') } });
-    client = await connect(cluster.addresses, { timeoutMs: 30_000 });
-  });
-  afterAll(async () => {
-    await client.close();
-    await cluster.close();
-    await server.stop();
+    server = stoppedAtEnd(await KubernetesServer.start(programs!));
+    ({ client } = await useCluster({ needs: 'mirrors', env: { KUBECONFIG: server.kubeconfig('members') } }));
   });
 
   test('a committed environment arrives as a Secret, restarts its workload, and the status names the revision', async () => {
