@@ -1,19 +1,16 @@
-import { execFile, spawnSync, type SpawnSyncReturns } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { delimiter, join, resolve } from 'node:path';
-import { promisify } from 'node:util';
+import { spawnSync, type SpawnSyncReturns } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { delimiter, join } from 'node:path';
 
-import { type Client, connect } from '@env-cli/client';
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import type { Client } from '@env-cli/client';
+import { shellWord } from '@env-cli/support';
+import { expect, test } from '@jest/globals';
 
-import { LocalCluster } from '../support/cluster.ts';
+import { useCluster } from '../kit/cluster.ts';
+import { writeIn } from '../kit/folder.ts';
+import { cliCommand } from '../kit/user.ts';
 import { blocksOf, sectionOf } from '../support/page-blocks.ts';
 
-const run = promisify(execFile);
-const program = resolve('dist/lib/env-cli.js');
-const folder = mkdtempSync(join(tmpdir(), 'env-cli-access-page-'));
-const certs = join(folder, 'certs');
 const switchOn = sectionOf('docs/access.md', 'Switch it on');
 const page = switchOn + readFileSync('docs/access.md', 'utf8').replace(switchOn, '');
 /** The commands that switch access control on, and then the others in their order. */
@@ -24,35 +21,12 @@ const commands = [...page.matchAll(/^ *```sh\n([\s\S]*?)^ *```/gm)].flatMap(([, 
     .map((line) => line.trim()),
 );
 
-let cluster: LocalCluster;
-
-beforeAll(async () => {
-  await run(process.execPath, [program, 'certs', 'create', certs, '--user', 'alice', '--members', '1']);
-  cluster = await LocalCluster.start({
-    memberCount: 1,
-    memberFlags: () => [
-      `--tls-ca=${join(certs, 'ca.pem')}`,
-      `--tls-cert=${join(certs, 'member-1.pem')}`,
-      `--tls-key=${join(certs, 'member-1-key.pem')}`,
-    ],
-  });
-  writeFileSync(join(folder, 'env-cli'), `#!/bin/sh\nexec "${process.execPath}" "${program}" "$@"\n`, { mode: 0o755 });
-});
-afterAll(async () => {
-  await cluster?.close();
-  rmSync(folder, { recursive: true, force: true });
-});
+const { folder, addresses, as } = await useCluster({ tls: 'required', admin: 'alice' });
+writeIn(folder, 'bin/env-cli', `#!/bin/sh\nexec ${cliCommand.map(shellWord).join(' ')} "$@"\n`, 0o755);
 
 /** Runs a command line as a user with a certificate. */
 function shell(command: string, user = 'alice'): SpawnSyncReturns<string> {
-  const env = {
-    ...process.env,
-    PATH: [folder, process.env['PATH']].join(delimiter),
-    ENV_CLI_ENDPOINT: cluster.addresses,
-    ENV_CLI_CA: join(certs, 'ca.pem'),
-    ENV_CLI_CERT: join(certs, `user-${user}.pem`),
-    ENV_CLI_KEY: join(certs, `user-${user}-key.pem`),
-  };
+  const env = { ...process.env, ...as(user).env, PATH: [join(folder, 'bin'), process.env['PATH']].join(delimiter) };
   return spawnSync('sh', ['-c', command], { cwd: folder, env, encoding: 'utf8' });
 }
 
@@ -63,14 +37,7 @@ function output(command: string, user?: string): string {
   return stdout.trim();
 }
 
-function clientOf(token: string): Promise<Client> {
-  const tls = {
-    caFile: join(certs, 'ca.pem'),
-    certFile: join(certs, 'user-alice.pem'),
-    keyFile: join(certs, 'user-alice-key.pem'),
-  };
-  return connect(cluster.addresses, { tls, credentials: () => Promise.resolve(token) });
-}
+const clientOf = (token: string): Promise<Client> => as('alice').client({ credentials: async () => token });
 
 test('all commands of docs/access.md work in their order', () => {
   expect(commands.length).toBeGreaterThan(10);
@@ -82,25 +49,21 @@ test('all commands of docs/access.md work in their order', () => {
 }, 300_000);
 
 test('the commands of docs/first-cluster.md copy secrets and links from a trial to a cluster with TLS', async () => {
-  const trial = await LocalCluster.start({ memberCount: 1 });
-  try {
-    const { input } = blocksOf('docs/first-cluster.md', 'Copy the environments of the trial')[0]!;
-    const script = `set -e
-      unset ENV_CLI_ENDPOINT ENV_CLI_CA ENV_CLI_CERT ENV_CLI_KEY
-      export XDG_CONFIG_HOME="$PWD/contexts"
-      at='--endpoint ${trial.addresses}'
-      env-cli set shop/base --create --secret KEY=from-trial $at
-      env-cli link grant shop/base shop/ $at
-      env-cli create shop/dev --parents shop/base $at
-      env-cli context set prod --endpoint ${cluster.addresses} --ca certs/ca.pem --cert certs/user-alice.pem --key certs/user-alice-key.pem
-      ${input.replaceAll('npx ', '').replace('127.0.0.1:7371', trial.addresses)}`;
-    output(script);
-    expect(readFileSync(join(folder, 'shop.yaml'), 'utf8')).not.toContain('from-trial');
-    expect(output('env-cli get shop/dev')).toMatch(/KEY +\(secret.*shop\/base/);
-    expect(output('env-cli export shop/dev --reveal')).toBe('KEY=from-trial');
-  } finally {
-    await trial.close();
-  }
+  const trial = await useCluster({ needs: 'keys' });
+  const { input } = blocksOf('docs/first-cluster.md', 'Copy the environments of the trial')[0]!;
+  const script = `set -e
+    unset ENV_CLI_ENDPOINT ENV_CLI_CA ENV_CLI_CERT ENV_CLI_KEY
+    export XDG_CONFIG_HOME="$PWD/contexts"
+    at='--endpoint ${trial.addresses}'
+    env-cli set shop/base --create --secret KEY=from-trial $at
+    env-cli link grant shop/base shop/ $at
+    env-cli create shop/dev --parents shop/base $at
+    env-cli context set prod --endpoint ${addresses} --ca certs/ca.pem --cert certs/user-alice.pem --key certs/user-alice-key.pem
+    ${input.replaceAll('npx ', '').replace('127.0.0.1:7371', trial.addresses)}`;
+  output(script);
+  expect(readFileSync(join(folder, 'shop.yaml'), 'utf8')).not.toContain('from-trial');
+  expect(output('env-cli get shop/dev')).toMatch(/KEY +\(secret.*shop\/base/);
+  expect(output('env-cli export shop/dev --reveal')).toBe('KEY=from-trial');
 }, 300_000);
 
 test('a rollback names the secrets that it makes readable', () => {
@@ -118,42 +81,38 @@ test('a removed person keeps no access through tokens, and the audit log names w
   const first = await clientOf(output('env-cli token create blog/deploy --for 300d', 'gone'));
   const { id, token } = await first.identities.createToken('blog/deploy');
   const second = await clientOf(token);
-  try {
-    expect(shell('env-cli grant gone admin', 'gone').status).toBe(1);
-    await first.links.grant('blog/prod', { scope: 'site' });
-    await first.environments.set('blog/prod', { KEY: { value: 'k', secret: true } });
-    output(
-      "env-cli link grant blog/prod other && env-cli set site --create --template 'KEY=${blog/prod:KEY}' && env-cli grant web consumer site",
-    );
-    expect(shell('env-cli can-i reveal blog/prod --as web')).toMatchObject({
-      status: 1,
-      stderr: expect.stringContaining('through these dependents: site.'),
-    });
-    expect(shell('env-cli grant service:default/blog/deploy consumer hr/prod').stderr).toContain('--extend-tokens');
-    const listed = shell('env-cli revoke gone --and-made');
-    const revocation = 'env-cli link revoke blog/prod site -n default';
-    expect(listed.stderr.match(/env-cli link revoke[^']*/g)).toEqual([revocation]);
-    expect(listed.stdout).toContain(`- token ${id} of service:default/blog/deploy`);
-    expect(shell('env-cli access remove gone')).toMatchObject({
-      status: 1,
-      stdout: expect.stringContaining(`delete  token ${id}`),
-    });
-    await second.environments.get('blog/prod');
+  expect(shell('env-cli grant gone admin', 'gone').status).toBe(1);
+  await first.links.grant('blog/prod', { scope: 'site' });
+  await first.environments.set('blog/prod', { KEY: { value: 'k', secret: true } });
+  output(
+    "env-cli link grant blog/prod other && env-cli set site --create --template 'KEY=${blog/prod:KEY}' && env-cli grant web consumer site",
+  );
+  expect(shell('env-cli can-i reveal blog/prod --as web')).toMatchObject({
+    status: 1,
+    stderr: expect.stringContaining('through these dependents: site.'),
+  });
+  expect(shell('env-cli grant service:default/blog/deploy consumer hr/prod').stderr).toContain('--extend-tokens');
+  const listed = shell('env-cli revoke gone --and-made');
+  const revocation = 'env-cli link revoke blog/prod site -n default';
+  expect(listed.stderr.match(/env-cli link revoke[^']*/g)).toEqual([revocation]);
+  expect(listed.stdout).toContain(`- token ${id} of service:default/blog/deploy`);
+  expect(shell('env-cli access remove gone')).toMatchObject({
+    status: 1,
+    stdout: expect.stringContaining(`delete  token ${id}`),
+  });
+  await second.environments.get('blog/prod');
 
-    const { stderr } = shell('env-cli access remove gone --yes');
-    expect(stderr).toContain("'env-cli audit search --verb reveal --who gone'");
-    expect(stderr).toContain('Review the 1 grant marked with keep');
-    expect(stderr).toContain(revocation);
-    output(revocation);
-    for (const client of [first, second])
-      await expect(client.environments.get('blog/prod')).rejects.toMatchObject({ code: 'UNAUTHENTICATED' });
-    expect(shell('env-cli whoami', 'gone').stderr).toContain('blocked');
-    expect(output('env-cli access blocked')).toContain('gone');
-    const log = output('env-cli audit search --verb grant');
-    expect(log).toContain('revoke link grant for site');
-    expect(log).toContain(`create token of blog/deploy with the id ${id}`);
-    expect(log).toMatch(/gone +grant +give admin gone +refused/);
-  } finally {
-    await Promise.all([first.close(), second.close()]);
-  }
+  const { stderr } = shell('env-cli access remove gone --yes');
+  expect(stderr).toContain("'env-cli audit search --verb reveal --who gone'");
+  expect(stderr).toContain('Review the 1 grant marked with keep');
+  expect(stderr).toContain(revocation);
+  output(revocation);
+  for (const client of [first, second])
+    await expect(client.environments.get('blog/prod')).rejects.toMatchObject({ code: 'UNAUTHENTICATED' });
+  expect(shell('env-cli whoami', 'gone').stderr).toContain('blocked');
+  expect(output('env-cli access blocked')).toContain('gone');
+  const log = output('env-cli audit search --verb grant');
+  expect(log).toContain('revoke link grant for site');
+  expect(log).toContain(`create token of blog/deploy with the id ${id}`);
+  expect(log).toMatch(/gone +grant +give admin gone +refused/);
 }, 300_000);

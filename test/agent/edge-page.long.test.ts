@@ -1,13 +1,13 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 
-import { expect, test } from '@jest/globals';
 import { shellWord } from '@env-cli/support';
-import { freePorts } from '../../apps/server/src/testing/free-ports.ts';
+import { expect, test } from '@jest/globals';
 
+import { freePorts } from '../../apps/server/src/testing/free-ports.ts';
+import { useFolder } from '../kit/folder.ts';
 import { bundledMember } from '../support/cluster.ts';
 
 const runMsMax = 300_000;
@@ -18,7 +18,7 @@ const blocksOf = (kind: string): string =>
 test(
   'the commands of docs/edge.md print what the page shows, with free ports',
   async () => {
-    const folder = mkdtempSync(join(tmpdir(), 'env-cli-edge-'));
+    const folder = useFolder();
     for (const [name, path] of Object.entries({ 'env-cli': 'dist/lib/env-cli.js', 'env-cli-server': bundledMember }))
       writeFileSync(join(folder, name), `#!/bin/sh\nexec ${shellWord(process.execPath)} ${shellWord(resolve(path))} "$@"\n`, {
         mode: 0o700,
@@ -28,9 +28,10 @@ test(
     const free = await freePorts(ports.length);
     const script = blocksOf('sh').replace(portPattern, (port) => String(free[ports.indexOf(port)]));
     const env = { HOME: folder, PATH: `${folder}:${process.env['PATH']}` };
-    const shell = spawn('bash', ['-ec', script], { cwd: folder, env, detached: true, timeout: runMsMax });
+    // One pipe keeps the order of both outputs.
+    const shell = spawn('bash', ['-ec', `exec 2>&1\n${script}`], { cwd: folder, env, detached: true, timeout: runMsMax });
     let output = '';
-    for (const stream of [shell.stdout, shell.stderr]) stream.on('data', (text: Buffer) => (output += text.toString()));
+    shell.stdout.on('data', (text: Buffer) => (output += text.toString()));
     const closed = once(shell, 'close');
     const [code] = await once(shell, 'exit');
     try {
@@ -39,7 +40,6 @@ test(
       // The page has ended all its processes.
     }
     await closed;
-    rmSync(folder, { recursive: true });
     expect(code === 0 ? '' : output).toBe('');
     expect(output).toMatch(new RegExp(blocksOf('text').trim().replaceAll('\n', '\n[^]*')));
   },

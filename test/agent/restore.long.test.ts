@@ -1,36 +1,37 @@
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 
 import { connect } from '@env-cli/client';
-import { afterAll, afterEach, beforeAll, expect, jest, test } from '@jest/globals';
+import { until } from '@env-cli/support/testing';
+import { afterEach, beforeAll, expect, jest, test } from '@jest/globals';
 
 import { PolledEnvironment, readersOf } from '../../apps/cli/src/programs/lambda/polled-environment.ts';
-import { freePorts } from '../../apps/server/src/testing/free-ports.ts';
 import { folderOf } from '../compat/packed-build.ts';
+import { type Cluster, useCluster } from '../kit/cluster.ts';
+import { useFolder, writeIn } from '../kit/folder.ts';
+import { closedAtEnd } from '../kit/lifetime.ts';
+import type { Program } from '../kit/program.ts';
+import { cliCommand, User } from '../kit/user.ts';
 import { Driver } from '../sdks/driver.ts';
 import { buildDrivers, type Sdk, sdksMissing } from '../sdks/tools.ts';
 import { describeWhere } from '../support/capability.ts';
 import { MemberClock } from '../support/member-clock.ts';
 import { restoreInto } from '../support/restore.ts';
-import { cliProgram, GuardedCluster, type Started, waitMs } from './guarded-cluster.ts';
 
-jest.setTimeout(10 * waitMs);
-const world = new GuardedCluster();
-const clock = new MemberClock(world.folder);
-const pathOf = (name: string): string => join(world.folder, name);
-const asAdmin = { ENV_CLI_CERT: pathOf('user-admin.pem'), ENV_CLI_KEY: pathOf('user-admin-key.pem') };
+jest.setTimeout(600_000);
+const folder = useFolder();
+const clock = new MemberClock(folder);
+const pathOf = (name: string): string => join(folder, name);
+const cliProgram = cliCommand[1]!;
+const waitMs = 60_000;
+let cluster: Cluster;
 let addresses: Record<string, string>;
 let sdks: readonly Sdk[];
 let count = 0;
 
-async function admin(...args: readonly string[]): Promise<string> {
-  const env = { ...addresses, ...asAdmin, HOME: world.folder, ENV_CLI_TIMEOUT: '60s' };
-  return (await promisify(execFile)(process.execPath, [cliProgram, ...args], { env })).stdout;
-}
+const admin = async (...words: readonly string[]): Promise<string> => (await cluster.admin.run(words)).stdout;
 
 async function backUp(): Promise<string> {
   const path = pathOf(`${++count}.backup`);
@@ -40,17 +41,16 @@ async function backUp(): Promise<string> {
 
 /** Starts the member with the data that `fill` creates. Returns the directory with its earlier data. */
 async function replaceData(fill: (dataDir: string) => unknown): Promise<string> {
-  const { dataDir } = world.cluster.member(1);
+  const { dataDir } = cluster.processes.member(1);
   const earlier = `${dataDir}.${++count}`;
-  await world.cluster.end(1, 'SIGTERM');
+  await cluster.processes.end(1, 'SIGTERM');
   renameSync(dataDir, earlier);
   await fill(dataDir);
-  world.cluster.startMember(1);
-  await world.cluster.ready();
+  await cluster.processes.startStopped();
   return earlier;
 }
 
-const restore = (backup: string): Promise<string> => replaceData(() => restoreInto(world.cluster, backup, '--access=keep'));
+const restore = (backup: string): Promise<string> => replaceData(() => restoreInto(cluster.processes, backup, '--access=keep'));
 
 /** Each kind of consumer, for one environment. */
 class Consumers {
@@ -58,8 +58,8 @@ class Consumers {
   readonly name = `${this.service}/till`;
   readonly file = pathOf(`${this.service}/till.json`);
   identity: Record<string, string> = { ENV_CLI_TOKEN_FILE: pathOf(`${this.service}/token`) };
-  agents: Started[] = [];
-  #run: Started | null = null;
+  agents: Program[] = [];
+  #run: Program | null = null;
   #drivers: Driver[] = [];
   readonly #lambda = new PolledEnvironment(this.name);
   #lambdaProblem = '';
@@ -73,13 +73,13 @@ class Consumers {
   async enrol(): Promise<string> {
     await admin('access', 'grant', `service:default/${this.service}`, 'consumer', `${this.service}/`);
     const token = await admin('token', 'create', this.service);
-    writeFileSync(pathOf('token'), token, { mode: 0o600 });
+    writeIn(folder, 'token', token);
     renameSync(pathOf('token'), this.identity['ENV_CLI_TOKEN_FILE']!);
     return token.slice('envcli_'.length).slice(0, 11);
   }
 
-  cli(args: readonly string[], program = cliProgram): Started {
-    return world.spawn([process.execPath, program, ...args], { ...addresses, ...this.identity, HOME: world.folder });
+  cli(args: readonly string[], program = cliProgram): Program {
+    return new User({ env: { ...addresses, ...this.identity, HOME: folder } }).start([process.execPath, program, ...args]);
   }
 
   cache(of: string): string[] {
@@ -100,21 +100,22 @@ class Consumers {
   }
 
   async stopAgents(): Promise<void> {
-    for (const { process } of this.agents) process.kill('SIGKILL');
-    await Promise.all(this.agents.map(({ exited }) => exited));
+    await Promise.all(this.agents.map((agent) => agent.stop('SIGKILL')));
   }
 
   start(program = cliProgram): void {
     this.startAgents(program);
     const script = 'echo "got $LEVEL"; while kill -0 $PPID 2>&-; do sleep 0.2; done';
     this.#run = this.cli(['run', this.name, '--watch', '--debounce=1ms', '--', 'sh', '-c', script], program);
-    this.#drivers = sdks.map((sdk) => new Driver(sdk, { args: ['live', this.name], env: { ...addresses, ...this.identity } }));
+    this.#drivers = sdks.map((sdk) =>
+      closedAtEnd(new Driver(sdk, { args: ['live', this.name], env: { ...addresses, ...this.identity } })),
+    );
   }
 
   /** The value or the status of both agents, and the value in the file. */
   async agentLevels(): Promise<(string | number | undefined)[]> {
     const served = this.agents.map(async ({ output }) => {
-      const url = /listening on (\S+)\n/.exec(output())?.[1];
+      const url = /listening on (\S+)\n/.exec(output)?.[1];
       if (url === undefined) return undefined;
       const response = await fetch(`${url}/v1/environments/${this.name}?variable=LEVEL`, {
         headers: { 'X-Env-Cli-Agent': 'true' },
@@ -132,7 +133,7 @@ class Consumers {
     const changes = this.#drivers.map((driver) => driver.linesOf('change').at(-1));
     const all = [
       ...(await this.agentLevels()),
-      /.*got (\w+)/s.exec(this.#run!.output())?.[1],
+      /.*got (\w+)/s.exec(this.#run!.stdout)?.[1],
       served.kind === 'values' ? served.variables[0]!.value : served.kind,
       ...changes.map((change) => (change?.state === 'following' ? change.level : change?.state)),
     ];
@@ -141,34 +142,32 @@ class Consumers {
 
   async follow(level: string): Promise<void> {
     await this.refreshLambda();
-    await world.until(async () => (await this.levels()).join() === level);
+    await until(async () => (await this.levels()).join() === level);
   }
 
   /** Waits until each consumer has logged this text. */
   async log(text: string): Promise<void> {
     await this.refreshLambda();
     const logs = (): string[] => [
-      ...[...this.agents, this.#run!].map(({ output }) => output()),
+      ...[...this.agents, this.#run!].map(({ output }) => output),
       ...this.#drivers.map(({ log }) => log),
     ];
-    await world.until(() => logs().every((log) => log.includes(text)));
+    await until(() => logs().every((log) => log.includes(text)));
     assert.ok(this.#lambdaProblem.includes(text), this.#lambdaProblem);
   }
 
   /** Waits until each consumer knows that its token has expired. */
   async reportExpiry(): Promise<void> {
     await this.refreshLambda();
-    await world.until(() =>
-      [...this.agents, this.#run!].every(({ output }) => output().includes('the access token has expired')),
-    );
-    await world.until(() => this.#drivers.every((driver) => driver.linesOf('status').at(-1)?.reason === 'TOKEN_EXPIRED'));
+    await until(() => [...this.agents, this.#run!].every(({ output }) => output.includes('the access token has expired')));
+    await until(() => this.#drivers.every((driver) => driver.linesOf('status').at(-1)?.reason === 'TOKEN_EXPIRED'));
     assert.deepEqual(this.states, ['away', 'away']);
   }
 
   async refreshLambda(): Promise<void> {
     const { ENV_CLI_TOKEN_FILE: path, ENV_CLI_CERT: certFile, ENV_CLI_KEY: keyFile } = this.identity;
-    const tls = { caFile: pathOf('ca.pem'), ...(path === undefined && { certFile: certFile!, keyFile: keyFile! }) };
-    const client = await connect(world.cluster.addresses, {
+    const tls = { caFile: cluster.pem('ca'), ...(path === undefined && { certFile: certFile!, keyFile: keyFile! }) };
+    const client = await connect(cluster.addresses, {
       tls,
       lazy: true,
       ...(path && { credentials: { kind: 'file', path } }),
@@ -180,11 +179,6 @@ class Consumers {
   get states(): (string | undefined)[] {
     return this.#drivers.map((driver) => driver.linesOf('status').at(-1)?.state);
   }
-
-  async close(): Promise<void> {
-    await world.killClients();
-    await Promise.all(this.#drivers.map((driver) => driver.close()));
-  }
 }
 
 describeWhere('consumers of a cluster that is restored or replaced, or that finds their token expired', sdksMissing, () => {
@@ -192,19 +186,14 @@ describeWhere('consumers of a cluster that is restored or replaced, or that find
   const open = async (): Promise<void> => await (shop = new Consumers()).create();
 
   beforeAll(async () => {
-    const http = `127.0.0.1:${(await freePorts(1))[0]}`;
-    writeFileSync(pathOf('key'), randomBytes(32), { mode: 0o600 });
-    [sdks] = await Promise.all([
-      buildDrivers(world.folder),
-      world.start({ ENV_CLI_HTTP_LISTEN: http }, { nodeFlags: clock.nodeFlags }),
+    writeIn(folder, 'key', randomBytes(32));
+    [sdks, cluster] = await Promise.all([
+      buildDrivers(folder),
+      useCluster({ access: true, http: true, nodeFlags: clock.nodeFlags }),
     ]);
-    addresses = { ENV_CLI_ENDPOINT: world.cluster.addresses, ENV_CLI_URL: `https://${http}`, ENV_CLI_CA: pathOf('ca.pem') };
+    addresses = { ENV_CLI_ENDPOINT: cluster.addresses, ENV_CLI_URL: cluster.origins[0]!, ENV_CLI_CA: cluster.pem('ca') };
   });
-  afterEach(() => {
-    clock.setDaysAhead(0);
-    return shop.close();
-  });
-  afterAll(() => world.close());
+  afterEach(() => clock.setDaysAhead(0));
 
   test('consumers keep their values if a restore has lost their token, and follow with a new one', async () => {
     await open();
@@ -220,7 +209,11 @@ describeWhere('consumers of a cluster that is restored or replaced, or that find
     await shop.stopAgents();
     const cached = shop.cli(['run', shop.name, ...shop.cache('name'), '--', 'printenv', 'LEVEL']);
     const once = shop.cli(['agent', shop.name, '--once', `--file=${shop.file}`, '--timeout=5s']);
-    expect([await cached.exited, cached.output()]).toEqual([0, expect.stringMatching(/token create.*\n2\n$/)]);
+    expect(await cached.result()).toMatchObject({
+      exitCode: 0,
+      stdout: '2\n',
+      stderr: expect.stringMatching(/token create.*\n$/),
+    });
     expect([await once.exited, existsSync(shop.file)]).toEqual([5, true]);
     shop.startAgents();
     await shop.log("'env-cli token create'");
@@ -245,7 +238,7 @@ describeWhere('consumers of a cluster that is restored or replaced, or that find
     await shop.stopAgents();
     shop.startAgents();
     await shop.log('create a backup of it and restore that');
-    await world.until(async () => !(await shop.levels()).includes(503));
+    await until(async () => !(await shop.levels()).includes(503));
     expect(await shop.levels()).toEqual(['5']);
 
     await restore(await backUp());
@@ -262,25 +255,24 @@ describeWhere('consumers of a cluster that is restored or replaced, or that find
     await admin('token', 'delete', tokenId);
     shop.startAgents();
     await shop.refreshLambda();
-    await world.until(async () => (await shop.levels()).join() === '403,,1,denied,revoked' && shop.cacheFiles().length === 0);
+    await until(async () => (await shop.levels()).join() === '403,,1,denied,revoked' && shop.cacheFiles().length === 0);
     expect(existsSync(shop.file)).toBe(false);
   });
 
   test('agents start from the caches of 0.5.0 without the cluster, and continue', async () => {
     await open();
     await shop.enrol();
-    const serve = (level: string): Promise<void> =>
-      world.until(async () => (await shop.agentLevels()).every((each) => each === level));
+    const serve = (level: string): Promise<unknown> =>
+      until(async () => (await shop.agentLevels()).every((each) => each === level));
     shop.startAgents(join(folderOf('level-5-5b21c1f'), 'dist/cli.js'));
     await serve('1');
     await admin('set', shop.name, 'LEVEL=2');
     await serve('2');
-    for (const { process } of shop.agents) process.kill('SIGTERM');
-    await Promise.all(shop.agents.map(({ exited }) => exited));
-    await world.cluster.end(1, 'SIGTERM');
+    await Promise.all(shop.agents.map((agent) => agent.stop()));
+    await cluster.processes.end(1, 'SIGTERM');
     shop.startAgents();
     await serve('2');
-    world.cluster.startMember(1);
+    cluster.processes.startMember(1);
     await admin('set', shop.name, 'LEVEL=3');
     await serve('3');
     expect(shop.cacheFiles()).toHaveLength(2);
@@ -304,7 +296,7 @@ describeWhere('consumers of a cluster that is restored or replaced, or that find
 
       await shop.stopAgents();
       const cached = shop.cli(['run', shop.name, ...shop.cache('name'), '--', 'printenv', 'LEVEL']);
-      expect([await cached.exited, cached.output()]).toEqual([0, expect.stringMatching(/expired.*\n1\n$/)]);
+      expect(await cached.result()).toMatchObject({ exitCode: 0, stdout: '1\n', stderr: expect.stringMatching(/expired.*\n$/) });
       shop.startAgents(program);
       await shop.follow('1');
       clock.setDaysAhead(0);
@@ -313,14 +305,14 @@ describeWhere('consumers of a cluster that is restored or replaced, or that find
       clock.setDaysAhead(200);
       await admin('token', 'delete', tokenId);
       await shop.refreshLambda();
-      await world.until(async () => (await shop.levels()).join() === '403,,2,denied,revoked' && shop.cacheFiles().length === 0);
+      await until(async () => (await shop.levels()).join() === '403,,2,denied,revoked' && shop.cacheFiles().length === 0);
     },
   );
 
   // This test comes last, because the new cluster has no access control.
   test('consumers keep their values while a new cluster at the same address lacks the environment', async () => {
     await open();
-    shop.identity = asAdmin;
+    shop.identity = { ENV_CLI_CERT: cluster.pem('user-admin'), ENV_CLI_KEY: cluster.pem('user-admin-key') };
     shop.start();
     await shop.follow('1');
     await replaceData(() => undefined);

@@ -5,21 +5,18 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 
 import { until } from '@env-cli/support/testing';
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { beforeAll, expect, test } from '@jest/globals';
 
-import { run } from '../../apps/cli/src/testing/run-program.ts';
+import { type Cluster, useCluster } from '../kit/cluster.ts';
 import { describeWhere, linuxMissing } from '../support/capability.ts';
-import { LocalCluster } from '../support/cluster.ts';
 
-let cluster: LocalCluster;
+let cluster: Cluster;
 
-async function set(...words: readonly string[]): Promise<void> {
-  expect((await run(['set', '-e', cluster.addresses, '--create', '--secret', ...words])).exitCode).toBe(0);
-}
+const set = (...words: readonly string[]): Promise<unknown> => cluster.admin.run(['set', '--create', '--secret', ...words]);
 
 /** Runs a shell script in which `masked` is `env-cli run --mask`. */
 function start(script: string, ...args: readonly string[]) {
-  const env = { PATH: process.env['PATH'], ENV_CLI_ENDPOINT: cluster.addresses, ENV_CLI_TIMEOUT: '30s' };
+  const env = { ...cluster.admin.env, NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'] };
   const masked = `"${process.execPath}" apps/cli/bin/env-cli.js run --mask`;
   const child = spawn('sh', ['-c', script.replace('masked', masked), 'sh', ...args], { env });
   const output = { stdout: '', stderr: '' };
@@ -32,10 +29,9 @@ const masked = (script: string, flags = '') => start(`exec masked ci ${flags} --
 
 describeWhere('run --mask', linuxMissing, () => {
   beforeAll(async () => {
-    cluster = await LocalCluster.start({ memberCount: 1 });
+    cluster = await useCluster();
     await set('ci', 'KEY=zebra-stripes', `STORE=${Buffer.from('\xffbinary\0key', 'latin1').toString('base64')}`);
   });
-  afterAll(() => cluster?.close());
 
   test('both streams and secret files are masked, and other bytes and the exit code stay', async () => {
     const bytes = randomBytes(300_000);

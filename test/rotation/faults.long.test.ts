@@ -9,7 +9,7 @@ import { eventually, until } from '@env-cli/support/testing';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import type { Client as Session } from 'pg';
 
-import { cliProgram } from '../agent/guarded-cluster.ts';
+import { cliCommand } from '../kit/user.ts';
 import { describeWhere } from '../support/capability.ts';
 import { LocalCluster } from '../support/cluster.ts';
 import { isFullRun } from '../support/full-run.ts';
@@ -89,7 +89,10 @@ for (const version of [15, 18] as const)
       own.set(rotation.fields);
       own.setPostgres({ port: (relay.address() as AddressInfo).port, passwordFile: `${rotation.folder}/db-password` });
       const env = { ...rotation.env, NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'] };
-      const child = spawn(process.execPath, [cliProgram, 'rotate', '-f', own.path], { env, stdio: ['ignore', 'ignore', 'pipe'] });
+      const child = spawn(process.execPath, [cliCommand[1]!, 'rotate', '-f', own.path], {
+        env,
+        stdio: ['ignore', 'ignore', 'pipe'],
+      });
       let messages = '';
       child.stderr.setEncoding('utf8').on('data', (message: string) => (messages += message));
       const exited = once(child, 'close').finally(() => {

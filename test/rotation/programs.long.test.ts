@@ -1,18 +1,16 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { setTimeout as pause } from 'node:timers/promises';
 
 import { until } from '@env-cli/support/testing';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 
-import { cliProgram } from '../agent/guarded-cluster.ts';
+import type { User } from '../kit/user.ts';
 import { describeWhere } from '../support/capability.ts';
 import { isFullRun } from '../support/full-run.ts';
 import { PgBouncer, pgBouncerMissing } from '../support/pgbouncer.ts';
 import { postgresMissing, PostgresServer } from '../support/postgres-server.ts';
-import { cli, create, revision, serviceEnv, useRotationCluster } from './rotation-cluster.ts';
 import { dayMs } from './rotation.ts';
+import { useRotators } from './rotators.ts';
 
 const rotations = isFullRun ? 50 : 4;
 const lagMs = 1_000;
@@ -21,7 +19,6 @@ const waitMs = 120_000;
 
 describeWhere('ordinary programs', postgresMissing(15) ?? pgBouncerMissing(), () => {
   const [server, replica, pooler] = [new PostgresServer(), new PostgresServer(), new PgBouncer()];
-  useRotationCluster();
   beforeAll(async () => {
     await server.start(15);
     await Promise.all([replica.follow(server, lagMs), pooler.start(server, 'auth_user')]);
@@ -34,10 +31,10 @@ describeWhere('ordinary programs', postgresMissing(15) ?? pgBouncerMissing(), ()
   const logins = { count: 0, failures: [] as string[] };
 
   /** Starts login-program.mjs under plain `env-cli run`. */
-  function start(name: string, env: Record<string, string>) {
-    const words = [cliProgram, 'run', 'shop/db', '--', process.execPath, 'test/rotation/login-program.mjs'];
-    const child = spawn(process.execPath, words, { env: { ...process.env, ...env }, stdio: ['pipe', 'pipe', 'inherit'] });
-    const [results, closed] = [createInterface({ input: child.stdout })[Symbol.asyncIterator](), once(child, 'close')];
+  function start(name: string, user: User) {
+    const program = user.spawn(['run', 'shop/db', '--', process.execPath, 'test/rotation/login-program.mjs'], { stdin: null });
+    const child = program.process;
+    const results = createInterface({ input: child.stdout })[Symbol.asyncIterator]();
     return {
       /** At the replica first, where a new password arrives last. */
       async logIn(): Promise<void> {
@@ -50,7 +47,7 @@ describeWhere('ordinary programs', postgresMissing(15) ?? pgBouncerMissing(), ()
       },
       async stop(): Promise<void> {
         child.stdin.end();
-        await closed;
+        await program.exited;
       },
     };
   }
@@ -58,6 +55,7 @@ describeWhere('ordinary programs', postgresMissing(15) ?? pgBouncerMissing(), ()
   test(
     'no login of a service, an idle pool or a periodic job fails through PgBouncer and a lagging replica, with rollbacks in between',
     async () => {
+      const { admin, addService, create, revision } = await useRotators();
       const rotation = await create('shop');
       await rotation.usePostgres(server, 'shop');
       // The clock of the rotator skips the days of `every`.
@@ -66,10 +64,10 @@ describeWhere('ordinary programs', postgresMissing(15) ?? pgBouncerMissing(), ()
       rotation.setPostgres({ replicas, poolers });
       const runUntil = (phase: string): Promise<unknown> => until(async () => (await rotation.step()).phase === phase, waitMs);
       await runUntil('idle');
-      const envs = new Map<string, Record<string, string>>();
-      for (const name of ['service', 'pool', 'job']) envs.set(name, await serviceEnv(name, 'consumer', 'shop/db'));
+      const users = new Map<string, User>();
+      for (const name of ['service', 'pool', 'job']) users.set(name, await addService(name, 'consumer shop/db'));
       const started = async (name: string) => {
-        const program = start(name, envs.get(name)!);
+        const program = start(name, users.get(name)!);
         await program.logIn();
         return program;
       };
@@ -94,8 +92,8 @@ describeWhere('ordinary programs', postgresMissing(15) ?? pgBouncerMissing(), ()
           rotation.aheadMs += 30 * dayMs;
           await runUntil('draining');
           await job();
-          await cli(`set shop/db POOL=${round}`);
-          await cli(`rollback shop/db ${earlier}`);
+          await admin.run(`set shop/db POOL=${round}`);
+          await admin.run(`rollback shop/db ${earlier}`);
           earlier = before;
 
           // The operator does nothing until the warning, and then restarts the programs that it names.
@@ -115,7 +113,7 @@ describeWhere('ordinary programs', postgresMissing(15) ?? pgBouncerMissing(), ()
           else pool = await started('pool');
           await runUntil('idle');
           if (round % 4 === 0) pool = await started('pool');
-          await cli(`rollback shop/db ${before}`);
+          await admin.run(`rollback shop/db ${before}`);
           await Promise.all([job(), pool.logIn()]);
         }
       } finally {

@@ -1,13 +1,13 @@
 import { execFile } from 'node:child_process';
-import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { cpSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { beforeAll, expect, test } from '@jest/globals';
 
-import { freePorts } from '../../apps/server/src/testing/free-ports.ts';
-import { GuardedCluster } from '../agent/guarded-cluster.ts';
+import { type Cluster, useCluster } from '../kit/cluster.ts';
+import { useFolder } from '../kit/folder.ts';
+import { closedAtEnd } from '../kit/lifetime.ts';
 import { GlobalPrefix } from '../readme/global-prefix.ts';
 import { installMsMax, userEnv } from '../readme/installation.ts';
 import { blockWith } from '../rotation/page.ts';
@@ -20,10 +20,9 @@ const blocks = blocksOf('docs/leak.md');
 const asBob = '--cert certs/user-bob.pem --key certs/user-bob-key.pem';
 
 describeWhere('docs/leak.md', postgresMissing(15), () => {
-  const [world, server] = [new GuardedCluster(), new PostgresServer()];
-  const folder = mkdtempSync(join(tmpdir(), 'env-cli-leak-page-'));
+  let cluster: Cluster;
+  let server: PostgresServer;
   let user: GlobalPrefix;
-  let httpPort: number;
 
   /** Only the address of the database differs from the pages. */
   const local = (text: string): string => text.replaceAll('db.internal', '127.0.0.1').replace('5432', String(server.port));
@@ -34,7 +33,7 @@ describeWhere('docs/leak.md', postgresMissing(15), () => {
       ...user.env,
       PATH: `${user.env['PATH']}:${server.bin}`,
       PGPORT: String(server.port),
-      ENV_CLI_ENDPOINT: world.cluster.addresses,
+      ENV_CLI_ENDPOINT: cluster.addresses,
       ENV_CLI_CA: 'certs/ca.pem',
       ENV_CLI_CERT: 'certs/user-admin.pem',
       ENV_CLI_KEY: 'certs/user-admin-key.pem',
@@ -60,23 +59,18 @@ describeWhere('docs/leak.md', postgresMissing(15), () => {
     shell(`script -qec "${line.replace(/ #.*/, '')}" /dev/null`, `${reply}\r`, prompt);
 
   beforeAll(async () => {
-    httpPort = (await freePorts(1))[0]!;
-    await Promise.all([world.start({ ENV_CLI_HTTP_LISTEN: `127.0.0.1:${httpPort}` }), server.start(15)]);
-    user = new GlobalPrefix(folder, userEnv(process.execPath));
+    server = closedAtEnd(new PostgresServer());
+    [cluster] = await Promise.all([useCluster({ access: true, http: true }), server.start(15)]);
+    user = new GlobalPrefix(useFolder(), userEnv(process.execPath));
     user.install(await packedFile('full'));
-    cpSync(world.folder, join(user.home, 'certs'), { recursive: true });
+    cpSync(join(cluster.folder, 'certs'), join(user.home, 'certs'), { recursive: true });
     writeFileSync(join(user.home, 'db-ca.pem'), server.ca);
     writeFileSync(join(user.home, 'rotation.yaml'), local(blockWith('every: 30d')));
     await shell(blockWith('--print-setup') + blockWith('session_user'));
   }, installMsMax);
-  afterAll(async () => {
-    await server.close();
-    await world.close();
-    rmSync(folder, { recursive: true });
-  });
 
   test('the page leads from the readers of a password to its end, with the installed package, TLS and access control', async () => {
-    const { environments } = world.admin;
+    const { environments } = cluster.client;
     const { environment } = await environments.get('payments/db', { view: 'full' });
     const leaked = environment.variables.find(({ name }) => name === 'DB_PASSWORD')!.value!;
     await environments.create('payments/report', { variables: { DB_URL: `postgres://payments_a:${leaked}@db/payments` } });
@@ -99,8 +93,8 @@ describeWhere('docs/leak.md', postgresMissing(15), () => {
     expect(await shell(`env-cli run payments/report -- sh -c 'psql "$DB_URL" -c "SELECT 1"'`)).toContain('(1 row)');
 
     await shell('env-cli access grant service:default/reader developer payments/');
-    const { token } = await world.admin.identities.createToken('reader');
-    const curl = `curl -s --cacert certs/ca.pem -H @- https://localhost:${httpPort}`;
+    const { token } = await cluster.client.identities.createToken('reader');
+    const curl = `curl -s --cacert certs/ca.pem -H @- https://localhost:${new URL(cluster.origins[0]!).port}`;
     const pastReads = [
       ...['db', 'report', 'db-rotation'].map((name) => `env-cli history payments/${name} --reveal -o json`),
       `env-cli export payments/db --reveal --revision ${environment.modifyRevision}`,
@@ -120,6 +114,6 @@ describeWhere('docs/leak.md', postgresMissing(15), () => {
     expect(comparable(stripVTControlCharacters(outputs.at(-3)!))).toContain(comparable(shown));
     expect(await revealing()).toEqual([]);
     expect(await shell('env-cli audit search --verb operate --environment payments/db')).toContain('redact DB_PASSWORD');
-    expect([...outputs, server.log, world.cluster.member(1).log].some((text) => text.includes(leaked))).toBe(false);
+    expect([...outputs, server.log, cluster.processes.member(1).log].some((text) => text.includes(leaked))).toBe(false);
   }, 300_000);
 });

@@ -1,35 +1,22 @@
-import { type Client, connect } from '@env-cli/client';
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { expect, test } from '@jest/globals';
 
-import { LocalCluster } from '../support/cluster.ts';
+import { useCluster } from '../kit/cluster.ts';
+import { userAt } from '../kit/user.ts';
 import { PlantedSecrets } from './planted.ts';
 
 const rounds = 25;
 
-let cluster: LocalCluster;
-let client: Client;
+const { client, folder, processes } = await useCluster({ members: 3 });
 /** A client for each member, which does not follow the leader. */
-let each: Client[];
-
-beforeAll(async () => {
-  cluster = await LocalCluster.start();
-  client = await connect(cluster.addresses, { timeoutMs: 30_000 });
-  each = await Promise.all(
-    cluster.members.map(({ apiAddress }) => connect(apiAddress, { followLeader: false, timeoutMs: 30_000 })),
-  );
-});
-afterAll(async () => {
-  await Promise.all([client, ...each].map((one) => one?.close()));
-  await cluster?.close();
-});
+const each = await Promise.all(processes.members.map(({ apiAddress }) => userAt(apiAddress).client({ followLeader: false })));
 
 /** The files of the members that contain a planted secret. The members are suspended. */
 function filesWith(planted: PlantedSecrets): string[] {
-  for (const { id } of cluster.members) cluster.signal(id, 'SIGSTOP');
+  for (const { id } of processes.members) processes.signal(id, 'SIGSTOP');
   try {
-    return [...planted.inFolder(cluster.directory).keys()];
+    return [...planted.inFolder(folder).keys()];
   } finally {
-    for (const { id } of cluster.members) cluster.signal(id, 'SIGCONT');
+    for (const { id } of processes.members) processes.signal(id, 'SIGCONT');
   }
 }
 

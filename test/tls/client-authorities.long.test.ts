@@ -1,19 +1,20 @@
-import { appendFileSync, chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { appendFileSync, chmodSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { type Client, connect, type EnvCliError, type TlsOptions } from '@env-cli/client';
 import { until } from '@env-cli/support/testing';
-import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { beforeAll, describe, expect, test } from '@jest/globals';
 
 import { TestAuthority } from '../../apps/server/src/testing/certificates.ts';
-import { LocalCluster } from '../support/cluster.ts';
-import { HashicorpServer, hashicorpOrSkip, managementToken } from '../support/hashicorp-servers.ts';
+import { useCluster } from '../kit/cluster.ts';
+import { useFolder } from '../kit/folder.ts';
+import { closedAtEnd, stoppedAtEnd } from '../kit/lifetime.ts';
+import type { LocalCluster } from '../support/cluster.ts';
+import { hashicorpOrSkip, HashicorpServer, managementToken } from '../support/hashicorp-servers.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'env-cli-authorities-'));
+const folder = useFolder();
 const consulBin = hashicorpOrSkip('consul');
 const shopBundle = join(folder, 'shop-bundle.pem');
-const clients: Client[] = [];
 let members: TestAuthority;
 let people: TestAuthority;
 let shop: TestAuthority;
@@ -24,9 +25,7 @@ let admin: Client;
 
 async function clientWith({ certFile, keyFile }: TlsOptions, address = cluster.addresses): Promise<Client> {
   const tls = { caFile: members.caFile, certFile: certFile!, keyFile: keyFile! };
-  const client = await connect(address, { tls, timeoutMs: 30_000, followLeader: false });
-  clients.push(client);
-  return client;
+  return closedAtEnd(await connect(address, { tls, timeoutMs: 30_000, followLeader: false }));
 }
 
 /** Connects to a member with a new certificate. */
@@ -49,7 +48,7 @@ beforeAll(async () => {
   writeFileSync(shopBundle, readFileSync(shop.caFile));
   const bundles = [`shop.example=${shopBundle}`];
   if (consulBin !== null) {
-    consul = await HashicorpServer.start('consul', consulBin);
+    consul = stoppedAtEnd(await HashicorpServer.start('consul', consulBin));
     const { TrustDomain, Roots } = await consulConnect<{
       readonly TrustDomain: string;
       readonly Roots: readonly { readonly RootCert: string }[];
@@ -59,23 +58,18 @@ beforeAll(async () => {
     writeFileSync(file, Roots.map(({ RootCert }) => RootCert).join('\n'));
     bundles.push(`${TrustDomain}=${file}`);
   }
-  cluster = await LocalCluster.start({
+  ({ processes: cluster } = await useCluster({
+    members: 3,
     flags: ['--level-raise-after=0s', `--client-ca=${people.caFile}`, `--spiffe-bundles=${bundles.join(',')}`],
     memberFlags: (id) => {
       const { caFile, certFile, keyFile } = members.issue(`member-${id}`, `URI:env-cli://member/${id},IP:127.0.0.1`);
       chmodSync(keyFile, 0o600);
       return [`--tls-ca=${caFile}`, `--tls-cert=${certFile}`, `--tls-key=${keyFile}`];
     },
-  });
+  }));
   admin = await clientOf(people, 'alice', 'URI:env-cli://principal/alice');
   await until(async () => (await admin.cluster.status()).featureLevel >= 3, 60_000);
   for (const name of ['shop/prod', 'bank/prod']) await admin.environments.set(name, { PORT: '80' }, { createIfAbsent: true });
-});
-afterAll(async () => {
-  for (const client of clients) await client.close();
-  await cluster?.close();
-  await consul?.stop();
-  rmSync(folder, { recursive: true, force: true });
 });
 
 test('a CA vouches only for the names that it may sign', async () => {
