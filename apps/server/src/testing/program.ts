@@ -23,7 +23,8 @@ export class Program {
   constructor(args: readonly string[], env: Readonly<Record<string, string>> = {}, which: keyof typeof programs = 'member') {
     const program = programs[which];
     if (!existsSync(program)) throw new Error(`${program} does not exist. Run npm run build first`);
-    this.child = spawn(process.execPath, ['--disable-warning=ExperimentalWarning', program, ...args], {
+    // These programs run for seconds, so the early optimization of their code would only cost time.
+    this.child = spawn(process.execPath, ['--efficiency-mode', '--disable-warning=ExperimentalWarning', program, ...args], {
       stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
       env: { PATH: process.env['PATH'], NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'], ...smallFiles, ...env },
     });
