@@ -1,13 +1,12 @@
-import { execFile } from 'node:child_process';
 import { chmodSync, copyFileSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { delimiter, dirname, join, resolve } from 'node:path';
-import { promisify } from 'node:util';
 
+import { attemptProgram, type Result } from '../kit/program.ts';
 import { bundledMember } from '../support/cluster.ts';
 
 interface PodSpec {
   readonly containers: readonly {
-    readonly command: readonly [string, ...string[]];
+    readonly command: readonly string[];
     readonly env: readonly { name: string; value: string }[];
     readonly volumeMounts: readonly { name: string; mountPath: string }[];
   }[];
@@ -20,9 +19,9 @@ interface PodSpec {
 
 /**
  * Runs the container of a Job as a process, with its mounts below the new folder `root`. `sources` has the folder of each claim
- * and Secret. Returns the output, or rejects with `code` and `stderr`.
+ * and Secret.
  */
-export async function runJobPod(jobSpec: unknown, root: string, sources: Readonly<Record<string, string>>): Promise<string> {
+export function runJobPod(jobSpec: unknown, root: string, sources: Readonly<Record<string, string>>): Promise<Result> {
   const { containers, volumes } = (jobSpec as { template: { spec: PodSpec } }).template.spec;
   const { command, env: variables, volumeMounts } = containers[0]!;
   for (const { name, mountPath } of volumeMounts) {
@@ -41,5 +40,5 @@ export async function runJobPod(jobSpec: unknown, root: string, sources: Readonl
   });
   const env = Object.fromEntries(variables.map(({ name, value }) => [name, value.startsWith('/') ? join(root, value) : value]));
   env['PATH'] = [root, process.env['PATH']].join(delimiter);
-  return (await promisify(execFile)(command[0], command.slice(1), { env })).stdout;
+  return attemptProgram(command, { env });
 }

@@ -2,54 +2,53 @@ import { randomBytes } from 'node:crypto';
 import { appendFileSync, copyFileSync, existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { type Client, connect } from '@env-cli/client';
 import { until } from '@env-cli/support/testing';
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { beforeAll, expect, test } from '@jest/globals';
 
-import { run } from '../../apps/cli/src/testing/run-program.ts';
 import { restoreJob, restoreSourceClaim } from '../../apps/operator/src/stores/manifests/restore-job.ts';
 import { exampleStore } from '../../apps/operator/src/testing/example-store.ts';
-import { LocalCluster } from '../support/cluster.ts';
+import { useCluster } from '../kit/cluster.ts';
+import type { Result } from '../kit/program.ts';
 import { restoreInto } from '../support/restore.ts';
 import { runJobPod } from './job-pod.ts';
 
-let cluster: LocalCluster;
-let client: Client;
+const {
+  admin,
+  client,
+  folder,
+  processes: cluster,
+} = await useCluster({
+  spareCount: 1,
+  starts: false,
+  // As with systemd, a member gets a copy of its key file at each start.
+  masterKeyFlags: (id): string[] => {
+    copyFileSync(path(id === 1 ? 'master.key' : 'old.key'), path(`${id}.key`));
+    return [keyFlag(`${id}.key`)];
+  },
+});
 let oldId: string;
 let newId: string;
 
 const asksForOldKey = expect.stringContaining('does not exist. Specify the file that the cluster had at the time of the backup');
-const path = (name: string): string => join(cluster.directory, name);
+const path = (name: string): string => join(folder, name);
 const keyFlag = (name: string): string => `--master-key-file=${path(name)}`;
-const verify = (name: string, ...flags: readonly string[]) => run(['backup', 'verify', path(name), ...flags]);
+const verify = (name: string, ...flags: readonly string[]) => admin.attempt(['backup', 'verify', path(name), ...flags]);
 
-// The rotation of docs/security.md. As with systemd, a member gets a copy of its key file at each start.
+// The rotation of docs/security.md.
 beforeAll(async () => {
-  const masterKeyFlags = (id: number): string[] => {
-    copyFileSync(path(id === 1 ? 'master.key' : 'old.key'), path(`${id}.key`));
-    return [keyFlag(`${id}.key`)];
-  };
-  cluster = await LocalCluster.create({ memberCount: 1, spareCount: 1, masterKeyFlags });
-  const { apiAddress } = cluster.startMember(1);
-  await cluster.ready();
-  client = await connect(apiAddress, { timeoutMs: 60_000 });
+  await cluster.startStopped();
   await client.environments.create('base', { variables: { KEY: { value: 'hush', secret: true } } });
   await client.links.grant('base', { scope: 'child' });
   await client.environments.create('child', { parents: ['base'], variables: { URL: { template: 'x:${KEY}' } } });
-  await run(['backup', path('old.backup'), '-e', apiAddress]);
+  await admin.run(['backup', path('old.backup')]);
   oldId = (await client.cluster.keys()).masterKey;
   copyFileSync(path('master.key'), path('old.key'));
   appendFileSync(path('master.key'), `${randomBytes(32).toString('base64')}\n`);
   await cluster.end(1, 'SIGTERM');
-  cluster.startMember(1);
-  await cluster.ready();
+  await cluster.startStopped();
   await client.cluster.members();
   newId = (await client.cluster.rotateMasterKey()).masterKey;
-  await run(['backup', path('new.backup'), '-e', apiAddress]);
-});
-afterAll(async () => {
-  await client?.close();
-  await cluster?.close();
+  await admin.run(['backup', path('new.backup')]);
 });
 
 test('verify names the master key of a backup, and says that it has not tried it', async () => {
@@ -76,7 +75,7 @@ test('verify fails with the key from before the rotation, and with a missing key
 });
 
 test('a restore refuses a wrong master key, confirms the right one, and says if it has none', async () => {
-  const restored = await LocalCluster.create({ memberCount: 1, directory: path('restored') });
+  const { processes: restored } = await useCluster({ starts: false });
   const restore = (...flags: readonly string[]) => restoreInto(restored, path('new.backup'), ...flags);
   await expect(restore(keyFlag('old.key'))).rejects.toMatchObject({ code: 5, stderr: expect.stringContaining(newId) });
   await expect(restore(keyFlag('none.key'))).rejects.toMatchObject({ code: 5, stderr: asksForOldKey });
@@ -88,18 +87,18 @@ test('a restore refuses a wrong master key, confirms the right one, and says if 
 
 test('the restore Job of the operator leaves its volume empty until the Store names the right master key', async () => {
   mkdirSync(path('volume'));
-  const runJob = (key: string): Promise<string> => {
+  const runJob = (key: string): Promise<Result> => {
     const store = exampleStore({ restoreFrom: { file: 'new.backup' }, masterKey: { secretKeyRef: { name: 'keys', key } } });
     const job = restoreJob(store, 1, { metadata: { ...store.metadata, name: 'volume' } });
-    const sources = { volume: path('volume'), keys: cluster.directory, [restoreSourceClaim(store)]: cluster.directory };
+    const sources = { volume: path('volume'), keys: folder, [restoreSourceClaim(store)]: folder };
     return runJobPod(job['spec'], path(`pod-${key}`), sources);
   };
-  await expect(runJob('old.key')).rejects.toMatchObject({
-    code: 5,
+  expect(await runJob('old.key')).toMatchObject({
+    exitCode: 5,
     stderr: expect.stringContaining(`needs the master key ${newId}`),
   });
   expect(readdirSync(path('volume'))).toEqual([]);
-  expect(await runJob('master.key')).toContain(`${newId}, and this member has it`);
+  expect((await runJob('master.key')).expecting(0, 'the Job').stdout).toContain(`${newId}, and this member has it`);
   expect(readdirSync(path('volume'))).toHaveLength(1);
 }, 180_000);
 
@@ -117,6 +116,6 @@ test('a member with the key from before the rotation is added only after it has 
 
 test('cluster keys does not call an earlier key in the file of a member a newer one', async () => {
   copyFileSync(path('old.key'), path('1.key'));
-  const { stderr } = await run(['cluster', 'keys', '-e', cluster.member(1).apiAddress]);
+  const { stderr } = await admin.attempt(['cluster', 'keys', '-e', cluster.member(1).apiAddress]);
   expect(stderr).toMatch(/This member lacks that key.*\n$/);
 });

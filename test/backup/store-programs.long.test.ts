@@ -1,16 +1,18 @@
-import { execFile } from 'node:child_process';
 import { mkdirSync, readdirSync } from 'node:fs';
 import { join, relative } from 'node:path';
-import { promisify } from 'node:util';
 
-import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
 import { connect } from '@env-cli/client';
 import { until } from '@env-cli/support/testing';
+import { beforeAll, expect, jest, test } from '@jest/globals';
 
 import { restoreJob } from '../../apps/operator/src/stores/manifests/restore-job.ts';
 import { exampleStore } from '../../apps/operator/src/testing/example-store.ts';
+import { useCluster } from '../kit/cluster.ts';
+import { stoppedAtEnd } from '../kit/lifetime.ts';
+import { Program, type Result } from '../kit/program.ts';
+import { User } from '../kit/user.ts';
 import { describeWhere } from '../support/capability.ts';
-import { LocalCluster } from '../support/cluster.ts';
+import type { LocalCluster } from '../support/cluster.ts';
 import { Azurite, FakeGcs, Seaweed, type StoreServer } from '../support/object-stores.ts';
 import { cuttingProxy } from './cutting-proxy.ts';
 import { runJobPod } from './job-pod.ts';
@@ -26,10 +28,9 @@ for (const Kind of [Seaweed, Azurite, FakeGcs]) {
     let port: number;
     const path = (name: string): string => join(cluster.directory, name);
     const downloads = () => readdirSync(path('tmp')).filter((name) => name.startsWith('env-cli-backup-'));
-    const cli = (...args: string[]) =>
-      promisify(execFile)(process.execPath, ['dist/lib/env-cli.js', 'backup', ...args, '-o', 'json'], {
-        env: { ...server.env, TMPDIR: path('tmp') },
-      });
+    const start = (...words: string[]): Program =>
+      new User({ env: { ...server.env, TMPDIR: path('tmp') } }).spawn(['backup', ...words, '-o', 'json']);
+    const cli = async (...words: string[]): Promise<Result> => (await start(...words).result()).expecting(0, words.join(' '));
     const listed = async (location = server.url('prod')) =>
       JSON.parse((await cli('list', location)).stdout) as { url: string; revision: number }[];
 
@@ -42,18 +43,14 @@ for (const Kind of [Seaweed, Azurite, FakeGcs]) {
     }
 
     beforeAll(async () => {
-      server = await Kind.start();
-      cluster = await LocalCluster.create({
-        memberCount: 1,
+      server = stoppedAtEnd(await Kind.start());
+      ({ processes: cluster } = await useCluster({
+        starts: false,
         env: server.env,
         flags: ['--backup-interval=2s', '--backup-keep-count=1'],
         memberFlags: () => [`--backup-url=${server.url('prod', port)}`, `--backup-dir=${path('local')}`],
-      });
+      }));
       for (const name of ['tmp', 'volume']) mkdirSync(path(name));
-    });
-    afterAll(async () => {
-      await cluster?.close();
-      await server.stop();
     });
 
     test('a hanging store delays neither calls, nor backups to the directory, nor the shutdown', async () => {
@@ -91,8 +88,10 @@ for (const Kind of [Seaweed, Azurite, FakeGcs]) {
       const job = restoreJob({ ...store, spec: { ...store.spec, env } }, 1, { metadata: { ...store.metadata, name: 'volume' } });
       // The pod has the address of the local member, and paths outside its mounts are relative.
       const spec: unknown = JSON.parse(JSON.stringify(job['spec']).replace(/"1=[^"]+"/, `"1=${cluster.member(1).peerAddress}"`));
-      const output = await runJobPod(spec, path('pod'), { volume: path('volume'), keys: cluster.directory });
-      expect(output).toMatch(/^Restoring \w+:\/\/.*\.backup\?[^]*1 environment[^]*this member has it/);
+      const pod = await runJobPod(spec, path('pod'), { volume: path('volume'), keys: cluster.directory });
+      expect(pod.expecting(0, 'the Job').stdout).toMatch(
+        /^Restoring \w+:\/\/.*\.backup\?[^]*1 environment[^]*this member has it/,
+      );
       cluster.member(1).dataDir = join(path('volume'), readdirSync(path('volume'))[0]!);
       await runUntilDeletion();
       expect((await listed()).map(({ revision }) => revision > 2 ** 32)).toEqual([true]);
@@ -101,11 +100,11 @@ for (const Kind of [Seaweed, Azurite, FakeGcs]) {
     if (Kind === Seaweed)
       test('an interrupted download leaves no temporary file', async () => {
         const proxy = await cuttingProxy(server.port, 0, 'hang');
-        const running = cli('verify', server.url('prod', proxy.port));
+        const running = start('verify', server.url('prod', proxy.port));
         await proxy.cut;
         expect(downloads()).toHaveLength(1);
-        running.child.kill('SIGINT');
-        await expect(running).rejects.toMatchObject({ signal: 'SIGINT' });
+        await running.stop('SIGINT');
+        expect(running.process.signalCode).toBe('SIGINT');
         proxy.close();
         expect(downloads()).toEqual([]);
       });

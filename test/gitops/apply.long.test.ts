@@ -1,38 +1,22 @@
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
-import { type Client, connect } from '@env-cli/client';
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { beforeAll, expect, test } from '@jest/globals';
 
-import { run, type RunOptions, type RunResult } from '../../apps/cli/src/testing/run-program.ts';
+import { useCluster } from '../kit/cluster.ts';
+import { writeIn } from '../kit/folder.ts';
+import type { Result } from '../kit/program.ts';
+import { User, type UserOptions } from '../kit/user.ts';
 import { describeWhere } from '../support/capability.ts';
-import { LocalCluster } from '../support/cluster.ts';
 import { condaPrograms } from '../support/conda-programs.ts';
 import { environmentYaml, objectYaml } from './manifests.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'env-cli-apply-'));
 const secret = 'hunter2-of-the-shop';
-let cluster: LocalCluster;
-let client: Client;
+const { admin, client, folder } = await useCluster({ needs: 'keys' });
 
-beforeAll(async () => {
-  cluster = await LocalCluster.start({ memberCount: 1 });
-  client = await connect(cluster.addresses, { timeoutMs: 60_000 });
-});
-afterAll(async () => {
-  await client?.close();
-  await cluster?.close();
-  rmSync(folder, { recursive: true });
-});
-
-/** Runs the command line, and checks that it does not print the secret. */
-async function cli(line: string, stdin: string | Uint8Array = '', options: RunOptions = {}): Promise<RunResult> {
-  const result = await run([...line.split(' '), '-e', cluster.addresses, '--timeout', '60s'], { stdin, ...options });
-  expect(result.stdout + result.stderr).not.toContain(secret);
-  return result;
-}
+const cli = (line: string, stdin: string | Uint8Array = '', options: UserOptions = {}): Promise<Result> =>
+  admin.attempt(line, { stdin, hides: secret, ...options });
 
 const ends = (exitCode: number, message: string) => ({ exitCode, stderr: expect.stringContaining(message) });
 const applied = ends(0, 'Applied');
@@ -45,26 +29,19 @@ async function valuesOf(name: string): Promise<object> {
   return Object.fromEntries(environment.variables.map((each) => [each.name, each.secret ? { secret: each.value } : each.value]));
 }
 
-function save(name: string, content: string | Uint8Array): string {
-  const path = join(folder, name);
-  mkdirSync(dirname(path), { recursive: true });
-  writeFileSync(path, content);
-  return path;
-}
-
 /** Runs another command between the plan and its write. */
-function afterPlan(line: string): RunOptions {
-  const args = ['dist/lib/env-cli.js', ...line.split(' '), '-e', cluster.addresses];
-  return { onOutput: () => void execFileSync(process.execPath, args, { stdio: 'pipe' }) };
+function afterPlan(line: string): UserOptions {
+  const args = ['dist/lib/env-cli.js', ...line.split(' ')];
+  return { onOutput: () => void execFileSync(process.execPath, args, { env: admin.env, stdio: 'pipe' }) };
 }
 
 test('a directory is planned, applied in one revision, and then has no difference', async () => {
-  const key = save('cluster.pub', (await cli('seal --print-key')).stdout);
-  const sealed = await run(['seal', 'shop/api', 'KEY', '--public-key', key], { stdin: `${secret}\n` });
+  const key = writeIn(folder, 'cluster.pub', (await cli('seal --print-key')).stdout);
+  const sealed = await new User().run(['seal', 'shop/api', 'KEY', '--public-key', key], { stdin: `${secret}\n` });
   const api = environmentYaml('shop/api', { KEY: sealed.stdout.trim(), CITY: 'Köln' });
-  save('shop/api/windows.yml', Buffer.from(`\uFEFF${api.replaceAll('\n', '\r\n')}`, 'utf16le'));
-  save('shop/payments.yaml', readFileSync('deploy/gitops/environments/payments.yaml'));
-  for (const name of ['.sops.yaml', 'kustomization.yaml', 'README.md']) save(`shop/${name}`, 'other: content');
+  writeIn(folder, 'shop/api/windows.yml', Buffer.from(`\uFEFF${api.replaceAll('\n', '\r\n')}`, 'utf16le'));
+  writeIn(folder, 'shop/payments.yaml', readFileSync('deploy/gitops/environments/payments.yaml'));
+  for (const name of ['.sops.yaml', 'kustomization.yaml', 'README.md']) writeIn(folder, `shop/${name}`, 'other: content');
   const files = `-f ${folder}/shop`;
   expect((await cli(`apply ${files} --dry-run`)).stdout).toMatch(/Environment +shop\/api +KEY +create +secret/);
   expect(await cli(`diff ${files}`)).toMatchObject(ends(1, '6 differences'));
@@ -134,8 +111,8 @@ test('prune deletes only environments of its set, and more than half only on req
 });
 
 test('prune refuses an empty file in a directory, and deletes its environment after the file is removed', async () => {
-  save('emptied/a.yaml', environmentYaml('emptied/a', {}));
-  const file = save('emptied/b.yaml', environmentYaml('emptied/b', {}));
+  writeIn(folder, 'emptied/a.yaml', environmentYaml('emptied/a', {}));
+  const file = writeIn(folder, 'emptied/b.yaml', environmentYaml('emptied/b', {}));
   const line = `apply -f ${dirname(file)} --set emptied`;
   await cli(line);
   writeFileSync(file, '');
@@ -248,9 +225,13 @@ describeWhere('encrypted files', programs.find((each) => 'missing' in each)?.mis
     ['age', 'age -r', `age -d -i ${keyFile}`, 'a.yaml.age'],
     ['age-armor', 'age -a -r', `age -d -i ${keyFile}`, 'a.yaml'],
   ])('a file of %s is refused with the next step, and applies after its decryption', async (name, encrypt, decrypt, fileName) => {
-    const plain = save('plain.yaml', environmentYaml(name, { KEY: { value: secret, secret: true }, UNMARKED: secret }));
+    const plain = writeIn(
+      folder,
+      'plain.yaml',
+      environmentYaml(name, { KEY: { value: secret, secret: true }, UNMARKED: secret }),
+    );
     const recipient = execute(`age-keygen -y ${keyFile}`).toString().trim();
-    const encrypted = save(`${name}/${fileName}`, execute(`${encrypt} ${recipient} ${plain}`));
+    const encrypted = writeIn(folder, `${name}/${fileName}`, execute(`${encrypt} ${recipient} ${plain}`));
     expect(await cli(`apply -f ${dirname(encrypted)}`)).toMatchObject(
       ends(1, `Run '${decrypt.replace(keyFile, 'KEY')} FILE | env-cli`),
     );

@@ -1,79 +1,47 @@
-import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { appendFileSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { appendFileSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { create, toBinary } from '@bufbuild/protobuf';
-import { type Client, connect, seal, type SealedUpdate, type SealRequest } from '@env-cli/client';
+import { type Client, seal, type SealedUpdate, type SealRequest } from '@env-cli/client';
 import { deriveKeyPair, encodeSealingKey, WriteRequestSchema } from '@env-cli/wire';
 import { credentials, Client as GrpcClient } from '@grpc/grpc-js';
-import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
+import { beforeAll, expect, jest, test } from '@jest/globals';
 
-import { run } from '../../apps/cli/src/testing/run-program.ts';
-import { LocalCluster, bundledMember } from '../support/cluster.ts';
+import { useCluster } from '../kit/cluster.ts';
+import type { Result } from '../kit/program.ts';
 import { environmentYaml, objectYaml } from './manifests.ts';
 
 jest.setTimeout(180_000);
 
-const folder = mkdtempSync(join(tmpdir(), 'env-cli-sealed-'));
-const certs = join(folder, 'certs');
 const secret = 'hunter2-of-the-shop';
-const roles = ['viewer', 'consumer', 'editor'] as const;
-const clients: Client[] = [];
-let cluster: LocalCluster;
+const users = { viewer: ['viewer shop/'], consumer: ['consumer shop/'], editor: ['editor shop/'] };
+const {
+  as,
+  folder,
+  pem,
+  processes: cluster,
+  restore,
+} = await useCluster({ members: 2, tls: 'required', access: true, admin: 'root', users });
 let root: Client;
 let publicKey: string;
 
-const tlsOf = (user: string) => ({
-  caFile: `${certs}/ca.pem`,
-  certFile: `${certs}/user-${user}.pem`,
-  keyFile: `${certs}/user-${user}-key.pem`,
-});
 const sealedOf = (other: Partial<SealRequest> = {}): SealedUpdate => ({
   sealed: seal({ publicKey, environment: 'shop/a', variable: 'KEY', value: secret, ...other }),
 });
 const write = (KEY: SealedUpdate, client = root) => client.environments.set('shop/a', { KEY }, { createIfAbsent: true });
 const stored = async (name: string) => (await root.environments.get(name, { view: 'full' })).environment.variables;
 
-async function clientOf(user: string, memberId = 1): Promise<Client> {
-  clients.push(await connect(cluster.member(memberId).apiAddress, { tls: tlsOf(user), followLeader: false, timeoutMs: 60_000 }));
-  return clients.at(-1)!;
-}
-
-function cli(user: string, line: string, stdin = '') {
-  const { caFile, certFile, keyFile } = tlsOf(user);
-  return run(
-    [...line.split(' '), '-e', cluster.addresses, '--ca', caFile, '--cert', certFile, '--key', keyFile, '--timeout', '60s'],
-    { stdin },
-  );
-}
+const clientOf = (user: string, memberId = 1): Promise<Client> =>
+  as(user)
+    .with({ env: { ENV_CLI_ENDPOINT: cluster.member(memberId).apiAddress } })
+    .client({ followLeader: false });
+const cli = (user: string, line: string, stdin = ''): Promise<Result> => as(user).attempt(line, { stdin });
 
 beforeAll(async () => {
-  const program = ['dist/lib/env-cli.js', 'certs'];
-  execFileSync(process.execPath, [...program, 'create', certs, '--user', 'root'], { stdio: 'pipe' });
-  execFileSync(process.execPath, [...program, 'user', ...roles, '--directory', certs], { stdio: 'pipe' });
-  cluster = await LocalCluster.start({
-    memberCount: 2,
-    memberFlags: (id) => [
-      `--tls-ca=${certs}/ca.pem`,
-      `--tls-cert=${certs}/member-${id}.pem`,
-      `--tls-key=${certs}/member-${id}-key.pem`,
-    ],
-  });
   root = await clientOf('root');
-  await root.access.change([
-    { give: { subject: 'root', role: 'admin', namespace: '*', environments: '' } },
-    ...roles.map((role) => ({ give: { subject: role, role, namespace: 'default', environments: 'shop/' } })),
-    { setMode: 'on' },
-  ]);
   ({ publicKey } = await (await clientOf('viewer', 2)).environments.sealingKey());
   await write(sealedOf());
-});
-afterAll(async () => {
-  await Promise.all(clients.map((client) => client.close()));
-  await cluster?.close();
-  rmSync(folder, { recursive: true });
 });
 
 test('a sealed value becomes a secret, and writing it again is no change', async () => {
@@ -84,10 +52,9 @@ test('a sealed value becomes a secret, and writing it again is no change', async
 });
 
 test('a write outside of a pipeline opens sealed values too', async () => {
-  const { caFile, keyFile, certFile } = tlsOf('root');
   const grpc = new GrpcClient(
     cluster.member(1).apiAddress.replace('127.0.0.1', 'localhost'),
-    credentials.createSsl(readFileSync(caFile), readFileSync(keyFile), readFileSync(certFile)),
+    credentials.createSsl(readFileSync(pem('ca')), readFileSync(pem('user-root-key')), readFileSync(pem('user-root'))),
   );
   const variables = [{ name: 'KEY', sealed: sealedOf({ environment: 'unary' }).sealed }];
   const request = create(WriteRequestSchema, {
@@ -164,7 +131,7 @@ test('a reader gets a plan without a preview, and compares a secret template onl
 });
 
 test('no file and no log of a member contains an opened value', () => {
-  const files = readdirSync(cluster.directory, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
+  const files = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
   const isOnDisk = (part: string): boolean =>
     files.some(({ parentPath, name }) => readFileSync(join(parentPath, name)).includes(part));
   expect([isOnDisk('shop/a'), isOnDisk(secret)]).toEqual([true, false]);
@@ -185,15 +152,7 @@ test('sealed values open after rotations of all keys, and after the restore of a
     for (const update of [newest, early, late]) expect((await write(update, client)).changed).toBe(false);
   }
 
-  await Promise.all(cluster.members.map(({ id }) => cluster.end(id)));
-  const members = `--members=${cluster.members.map(({ id, peerAddress }) => `${id}=${peerAddress}`).join(',')}`;
-  for (const { id, dataDir } of cluster.members) {
-    rmSync(dataDir, { recursive: true });
-    const flags = [`--from=${folder}/backup`, `--member-id=${id}`, `--data-dir=${dataDir}`, members, '--access=keep'];
-    execFileSync(process.execPath, [bundledMember, 'restore', ...flags], { stdio: 'pipe' });
-    cluster.startMember(id);
-  }
-  await cluster.ready();
+  await restore(`${folder}/backup`, '--access=keep');
   root = await clientOf('root');
   for (const update of [early, late]) expect((await write(update)).changed).toBe(false);
   await expect(write(newest)).rejects.toThrow('key 2, which this cluster does not have');

@@ -1,52 +1,26 @@
-import { execFileSync, spawn, spawnSync } from 'node:child_process';
-import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { dirname, join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 
-import { type Client, connect } from '@env-cli/client';
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { beforeAll, expect, test } from '@jest/globals';
 
-import { run, type RunOptions, type RunResult } from '../../apps/cli/src/testing/run-program.ts';
 import { environmentYaml, objectYaml } from '../gitops/manifests.ts';
+import { useCluster } from '../kit/cluster.ts';
+import { writeIn } from '../kit/folder.ts';
+import type { Result } from '../kit/program.ts';
+import { cliCommand, type UserOptions } from '../kit/user.ts';
 import { describeWhere } from '../support/capability.ts';
-import { LocalCluster } from '../support/cluster.ts';
 import { condaPrograms } from '../support/conda-programs.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'env-cli-import-'));
 const secret = 'hunter2-of-the-shop';
-let cluster: LocalCluster;
-let client: Client;
+const { admin, client, folder } = await useCluster({ needs: 'keys' });
 
-beforeAll(async () => {
-  cluster = await LocalCluster.start({ memberCount: 1 });
-  client = await connect(cluster.addresses, { timeoutMs: 60_000 });
-});
-afterAll(async () => {
-  await client?.close();
-  await cluster?.close();
-  rmSync(folder, { recursive: true });
-});
-
-/** Runs the command line, and checks that it does not print the secret. `""` is an empty argument. */
-async function cli(line: string, stdin: string | Uint8Array = '', options: RunOptions = {}): Promise<RunResult> {
-  const args = line.split(' ').map((word) => (word === '""' ? '' : word));
-  const result = await run([...args, '-e', cluster.addresses, '--timeout', '60s'], { stdin, ...options });
-  expect(result.stdout + result.stderr).not.toContain(secret);
-  return result;
-}
+const cli = (line: string, stdin: string | Uint8Array = '', options: UserOptions = {}): Promise<Result> =>
+  admin.attempt(line, { stdin, hides: secret, ...options });
 
 const ends = (exitCode: number, message: string) => ({ exitCode, stderr: expect.stringContaining(message) });
 const variablesOf = async (name: string) => (await client.environments.get(name, { view: 'full' })).environment.variables;
 const valuesOf = async (name: string) => Object.fromEntries((await variablesOf(name)).map((each) => [each.name, each.value]));
-
-function save(name: string, content: string | Uint8Array): string {
-  const path = join(folder, name);
-  mkdirSync(dirname(path), { recursive: true });
-  writeFileSync(path, content);
-  return path;
-}
 
 test('the command that import proposes marks the secrets, and keeps their values', async () => {
   const { stderr } = await cli('import - first/prod --create', `PORT=80\nSTRIPE_KEY=${secret}\nDB=pg://a:${secret}@db`);
@@ -69,7 +43,7 @@ test.each([
   ['import - --format jsonl --create', `{"name":"hint/d","variables":{"TOKEN":"${secret}"}}`, 'hint/d TOKEN --secret'],
   ['import FOLDER hint --create', '', 'hint/e TOKEN --secret'],
 ])('env-cli %s names the value that looks like a secret', async (line, stdin, mark) => {
-  const path = dirname(save('hint/e.env', `TOKEN=${secret}`));
+  const path = dirname(writeIn(folder, 'hint/e.env', `TOKEN=${secret}`));
   expect(await cli(line.replace('FOLDER', path), stdin)).toMatchObject(ends(0, `run 'env-cli mark ${mark}'.`));
 });
 
@@ -80,7 +54,7 @@ test.each(['--no-secret', '--secret'])('set %s prints no hint about secrets', as
 test('mark and edit change a comment and a type without the value', async () => {
   await cli('create marks --secret PIN=1234');
   await cli('mark marks PIN --type number --comment old');
-  const env = { EDITOR: 'sed -i s/old/new/', PATH: process.env['PATH']! };
+  const env = { EDITOR: 'sed -i s/old/new/' };
   expect(await cli('edit marks --format yaml', '', { env })).toMatchObject({ exitCode: 0 });
   expect(await variablesOf('marks')).toMatchObject([{ value: '1234', secret: true, type: 'number', comment: 'new' }]);
   expect(await cli('mark marks PIN --secret --no-secret')).toMatchObject(ends(2, 'Remove one of them'));
@@ -98,16 +72,21 @@ test('set --secret NAME without a terminal names both other ways, and not its ar
 
 const hasScript = process.platform === 'linux' && spawnSync('script', ['--version']).status === 0;
 
+/** Runs a command on a terminal, and types `answer` at `prompt`. */
+function onTerminal(line: string, prompt: string, answer: string): Promise<Result> {
+  const terminal = admin.start(['script', '-qec', `${cliCommand.join(' ')} ${line}`, '/dev/null'], { stdin: null });
+  terminal.process.stdout.on('data', () => terminal.stdout.endsWith(prompt) && terminal.process.stdin.write(answer));
+  return terminal.result();
+}
+
 describeWhere('a terminal', hasScript ? null : 'script of util-linux is not installed', () => {
   test('set --secret NAME asks for the value, and does not show it', async () => {
-    const command = `${process.execPath} apps/cli/bin/env-cli.js set asked --create --secret KEY -e ${cluster.addresses}`;
-    const terminal = spawn('script', ['-qec', command, '/dev/null']);
-    let screen = '';
-    terminal.stdout.on('data', (text: Buffer) => {
-      screen += text.toString();
-      if (screen.endsWith('Value of KEY (not shown): ')) terminal.stdin.write(`${secret}\r`);
-    });
-    expect(await once(terminal, 'close')).toEqual([0, null]);
+    const { exitCode, stdout: screen } = await onTerminal(
+      'set asked --create --secret KEY',
+      'Value of KEY (not shown): ',
+      `${secret}\r`,
+    );
+    expect(exitCode).toBe(0);
     // This terminal reports 0 columns.
     expect(screen).toContain('asked is at revision');
     expect(screen).not.toContain(secret);
@@ -123,15 +102,9 @@ describeWhere('a terminal', hasScript ? null : 'script of util-linux is not inst
     [null, '</dev/null', 0],
   ])('delete with the answer %j and the words "%s" has the exit code %i', async (answer, words, exitCode) => {
     await client.environments.set('doomed', { A: '1' }, { createIfAbsent: true });
-    const command = `CI= ${process.execPath} apps/cli/bin/env-cli.js delete doomed -e ${cluster.addresses} ${words}`;
-    const terminal = spawn('script', ['-qec', command, '/dev/null']);
-    let screen = '';
-    terminal.stdout.on('data', (text: Buffer) => {
-      screen += text.toString();
-      if (screen.endsWith('[y/N] ')) terminal.stdin.write(answer ?? '\r');
-    });
-    expect(await once(terminal, 'close')).toEqual([exitCode, null]);
-    expect(screen.includes('[y/N]')).toBe(answer !== null);
+    const result = await onTerminal(`delete doomed ${words}`, '[y/N] ', answer ?? '\r');
+    expect(result.exitCode).toBe(exitCode);
+    expect(result.stdout.includes('[y/N]')).toBe(answer !== null);
     expect((await cli('list doomed --names')).stdout).toBe(exitCode === 0 ? '' : 'doomed\n');
   });
 });
@@ -170,22 +143,22 @@ test('a dry run of a verb that changes environments writes no revision', async (
 test('an empty argument changes nothing in a verb that deletes', async () => {
   await cli('apply -f - --set kept', environmentYaml('kept', { A: '1' }));
   const { modifyRevision } = (await client.environments.get('kept')).environment;
-  const path = dirname(save('empty/kept.env', 'B=2'));
+  const path = dirname(writeIn(folder, 'empty/kept.env', 'B=2'));
   const other = environmentYaml('other', { A: '1' });
   for (const [line, stdin] of [
-    ['delete ""', ''],
-    ['delete kept --if-revision ""', ''],
-    ['unset kept ""', ''],
-    ['unset "" A', ''],
-    ['copy "" kept --replace', ''],
-    ['rollback kept ""', ''],
-    ['import "" kept --replace --allow-empty', ''],
+    ["delete ''", ''],
+    ["delete kept --if-revision ''", ''],
+    ["unset kept ''", ''],
+    ["unset '' A", ''],
+    ["copy '' kept --replace", ''],
+    ["rollback kept ''", ''],
+    ["import '' kept --replace --allow-empty", ''],
     ['import - kept --replace', ''],
-    [`import ${path} "" --replace`, ''],
-    ['import - "" --format jsonl --replace', '{"name":"kept","variables":{"B":"2"}}'],
-    ['apply -f - --prune --set ""', other],
-    ['apply -f - --prune --set kept --delete-brake ""', other],
-    ['apply -f "" --prune --set kept', ''],
+    [`import ${path} '' --replace`, ''],
+    ["import - '' --format jsonl --replace", '{"name":"kept","variables":{"B":"2"}}'],
+    ["apply -f - --prune --set ''", other],
+    ["apply -f - --prune --set kept --delete-brake ''", other],
+    ["apply -f '' --prune --set kept", ''],
     ['apply -f - --prune --set kept', '{}'],
     ['apply -f - --prune --set kept', 'apiVersion: env-cli.io/v1\nkind: Environment\nspec:\n  name: kept\n  variables:\n'],
     ['apply -f -', objectYaml('Mirror', 'all', { prefix: '', target: { provider: 'file', directory: folder } })],
@@ -204,15 +177,15 @@ test('apply skips the {} that sops prints for a document with only comments', as
 });
 
 test('a folder contributes its .properties files only with --format properties', async () => {
-  save('java/a.env', 'A=1');
-  const path = dirname(save('java/b.properties', 'db.url=pg\\://db'));
+  writeIn(folder, 'java/a.env', 'A=1');
+  const path = dirname(writeIn(folder, 'java/b.properties', 'db.url=pg\\://db'));
   expect(await cli(`import ${path} java --create`)).toMatchObject(ends(0, 'b.properties.'));
   await cli(`import ${path} java --create --format properties`);
   expect(await valuesOf('java/b')).toEqual({ 'db.url': 'pg://db' });
 });
 
 test('import prints the warnings of a file with their lines', async () => {
-  const { stderr } = await cli(`import ${save('a.ini', 'A=1\nOPTS="-a \\\n-b"')} warned --create`);
+  const { stderr } = await cli(`import ${writeIn(folder, 'a.ini', 'A=1\nOPTS="-a \\\n-b"')} warned --create`);
   expect(stderr).toMatch(/does not read INI.*\n.*a\.ini, line 2 \(OPTS\): a line ends with a backslash/);
 });
 
@@ -244,7 +217,11 @@ describeWhere('files of SOPS', programs.find((each) => 'missing' in each)?.missi
     ['yaml', `KEY: ${secret}\n`],
   ])('import refuses an encrypted .%s file, and the command that it proposes works', async (ending, text) => {
     const recipient = execute(`age-keygen -y ${keyFile}`).toString().trim();
-    const path = save(`sops.${ending}`, execute(`sops -e --age ${recipient} ${save(`plain.${ending}`, text)}`));
+    const path = writeIn(
+      folder,
+      `sops.${ending}`,
+      execute(`sops -e --age ${recipient} ${writeIn(folder, `plain.${ending}`, text)}`),
+    );
     const { exitCode, stderr } = await cli(`import ${path} sops --create`);
     expect(exitCode).toBe(1);
     const [, decrypt, command] = /encrypted by SOPS\. Run '(.*) FILE \| env-cli (.*)'/.exec(stderr)!;
@@ -263,7 +240,7 @@ test('the options that the root of a monorepo proposes import only its environme
     'apps/web/.env.example': 'PORT=',
     'apps/web/.env.keys': `DOTENV_PRIVATE_KEY=${secret}`,
   }))
-    save(`mono/${path}`, content);
+    writeIn(folder, `mono/${path}`, content);
   const root = join(folder, 'mono');
   for (const command of [`import ${root} mono/`, `import ${root}/apps mono/apps/ --exclude .next`]) {
     const { exitCode, stderr } = await cli(`${command} --create`);

@@ -1,69 +1,48 @@
-import { execFile } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { dirname, join, resolve } from 'node:path';
+import { readFileSync } from 'node:fs';
 
-import { type Client, connect } from '@env-cli/client';
-import { afterAll, afterEach, beforeAll } from '@jest/globals';
+import type { Client } from '@env-cli/client';
+import { afterEach } from '@jest/globals';
 
-import { LocalCluster } from '../support/cluster.ts';
+import type { Cluster } from '../kit/cluster.ts';
+import { writeIn } from '../kit/folder.ts';
+import { cliCommand, User } from '../kit/user.ts';
 
 /** A value that a wrong kind of quoting would change. */
 export const secret = 'hunter2 \'ü\' "$HOME" \\n #\n';
 
 type Variables = Readonly<Record<string, string>>;
 
-/** Runs the recipes of docs/moving.md against one member, which is empty at the start of each test. */
+/** Runs the recipes of docs/moving.md against a cluster, which is empty at the start of each test. */
 export class MovingPage {
-  readonly folder = mkdtempSync(join(tmpdir(), 'env-cli-moving-'));
-  client!: Client;
-  #cluster!: LocalCluster;
-  #env: Variables = {};
+  readonly folder: string;
+  readonly client: Client;
+  #user: User;
 
-  constructor() {
-    beforeAll(async () => {
-      this.#cluster = await LocalCluster.start({ memberCount: 1 });
-      this.client = await connect(this.#cluster.addresses, { timeoutMs: 60_000 });
-      this.program('env-cli', `exec "${process.execPath}" "${resolve('dist/lib/env-cli.js')}" "$@"`);
-    });
+  constructor({ admin, client, folder }: Cluster) {
+    this.folder = folder;
+    this.client = client;
+    this.#user = admin.with({ env: { PATH: `${folder}/bin:${process.env['PATH']}` } });
+    this.program('env-cli', `exec "${cliCommand.join('" "')}" "$@"`);
     afterEach(async () => {
-      for await (const { name } of this.client.environments.list()) await this.client.environments.delete(name);
-    });
-    afterAll(async () => {
-      await this.client?.close();
-      await this.#cluster?.close();
-      rmSync(this.folder, { recursive: true });
+      for await (const { name } of client.environments.list()) await client.environments.delete(name);
     });
   }
 
   save(name: string, content: string): void {
-    const path = join(this.folder, name);
-    mkdirSync(dirname(path), { recursive: true });
-    writeFileSync(path, content, { mode: 0o700 });
+    writeIn(this.folder, name, content, 0o700);
   }
 
   /** Defines a command for the recipes, and the variables that it needs. */
   program(name: string, script: string, env: Variables = {}): void {
     this.save(`bin/${name}`, `#!/bin/sh\n${script}\n`);
-    this.#env = { ...this.#env, ...env };
+    this.#user = this.#user.with({ env });
   }
 
   /** Rejects if the commands print the secret, and with their output if they fail. */
   async sh(commands: string): Promise<void> {
-    const { folder } = this;
-    const env = {
-      ...this.#env,
-      HOME: folder,
-      PATH: `${folder}/bin:${process.env['PATH']}`,
-      ENV_CLI_ENDPOINT: this.#cluster.addresses,
-    };
-    const { hasFailed, output } = await new Promise<{ hasFailed: boolean; output: string }>((done) => {
-      execFile('sh', ['-c', commands], { cwd: folder, env }, (error, stdout, stderr) =>
-        done({ hasFailed: error !== null, output: stdout + stderr }),
-      );
-    });
+    const { exitCode, output } = await this.#user.start(['sh', '-c', commands], { cwd: this.folder }).result();
     if (output.includes('hunter2')) throw new Error('the output contains the secret');
-    if (hasFailed) throw new Error(output);
+    if (exitCode !== 0) throw new Error(output);
   }
 
   /** Runs the first example below a heading. */

@@ -2,6 +2,7 @@ import { eventually } from '@env-cli/support/testing';
 import { afterEach, beforeEach, expect, jest, test } from '@jest/globals';
 
 import { pathOf, python } from '../clients/tools.ts';
+import { useCluster } from '../kit/cluster.ts';
 import { emulatorOrSkip, RunningEmulator } from '../support/aws-emulators.ts';
 import { describeWhere } from '../support/capability.ts';
 import { condaPrograms } from '../support/conda-programs.ts';
@@ -12,7 +13,7 @@ import { MovingPage, secret } from './moving-page.ts';
 
 jest.setTimeout(400_000);
 
-const page = new MovingPage();
+const page = new MovingPage(await useCluster());
 const allSecret = { plain: {}, secrets: { PORT: '80', API_KEY: secret } };
 const mixed = { plain: { PORT: '80' }, secrets: { API_KEY: secret } };
 page.save('secret', secret);

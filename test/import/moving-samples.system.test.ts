@@ -1,9 +1,10 @@
 import { quotedDotenvAssignment } from '@env-cli/formats';
 import { expect, test } from '@jest/globals';
 
+import { useCluster } from '../kit/cluster.ts';
 import { MovingPage, secret } from './moving-page.ts';
 
-const page = new MovingPage();
+const page = new MovingPage(await useCluster());
 const values = { PORT: '80', API_KEY: secret };
 const allSecret = { plain: {}, secrets: values };
 const mixed = { plain: { PORT: '80' }, secrets: { API_KEY: secret } };
