@@ -3,8 +3,9 @@ import { mkdirSync, realpathSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 
 import { eventually } from '@env-cli/support/testing';
-import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
+import { beforeAll, expect, jest, test } from '@jest/globals';
 
+import { stoppedAtEnd } from '../../kit/lifetime.ts';
 import { describeWhere } from '../../support/capability.ts';
 import { condaPrograms } from '../../support/conda-programs.ts';
 import { debianPrograms } from '../../support/debian-programs.ts';
@@ -64,7 +65,7 @@ const inTrial = (script: string): Promise<string> =>
 
 describeWhere('applications in Node.js and Python, by docs/containers.md', shopMissing, () => {
   beforeAll(async () => {
-    engine = await DockerEngine.start(dockerOrSkip()!, 'bridges');
+    engine = stoppedAtEnd(await DockerEngine.start(dockerOrSkip()!, 'bridges'));
     for (const [name, text] of Object.entries(files)) {
       mkdirSync(dirname(join(engine.folder, name)), { recursive: true });
       writeFileSync(join(engine.folder, name), text, { mode: 0o755 });
@@ -73,9 +74,9 @@ describeWhere('applications in Node.js and Python, by docs/containers.md', shopM
     member = await startMemberIn(engine);
     await member.asAdmin(`env-cli set shop/prod --create --secret KEY=${secret}; ${connect}; echo $ENV_CLI_CONNECTION >line`);
   });
-  afterAll(() => engine?.stop());
 
   test.each(['python', 'node'])('a server in %s gets its secret from one variable', async (folder) => {
+    engine.removeAtEnd('shop');
     await engine.sh(
       `export ENV_CLI_CONNECTION=$(cat line); cd ${folder}\n${replaced(start, { '--publish 8080:8080': '--network host' })}`,
     );
@@ -84,7 +85,7 @@ describeWhere('applications in Node.js and Python, by docs/containers.md', shopM
     );
     expect(response).toBe(secret);
     expect(await engine.sh('docker exec shop cat /proc/1/environ')).not.toContain('envcli');
-    expect(await engine.sh('docker inspect shop; docker rm --force shop')).not.toContain(secret);
+    expect(await engine.sh('docker inspect shop')).not.toContain(secret);
   });
 
   test('the job for any CI has the secret, and its log has neither that nor the connection', async () => {

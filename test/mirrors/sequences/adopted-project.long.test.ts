@@ -1,15 +1,16 @@
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { connect } from '@env-cli/client';
 import { expect, jest, test } from '@jest/globals';
 
-import { run } from '../../../apps/cli/src/testing/run-program.ts';
 import { FakeSecretManager } from '../../../libs/providers/google/src/testing/fake-secret-manager.ts';
 import { RawSecrets, settingsOf } from '../../../libs/providers/google/src/testing/google-stores.ts';
 import { folderOf } from '../../compat/packed-build.ts';
-import { bundledMember, LocalCluster } from '../../support/cluster.ts';
+import { useCluster } from '../../kit/cluster.ts';
+import { closedAtEnd, stoppedAtEnd } from '../../kit/lifetime.ts';
+import { runProgram } from '../../kit/program.ts';
+import { bundledMember } from '../../support/cluster.ts';
 import { isFullRun } from '../../support/full-run.ts';
-import { loseAndRestore } from '../adopted-stores/lost-cluster.ts';
 import { AdoptedProject, rules } from './adopted-project.ts';
 
 jest.setTimeout(900_000);
@@ -19,16 +20,14 @@ const released = join(folderOf('level-6-b6c5635'), 'dist/main.js');
 
 /** Runs sequences at the same time, on one real member and our fake of Secret Manager. All end with a restore. */
 async function brokenRulesOf(program: string, seedCount: number, adopter = program): Promise<ReadonlyMap<string, string>> {
-  await using stack = new AsyncDisposableStack();
-  const google = stack.adopt(await FakeSecretManager.start(), (each) => each.stop());
+  const google = stoppedAtEnd(await FakeSecretManager.start());
   const place = { project: 'test-project', location: '', port: google.port };
-  const secrets = stack.adopt(new RawSecrets(place, ''), (each) => each.client.close());
+  const secrets = new RawSecrets(place, '');
+  closedAtEnd(secrets.client);
   const env = { ...settingsOf(place).env, METADATA_SERVER_DETECTION: 'none' };
   let running = adopter;
-  const cluster = stack.adopt(await LocalCluster.start({ memberCount: 1, env, program: () => running }), (each) => each.close());
-  const client = stack.adopt(await connect(cluster.addresses, { timeoutMs: 60_000 }), (each) => each.close());
-  const command = async (line: string): Promise<number> =>
-    (await run(`${line} --timeout 2m -e ${cluster.addresses}`.split(' '), { now: () => new Date() })).exitCode;
+  const { admin, client, folder, processes } = await useCluster({ needs: 'mirrors', env, program: () => running });
+  const command = async (line: string): Promise<number> => (await admin.attempt(`${line} --timeout 2m`)).exitCode;
   const broken = new Map<string, string>();
   const projects = Array.from(
     { length: seedCount },
@@ -36,20 +35,25 @@ async function brokenRulesOf(program: string, seedCount: number, adopter = progr
   );
   await Promise.all(projects.map((project) => project.adopt()));
   if (running !== program) {
-    await cluster.end(1, 'SIGTERM');
+    await processes.end(1, 'SIGTERM');
     running = program;
-    cluster.startMember(1);
-    await cluster.ready();
+    await processes.startStopped();
   }
   await Promise.all(
     projects.map(async (project) => {
       for (let count = 0; count < stepCount; count++) await project.step();
     }),
   );
-  const backup = join(cluster.directory, 'backup');
+  const backup = join(folder, 'backup');
   expect(await command(`backup ${backup}`)).toBe(0);
   await Promise.all(projects.map((project) => project.set()));
-  await loseAndRestore(cluster, backup, program);
+  const { dataDir, peerAddress } = processes.member(1);
+  await processes.end(1);
+  rmSync(dataDir, { recursive: true });
+  // The restore of the kit is that of this build.
+  const flags = [`--from=${backup}`, '--member-id=1', `--data-dir=${dataDir}`, `--members=1=${peerAddress}`];
+  await runProgram([process.execPath, program, 'restore', ...flags]);
+  await processes.startStopped();
   await Promise.all(projects.map((project) => project.scan(rules.restore)));
   return broken;
 }
