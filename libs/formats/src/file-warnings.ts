@@ -2,6 +2,7 @@ import { assumedFormat } from './assumed-format.ts';
 import { hasDoubledDollar } from './compose-dollars.ts';
 import type { DotenvVariable } from './dotenv.ts';
 import { conversionAdvice } from './foreign-forms.ts';
+import type { Say, StructureOption, Wording } from './option-words.ts';
 import { findDollarWords, findUnresolved } from './references.ts';
 import { assignmentsAdvice, commandAdvice, shellProblemOf } from './shell-code.ts';
 import { endsWithBackslash, textLinesOf } from './text-file.ts';
@@ -16,27 +17,36 @@ export interface FileWarning {
   readonly problem: string;
   /** Set if the value has a reference that was not replaced. */
   readonly isReference?: true;
+  /** The options that the problem names. Absent if there are none. */
+  readonly options?: readonly StructureOption[];
 }
 
-export function warning({ name, line }: Pick<FileVariable, 'name' | 'line'>, problem: string): FileWarning {
+/** A warning before it gets the words of a program. */
+export interface FoundWarning extends Omit<FileWarning, 'problem' | 'options'> {
+  readonly problem: Wording;
+}
+
+export function warning({ name, line }: Pick<FileVariable, 'name' | 'line'>, problem: Wording): FoundWarning {
   return { name, line, problem };
 }
 
-const joinAdvice = 'To join such lines as sh and systemd do, add --format systemd.';
-const vercelAdvice = "For a file of 'vercel env pull', add --format vercel.";
+const joinAdvice = (say: Say): string => `To join such lines as sh and systemd do, ${say('addFormat')} systemd.`;
+const vercelAdvice = (say: Say): string => `For a file of 'vercel env pull', ${say('addFormat')} vercel.`;
 
 const problems = {
   reference:
     'references such as ${NAME} were not replaced. To replace them with their values, add --resolve-references. To keep them as links, add --templates.',
-  'continued line': `a line ends with a backslash, which remains a part of the value. ${joinAdvice}`,
-  'escape of properties': String.raw`the backslash of \: \= or \uXXXX remains a part of the value. For a file of Java, add --format properties.`,
-  dollars: "$$ remains $$. To read it as $, as Compose does, add --format compose-env. For text, quote the value with '…'.",
+  'continued line': (say) => `a line ends with a backslash, which remains a part of the value. ${joinAdvice(say)}`,
+  'escape of properties': (say) =>
+    String.raw`the backslash of \: \= or \uXXXX remains a part of the value. For a file of Java, ${say('addFormat')} properties.`,
+  dollars: (say) =>
+    `$$ remains $$. To read it as $, as Compose does, ${say('addFormat')} compose-env. For text, quote the value with '…'.`,
   escapedDollar: String.raw`the backslash of \$ remains a part of the value, although Next.js and Vite remove it. To get only $, quote the value with "…".`,
   outside: "a $NAME remains text, although a shell or Compose would replace it. Write its value, or quote the value with '…'.",
-  vercel: `a backslash or a quote was read as in dotenv, but Vercel escapes only line breaks. ${vercelAdvice}`,
-} as const;
+  vercel: (say) => `a backslash or a quote was read as in dotenv, but Vercel escapes only line breaks. ${vercelAdvice(say)}`,
+} satisfies Record<string, Wording>;
 
-export function dotenvWarnings(variables: readonly DotenvVariable[]): readonly FileWarning[] {
+export function dotenvWarnings(variables: readonly DotenvVariable[]): readonly FoundWarning[] {
   return [
     ...findUnresolved(variables).map((variable) => ({ ...warning(variable, problems.reference), isReference: true as const })),
     ...variables.flatMap((variable) => (variable.doubt === null ? [] : [warning(variable, problems[variable.doubt])])),
@@ -55,7 +65,7 @@ interface Origin {
 export function originWarnings(
   variables: readonly DotenvVariable[],
   { file, isShell, isCompose, hasTemplates }: Origin,
-): readonly FileWarning[] {
+): readonly FoundWarning[] {
   if (!isCompose && hasVercelHeader(file)) return vercelWarnings(variables, file);
   const referring = new Set(findUnresolved(variables));
   const outside = new Set(findDollarWords(variables, false).map(({ name }) => name));
@@ -76,9 +86,9 @@ function keepsEscapedDollar({ written, value }: DotenvVariable, isExpanded: bool
 }
 
 /** It compares each line separately, because a file that was edited after the download can have other lines too. */
-function vercelWarnings(variables: readonly DotenvVariable[], file: string): readonly FileWarning[] {
+function vercelWarnings(variables: readonly DotenvVariable[], file: string): readonly FoundWarning[] {
   const byLine = new Map(variables.map((each) => [each.line, each]));
-  const warnings: FileWarning[] = [];
+  const warnings: FoundWarning[] = [];
   for (const { text, line } of textLinesOf(file)) {
     const variable = byLine.get(line);
     const meant = variable && vercelValuesOf(text)?.get(variable.name);
@@ -97,9 +107,11 @@ export function formatAdvice(
     isImport,
     isShell,
   }: { readonly line: number; readonly isShell: boolean; readonly isImport: boolean; readonly isAssumed: boolean },
-): string | null {
+): Wording | null {
   if (format === 'json' && /^\s*\{[^\n]*"variables" *: *[[{]/.test(file))
-    return isImport ? 'For one environment per line, add --format jsonl.' : "Only 'env-cli import' reads JSON Lines.";
+    return isImport
+      ? (say) => `For one environment per line, ${say('addFormat')} jsonl.`
+      : "Only 'env-cli import' reads JSON Lines.";
   const conversion = conversionAdvice(file);
   if (conversion !== null || format !== 'dotenv') return conversion;
   if (hasVercelHeader(file) && vercelValuesOf(file) !== null) return vercelAdvice;
@@ -108,14 +120,14 @@ export function formatAdvice(
     failed = before.text;
     if (before.line >= line) break;
     if (before.line === line - 1 && endsWithBackslash(before.text))
-      return `Line ${before.line} ends with a backslash. ${joinAdvice}`;
+      return (say) => `Line ${before.line} ends with a backslash. ${joinAdvice(say)}`;
   }
   if (/["'][\s;]+(?:export )?\w+=/.test(failed)) return assignmentsAdvice;
   if (failed.includes('$(') || (isShell && !/^\s*(?:export\s+)?\w+=/.test(failed)))
     return `env-cli runs no code of a shell, so keep only lines with NAME=value. ${commandAdvice}`;
   if (vercelValuesOf(file) !== null) return vercelAdvice;
-  if (assumedFormat(file) === 'json') return 'For JSON, add --format json.';
+  if (assumedFormat(file) === 'json') return (say) => `For JSON, ${say('addFormat')} json.`;
   return isAssumed
-    ? 'The input was read as dotenv. For another format, add --format yaml, properties, systemd or env-file.'
+    ? (say) => `The input was read as dotenv. For another format, ${say('addFormat')} yaml, properties, systemd or env-file.`
     : null;
 }

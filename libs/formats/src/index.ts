@@ -10,6 +10,7 @@ export { FormatError } from './format-error.ts';
 export { parseJson } from './json-file.ts';
 export { checkJsonLimits, duplicateName } from './json-text.ts';
 export { LineError } from './line-error.ts';
+export type { OptionWords, StructureOption } from './option-words.ts';
 export { losesValue, type Placeholder, placeholderOf, placeholderProblem } from './placeholders.ts';
 export { type ResolvedVariable, withContainers, withUsers } from './references.ts';
 export { isShellName } from './shell-assignment.ts';

@@ -1,3 +1,5 @@
+import { textIn, type Wording } from './option-words.ts';
+
 /** A value that stands for a missing one. `hidden`: a store or a log has masked it. `reference`: it is an address in another store. */
 export type Placeholder = 'empty' | 'hidden' | 'reference';
 
@@ -33,8 +35,13 @@ export function placeholderOf(value: string): Placeholder | null {
 
 /** Sentences for a warning about a placeholder. Null for other values and for empty ones, which are common. */
 export function placeholderProblem(value: string): string | null {
+  const wording = placeholderWording(value);
+  return wording === null ? null : textIn(wording);
+}
+
+export function placeholderWording(value: string): Wording | null {
   const placeholder = placeholderOf(value);
-  if (placeholder === 'hidden') return "the value is only a placeholder. Set the real one with 'env-cli set ENVIRONMENT NAME=-'.";
+  if (placeholder === 'hidden') return (say) => `the value is only a placeholder. Set the real one ${say('bySetting')}.`;
   if (placeholder !== 'reference') return null;
   const [, store, step] = referenceForms.find(([form]) => form.test(value.trim()))!;
   return `the value is only an address in ${store}. Get the real one with ${step}, and import that.`;

@@ -37,7 +37,8 @@ function templateOf({ name, value, line, dollars }: DotenvVariable, names: Reado
     if ((escape ?? bare ?? braced) === undefined)
       throw new LineError(
         line,
-        `${name} contains a \${…} with a default or another operator, which templates lack. Remove it, or use --resolve-references`,
+        (say) =>
+          `${name} contains a \${…} with a default or another operator, which templates lack. Remove it, or use ${say('resolveReferences')}`,
       );
     template += escape === undefined ? `\${${bare ?? braced}}` : '$$';
     copiedUpTo = readUpTo;

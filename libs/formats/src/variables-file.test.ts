@@ -1,6 +1,7 @@
 import { describe, expect, jest, test } from '@jest/globals';
 
 import { parseJson } from './json-file.ts';
+import type { OptionWords } from './option-words.ts';
 import { parseVariables, type ImportFormat } from './variables-file.ts';
 
 async function read(bytes: Uint8Array | string, format: ImportFormat): Promise<Readonly<Record<string, string>>> {
@@ -142,4 +143,18 @@ test('only the warning about a reference has the mark of one', async () => {
     ['B', true],
     ['C', undefined],
   ]);
+});
+
+test('advice has the words of the program that reads the file, and lists the options that it names', async () => {
+  const words = new Proxy({}, { get: (_words, phrase: string) => `<${phrase}>` }) as OptionWords;
+  const parsed = (name: string, text: string, select?: string): Promise<unknown> =>
+    parseVariables(name, Buffer.from(text), { format: null, resolveReferences: false, select, words });
+  await expect(parsed('a.json', '{"A": [1]}')).rejects.toMatchObject({
+    message: expect.stringContaining('A__B, <addFlatten>. To keep it as JSON, <addJson>. Nothing was written.'),
+    options: ['nested'],
+  });
+  await expect(parsed('a.json', '{"A": "1"}', 'b')).rejects.toMatchObject({ options: ['select'] });
+  await expect(parsed('a.env', 'A=a$$b')).resolves.toMatchObject({
+    warnings: [{ problem: expect.stringContaining('<addFormat> compose-env') }],
+  });
 });

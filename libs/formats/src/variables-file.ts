@@ -8,9 +8,10 @@ import { parseDotenv } from './dotenv.ts';
 import { assertNotEncoded, encrypterOf, hasSopsChecksum, sopsError } from './encoded-file.ts';
 import { parseEnvFile } from './env-file.ts';
 import { formatByEnding } from './file-endings.ts';
-import { dotenvWarnings, formatAdvice, originWarnings, warning, type FileWarning } from './file-warnings.ts';
+import { dotenvWarnings, formatAdvice, originWarnings, warning, type FileWarning, type FoundWarning } from './file-warnings.ts';
 import { LineError } from './line-error.ts';
-import { placeholderProblem } from './placeholders.ts';
+import { type OptionWords, textIn, worded, type Wording } from './option-words.ts';
+import { placeholderWording } from './placeholders.ts';
 import { parseProperties } from './properties.ts';
 import { type DollarWords, findDollarWords, type ResolvedVariable, resolveReferences } from './references.ts';
 import { isShellFile } from './shell-code.ts';
@@ -23,10 +24,13 @@ import type { FileVariable } from './variable-limits.ts';
 import { hasDoubtfulLineBreak, parseVercel } from './vercel.ts';
 
 /** Signs in a value that the author of a .properties file meant dotenv. */
-const dotenvSigns: readonly (readonly [RegExp, string])[] = [
-  [/^(["']).*\1$/, 'the quotes are a part of the value, as in Java. To remove them, add --format dotenv.'],
-  [/[ \t]#/, 'the text after # is a part of the value, as in Java. If it is a comment, add --format dotenv.'],
-  [/^[A-Z]:[^\\/]/, 'the value looks like a path that has lost its backslashes. Double them as in Java, or add --format dotenv.'],
+const dotenvSigns: readonly (readonly [RegExp, Wording])[] = [
+  [/^(["']).*\1$/, (say) => `the quotes are a part of the value, as in Java. To remove them, ${say('addFormat')} dotenv.`],
+  [/[ \t]#/, (say) => `the text after # is a part of the value, as in Java. If it is a comment, ${say('addFormat')} dotenv.`],
+  [
+    /^[A-Z]:[^\\/]/,
+    (say) => `the value looks like a path that has lost its backslashes. Double them as in Java, or ${say('addFormat')} dotenv.`,
+  ],
 ];
 
 export type ImportFormat = 'dotenv' | 'json' | 'yaml' | 'env-file' | 'properties' | 'systemd' | 'compose-env' | 'vercel';
@@ -57,6 +61,8 @@ export interface FileOptions extends StructureOptions {
   readonly templates?: boolean;
   /** For a verb other than `import`: its command that reads standard input, for advice. */
   readonly command?: string;
+  /** Defaults to the words of the command line. */
+  readonly words?: OptionWords;
 }
 
 /** Returns the format for the ending of a file name, or null. */
@@ -87,7 +93,7 @@ export async function parseVariables(from: string, bytes: Uint8Array, options: F
       dollarWords = [],
     } = await parse(text, format, options, isShell);
     if (options.select !== undefined && format !== 'json' && format !== 'yaml')
-      throw new LineError(1, '--select requires JSON or YAML');
+      throw new LineError(1, (say) => `${say('select')} requires JSON or YAML`);
     if (variables.some(({ name, value }) => name === 'sops_mac' && encrypterOf(value) === 'SOPS')) throw sopsError(from, command);
     return {
       values: Object.fromEntries(variables.map(({ name, value }) => [name, value])),
@@ -97,7 +103,10 @@ export async function parseVariables(from: string, bytes: Uint8Array, options: F
       ...(resolved && { resolved }),
       ...(dollarWords.length > 0 && { dollarWords }),
       ...(comments?.size && { comments }),
-      warnings: [...warnings, ...variables.flatMap(valueWarnings)],
+      warnings: [...warnings, ...variables.flatMap(valueWarnings)].map((each) => ({
+        ...each,
+        ...worded(each.problem, options.words),
+      })),
     };
   } catch (error) {
     if (!(error instanceof LineError)) throw error;
@@ -108,9 +117,8 @@ export async function parseVariables(from: string, bytes: Uint8Array, options: F
       isAssumed: named === null,
       isImport: options.command === undefined,
     });
-    throw new FormatError(
-      `${from}, line ${error.line}: ${error.message}. ${advice === null ? '' : `${advice} `}Nothing was written.`,
-    );
+    const refusal = worded((say) => `${error.messageIn(say)}.${advice === null ? '' : ` ${textIn(advice, say)}`}`, options.words);
+    throw new FormatError(`${from}, line ${error.line}: ${refusal.problem} Nothing was written.`, refusal.options);
   }
 }
 
@@ -120,11 +128,11 @@ function isLatin1(bytes: Uint8Array): boolean {
 }
 
 /** The warnings about a value in any format. */
-function valueWarnings(variable: FileVariable): readonly FileWarning[] {
+function valueWarnings(variable: FileVariable): readonly FoundWarning[] {
   const program = encrypterOf(variable.value);
   const problem =
     program === null
-      ? placeholderProblem(variable.value)
+      ? placeholderWording(variable.value)
       : `the value is encrypted by ${program}, and was stored as it is. Decrypt the file, and import it again.`;
   return problem === null ? [] : [warning(variable, problem)];
 }
@@ -134,7 +142,7 @@ interface Parsed extends Pick<
   'templates' | 'secretNames' | 'jsonNames' | 'resolved' | 'dollarWords' | 'comments'
 > {
   readonly variables: readonly FileVariable[];
-  readonly warnings?: readonly FileWarning[];
+  readonly warnings?: readonly FoundWarning[];
 }
 
 async function parse(text: string, format: ImportFormat, options: FileOptions, isShell: boolean): Promise<Parsed> {

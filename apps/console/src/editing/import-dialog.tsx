@@ -1,5 +1,5 @@
 import { isDerived, isOneValue, type PendingChange } from '@env-cli/editing';
-import type { FileWarning, ImportFormat } from '@env-cli/formats';
+import { type FileWarning, FormatError, type ImportFormat, type StructureOption } from '@env-cli/formats';
 import { useMutation } from '@tanstack/react-query';
 import { Upload } from 'lucide-react';
 import { type ReactNode, useEffect, useState } from 'react';
@@ -18,7 +18,6 @@ import { NameInput } from '../controls/name-input.tsx';
 import { announce } from '../controls/notice.tsx';
 import { Callout, Failure } from '../controls/states.tsx';
 import { DerivedDialog } from './derived-dialog.tsx';
-import { inDialogWords, namesOption } from './import-advice.ts';
 import { ImportMarks, proposedMarks } from './import-marks.tsx';
 import { importedNames } from './import-run.tsx';
 import { changesOfImport, lossesAmong, parseFile, proposedName, type ReadingOptions } from './imported-file.ts';
@@ -65,7 +64,7 @@ const listed = (names: readonly string[]): string =>
 function sentencesOf(warnings: readonly FileWarning[]): string[] {
   return [...new Set(warnings.map(({ problem }) => problem))].map((problem) => {
     const places = warnings.filter((each) => each.problem === problem).map(({ name, line }) => `${name} (line ${line})`);
-    return `${listed(places)}: ${inDialogWords(problem)}`;
+    return `${listed(places)}: ${problem}`;
   });
 }
 
@@ -154,9 +153,9 @@ function ImportDialog({ place, files, cell }: ImportDialogProps): ReactNode {
   });
   useEffect(() => parse(options), [parse, options]);
   // These fields appear when a refusal or a warning names their option.
-  const problems = [error?.message, ...parsed.flatMap((file) => file.warnings.map(({ problem }) => problem))];
-  const offers = (option: 'nested' | 'select'): boolean =>
-    option in options || problems.some((problem) => namesOption(problem ?? '', option));
+  const problems = [...(error instanceof FormatError ? [error] : []), ...parsed.flatMap((file) => file.warnings)];
+  const offers = (option: StructureOption): boolean =>
+    option in options || problems.some((problem) => problem.options?.includes(option));
 
   const referring = [...new Set(parsed.flatMap((file) => file.warnings.filter(isAboutReference).map(({ name }) => name)))];
   const warnings = parsed.map((file) =>
@@ -260,7 +259,7 @@ function ImportDialog({ place, files, cell }: ImportDialogProps): ReactNode {
           ))}
         </div>
       )}
-      <Failure error={error && new Error(inDialogWords(error.message))} />
+      <Failure error={error} />
       {files.length > 0 && (
         <>
           <div className="import-fields">

@@ -15,6 +15,7 @@ import { api } from '../api/clients.ts';
 import { readEnvironments } from '../api/environments.ts';
 import { isFolder, namespace } from '../base/place.ts';
 import { formatBytes } from '../base/wording.ts';
+import { dialogWords } from './import-advice.ts';
 
 export interface ReadingOptions extends StructureOptions {
   readonly format: ImportFormat | null;
@@ -29,6 +30,7 @@ export async function parseFile(file: File, options: ReadingOptions): Promise<Fi
     ...options,
     resolveReferences: options.references === 'values',
     templates: options.references === 'templates',
+    words: dialogWords,
   });
   if (Object.keys(parsed.values).length === 0) throw new Error(`${file.name} contains no variables.`);
   return parsed;

@@ -60,7 +60,10 @@ function embeddedTree(name: string, text: string, line: number): Tree {
     return jsonTreeOf(text, line);
   } catch (error) {
     if (!(error instanceof LineError)) throw error;
-    throw new LineError(line, `in the secret ${name}: ${error.message}. Correct it, or store it with 'env-cli set'`);
+    throw new LineError(
+      line,
+      (say) => `in the secret ${name}: ${error.messageIn(say)}. Correct it, or store it with 'env-cli set'`,
+    );
   }
 }
 

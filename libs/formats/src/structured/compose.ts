@@ -29,7 +29,10 @@ export const readCompose: ExportReader = (root, found, { nested, select }) => {
   if (candidates.length === 0) return false;
   const selected = selectedParts(candidates, select);
   if (selected.length > 1)
-    throw new LineError(services.line, `several services have variables. Add --select with one of them: ${namesOf(selected)}`);
+    throw new LineError(
+      services.line,
+      (say) => `several services have variables. ${say('addSelect')} one of them: ${namesOf(selected)}`,
+    );
   addService(selected[0]![1], found);
   return true;
 };

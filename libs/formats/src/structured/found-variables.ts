@@ -1,8 +1,9 @@
 import { isUtf8 } from '@env-cli/support';
 
 import { decodeBase64, decodeUnicode } from '../encodings.ts';
-import type { FileWarning } from '../file-warnings.ts';
+import type { FoundWarning } from '../file-warnings.ts';
 import { LineError } from '../line-error.ts';
+import type { Wording } from '../option-words.ts';
 import { assertVariableName, Assignments, type FileVariable } from '../variable-limits.ts';
 import { jsonOf, textOf, type Tree } from './tree.ts';
 
@@ -18,21 +19,21 @@ export type ExportReader = (root: Tree, found: FoundVariables, options: Structur
 
 export const schemaField = '$schema';
 
-const nestedAdvice = '. For names such as A__B, add --nested flatten. To keep it as JSON, add --nested json';
+const nestedAdvice: Wording = (say) => `. For names such as A__B, ${say('addFlatten')}. To keep it as JSON, ${say('addJson')}`;
 
 /** In the settings of .NET, a colon separates levels. Throws a {@link LineError} for an invalid name. */
 export function variableNameOf(key: string, line: number, nested: StructureOptions['nested']): string {
   const name = key.replaceAll(':', '__');
   assertVariableName(name, line, `'${key}'`);
   if (name === key || nested === 'flatten') return name;
-  throw new LineError(line, `'${key}' is not a valid variable name. For the name ${name}, add --nested flatten`);
+  throw new LineError(line, (say) => `'${key}' is not a valid variable name. For the name ${name}, ${say('addFlatten')}`);
 }
 
 /** The variables of a structured file, with their marks. Each method throws a {@link LineError} for an invalid variable. */
 export class FoundVariables {
   readonly secretNames = new Set<string>();
   readonly jsonNames = new Set<string>();
-  readonly warnings: FileWarning[] = [];
+  readonly warnings: FoundWarning[] = [];
   readonly #assignments = new Assignments();
   readonly #skipped = new Assignments();
   readonly #nested: StructureOptions['nested'];

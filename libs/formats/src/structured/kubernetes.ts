@@ -1,5 +1,6 @@
-import { type FileWarning, warning } from '../file-warnings.ts';
+import { type FoundWarning, warning } from '../file-warnings.ts';
 import { LineError } from '../line-error.ts';
+import type { Say, Wording } from '../option-words.ts';
 import type { FoundVariables, StructureOptions } from './found-variables.ts';
 import { type Named, selectedParts } from './selection.ts';
 import { fieldOf, fieldsAt, hasFields, textAt, type Tree } from './tree.ts';
@@ -22,25 +23,32 @@ export function readKubernetes(documents: readonly Tree[], found: FoundVariables
   const selectedName = namespace === undefined ? select : select!.slice(namespace.length + 1) || undefined;
   const selected = selectedParts(candidates, selectedName);
   const namespaces = namespacesOf(selected.filter(([, object]) => hasVariables(object)));
-  const choice = `Add --select with one of them: ${namespaces.map((each) => `${each}/${select ?? ''}`).join(', ')}`;
-  const mixture = namespaces.length > 1 ? `the objects are in several namespaces. ${choice}` : null;
+  const choice = namespaces.map((each) => `${each}/${select ?? ''}`).join(', ');
+  const mixture =
+    namespaces.length > 1
+      ? (say: Say): string => `the objects are in several namespaces. ${say('addSelect')} one of them: ${choice}`
+      : null;
   for (const [name, object] of selected) {
     const program = selectedName === undefined ? creatorOf(name, object) : null;
-    const problem = `the object ${name} is only for ${program}. Add --select with the name of another object, or with ${namespaceOf(object) ?? 'NAMESPACE'}/ for all others`;
+    const problem = (say: Say): string =>
+      `the object ${name} is only for ${program}. ${say('addSelect')} the name of another object, or with ${namespaceOf(object) ?? 'NAMESPACE'}/ for all others`;
     if (!hasVariables(object) || (program !== null && namespace !== undefined)) {
       const reason = program === null ? 'it is neither a Secret nor a ConfigMap' : `it is only for ${program}`;
       found.warnings.push({ name, line: object.line, problem: `not imported, because ${reason}.` });
       continue;
     }
+    const doubts = [mixture, program === null ? null : problem].filter((doubt) => doubt !== null);
     try {
-      const doubts = [mixture, program && problem].filter((doubt) => doubt !== null);
       for (const variable of addObject(object, found))
         found.warnings.push(
-          ...doubts.map((doubt) => warning(variable, `${doubt}. Remove surplus variables that are already stored.`)),
+          ...doubts.map((doubt) =>
+            warning(variable, (say) => `${doubt(say)}. Remove surplus variables that are already stored.`),
+          ),
         );
     } catch (error) {
-      const cause = mixture ?? (program && problem);
-      throw error instanceof LineError && cause !== null ? new LineError(error.line, `${error.message}; ${cause}`) : error;
+      const [cause] = doubts;
+      if (!(error instanceof LineError) || cause === undefined) throw error;
+      throw new LineError(error.line, (say) => `${error.messageIn(say)}; ${cause(say)}`);
     }
   }
   return true;
@@ -58,10 +66,10 @@ function namespacesOf(objects: readonly Named[]): readonly string[] {
 function objectsIn(namespace: string, objects: readonly Named[]): readonly Named[] {
   const known = namespacesOf(objects);
   if (known.includes(namespace)) return objects.filter(([, object]) => (namespaceOf(object) ?? namespace) === namespace);
-  const problem =
+  const problem: Wording = (say) =>
     known.length === 0
-      ? 'the objects have no namespace, so --select must be a name'
-      : `--select must start with one of these namespaces: ${known.join('/, ')}/`;
+      ? `the objects have no namespace, so ${say('select')} must be a name`
+      : `${say('select')} must start with one of these namespaces: ${known.join('/, ')}/`;
   throw new LineError(objects[0]![1].line, problem);
 }
 
@@ -82,7 +90,7 @@ function hasVariables(object: Tree): boolean {
 }
 
 /** Returns the names and lines of the added variables. */
-function addObject(object: Tree, found: FoundVariables): readonly Pick<FileWarning, 'name' | 'line'>[] {
+function addObject(object: Tree, found: FoundVariables): readonly Pick<FoundWarning, 'name' | 'line'>[] {
   const isSecret = textAt(object, 'kind') === 'Secret';
   const strings = fieldsAt(object, isSecret ? 'stringData' : 'data');
   const encoded = fieldsAt(object, isSecret ? 'data' : 'binaryData');

@@ -7,7 +7,7 @@ export type Named = readonly [name: string, tree: Tree];
 export function selectedParts(parts: readonly Named[], select: string | undefined): readonly Named[] {
   const selected = parts.filter(([name]) => select === undefined || name === select);
   if (selected.length > 0) return selected;
-  throw new LineError(parts[0]![1].line, `--select must be one of these names: ${namesOf(parts)}`);
+  throw new LineError(parts[0]![1].line, (say) => `${say('select')} must be one of these names: ${namesOf(parts)}`);
 }
 
 export function namesOf(parts: readonly Named[]): string {
@@ -26,7 +26,10 @@ export function namedByPath(records: readonly Tree[], pathField: string, select:
     path.startsWith(folder) ? [[path.slice(folder.length).replaceAll('/', '__'), records[at]!]] : [],
   );
   if (named.length > 0) return named;
-  throw new LineError(records[0]!.line, `the folder of --select has no entries. All entries are below /${commonFolder(paths)}`);
+  throw new LineError(
+    records[0]!.line,
+    (say) => `the folder of ${say('select')} has no entries. All entries are below /${commonFolder(paths)}`,
+  );
 }
 
 function commonFolder(paths: readonly string[]): string {
@@ -40,5 +43,6 @@ function commonFolder(paths: readonly string[]): string {
 
 /** For a form without parts. To ignore the option would import more than the user expects. */
 export function assertNoSelection(select: string | undefined, line: number): void {
-  if (select !== undefined) throw new LineError(line, 'the file has no services, Kubernetes objects or folders. Remove --select');
+  if (select !== undefined)
+    throw new LineError(line, (say) => `the file has no services, Kubernetes objects or folders. ${say('removeSelect')}`);
 }

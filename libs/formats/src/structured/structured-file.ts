@@ -1,6 +1,7 @@
 import { warning } from '../file-warnings.ts';
 import { withoutComments } from '../json-comments.ts';
 import { LineError } from '../line-error.ts';
+import type { Say } from '../option-words.ts';
 import { Assignments } from '../variable-limits.ts';
 import { readParameterStore, readSecretsManager, secretFieldOf } from './aws.ts';
 import { readCompose } from './compose.ts';
@@ -38,7 +39,7 @@ export async function parseStructured(
     throw new LineError(second.line, 'the file contains more than one document. Import each of them separately');
   if (exportReaders.some((read) => read(root, found, options))) return found;
   if (root.kind !== 'object')
-    throw new LineError(root.line, `expected one object with names and values. ${conversionOf(root, format)}`);
+    throw new LineError(root.line, (say) => `expected one object with names and values. ${conversionOf(root, format, say)}`);
   assertNoSelection(options.select, root.line);
   // Without the option, this loop names the first value that is not a string.
   for (const [name, value] of root.fields) found.addNested(name, value, false);
@@ -59,9 +60,9 @@ function flatVariables(fields: ReadonlyMap<string, Tree>, found: FoundVariables,
   return { variables, warnings: [...found.warnings, ...warnings], secretNames: new Set([name]) };
 }
 
-function conversionOf({ kind }: Tree, format: 'json' | 'yaml'): string {
+function conversionOf({ kind }: Tree, format: 'json' | 'yaml', say: Say): string {
   if (kind === 'list') return `Convert a list of names and values with '${format === 'json' ? 'jq' : 'yq'} from_entries'`;
   return format === 'json'
     ? "If a string contains the JSON, unpack it with 'jq -r .'"
-    : 'For lines with NAME=value, add --format dotenv';
+    : `For lines with NAME=value, ${say('addFormat')} dotenv`;
 }

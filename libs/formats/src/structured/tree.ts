@@ -1,6 +1,7 @@
 import { unreachable } from '@env-cli/support';
 
 import { LineError } from '../line-error.ts';
+import { textIn, type Wording } from '../option-words.ts';
 
 /** A value of JSON or YAML. The line of a field is that of its name. */
 export type Tree = { readonly line: number } &
@@ -56,10 +57,11 @@ export function recordsOf(tree: Tree | undefined, ...names: readonly string[]): 
 }
 
 /** Throws a {@link LineError} unless the value is a scalar. `advice` follows the message for a list or an object. */
-export function textOf(name: string, tree: Tree, advice = ''): string {
+export function textOf(name: string, tree: Tree, advice: Wording = ''): string {
   if (tree.kind === 'scalar') return tree.text;
-  const problem = 'problem' in tree ? tree.problem : `is ${tree.kind === 'list' ? 'a list' : 'an object'}, not a string${advice}`;
-  throw new LineError(tree.line, `${name} ${problem}`);
+  if ('problem' in tree) throw new LineError(tree.line, `${name} ${tree.problem}`);
+  const kind = tree.kind === 'list' ? 'a list' : 'an object';
+  throw new LineError(tree.line, (say) => `${name} is ${kind}, not a string${textIn(advice, say)}`);
 }
 
 /** Returns compact JSON, in which numbers keep all their digits. */
