@@ -11,5 +11,6 @@ test.each([
   ['OTHER', 'it is away. Use the consistency eventual (--consistency eventual)', 'it is away. Use the consistency eventual'],
   ['SCHEMA_VIOLATION', 'HOSTS must match a[0]', 'HOSTS must match a[0]'],
 ] as const)('the console shows the refusal %s "%s" without a path or an option', (reason, sent, shown) => {
-  expect(wordingOf(reason, sent).message).toBe(shown);
+  const field = reason === 'INVALID_FIELD' ? sent.split(': ')[0] : undefined;
+  expect(wordingOf(reason, sent, field).message).toBe(shown);
 });

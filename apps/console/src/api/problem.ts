@@ -1,6 +1,6 @@
 import { Code, ConnectError } from '@connectrpc/connect';
 import { releasedSettingIn, releasedShortProblemIn } from '@env-cli/support';
-import { ErrorInfoSchema, type Reason, reasonTable } from '@env-cli/wire/messages';
+import { BadRequestSchema, ErrorInfoSchema, type Reason, reasonTable } from '@env-cli/wire/messages';
 
 import { capitalized } from '../base/wording.ts';
 import { wordingOf } from './refusal-wording.ts';
@@ -48,7 +48,8 @@ export function problemOf(error: unknown): Problem {
   const sent = info?.reason === 'REQUEST_INCOMPLETE' ? 'DEADLINE_EXCEEDED' : (info?.reason ?? '');
   const reason = Object.hasOwn(reasonTable, sent) ? (sent as Reason) : 'OTHER';
   const metadata = info?.metadata ?? {};
-  const wording = wordingOf(reason, error.rawMessage);
+  const field = error.findDetails(BadRequestSchema)[0]?.fieldViolations[0]?.field;
+  const wording = wordingOf(reason, error.rawMessage, field);
   const { atField } = wording;
   if (atField === undefined) return { reason, metadata, ...wording };
   const { setting, short_problem: short } = metadata;

@@ -3,7 +3,6 @@ import type { Reason } from '@env-cli/wire/messages';
 import { capitalized } from '../base/wording.ts';
 
 const fieldReasons: ReadonlySet<Reason> = new Set(['INVALID_FIELD', 'TOO_LARGE']);
-const fieldStart = /^((?:\w+(?:\[[^\]]*\])?\.)*\w+(?:\[[^\]]*\])?): (.*)$/s;
 const indexedPath = /\b(?:\w+\.)*\w+\[\d+\](?:\.\w+(?:\[\d+\])?)*/g;
 const option = /\s--[a-z][a-z-]*/;
 
@@ -23,13 +22,12 @@ function withoutOptions(message: string): string {
   return [problem, ...advice.filter((sentence) => !option.test(sentence))].join(' ');
 }
 
-/** The message of a member in the words of the console, with the path of the wrong field if it names one. */
-export function wordingOf(reason: Reason, sent: string): { message: string; field?: string; atField?: string } {
+/** The message of a member in the words of the console. The message about a wrong field begins with its path. */
+export function wordingOf(reason: Reason, sent: string, field?: string): { message: string; field?: string; atField?: string } {
   // The console has a dialog in place of the command that protects.
   const message = withoutOptions(sent.replace(/: `env-cli protect .*`\.?$/, '.').replace('both in one command', 'both together'));
   if (!fieldReasons.has(reason)) return { message };
-  const [, field, rest = message] = fieldStart.exec(message) ?? [];
-  const text = rest.replaceAll(indexedPath, labelOf);
+  const text = (field === undefined ? message : message.slice(`${field}: `.length)).replaceAll(indexedPath, labelOf);
   if (field === undefined) return { message: text };
   return { message: `${capitalized(labelOf(field))}: ${text}`, field, atField: capitalized(text) };
 }
