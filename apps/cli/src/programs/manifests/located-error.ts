@@ -10,7 +10,7 @@ import type { EnvironmentStep } from './plan.ts';
 export function locatedError(error: unknown, source: Source | undefined, now: Date, attempt: Attempt = {}): CliError {
   const { exitCode, message } = failureOf(error, { ...attempt, checkCommand: 'env-cli diff -f PATH' }, now);
   const isLocated = source !== undefined && exitCode !== exitCodes.unavailable;
-  return new CliError(exitCode, isLocated ? `${formatSource(source)}: ${message}` : message);
+  return new CliError(exitCode, isLocated ? `${formatSource(source)}: ${message}` : message, { cause: error });
 }
 
 /** Finds the object and the variable that a refusal of a write of these steps concerns. */
@@ -58,6 +58,13 @@ export function needsSplit({ length }: readonly EnvironmentStep[]): CliError {
   return refusedError(
     `the changes of ${formatCount(length, 'environment')} do not fit into one atomic write. To allow several writes, add --split.`,
   );
+}
+
+/** The message for a plan of which a part is written. It must not say that nothing was written. */
+export function problemAfterWrites(error: CliError): string {
+  if (error instanceof WithoutEffectError) return error.problem;
+  // A busy member says that about the one call.
+  return error.cause instanceof EnvCliError && error.cause.reason === 'TOO_BUSY' ? 'the cluster is too busy.' : error.message;
 }
 
 export function withNothingWritten(error: CliError): CliError {

@@ -2,13 +2,20 @@ import { isDeepStrictEqual } from 'node:util';
 
 import type { Client, Warning } from '@env-cli/client';
 
-import { CliError, WithoutEffectError } from '../../errors/cli-error.ts';
+import { CliError } from '../../errors/cli-error.ts';
 import type { Invocation } from '../../invocation.ts';
 import { formatCount } from '../../output/text.ts';
 import { MirrorWait } from '../../writing/mirror-wait.ts';
 import { sendWrite } from '../../writing/send-write.ts';
 import { submits } from '../../writing/submission.ts';
-import { changedSincePlan, locatedError, locatedWriteError, needsSplit, withNothingWritten } from './located-error.ts';
+import {
+  changedSincePlan,
+  locatedError,
+  locatedWriteError,
+  needsSplit,
+  problemAfterWrites,
+  withNothingWritten,
+} from './located-error.ts';
 import { mirrorDifferences } from './mirror-step.ts';
 import { previewPlan } from './plan-preview.ts';
 import type { EnvironmentStep, MirrorStep, Plan, SchemaStep, WriteFlags } from './plan.ts';
@@ -52,7 +59,7 @@ export class PlanWriter {
         const part = `${this.#writtenObjects} of ${formatCount(schemas.length + environments.length + mirrors.length, 'object')}`;
         throw new CliError(
           error.exitCode,
-          `${error instanceof WithoutEffectError ? error.problem : error.message} The plan was applied in part: the first ${part}. The next run continues.`,
+          `${problemAfterWrites(error)} The plan was applied in part: the first ${part}. The next run continues.`,
         );
       }
       throw withNothingWritten(error);
