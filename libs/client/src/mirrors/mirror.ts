@@ -160,7 +160,7 @@ export interface EnvironmentDelivery {
 export interface StuckMirror {
   /** `(hidden)` for a mirror that you cannot see. Empty with the reason `unchecked`. */
   readonly mirror: string;
-  /** Set if the error is about an object that the mirror keeps until a person decides. */
+  /** Set if the error is about an object that the mirror keeps until a person decides. Not enumerable, so JSON omits it. */
   readonly kept?: KeptCause;
   /**
    * `dead-letter`: the delivery of `environment` failed permanently. Fix the cause in `error`, and call `mirrors.retry` or write
@@ -369,14 +369,16 @@ const stuckReasons: Readonly<Record<number, StuckMirror['reason']>> = {
 
 export function stuckMirrorOf(stuck: WireStuckMirror): StuckMirror {
   const { mirror, reason, environment, state, error } = stuck;
-  return {
+  const shown: StuckMirror = {
     mirror,
     reason: stuckReasons[reason] ?? 'unknown',
     environment,
     state: stateNames[state] ?? 'unknown',
     error,
-    ...keptOf(stuck),
   };
+  const { kept } = keptOf(stuck);
+  // Programs print the answer to a write as it is, and that output must stay the same.
+  return kept === undefined ? shown : Object.defineProperty(shown, 'kept', { value: kept, enumerable: false });
 }
 
 export function planItemOf(item: WirePlanItem): PlanItem {

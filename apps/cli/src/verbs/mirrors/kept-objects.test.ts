@@ -34,11 +34,14 @@ test.each([
     expect([kept, (await runWith(kept, line)).stderr.includes(advice)]).toEqual([kept, kept === cause]);
 });
 
-test.each(['mirror status m', 'cloud sync push --mirrors m'])('the data of %s is the same for a kept object', async (line) => {
-  const { stdout } = await runWith(KeptReason.NEWER, `${line} -o json`);
-  expect(stdout).toContain('other words');
-  expect(stdout).toBe((await runWith(KeptReason.NONE, `${line} -o json`)).stdout);
-});
+test.each(['mirror status m', 'mirror wait m', 'cloud sync push --mirrors m'])(
+  'the data of %s is the same for a kept object',
+  async (line) => {
+    const { stdout } = await runWith(KeptReason.NEWER, `${line} -o json`);
+    expect(stdout).toContain('other words');
+    expect(stdout).toBe((await runWith(KeptReason.NONE, `${line} -o json`)).stdout);
+  },
+);
 
 test('the summary of a pull mentions skipped objects', async () => {
   member.handlers['Clouds.Import'] = () => ({ written: true, unfitObjects: [{ key: 'K', reason: 'is disabled' }] });
