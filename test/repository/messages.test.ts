@@ -39,15 +39,19 @@ const allowed: Readonly<Record<string, Readonly<Record<string, number>>>> = {
     'libs/outbox/src/provider.ts': 1,
     'libs/providers/registry/src/backups/backup-source.ts': 1,
   },
-  // This is not ideal, because the advice in a message has no structure yet.
-  'advice is adapted or shortened for display; with other words, a person sees the original': {
+  'a quoted command is markup, whatever the words around it are': {
     'apps/cli/src/output/proposed-commands.ts': 1,
-    'apps/cli/src/programs/machines/rebuild/retire-machine.ts': 1,
+  },
+  // This is not ideal, because advice in these messages has no structure yet. With other words, a person sees the original.
+  'the console replaces the flags in advice of members and providers, which the API sends only as text': {
     'apps/console/src/api/refusal-wording.ts': 1,
-    'apps/console/src/editing/import-advice.ts': 4,
     'apps/console/src/mirrors/adoption-advice.ts': 4,
     'apps/console/src/mirrors/target-fields.tsx': 1,
+  },
+  'a failure of the federation, also from a released region, has no field that says whether it names a next step': {
     'apps/server/src/calls/errors/rows.ts': 1,
+  },
+  'a stopping trial omits one warning of its members': {
     'apps/server/src/subcommands/trial/trial-member.ts': 1,
   },
 };

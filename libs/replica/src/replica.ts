@@ -46,8 +46,8 @@ export interface ReplicaPorts {
   readonly clock: Clock;
   /** Asks the host to call `turn` soon. After a pause, it must first deliver all input that has arrived. Called at most once per turn. */
   readonly wake: () => void;
-  /** Reports an event to the operator in one sentence, which never contains a user's value. */
-  readonly report: (message: string) => void;
+  /** Reports an event to the operator in one sentence, which never contains a user's value. `code` is for programs. */
+  readonly report: (message: string, code?: 'leader-stopped') => void;
 }
 
 export interface ReplicaOptions {
@@ -229,7 +229,7 @@ export class Replica {
   /** Called when the process of another member has stopped, after its last message. See `detectStop`. */
   peerStopped(peer: MemberId): void {
     if (peer === this.#leader)
-      this.#ports.report(`the leader, member ${peer}, has stopped: its peer address refuses connections`);
+      this.#ports.report(`the leader, member ${peer}, has stopped: its peer address refuses connections`, 'leader-stopped');
     this.#enqueueInput({ kind: 'peer-stopped', peer });
   }
 

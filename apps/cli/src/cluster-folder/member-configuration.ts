@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 
 import { parse, TomlError } from 'smol-toml';
 
-import { refusedError } from '../errors/cli-error.ts';
+import { ErrorWithAdvice, exitCodes, refusedError } from '../errors/cli-error.ts';
 
 /** A file `member.toml`. Only the server checks its values. */
 export interface MemberConfiguration {
@@ -30,12 +30,20 @@ export function parseConfiguration(text: string, where: string): MemberConfigura
   } catch (error) {
     if (!(error instanceof TomlError)) throw error;
     // The further lines of the message quote the file, which can contain a credential.
-    throw refusedError(`${where}, line ${error.line}: ${error.message.split('\n')[0]}. Correct the file`);
+    throw new ErrorWithAdvice(
+      exitCodes.refused,
+      `${where}, line ${error.line}: ${error.message.split('\n')[0]}`,
+      'Correct the file',
+    );
   }
   const required = (name: string): string => {
     const value = options.get(name);
     if (typeof value === 'string' || typeof value === 'number') return String(value);
-    throw refusedError(`${where} does not set ${name}. Add the line that 'env-cli cluster init' wrote`);
+    throw new ErrorWithAdvice(
+      exitCodes.refused,
+      `${where} does not set ${name}`,
+      "Add the line that 'env-cli cluster init' wrote",
+    );
   };
   return {
     clusterId: required('server.cluster_id'),

@@ -34,6 +34,17 @@ export function refusedError(message: string, options?: ErrorOptions): CliError 
   return new CliError(exitCodes.refused, message, options);
 }
 
+/** An error whose problem can also appear within another message. */
+export class ErrorWithAdvice extends CliError {
+  /** The message without its advice. */
+  readonly problem: string;
+
+  constructor(exitCode: number, problem: string, advice: string, separator = '. ') {
+    super(exitCode, `${problem}${separator}${advice}`);
+    this.problem = problem;
+  }
+}
+
 /** A refusal whose message says that the command has had no effect. */
 export class WithoutEffectError extends CliError {
   /** The message without this statement, for a command that has had an effect in an earlier step. */

@@ -57,7 +57,7 @@ async function start(options: OptionValues, log: Log, signal: AbortSignal, times
         entryTimes: times?.buffer ?? null,
         signal,
       },
-      ({ level, message }) => log[level](message),
+      ({ level, message, ...facts }) => log[level](facts, message),
     );
   } catch (error) {
     if (error instanceof MemberRefused && error.code === peerAddressUnavailable) throw new StartRefused('address', error.message);

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 
 import { shellWord } from '@env-cli/support';
 
-import { CliError, exitCodes, refusedError } from '../../errors/cli-error.ts';
+import { CliError, ErrorWithAdvice, exitCodes, refusedError } from '../../errors/cli-error.ts';
 import { installationRoot } from '../../installation.ts';
 import type { Io } from '../../output/io.ts';
 import { oneLine } from '../../output/text.ts';
@@ -30,15 +30,12 @@ const uploadBytesMax = 1024 * 1024;
 const responsePrefix = 'env-cli ';
 
 /** A session has failed. */
-export class Unreachable extends CliError {
-  /** The message without its advice. */
-  readonly problem: string;
+export class Unreachable extends ErrorWithAdvice {
   /** The machine has responded, and refused the session. */
   readonly isAlive: boolean;
 
   constructor(problem: string, advice: string, isAlive: boolean) {
-    super(exitCodes.unavailable, `${problem}\n${advice}`);
-    this.problem = problem;
+    super(exitCodes.unavailable, problem, advice, '\n');
     this.isAlive = isAlive;
   }
 }
@@ -180,7 +177,7 @@ export function printable(text: string): string {
 
 export function failureOf(code: number | null, messages: string, host: string, user: string): CliError {
   if (code === lockedExitCode)
-    return new CliError(exitCodes.conflict, `another job works on ${host}. Wait for its end, and run the command again`);
+    return new ErrorWithAdvice(exitCodes.conflict, `another job works on ${host}`, 'Wait for its end, and run the command again');
   const trial = `ssh ${shellWord(`${user}@${host}`)} ${user === 'root' ? '' : 'sudo -n '}node --version`;
   const check = `Check that '${trial}' asks nothing and shows 18 or newer`;
   const said = printable(messages) || 'ssh has ended';

@@ -126,7 +126,7 @@ export class ConsensusThread implements ThreadService<ConsensusReport> {
         origin: this.#apiMessages,
         clock: { monotonicMs: processMs, wallMs: () => Date.now() },
         wake: this.#scheduler.schedulePromptly,
-        report: (message) => host.log('warn', message),
+        report: (message, code) => host.log('warn', message, code),
       },
     );
     this.#replica.replacements(peerRegistry.replacements);

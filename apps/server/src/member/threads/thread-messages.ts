@@ -141,6 +141,8 @@ export type ApplyToApi =
 export interface ThreadLog {
   readonly level: 'info' | 'warn' | 'error';
   readonly message: string;
+  /** Set if a program acts on the line. */
+  readonly code?: string;
 }
 
 /** Messages from a worker to the thread that started it. */

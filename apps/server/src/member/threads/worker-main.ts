@@ -17,7 +17,7 @@ export interface ThreadService<Opened> {
 
 /** Functions for the service of a worker. */
 export interface ThreadHost {
-  log(level: ThreadLog['level'], message: string): void;
+  log(level: ThreadLog['level'], message: string, code?: string): void;
   /** Reports a fatal error. It runs the functions of `onExit` and notifies the thread that started the worker. */
   fail(error: unknown): void;
   /**
@@ -50,7 +50,7 @@ export async function runThread<Opened>(open: (start: never, host: ThreadHost) =
     send({ kind: 'closed' });
   };
   const host: ThreadHost = {
-    log: (level, message) => send({ kind: 'log', log: { level, message } }),
+    log: (level, message, code) => send({ kind: 'log', log: { level, message, ...(code && { code }) } }),
     fail: (error) => {
       if (ended) return;
       send({ kind: 'failed', ...failureOf(error) });

@@ -1,6 +1,6 @@
 import type { FolderMember } from '../../../cluster-folder/cluster-folder.ts';
 import { parseConfiguration } from '../../../cluster-folder/member-configuration.ts';
-import { CliError } from '../../../errors/cli-error.ts';
+import { CliError, ErrorWithAdvice } from '../../../errors/cli-error.ts';
 import type { Job } from '../job.ts';
 import { quoted } from './restore-machine.ts';
 
@@ -37,6 +37,7 @@ export async function retireMachine(job: Job, { id, host }: FolderMember, inheri
     return `Member ${id} on ${host} is disabled, and its keys are deleted. Its data, audit log and local backups, and files that the folder lacks, remain there.`;
   } catch (error) {
     if (!(error instanceof CliError)) throw error;
-    return failed(error.message.split(/\. |\n/)[0]!);
+    // ssh and the machine can print several lines.
+    return failed((error instanceof ErrorWithAdvice ? error.problem : error.message).split('\n')[0]!);
   }
 }
