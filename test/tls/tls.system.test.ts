@@ -130,6 +130,7 @@ describe('client certificates', () => {
     const refusal = await refusalOf({ caFile: join(certs, 'ca.pem') });
     expect(refusal).toMatchObject({ reason: 'CERTIFICATE_REFUSED', code: 'UNAUTHENTICATED' });
     expect(refusal?.message).toMatch(/requires a client certificate/);
+    expect(refusal?.failedConnections[0]?.problem).toBe('certificate-required');
   });
 
   test('a client certificate of an unknown CA is rejected immediately, with the reason', async () => {
@@ -150,6 +151,7 @@ describe('client certificates', () => {
     const refusal = await refusalOf(tlsOf('old'));
     expect(refusal).toMatchObject({ reason: 'CERTIFICATE_REFUSED' });
     expect(refusal?.message).toMatch(/your certificate \(.*user-old\.pem\) has expired, at /);
+    expect(refusal?.failedConnections[0]?.problem).toBe('client-certificate');
   });
 
   test('a client rejects members with a certificate of an unknown CA', async () => {

@@ -2,13 +2,14 @@ import { writeFileSync } from 'node:fs';
 import type { IncomingHttpHeaders } from 'node:http';
 import { join } from 'node:path';
 
-import { expect, test } from '@jest/globals';
+import { expect, jest, test } from '@jest/globals';
 
 import { useFolder } from '../../../../../test/kit/folder.ts';
 import { waiting } from '../../consuming/served.ts';
 import { LongPolls, pollsMax } from '../../serving/long-polls.ts';
 import { replyTo, type Site } from '../../serving/routes.ts';
-import { agentOptionsOf, type AgentFlags } from './agent-options.ts';
+import { agentOptionsOf, type AgentFlags, type AgentOptions } from './agent-options.ts';
+import { FollowedEnvironment } from './followed-environment.ts';
 import { listenerWarning } from './listener-warning.ts';
 
 const folder = useFolder();
@@ -196,4 +197,13 @@ test('the agent warns only of a listener without a password, or without TLS beyo
     [{ ...remote, listenCert: 'cert.pem', listenKey: 'key.pem' }, null],
   ];
   expect(cases.map(([flags]) => [flags, listenerWarning(agentOptionsOf(['a'], flags))])).toEqual(cases);
+});
+
+test.each([
+  [{ problem: 'any words', isMissing: true as const }, false],
+  [{ problem: 'it does not exist yet' }, true],
+])('the log of an agent mentions the problem %j of its cache: %s', (cache, isMentioned) => {
+  const environment = new FollowedEnvironment('a', {} as AgentOptions);
+  jest.spyOn(environment, 'cache', 'get').mockReturnValue({ path: 'cache', confirmedTime: null, ...cache });
+  expect(environment.description.endsWith(`; ${cache.problem}`)).toBe(isMentioned);
 });
