@@ -51,9 +51,6 @@ const allowed: Readonly<Record<string, Readonly<Record<string, number>>>> = {
   'a failure of the federation, also from a released region, has no field that says whether it names a next step': {
     'apps/server/src/calls/errors/rows.ts': 1,
   },
-  'a stopping trial omits one warning of its members': {
-    'apps/server/src/subcommands/trial/trial-member.ts': 1,
-  },
 };
 
 /** The simulator is a test too. */

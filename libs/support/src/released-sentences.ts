@@ -5,7 +5,7 @@
 
 import type { HoldCause, SilenceCause } from './causes.ts';
 
-/** A status below feature level 8 has no place for a cause, so this list also has the two sentences that 0.8.0 has added. */
+/** A status below feature level 8 has no place for a cause, so this list also has the two sentences that came after 0.7.0. */
 const holdSentences: readonly (readonly [string, HoldCause])[] = [
   ['it was disabled at the target.', 'disabled'],
   ['it is newer than the restored backup.', 'newer'],

@@ -690,7 +690,7 @@ describe('a program can start from the cache while the cluster is not available'
 
     test.each(damages)(
       'the error explains that the cache file is %s, and the live environment waits for the cluster',
-      async (_what, damage, more, why) => {
+      async (what, damage, more, why) => {
         const fake = await memberWithCache();
         const { address } = fake.member;
         await new Promise((resolve) => {
@@ -698,9 +698,10 @@ describe('a program can start from the cache while the cluster is not available'
         });
         damage(fileOf());
         const client = await impatientClientOf(address);
-        const { error } = await expired(() => client.live('shop/prod', options(more)));
+        const { error, live: waited } = await expired(() => client.live('shop/prod', options(more)));
         expect(error).toMatchObject({ reason: 'UNREACHABLE' });
         expect(error.message).toMatch(why);
+        expect(waited.status.cache?.isMissing === true).toBe(what === 'missing');
         expect(error.message).toContain('the cache ');
         await fake.restart(address);
         const live = await client.live('shop/prod', options(more)).ready;

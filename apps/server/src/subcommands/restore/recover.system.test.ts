@@ -4,6 +4,7 @@ import { join } from 'node:path';
 
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { checkBackup } from '@env-cli/snapshot-file';
+import { programResultIn, programResultVariable } from '@env-cli/support';
 import { Cluster, Consistency, Environments, MemberRole } from '@env-cli/wire';
 
 import { useFolder } from '../../../../../test/kit/folder.ts';
@@ -88,14 +89,12 @@ describe('recovery after the loss of a majority', () => {
 
   test('a recovered cluster has a new epoch and refuses old tokens', async () => {
     const dataDir = join(folder, 'new');
-    const restored = new Program([
-      'restore',
-      `--from=${backup()}`,
-      '--member-id=1',
-      `--data-dir=${dataDir}`,
-      `--members=1=${peers[0]}`,
-    ]);
+    const restored = new Program(
+      ['restore', `--from=${backup()}`, '--member-id=1', `--data-dir=${dataDir}`, `--members=1=${peers[0]}`],
+      { [programResultVariable]: '1' },
+    );
     expect(await restored.exited).toBe(0);
+    expect(programResultIn(restored.output)).toEqual({ droppedRequests: [] });
     const program = member(0, dataDir);
     programs.push(program);
     await program.ready();
@@ -132,6 +131,22 @@ describe('recovery after the loss of a majority', () => {
     expect(program.output).not.toContain('..');
     expect(readdirSync(folder)).not.toContain('x');
     expect(readdirSync(folder)).not.toContain('none');
+  });
+
+  test('a job of the command line learns whether a directory lacks a cluster', async () => {
+    await Promise.all(programs.map((program) => program.stop('SIGKILL')));
+    const waiting = member(0, join(folder, 'waiting'), '--bootstrap', `--members=1=${peers[0]},2=${peers[1]}`);
+    await waiting.waitForOutput('does not respond');
+    await waiting.stop();
+    const results = ['waiting', 'none'].map(async (name) => {
+      const args = ['recover', `--from-data-dir=${folder}/${name}`, `--to=${folder}/x`];
+      const program = new Program(args, { [programResultVariable]: '1' });
+      return [await program.exited, programResultIn(program.output)];
+    });
+    expect(await Promise.all(results)).toEqual([
+      [4, { lacksCluster: true }],
+      [4, { lacksCluster: false }],
+    ]);
   });
 });
 

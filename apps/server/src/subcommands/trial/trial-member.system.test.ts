@@ -5,6 +5,7 @@ import { expect, jest, test } from '@jest/globals';
 
 import { useFolder } from '../../../../../test/kit/folder.ts';
 import { asPlatform } from '../../../../../test/support/platform.ts';
+import { makeLog } from '../../base/observability/log.ts';
 import { type End, TrialMember } from './trial-member.ts';
 
 const folder = useFolder();
@@ -26,7 +27,10 @@ test.each([
 
 test('a stopping member of a trial reports its problems, but not that its leader has stopped too', async () => {
   const node = join(folder, 'slow-member');
-  const lines = ['the leader, member 2, has stopped: its peer address refuses connections', 'the disk is full'];
+  let warning = '';
+  const log = makeLog({ level: 'warn', format: 'text', memberId: 1, write: (line) => (warning = line.trim()) });
+  log.warn({ code: 'leader-stopped' }, 'any words');
+  const lines = [warning, 'the disk is full'];
   const script = `process.on('SIGTERM', () => console.error(${JSON.stringify(lines.join('\n'))}) ?? process.disconnect())`;
   writeFileSync(node, `#!/usr/bin/env node\n${script}.on('message', () => {}).send({ kind: 'ready' })`, { mode: 0o700 });
   const member = new TrialMember({ name: 'member 1', node, flags: [], onEnd: () => undefined });

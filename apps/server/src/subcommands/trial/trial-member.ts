@@ -18,7 +18,7 @@ const restartWindowMs = 60_000;
 const killedCodesOfWindows: readonly (number | null)[] = [1, 0xffff_ffff];
 
 /** When all members stop, a slow one can see the end of its leader before its own signal. That is no fault. */
-const stoppedLeaderWarning = /the leader, member \d+, has stopped/;
+const stoppedLeaderField = ' code=leader-stopped';
 
 /** How a process ended. */
 export interface End {
@@ -81,7 +81,7 @@ export class TrialMember {
     let hasAnnouncedEnd = false;
     for (const stream of [child.stdout, child.stderr])
       onLines(stream, (line) => {
-        if (this.#isStopping && stoppedLeaderWarning.test(line)) return;
+        if (this.#isStopping && line.includes(stoppedLeaderField)) return;
         lastLine = line;
         process.stderr.write(`${this.name} | ${line}\n`);
       });
