@@ -15,7 +15,7 @@ const defaultCosts: Readonly<Record<Tier, Cost>> = {
   quick: { processor: 0.5, duration: 1 },
   system: { processor: 5, duration: 10 },
   platforms: { processor: 10, duration: 20 },
-  long: { processor: 30, duration: 60 },
+  long: { processor: 100, duration: 240 },
 };
 
 function readCosts(): Record<string, Cost> {
