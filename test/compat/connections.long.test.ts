@@ -3,7 +3,7 @@ import { dirname, resolve } from 'node:path';
 
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 
-import { useFolder, writeIn } from '../kit/folder.ts';
+import { writeIn } from '../kit/folder.ts';
 import { runProgram } from '../kit/program.ts';
 import { Driver, keyHash } from '../sdks/driver.ts';
 import { useSdkCluster } from '../sdks/sdk-cluster.ts';
@@ -12,7 +12,7 @@ import { describeWhere } from '../support/capability.ts';
 import { bundledMember } from '../support/cluster.ts';
 import { condaPrograms } from '../support/conda-programs.ts';
 import { buildEnvCliRun } from '../support/env-cli-run.ts';
-import { install } from '../terraform/machine.ts';
+import { useProviderHome } from '../terraform/machine.ts';
 import { requirements } from '../terraform/provider-suite.ts';
 import { serverOf } from './packed-build.ts';
 
@@ -41,12 +41,11 @@ describeWhere('clients that have nothing but ENV_CLI_CONNECTION', sdksMissing, (
   let path: string;
 
   beforeAll(async () => {
-    home = useFolder();
+    home = await useProviderHome();
     const tofu = condaPrograms(requirements.tofu);
     assert.ok('bin' in tofu);
     path = [dirname(await buildEnvCliRun()), resolve('node_modules/.bin'), tofu.bin, process.env['PATH']].join(':');
     sdks = await buildDrivers(home);
-    await install(home);
     writeIn(home, 'main.tf', configuration);
     writeIn(home, 'main.mjs', program);
   });

@@ -1,14 +1,15 @@
-import assert from 'node:assert/strict';
-import { execFile, execFileSync } from 'node:child_process';
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { delimiter, join, resolve } from 'node:path';
-import { promisify } from 'node:util';
+import { execFileSync } from 'node:child_process';
+import { cpSync, mkdirSync, readFileSync, symlinkSync } from 'node:fs';
+import { delimiter, join } from 'node:path';
 
-import { run } from '../../apps/cli/src/testing/run-program.ts';
 import { folderOf } from '../compat/packed-build.ts';
-import { type LoginCluster, startLoginCluster } from '../http/login-cluster.ts';
+import { type Cluster, useCluster } from '../kit/cluster.ts';
+import { useFolder, writeIn } from '../kit/folder.ts';
+import { runProgram } from '../kit/program.ts';
+import { cliCommand } from '../kit/user.ts';
+import { sourceHash } from '../support/go-build.ts';
 import { go } from '../support/go-checks.ts';
+import { cachedToolAsync } from '../support/tool-cache.ts';
 import { secret, Workspace } from './workspace.ts';
 
 /** The code blocks of a section of the manual. */
@@ -31,28 +32,25 @@ variable "secret" {
 }`;
 
 /** A home folder with the installed provider, and three members with TLS and access control. */
-export interface Machine extends LoginCluster {
-  /** Runs the command line as the administrator. */
-  cli(line: string, stdin?: string): Promise<string>;
+export interface Machine extends Cluster {
+  readonly ca: string;
   emptyWorkspace(): Workspace;
-  /** Returns another home folder, which has the provider of a packed build. */
-  homeWith(build: string): Promise<string>;
   /** An initialized workspace with `var.secret`. Its identity is the service `team`, with a role for the folder of this name. */
   workspace(team: string, role: string): Promise<Workspace>;
 }
 
 /** `tofu` starts `terraformProgram`, which is the path of Terraform or of OpenTofu. */
-export async function startMachine(terraformProgram: string): Promise<Machine> {
-  const home = mkdtempSync(join(tmpdir(), 'env-cli-terraform-'));
+export async function useMachine(terraformProgram: string): Promise<Machine> {
+  const home = await useProviderHome();
   symlinkSync(terraformProgram, join(home, 'tofu'));
-  await install(home);
-  const members = await startLoginCluster(3);
-  const settings = Object.entries(members.adminEnv).map(([name, value]) => `${name}='${value}'`);
-  const program = `"${process.execPath}" "${resolve('dist/lib/env-cli.js')}"`;
-  writeFileSync(join(home, 'env-cli'), `#!/bin/sh\nexec env ${settings.join(' ')} ${program} "$@"\n`, { mode: 0o755 });
+  const cluster = await useCluster({ members: 3, access: true, http: true });
+  const { admin, client, origins, pem } = cluster;
+  const variables = { ...admin.env, NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'] ?? '' };
+  const words = [...Object.entries(variables).map((pair) => pair.join('=')), ...cliCommand];
+  writeIn(home, 'env-cli', `#!/bin/sh\nexec env '${words.join("' '")}' "$@"\n`, 0o755);
 
   const emptyWorkspace = (env: Readonly<Record<string, string>> = {}): Workspace =>
-    new Workspace(mkdtempSync(join(home, 'workspace-')), {
+    new Workspace(useFolder(), {
       HOME: home,
       PATH: [home, process.env['PATH']].join(delimiter),
       CHECKPOINT_DISABLE: '1',
@@ -61,54 +59,50 @@ export async function startMachine(terraformProgram: string): Promise<Machine> {
       ...fewCollections,
       ...env,
     });
-  const cli = async (line: string, stdin = ''): Promise<string> => {
-    const { exitCode, stdout, stderr } = await run(line.split(' '), { env: members.adminEnv, stdin, now: () => new Date() });
-    assert.equal(exitCode, 0, stderr);
-    return stdout.trim();
-  };
   return {
-    ...members,
-    cli,
+    ...cluster,
+    ca: readFileSync(pem('ca'), 'utf8'),
     emptyWorkspace,
-    async homeWith(build) {
-      const other = join(home, build);
-      mkdirSync(other);
-      await install(other, folderOf(build));
-      return other;
-    },
     async workspace(team, role) {
-      await cli(`grant service:default/${team} ${role} ${team}/`);
+      await admin.run(`grant service:default/${team} ${role} ${team}/`);
       const workspace = emptyWorkspace({
-        ENV_CLI_URL: members.origins.join(','),
-        ENV_CLI_CA: members.adminEnv['ENV_CLI_CA']!,
-        ENV_CLI_TOKEN: await cli(`token create ${team}`),
+        ENV_CLI_URL: origins.join(','),
+        ENV_CLI_CA: pem('ca'),
+        ENV_CLI_TOKEN: (await client.identities.createToken(team)).token,
         TF_VAR_secret: secret,
       });
       workspace.write(preamble, 'preamble.tf');
       await workspace.run('tofu init');
       return workspace;
     },
-    async close() {
-      await members.close();
-      rmSync(home, { recursive: true });
-    },
   };
 }
 
+/** Returns a home folder with the provider of this clone or of a packed build. It is built once for each state of the sources. */
+export async function useProviderHome(build?: string): Promise<string> {
+  const script = examples('Install')[0]!;
+  const sources = build === undefined ? ['sdk/terraform', 'sdk/go'].map(sourceHash) : [build];
+  const installed = await cachedToolAsync('terraform-provider', [await go('.', 'version'), script, ...sources], async (HOME) => {
+    const caches = JSON.parse(await go('.', 'env', '-json', 'GOENV', 'GOCACHE', 'GOPATH', 'GOMODCACHE')) as Record<
+      string,
+      string
+    >;
+    await runProgram(['sh', '-ec', script], {
+      cwd: build === undefined ? copyOfSources() : folderOf(build),
+      // Without symbols, the provider links faster, and each command of Terraform hashes a smaller file.
+      env: { ...process.env, ...caches, ...fewCollections, GOFLAGS: '-ldflags=-s', HOME },
+    });
+  });
+  const home = useFolder();
+  mkdirSync(join(home, '.terraform.d'));
+  symlinkSync(join(installed, '.terraform.d/plugins'), join(home, '.terraform.d/plugins'));
+  return home;
+}
+
 /** Copies the files that a clone has. */
-function copyOfSources(home: string): string {
-  const clone = join(home, 'clone');
+function copyOfSources(): string {
+  const clone = useFolder();
   const files = execFileSync('git', ['ls-files', '--cached', '--others', '--exclude-standard', 'sdk'], { encoding: 'utf8' });
   for (const file of files.trim().split('\n')) cpSync(file, join(clone, file));
   return clone;
-}
-
-/** Follows the manual. */
-export async function install(home: string, clone: string = copyOfSources(home)): Promise<void> {
-  const caches = JSON.parse(await go('.', 'env', '-json', 'GOENV', 'GOCACHE', 'GOPATH', 'GOMODCACHE')) as Record<string, string>;
-  await promisify(execFile)('sh', ['-ec', examples('Install')[0]!], {
-    cwd: clone,
-    // Without symbols, the provider links faster, and each command of Terraform hashes a smaller file.
-    env: { ...process.env, ...caches, ...fewCollections, GOFLAGS: '-ldflags=-s', HOME: home },
-  });
 }

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 
 import { replaced } from '../support/examples.ts';
-import { examples } from './machine.ts';
+import { examples, useProviderHome } from './machine.ts';
 import { cli, environment, key, machine, resource, revisionOf, valuesOf, variables } from './provider-suite.ts';
 import { hasSecret, secret } from './workspace.ts';
 
@@ -14,7 +14,7 @@ const replaceable = (values: string): string =>
   environment('again/a', `values = { A = "1" }`, key(1).replaceAll('KEY', 'OWN')) +
   variables('${envcli_environment.a.name}', `values = { ${values} }`, key(1));
 const keptVariables = async (): Promise<unknown> =>
-  (await machine.admin.environments.get('again/a', { variables: ['A', 'B'] })).environment.variables;
+  (await machine.client.environments.get('again/a', { variables: ['A', 'B'] })).environment.variables;
 
 /** The last test stops a member. */
 export function mainCases(): void {
@@ -71,7 +71,7 @@ export function mainCases(): void {
     );
     await cli('set drift/a A=2 KEY=other FOREIGN=1');
     await cli('unset drift/a B');
-    await machine.admin.environments.write({ operations: [{ kind: 'label', environment: 'drift/a', set: { b: '2' } }] });
+    await machine.client.environments.write({ operations: [{ kind: 'label', environment: 'drift/a', set: { b: '2' } }] });
     expect(await workspace.run('TF_VAR_secret= tofu apply -auto-approve', 1)).toContain('SECRET_MISSING');
     expect(await valuesOf('drift/a')).toEqual({ A: '2', KEY: 'other', FOREIGN: '1' });
     expect(await workspace.apply()).toMatch(/"b" = "2" -> null.*"KEY" = 0 -> 1/);
@@ -99,7 +99,7 @@ export function mainCases(): void {
     await workspace.run('tofu plan -detailed-exitcode');
     expect(await workspace.run('tofu plan -destroy')).toContain('Warning: RETURN_CANCELLED in warned/a');
     await cli(/'env-cli ([^']+)'/.exec((await workspace.apply(withPool(50, key(1)))).replaceAll(/\s+/g, ' '))![1]!);
-    expect((await machine.admin.requests.temporaryValues({ scope: 'warned/a' }).pages().next()).value!.items).toEqual([]);
+    expect((await machine.client.requests.temporaryValues({ scope: 'warned/a' }).pages().next()).value!.items).toEqual([]);
 
     workspace.write(withPool(50, key(2)) + environment('warned/b', 'values = { DB_PASSWORD = "x8Kq2mVz" }'));
     expect(await workspace.run('tofu plan')).toContain('Warning: LOOKS_LIKE_SECRET in warned/b');
@@ -146,7 +146,7 @@ export function mainCases(): void {
         resource('grant', 'it', 'subject = "bob"', 'role = "viewer"', 'scope = "released/"', 'expires = "2099-01-01T00:00:00Z"'),
     );
     const init = 'rm -r .terraform .terraform.lock.hcl; tofu init';
-    const home = await machine.homeWith('level-4-f1b3e8d');
+    const home = await useProviderHome('level-4-f1b3e8d');
     // Only the released provider leaves the namespace unknown.
     expect(await workspace.run(`export HOME='${home}' ENV_CLI_NAMESPACE=staging; ${init}; tofu apply -auto-approve`)).toMatch(
       /namespace = \(known after apply\).*4 added/,
@@ -178,11 +178,11 @@ export function mainCases(): void {
 
   test('an apply works without the first member, and no member has logged the secret', async () => {
     const workspace = await machine.workspace('outage', 'editor');
-    await machine.cluster.end(1);
+    await machine.processes.end(1);
     // A write that is in progress during an election can have an unknown outcome.
     await cli('create outage/a');
     await workspace.apply(variables('outage/a', key(1)));
     expect(await valuesOf('outage/a')).toEqual({ KEY: 'SECRET' });
-    expect(machine.cluster.members.some(({ log }) => hasSecret(log))).toBe(false);
+    expect(machine.processes.members.some(({ log }) => hasSecret(log))).toBe(false);
   });
 }

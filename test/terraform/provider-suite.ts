@@ -1,19 +1,19 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 
-import { afterAll, beforeAll } from '@jest/globals';
+import { beforeAll } from '@jest/globals';
 
 import { describeWhere } from '../support/capability.ts';
 import { condaPrograms } from '../support/conda-programs.ts';
 import { goMissing } from '../support/go-checks.ts';
-import { type Machine, startMachine } from './machine.ts';
+import { type Machine, useMachine } from './machine.ts';
 import { secret } from './workspace.ts';
 
 export const requirements = { tofu: 'opentofu=1.11.5', terraform: 'terraform=1.15.5' } as const;
 
 export let machine: Machine;
 
-export const cli = (line: string, stdin?: string): Promise<string> => machine.cli(line, stdin);
+export const cli = async (line: string, stdin = ''): Promise<string> => (await machine.admin.run(line, { stdin })).stdout.trim();
 export const resource = (type: string, label: string, ...lines: readonly string[]): string =>
   `resource "envcli_${type}" "${label}" {\n${lines.join('\n')}\n}\n`;
 export const environment = (name: string, ...lines: readonly string[]): string =>
@@ -30,7 +30,7 @@ export async function valuesOf(name: string): Promise<unknown> {
 }
 
 export async function revisionOf(name: string): Promise<number> {
-  return (await machine.admin.environments.get(name)).environment.modifyRevision;
+  return (await machine.client.environments.get(name)).environment.modifyRevision;
 }
 
 /** Runs `tests` on a machine with this program and the provider. */
@@ -39,9 +39,8 @@ export function describeProvider(program: keyof typeof requirements, tests: () =
   describeWhere(`the provider with ${program}`, 'missing' in installed ? installed.missing : goMissing, () => {
     beforeAll(async () => {
       assert.ok('bin' in installed);
-      machine = await startMachine(join(installed.bin, program));
+      machine = await useMachine(join(installed.bin, program));
     }, 900_000);
-    afterAll(() => machine?.close());
     tests();
   });
 }

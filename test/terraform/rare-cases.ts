@@ -40,7 +40,7 @@ export function rareCases(): void {
     workspace.write(numbered(2));
     await workspace.run('tofu plan -out plan');
     await cli('set late/a A=urgent');
-    await machine.admin.environments.write({ operations: [{ kind: 'label', environment: 'late/a', set: { a: 'urgent' } }] });
+    await machine.client.environments.write({ operations: [{ kind: 'label', environment: 'late/a', set: { a: 'urgent' } }] });
     const output = await workspace.run('tofu apply plan', 1);
     for (const subject of ['A in', 'The labels of']) expect(output).toContain(`${subject} late/a changed after the plan`);
     expect(await valuesOf('late/a')).toEqual({ A: 'urgent', B: '1', KEY: 'SECRET' });
@@ -202,7 +202,7 @@ export function rareCases(): void {
     const exemptService = 'env-cli protect locked/prod --approvers lea,leo --exempt service:default/terraform';
     expect(await workspace.run(exemptService, 1)).toContain('env-cli certs user NAME');
 
-    await workspace.run(`mkdir certs; cp '${dirname(machine.adminEnv['ENV_CLI_CA']!)}'/ca*.pem certs\n${exemption}`);
+    await workspace.run(`mkdir certs; cp '${dirname(machine.pem('ca'))}'/ca*.pem certs\n${exemption}`);
     workspace.write(replaced(main, { '  token_file = "token"\n': certificate! }));
     expect(await workspace.run(`${commands}tofu plan -detailed-exitcode`)).toContain('4 added');
     expect(await valuesOf('locked/prod')).toMatchObject({ DB_URL: 'postgres://db.prod/pay', SIGNING_KEY: 'SECRET' });
@@ -211,9 +211,9 @@ export function rareCases(): void {
   });
 
   test('a job of GitHub Actions applies with its own identity', async () => {
-    const issuer = await TestIssuer.start(`${machine.issuer.url}/jobs`);
+    const issuer = await TestIssuer.start(`${machine.origins[0]}/jobs`);
     const settings = issuer.settings({ name: 'jobs', keys: JSON.stringify(issuer.keySet) });
-    await machine.admin.identities.setIssuer({ ...settings, tokenAgeMaxSeconds: 3_600 });
+    await machine.client.identities.setIssuer({ ...settings, tokenAgeMaxSeconds: 3_600 });
     await cli('grant jobs:deploy editor job/');
     const workspace = await machine.workspace('job', 'viewer');
     workspace.write(environment('job/a'));
@@ -267,7 +267,7 @@ export function rareCases(): void {
     const workspace = await machine.workspace('unknown', 'developer');
     const later =
       'resource "terraform_data" "x" { input = { name = "unknown/a", values = { A = "1" }, n = 1, space = "other" } }\nlocals { x = terraform_data.x.output }\n';
-    const { ENV_CLI_CERT: cert, ENV_CLI_KEY: certKey } = machine.adminEnv;
+    const { ENV_CLI_CERT: cert, ENV_CLI_KEY: certKey } = machine.admin.env;
     await workspace.apply(
       `${later}provider "envcli" {\nalias = "admin"\nnamespace = local.x.space\ncert_file = "${cert}"\nkey_file = "${certKey}"\n}\n` +
         resource('environment', 'a', 'name = local.x.name', 'values = local.x.values', key(1).replace('1', 'local.x.n')) +
@@ -352,7 +352,7 @@ export function rareCases(): void {
     const workspace = await machine.workspace('ice', 'developer');
     await cli('create ice/base A=1');
     await cli('link grant ice/base ice/app');
-    await machine.admin.environments.create('ice/app', { parents: ['ice/base'] });
+    await machine.client.environments.create('ice/app', { parents: ['ice/base'] });
     workspace.write('ephemeral "envcli_values" "a" { environment = "ice/app" }');
     expect(await workspace.run('tofu plan')).not.toContain('frozen');
     await cli('link revoke ice/base ice/app');

@@ -1,7 +1,9 @@
-import { execFile, execFileSync } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+
+import { attemptProgram } from '../kit/program.ts';
 
 const secretLines = Array.from({ length: 3 }, () => randomBytes(18).toString('hex'));
 
@@ -15,7 +17,7 @@ export function hasSecret(content: string | Buffer): boolean {
 }
 
 interface Outcome {
-  readonly exitCode: number | string;
+  readonly exitCode: number;
   /** Both streams, with single spaces in place of all white space. */
   readonly output: string;
   /** The places that contain the secret. */
@@ -40,13 +42,11 @@ export class Workspace {
     return readFileSync(join(this.folder, name), 'utf8');
   }
 
-  shell(script: string): Promise<Outcome> {
+  async shell(script: string): Promise<Outcome> {
     rmSync(join(this.folder, 'trace.log'), { force: true });
-    return new Promise<Omit<Outcome, 'leaks'>>((resolve) => {
-      execFile('sh', ['-ec', script], { cwd: this.folder, env: this.#env }, (error, stdout, stderr) => {
-        resolve({ exitCode: error === null ? 0 : (error.code ?? 'killed'), output: (stdout + stderr).replaceAll(/\s+/g, ' ') });
-      });
-    }).then((ended) => ({ ...ended, leaks: [...(hasSecret(ended.output) ? ['output'] : []), ...this.#filesWithSecret()] }));
+    const result = await attemptProgram(['sh', '-ec', script], { cwd: this.folder, env: this.#env });
+    const output = result.output.replaceAll(/\s+/g, ' ');
+    return { exitCode: result.exitCode, output, leaks: [...(hasSecret(output) ? ['output'] : []), ...this.#filesWithSecret()] };
   }
 
   /** Returns the output of a script that must have this exit code, and must leave the secret nowhere. */

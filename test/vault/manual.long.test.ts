@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { expect, test } from '@jest/globals';
 import { parse } from 'yaml';
 
 import { TestIssuer } from '../../libs/identity/src/testing/test-issuer.ts';
@@ -11,12 +11,7 @@ import { VaultUser } from './vault-user.ts';
 
 const tool = python('hvac', ['hvac==2.4.0']);
 
-let machine: ClientMachine;
-beforeAll(async () => {
-  machine = await ClientMachine.start();
-  await machine.connect();
-});
-afterAll(() => machine.close());
+const machine = await ClientMachine.start();
 
 async function outputAfterRecipe(...lines: string[]): Promise<string> {
   if ('missing' in tool) throw new Error(tool.missing);
@@ -51,11 +46,11 @@ describeWhere('hvac', 'missing' in tool ? tool.missing : null, () => {
 });
 
 test('with the inputs of the workflow, only a job of the production environment gets the values', async () => {
-  const { issuer, ca } = machine.members;
-  const github = new TestIssuer(`${issuer.url}/github`);
+  const { ca, cluster } = machine;
+  const github = new TestIssuer(`${cluster.origins[0]}/github`);
   await github.replaceKeys('first', 'RS256');
   machine.write('keys.json', JSON.stringify(github.keySet));
-  await machine.administer(
+  await cluster.admin.runAll(
     `issuer create github --preset github --audience env-cli --require repository_owner_id=1234 --url ${github.url} --keys ${machine.folder}/keys.json`,
     'grant github:5678/environment/production consumer payments/prod',
   );

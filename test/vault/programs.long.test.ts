@@ -5,11 +5,12 @@ import { delimiter, join } from 'node:path';
 import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
 import { parseAllDocuments } from 'yaml';
 
+import type { Result } from '../kit/program.ts';
 import { describeWhere, missingOf } from '../support/capability.ts';
 import { condaPrograms } from '../support/conda-programs.ts';
 import { buildGo } from '../support/go-build.ts';
 import { kubernetesOrSkip, KubernetesServer } from '../support/kubernetes-server.ts';
-import { ClientMachine, type Outcome } from './client-machine.ts';
+import { ClientMachine } from './client-machine.ts';
 import { mark, values } from './recipes.ts';
 import { compileSpringProgram } from './spring-program.ts';
 
@@ -17,8 +18,9 @@ import { compileSpringProgram } from './spring-program.ts';
 jest.setTimeout(20 * 60_000);
 
 const secretHash = createHash('sha256').update(values.SECRET_KEY).digest('hex');
-const success = (text: string): object => expect.objectContaining({ isSuccess: true, output: expect.stringContaining(text) });
-const failure = (text: string): object => expect.objectContaining({ isSuccess: false, output: expect.stringContaining(text) });
+const success = (text: string): object => expect.objectContaining({ exitCode: 0, output: expect.stringContaining(text) });
+const failure = (text: string): object =>
+  expect.objectContaining({ exitCode: expect.not.closeTo(0), output: expect.stringContaining(text) });
 
 function binOf(requirement: string): string {
   const found = condaPrograms(requirement);
@@ -26,14 +28,9 @@ function binOf(requirement: string): string {
   return found.bin;
 }
 
-let machine: ClientMachine;
-beforeAll(async () => {
-  machine = await ClientMachine.start();
-  await machine.connect();
-});
-afterAll(() => machine.close());
+const machine = await ClientMachine.start();
 
-const sh = (script: string): Promise<Outcome> =>
+const sh = (script: string): Promise<Result> =>
   machine.run('sh', ['-ec', script], { PATH: `${binOf('vault=2.0.1')}${delimiter}${process.env['PATH']}` });
 
 describeWhere('vault', missingOf('micromamba'), () => {
@@ -68,7 +65,7 @@ describeWhere('Spring Cloud Vault', missingOf('mvn', 'javac'), () => {
     classPath = await compileSpringProgram(machine.folder);
   });
 
-  function start(configuration: string): Promise<Outcome> {
+  function start(configuration: string): Promise<Result> {
     machine.write('application.yaml', configuration);
     return machine.run('java', ['-XX:TieredStopAtLevel=1', '-cp', classPath, 'Payments']);
   }
@@ -86,14 +83,14 @@ describeWhere('Spring Cloud Vault', missingOf('mvn', 'javac'), () => {
   });
 
   test('a Spring application starts if its environment does not exist', async () => {
-    await machine.administer('grant service:default/payments/api consumer payments/none');
+    await machine.cluster.admin.runAll('grant service:default/payments/api consumer payments/none');
     expect(await start(machine.recipe('Spring Cloud Vault').replace('payments/prod', 'payments/none'))).toEqual(
       success('started with null'),
     );
   });
 });
 
-const tofu = (line: string): Promise<Outcome> => machine.run(join(binOf('opentofu=1.11.5'), 'tofu'), line.split(' '));
+const tofu = (line: string): Promise<Result> => machine.run(join(binOf('opentofu=1.11.5'), 'tofu'), line.split(' '));
 const tofuRecipe = (): string => machine.recipe('Terraform and OpenTofu');
 const state = (): string => readFileSync(join(machine.folder, 'terraform.tfstate'), 'utf8');
 
@@ -109,8 +106,7 @@ describeWhere('OpenTofu with the Vault provider', missingOf('micromamba'), () =>
       join(mirrored, platform),
     );
     machine.write('main.tf', tofuRecipe());
-    const { isSuccess, output } = await tofu('init -plugin-dir=plugins');
-    if (!isSuccess) throw new Error(output);
+    (await tofu('init -plugin-dir=plugins')).expecting(0, 'tofu init');
   });
 
   test('the ephemeral resource delivers a secret, and leaves it in no output, plan or state', async () => {
@@ -150,7 +146,7 @@ describeWhere('External Secrets', missingOf('micromamba', 'go'), () => {
     if ('missing' in built) throw new Error(built.missing);
     ({ provider } = built);
     kubernetes = await KubernetesServer.start(kubernetesOrSkip()!);
-    const { ca } = machine.members;
+    const { ca } = machine;
     await kubernetes.call('POST', '/api/v1/namespaces', { metadata: { name: 'payments' } });
     await kubernetes.call('POST', '/api/v1/namespaces/payments/serviceaccounts', { metadata: { name: 'api' } });
     await kubernetes.call('POST', '/api/v1/namespaces/payments/configmaps', {
@@ -158,7 +154,7 @@ describeWhere('External Secrets', missingOf('micromamba', 'go'), () => {
       data: { 'ca.pem': ca },
     });
     machine.write('keys.json', JSON.stringify(await kubernetes.call('GET', '/openid/v1/jwks')));
-    await machine.administer(
+    await machine.cluster.admin.runAll(
       `issuer create k8s --preset kubernetes --url https://kubernetes.default.svc --audience env-cli --keys ${machine.folder}/keys.json`,
       'grant k8s:payments/api consumer payments/prod',
       'grant k8s:payments/api consumer payments/none',
@@ -166,7 +162,7 @@ describeWhere('External Secrets', missingOf('micromamba', 'go'), () => {
   });
   afterAll(() => kubernetes.stop());
 
-  function read(from = '', to = ''): Promise<Outcome> {
+  function read(from = '', to = ''): Promise<Result> {
     const objects = parseAllDocuments(machine.recipe('External Secrets').replace(from, to)).map((each) => JSON.stringify(each));
     const env = {
       KUBECONFIG: kubernetes.kubeconfig('provider'),
