@@ -1,13 +1,14 @@
-import { execFile, spawnSync } from 'node:child_process';
+import { spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { promisify } from 'node:util';
 
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { expect, test } from '@jest/globals';
 
-import { LocalCluster } from '../support/cluster.ts';
+import { useCluster } from '../kit/cluster.ts';
+import { useFolder, writeIn } from '../kit/folder.ts';
+import { atEnd } from '../kit/lifetime.ts';
+import { runProgram } from '../kit/program.ts';
 
 const pages = ['docs/sdk.md', 'libs/client/README.md'];
 /**
@@ -34,27 +35,19 @@ const examples = pages.flatMap((page, at) =>
   ),
 );
 
-let cluster: LocalCluster;
-let home: string;
+const { addresses, processes } = await useCluster({ needs: 'signals' });
+const home = useFolder();
 /** The output of the last example, which is the argument of the next one. */
 let printed = '';
 
-beforeAll(async () => {
-  cluster = await LocalCluster.start({ memberCount: 1 });
-  home = mkdtempSync(join(tmpdir(), 'env-cli-guide-'));
-  writeFileSync(join(home, 'env-cli.key'), randomBytes(32), { mode: 0o600 });
-  mkdirSync(folder, { recursive: true });
-  for (const { path, code } of examples) writeFileSync(path, code.replace(/connect\('[^']*'/, `connect('${cluster.addresses}'`));
-});
-afterAll(async () => {
-  rmSync(folder, { recursive: true, force: true });
-  rmSync(home, { recursive: true, force: true });
-  await cluster.close();
-});
+writeIn(home, 'env-cli.key', randomBytes(32));
+mkdirSync(folder, { recursive: true });
+atEnd(() => rmSync(folder, { recursive: true }));
+for (const { path, code } of examples) writeFileSync(path, code.replace(/connect\('[^']*'/, `connect('${addresses}'`));
 
 async function run(path: string): Promise<string> {
   const flags = ['--conditions=@env-cli/source', '--unhandled-rejections=strict'];
-  const { stdout, stderr } = await promisify(execFile)(process.execPath, [...flags, path, printed.trim()], { cwd: home });
+  const { stdout, stderr } = await runProgram([process.execPath, ...flags, path, printed.trim()], { cwd: home });
   expect(stderr).toBe('');
   return stdout;
 }
@@ -88,6 +81,6 @@ test('the examples pass the type check', () => {
 
 test('the example with a cache starts again without the cluster, and reports that', async () => {
   const example = examples.find(({ code }) => code.includes('cache: {'))!;
-  await cluster.end(1);
+  await processes.end(1);
   expect(await run(example.path)).toMatch(/^from the cache, away\ndb\.internal info 9 7\n$/);
 });

@@ -1,29 +1,15 @@
 import { randomBytes } from 'node:crypto';
-import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { connect, type Client, type Live } from '@env-cli/client';
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { connect, type Live } from '@env-cli/client';
+import { expect, test } from '@jest/globals';
 
-import { LocalCluster } from '../support/cluster.ts';
+import { useCluster } from '../kit/cluster.ts';
 
 /** Tests live environments with real members. libs/client tests them with a fake member. */
-let cluster: LocalCluster;
-let client: Client;
-let folder: string;
+const { addresses, admin, client, folder, processes } = await useCluster({ members: 3 });
 const key = randomBytes(32);
-
-beforeAll(async () => {
-  folder = mkdtempSync(join(tmpdir(), 'env-cli-live-'));
-  cluster = await LocalCluster.start();
-  client = await connect(cluster.addresses, { timeoutMs: 30_000 });
-});
-afterAll(async () => {
-  await client.close();
-  await cluster.close();
-  rmSync(folder, { recursive: true, force: true });
-});
 
 /** Waits until a live environment has these values. */
 async function comesTo(live: Live<object>, wanted: object): Promise<void> {
@@ -51,21 +37,19 @@ test('an environment whose last change was compacted can be followed', async () 
 
 test('a live environment receives every change while each member in turn is killed and restarted', async () => {
   await client.environments.create('live/through', { variables: { N: '0' } });
-  const own = await connect(cluster.addresses, { timeoutMs: 30_000 });
+  const own = await admin.client();
   const live = await own.live('live/through').ready;
   const revisions: number[] = [];
   live.onChange((change) => change.kind === 'values' && revisions.push(change.revision));
   let count = 0;
-  for (const { id } of cluster.members) {
-    await cluster.end(id);
+  for (const { id } of processes.members) {
+    await processes.end(id);
     for (let i = 0; i < 5; i++) await client.environments.set('live/through', { N: String(++count) });
     await comesTo(live, { N: String(count) });
-    cluster.startMember(id);
-    await cluster.ready();
+    await processes.startStopped();
   }
   expect(revisions).toEqual([...new Set(revisions)].toSorted((a, b) => a - b));
   expect(live.status).toMatchObject({ source: 'cluster', deleted: false });
-  await own.close();
 }, 180_000);
 
 test('a thousand live environments can run at the same time', async () => {
@@ -84,7 +68,7 @@ test('without the cluster, a program starts from its cache, which contains no re
   await client.environments.create('live/secret', { variables });
   const directory = join(folder, 'cache');
   const cache = { directory, key, afterMs: 500 };
-  const first = await connect(cluster.addresses);
+  const first = await connect(addresses);
   await first.live('live/secret', { cache }).ready;
   await first.close();
 
@@ -94,15 +78,15 @@ test('without the cluster, a program starts from its cache, which contains no re
   expect(secrets.filter(([, value]) => bytes.includes(value))).toEqual([]);
   expect(statSync(files[0]!).mode & 0o777).toBe(0o600);
 
-  for (const { id } of cluster.members) await cluster.end(id);
-  const second = await connect(cluster.addresses, { lazy: true });
+  for (const { id } of processes.members) await processes.end(id);
+  const second = await connect(addresses, { lazy: true });
   const live = await second.live('live/secret', { cache }).ready;
   expect(live.status).toMatchObject({ state: 'away', source: 'cache' });
   expect({ ...live.current }).toEqual(Object.fromEntries(secrets));
   const confirmed = new Promise<string>((resolve) => {
     live.onChange((change) => change.kind === 'values' && resolve(change.source));
   });
-  for (const { id } of cluster.members) cluster.startMember(id);
+  for (const { id } of processes.members) processes.startMember(id);
   expect(await confirmed).toBe('cluster');
   await second.close();
 });

@@ -1,11 +1,12 @@
-import { execFile } from 'node:child_process';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { promisify } from 'node:util';
 
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { beforeAll, expect, test } from '@jest/globals';
 
-import { LocalCluster } from '../support/cluster.ts';
+import { useCluster } from '../kit/cluster.ts';
+import { writeIn } from '../kit/folder.ts';
+import { runProgram } from '../kit/program.ts';
+import { cliCommand } from '../kit/user.ts';
 import { replaced } from '../support/examples.ts';
 
 const page = readFileSync('docs/nestjs.md', 'utf8');
@@ -40,25 +41,20 @@ const main = `
 /** The tests of docs/nestjs.md. `install` returns a project with the packed SDK and {@link nestPackages}. */
 export function nestjsRecipes(install: () => string): void {
   let folder: string;
-  let cluster: LocalCluster;
 
   const sh = async (command: string): Promise<string> => {
     const env = { PATH: `${folder}:${process.env['PATH']}`, HOME: folder };
-    return (await promisify(execFile)('sh', ['-ec', command], { cwd: folder, env, timeout: 120_000 })).stdout;
+    return (await runProgram(['sh', '-ec', command], { cwd: folder, env })).stdout;
   };
 
   beforeAll(async () => {
     folder = install();
-    const cli = `node "${resolve('dist/lib/env-cli.js')}"`;
-    await sh(`${cli} certs create certs --user alice --members 1 && cp certs/ca.pem .`);
-    const files = { ca: 'ca', cert: 'member-1', key: 'member-1-key' };
-    const tls = Object.entries(files).map(([flag, file]) => `--tls-${flag}=${folder}/certs/${file}.pem`);
-    cluster = await LocalCluster.start({ memberCount: 1, memberFlags: () => [...tls, '--client-certificates=optional'] });
-    const admin = `ENV_CLI_ENDPOINT=${cluster.addresses} ENV_CLI_CA=ca.pem ENV_CLI_CERT=certs/user-alice.pem ENV_CLI_KEY=certs/user-alice-key.pem`;
-    writeFileSync(join(folder, 'env-cli'), `#!/bin/sh\n${admin} exec ${cli} "$@"\n`, { mode: 0o755 });
-    await sh(
-      `env-cli grant alice admin; env-cli access dry-run; env-cli access on; env-cli create shop/prod POOL_SIZE=8; ${setup}`,
-    );
+    const cluster = await useCluster({ access: true });
+    cpSync(cluster.pem('ca'), join(folder, 'ca.pem'));
+    const words = [...Object.entries(cluster.admin.env).map((pair) => pair.join('=')), ...cliCommand];
+    writeIn(folder, 'env-cli', `#!/bin/sh\nexec env '${words.join("' '")}' "$@"\n`, 0o755);
+    await cluster.admin.run('create shop/prod POOL_SIZE=8');
+    await sh(setup!);
     for (const [name, source] of Object.entries({ sdk, grpc }))
       writeFileSync(join(folder, `${name}.ts`), replaced(source!, { 'env.example.com:7371': cluster.addresses }));
     writeFileSync(join(folder, 'main.js'), main);
@@ -66,7 +62,6 @@ export function nestjsRecipes(install: () => string): void {
       '--strict --skipLibCheck --experimentalDecorators --emitDecoratorMetadata --module nodenext --target es2023 --types node';
     await sh(`node "${resolve('node_modules/typescript/bin/tsc')}" ${flags} sdk.ts grpc.ts >&2`);
   }, 400_000);
-  afterAll(() => cluster?.close());
 
   test.each(['sdk', 'grpc'])(
     'the NestJS recipe %s reads a secret, sees its change, and lets the process end',

@@ -1,15 +1,14 @@
-import { spawn, spawnSync } from 'node:child_process';
-import { once } from 'node:events';
-import { cpSync, mkdtempSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { spawnSync } from 'node:child_process';
+import { cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { createInterface } from 'node:readline';
 
-import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { beforeAll, describe, expect, test } from '@jest/globals';
 import { build } from 'esbuild';
 
 import { pathOf } from '../clients/tools.ts';
-import { LocalCluster } from '../support/cluster.ts';
+import { type Cluster, useCluster } from '../kit/cluster.ts';
+import { useFolder } from '../kit/folder.ts';
+import { Program } from '../kit/program.ts';
 import { packedFile } from '../support/packed.ts';
 import { nestjsRecipes, nestPackages } from './nestjs-recipes.ts';
 import { oldestNode } from './oldest-node.ts';
@@ -20,7 +19,7 @@ const programs: readonly (readonly [name: string, node: string])[] = [
   ...(oldest === null ? [] : [['the oldest Node.js that is supported', oldest] as const]),
   ['the Node.js of this repository', process.execPath],
 ];
-let folder: string;
+const folder = useFolder();
 let tarball: string;
 
 /** Runs the same npm that started the test. */
@@ -45,12 +44,8 @@ function install(name: string, others: readonly string[] = []): string {
 }
 
 beforeAll(async () => {
-  folder = mkdtempSync(join(tmpdir(), 'env-cli-package-'));
   tarball = await packedFile('client');
   install('user');
-});
-afterAll(() => {
-  rmSync(folder, { recursive: true, force: true });
 });
 
 const installed = (...path: readonly string[]): string => join(folder, 'user', 'node_modules', '@env-cli', 'client', ...path);
@@ -94,23 +89,16 @@ function place(addresses: string): string {
 }
 
 /** Compiles the program and runs it with the given Node.js. Stops the cluster when the program prints `ready`. */
-async function output(node: string, cluster: LocalCluster): Promise<object> {
-  place(cluster.addresses);
+async function output(node: string): Promise<object> {
+  const { addresses, processes } = await useCluster({ needs: 'signals' });
+  place(addresses);
   const user = join(folder, 'user');
   spawnSync(process.execPath, [tsc, '-p', user]);
-  const child = spawn(node, ['--unhandled-rejections=strict', 'program.js'], { cwd: user });
-  const exited = once(child, 'exit');
-  let errors = '';
-  child.stderr.on('data', (chunk: Buffer) => {
-    errors += chunk.toString();
-  });
-  const lines: string[] = [];
-  for await (const line of createInterface({ input: child.stdout })) {
-    lines.push(line);
-    if (line === 'ready') await cluster.end(1);
-  }
-  const [code] = (await exited) as [number | null];
-  return { lines, errors, code };
+  const program = new Program([node, '--unhandled-rejections=strict', 'program.js'], { cwd: user });
+  await program.waitFor(/^ready$/m);
+  await processes.end(1);
+  const { exitCode, stdout, stderr } = await program.result();
+  return { lines: stdout.split('\n').slice(0, -1), errors: stderr, code: exitCode };
 }
 
 describe('a program that uses the package', () => {
@@ -132,33 +120,28 @@ describe('a program that uses the package', () => {
   });
 
   test.each(programs)('a program runs on %s with a real cluster, including a failure of the cluster', async (_name, program) => {
-    const cluster = await LocalCluster.start({ memberCount: 1 });
-    try {
-      expect(await output(program, cluster)).toEqual({
-        lines: [
-          'API_KEY=(secret) PORT=8080',
-          'ENVIRONMENT_EXISTS',
-          'CANCELLED',
-          '8081',
-          '8081',
-          '8081',
-          '1000',
-          'ready',
-          'cluster 8081 true',
-          'DEADLINE_EXCEEDED',
-          'CLIENT_CLOSED CLIENT_CLOSED',
-        ],
-        errors: '',
-        code: 0,
-      });
-    } finally {
-      await cluster.close();
-    }
+    expect(await output(program)).toEqual({
+      lines: [
+        'API_KEY=(secret) PORT=8080',
+        'ENVIRONMENT_EXISTS',
+        'CANCELLED',
+        '8081',
+        '8081',
+        '8081',
+        '1000',
+        'ready',
+        'cluster 8081 true',
+        'DEADLINE_EXCEEDED',
+        'CLIENT_CLOSED CLIENT_CLOSED',
+      ],
+      errors: '',
+      code: 0,
+    });
   });
 });
 
 describe('the ways to load the package', () => {
-  let cluster: LocalCluster;
+  let cluster: Cluster;
   let user: string;
 
   /** Runs Node.js with the address of the cluster, and without the options of this test run. */
@@ -179,9 +162,8 @@ describe('the ways to load the package', () => {
     user = join(folder, 'user', 'commonjs');
     cpSync('test/client/installed/commonjs', user, { recursive: true });
     writeFileSync(join(user, 'package.json'), '{}');
-    cluster = await LocalCluster.start({ memberCount: 1 });
+    cluster = await useCluster({ members: 1 });
   });
-  afterAll(() => cluster?.close());
 
   test.each(programs)('require and import give the same classes on %s', (_name, node) =>
     expect(run(node, user, 'both-forms.cjs')).toEqual(success),

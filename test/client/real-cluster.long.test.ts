@@ -1,30 +1,15 @@
-import { execFile } from 'node:child_process';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
-import { connect, type Client, type EnvCliError } from '@env-cli/client';
+import type { EnvCliError } from '@env-cli/client';
 import { until } from '@env-cli/support/testing';
-import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { describe, expect, test } from '@jest/globals';
 
 import { freePorts } from '../../apps/server/src/testing/free-ports.ts';
-import { LocalCluster } from '../support/cluster.ts';
+import { useCluster } from '../kit/cluster.ts';
 
 /** Tests the SDK and the command line with a real cluster. libs/client and apps/cli test them with a fake member. */
-let cluster: LocalCluster;
-let client: Client;
-let folder: string;
-
-beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'env-cli-real-'));
-  cluster = await LocalCluster.start();
-  client = await connect(cluster.addresses, { timeoutMs: 30_000 });
-});
-afterAll(async () => {
-  await client.close();
-  await cluster.close();
-  await rm(folder, { recursive: true });
-});
+const { addresses, admin, client, folder, processes } = await useCluster({ members: 3 });
 
 const reasonOf = (promise: Promise<unknown>): Promise<string> =>
   promise.then(
@@ -138,7 +123,7 @@ describe('the SDK with a real cluster', () => {
       client.environments.set(`failover/${i % 10}`, { N: String(i) }, { createIfAbsent: true, reason: String(i) }),
     );
     await writes[0];
-    await cluster.end(memberId);
+    await processes.end(memberId);
     const written = (await Promise.all(writes)).filter(({ changed }) => changed).map(({ revision }) => revision);
     const seen: { readonly revision: number; readonly reason: string }[] = [];
     for await (const event of watch) {
@@ -148,35 +133,21 @@ describe('the SDK with a real cluster', () => {
     expect(new Set(seen.map(({ revision }) => revision)).size).toBe(seen.length);
     expect(new Set(seen.map(({ reason }) => reason)).size).toBe(seen.length);
     expect(seen.map(({ revision }) => revision)).toEqual([first.revision, ...written].toSorted((a, b) => a - b));
-    cluster.startMember(memberId);
-    await cluster.ready();
+    await processes.startStopped();
   });
 });
 
-interface Ran {
-  readonly code: number;
-  readonly stdout: string;
-  readonly stderr: string;
-}
-
-function cli(...args: string[]): Promise<Ran> {
-  const env = { ...process.env, ENV_CLI_ENDPOINT: cluster.addresses };
-  return new Promise((resolve) => {
-    execFile(process.execPath, ['apps/cli/bin/env-cli.js', ...args], { env }, (error, stdout, stderr) => {
-      resolve({ code: error === null ? 0 : Number(error.code), stdout, stderr });
-    });
-  });
-}
+const cli = (...words: string[]) => admin.attempt(words);
 
 describe('the CLI with a real cluster', () => {
   test('an exported file has the same variables as the imported one', async () => {
     const path = join(folder, 'in.env');
     await writeFile(path, `# a file\nexport A=1\nB="two\nlines"\nC='it is "so"'\r\nD="it's $5 \\\\ \\"x\\""\n`);
-    expect(await cli('import', path, 'cli/env', '--create', '--secret-names', 'C')).toMatchObject({ code: 0, stdout: '' });
+    expect(await cli('import', path, 'cli/env', '--create', '--secret-names', 'C')).toMatchObject({ exitCode: 0, stdout: '' });
     const again = join(folder, 'again.env');
     await writeFile(again, (await cli('export', 'cli/env', '--reveal')).stdout);
     expect(await cli('import', again, 'cli/env', '--secret-names', 'C')).toMatchObject({
-      code: 0,
+      exitCode: 0,
       stderr: 'Nothing was changed, because the environment already has these values.\n',
     });
     expect(JSON.parse((await cli('export', 'cli/env', '--reveal', '-o', 'json')).stdout)).toEqual({
@@ -187,7 +158,7 @@ describe('the CLI with a real cluster', () => {
     });
     const shell = join(folder, 'env.sh');
     await writeFile(shell, `${(await cli('export', 'cli/env', '--reveal', '-o', 'shell')).stdout}printf %s "$D"`);
-    expect((await cli('run', 'cli/env', '--', 'sh', shell)).stdout).toBe('it\'s $5 \\ "x"');
+    expect((await admin.spawn(['run', 'cli/env', '--', 'sh', shell]).result()).stdout).toBe('it\'s $5 \\ "x"');
     expect(await readFile(path, 'utf8')).toContain('# a file');
   });
 
@@ -195,19 +166,19 @@ describe('the CLI with a real cluster', () => {
     await cli('create', 'cli/c', 'A=1');
     const { stdout } = await cli('set', 'cli/c', 'A=2', '-o', 'json');
     const { revision } = JSON.parse(stdout) as { revision: number };
-    const { code, stderr } = await cli('set', 'cli/c', 'A=3', '--if-revision', String(revision - 1));
-    expect(code).toBe(4);
+    const { exitCode, stderr } = await cli('set', 'cli/c', 'A=3', '--if-revision', String(revision - 1));
+    expect(exitCode).toBe(4);
     expect(stderr).toMatch(
       new RegExp(
         `^env-cli: cli/c is at revision ${revision}, not ${revision - 1} \\(changed by .*, \\d+ seconds? ago\\)\\. See 'env-cli diff cli/c ${revision - 1} ${revision}'\\.\\n$`,
       ),
     );
     expect(await cli('set', 'cli/c', '9=x')).toEqual({
-      code: 1,
+      exitCode: 1,
       stdout: '',
       stderr: expect.stringMatching(/^env-cli: '9': must start with a letter/),
     });
-    expect(await cli('get', 'cli/none')).toMatchObject({ code: 3 });
+    expect(await cli('get', 'cli/none')).toMatchObject({ exitCode: 3 });
   });
 
   test('a test of a paused mirror runs on the leader, through every member', async () => {
@@ -215,11 +186,11 @@ describe('the CLI with a real cluster', () => {
     await client.mirrors.create({ name: 'probed', prefix: 'probed/', target });
     await client.mirrors.pause('probed');
     const testers = new Set<number>();
-    for (const address of cluster.addresses.split(',')) {
-      const { code, stdout } = await cli('mirror', 'test', 'probed', '-o', 'json', '--endpoint', address);
+    for (const address of addresses.split(',')) {
+      const { exitCode, stdout } = await cli('mirror', 'test', 'probed', '-o', 'json', '--endpoint', address);
       const { header, ...report } = JSON.parse(stdout);
-      expect({ code, ...report }).toMatchObject({
-        code: 0,
+      expect({ exitCode, ...report }).toMatchObject({
+        exitCode: 0,
         passed: true,
         probe: expect.stringMatching(/^probed\/env-cli-probe-/),
         remaining: [],
@@ -234,13 +205,13 @@ describe('the CLI with a real cluster', () => {
     const directory = join(folder, 'mirrored');
     await cli('create', 'mirrored/a', 'X=1', '--label', 'mirror=yes');
     expect(await cli('mirror', 'create', 'real', '--file', directory, '--prefix', 'mirrored/', '--format', 'json')).toMatchObject(
-      { code: 0 },
+      { exitCode: 0 },
     );
-    expect(await cli('mirror', 'wait', 'real', '--timeout', '20s')).toMatchObject({ code: 0 });
+    expect(await cli('mirror', 'wait', 'real', '--timeout', '20s')).toMatchObject({ exitCode: 0 });
     expect((await cli('mirror', 'status', 'real')).stdout).toMatch(/mirrored\/a +synced/);
     expect((await cli('mirror', 'plan', 'real')).stdout).toMatch(/mirrored\/a.*unchanged/);
     expect((await cli('mirror', 'list')).stdout).toContain(directory);
-    expect(await cli('mirror', 'update', 'real', '--drift', 'report')).toMatchObject({ code: 0 });
+    expect(await cli('mirror', 'update', 'real', '--drift', 'report')).toMatchObject({ exitCode: 0 });
     expect(JSON.parse((await cli('mirror', 'list', '-o', 'json')).stdout)).toMatchObject({
       mirrors: [{ name: 'real', drift: 'report', prefix: 'mirrored/' }],
     });
@@ -248,45 +219,40 @@ describe('the CLI with a real cluster', () => {
     const path = join(directory, 'mirrored/b.json');
     await writeFile(path, 'another program');
     const failed = await cli('set', 'mirrored/b', 'X=1', '--create', '--wait', 'mirrored');
-    expect([failed.code, failed.stderr]).toEqual([
+    expect([failed.exitCode, failed.stderr]).toEqual([
       1,
       expect.stringMatching(
         /Mirror real could not deliver mirrored\/b \(blocked-by-policy\): .* Fix the error, then run 'env-cli mirror retry real mirrored\/b'\.\n$/,
       ),
     ]);
-    expect(await cli('mirror', 'wait', 'real', '--timeout', '1h')).toMatchObject({ code: 1 });
+    expect(await cli('mirror', 'wait', 'real', '--timeout', '1h')).toMatchObject({ exitCode: 1 });
     await rm(path);
-    expect(await cli('mirror', 'retry', 'real', 'mirrored/b')).toMatchObject({ code: 0 });
-    expect(await cli('mirror', 'wait', 'real', '--timeout', '20s')).toMatchObject({ code: 0 });
-    expect(await cli('mirror', 'delete', 'real')).toMatchObject({ code: 0 });
+    expect(await cli('mirror', 'retry', 'real', 'mirrored/b')).toMatchObject({ exitCode: 0 });
+    expect(await cli('mirror', 'wait', 'real', '--timeout', '20s')).toMatchObject({ exitCode: 0 });
+    expect(await cli('mirror', 'delete', 'real')).toMatchObject({ exitCode: 0 });
   });
 
   test('the status lists every member, including members that do not respond', async () => {
     const leader = (await client.cluster.status()).leaderId;
     const other = leader === 1 ? 2 : 1;
-    await cluster.end(other);
+    await processes.end(other);
     const { stdout } = await cli('cluster', 'status');
     expect(stdout).toMatch(/leader/);
     expect(stdout).toMatch(/unreached.*connection refused/);
-    cluster.startMember(other);
-    await cluster.ready();
+    await processes.startStopped();
   });
 
   test('the status shows the member behind a forwarded port, whose own address cannot be reached', async () => {
     const [unused] = await freePorts(1);
-    const hidden = await LocalCluster.start({ memberCount: 1, flags: [`--advertise=127.0.0.1:${unused}`] });
-    try {
-      const { code, stdout } = await cli('cluster', 'status', '--endpoint', hidden.addresses);
-      expect([code, stdout]).toEqual([0, expect.stringMatching(new RegExp(`:${unused}\\s+leader`))]);
-    } finally {
-      await hidden.close();
-    }
+    const hidden = await useCluster({ flags: [`--advertise=127.0.0.1:${unused}`] });
+    const { exitCode, stdout } = await cli('cluster', 'status', '--endpoint', hidden.addresses);
+    expect([exitCode, stdout]).toEqual([0, expect.stringMatching(new RegExp(`:${unused}\\s+leader`))]);
   });
 
   test('the highest member id remains after its member was removed', async () => {
     await until(async () => (await client.cluster.members()).members.every(({ connected }) => connected), 30_000);
     await client.cluster.removeMember(3);
-    await cluster.end(3);
+    await processes.end(3);
     await until(async () => (await client.cluster.members()).members.length === 2, 30_000);
     expect(JSON.parse((await cli('member', 'list', '-o', 'json')).stdout)).toMatchObject({ highestMemberId: 3 });
   });

@@ -1,23 +1,22 @@
 import { spawnSync } from 'node:child_process';
 
-import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { beforeAll, describe, expect, test } from '@jest/globals';
 
-import { LocalCluster } from '../support/cluster.ts';
+import { useCluster } from '../kit/cluster.ts';
 import { grpcurl, pathOf } from './tools.ts';
 
 const tool = pathOf(grpcurl());
 
 (tool === null ? describe.skip : describe)('grpcurl without proto files', () => {
-  let cluster: LocalCluster;
+  let addresses: string;
   beforeAll(async () => {
-    cluster = await LocalCluster.start({ memberCount: 1 });
+    // This process is blocked while grpcurl runs.
+    ({ addresses } = await useCluster({ needs: 'threads' }));
   });
-  afterAll(() => cluster.close());
 
   function run(args: readonly string[], request?: object) {
     const data = request === undefined ? [] : ['-d', JSON.stringify(request)];
-    const { apiAddress } = cluster.member(1);
-    return spawnSync(tool!, ['-plaintext', '-max-time', '20', ...data, apiAddress, ...args], { encoding: 'utf8' });
+    return spawnSync(tool!, ['-plaintext', '-max-time', '20', ...data, addresses, ...args], { encoding: 'utf8' });
   }
 
   function call(method: string, request: object): unknown {

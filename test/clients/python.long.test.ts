@@ -1,27 +1,22 @@
-import { spawnSync } from 'node:child_process';
 import { globSync, rmSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 
-import { LocalCluster } from '../support/cluster.ts';
+import { useCluster } from '../kit/cluster.ts';
+import { runProgram } from '../kit/program.ts';
 import { commandsBelow, envWith, newProject, shell } from './page.ts';
 import { pathOf, python } from './tools.ts';
 
 const tool = pathOf(python());
 
 (tool === null ? describe.skip : describe)('a Python client that is generated from the published .proto files', () => {
-  let cluster: LocalCluster;
   let generated: string;
   beforeAll(async () => {
     generated = newProject();
     await shell(commandsBelow('Python'), generated, envWith(dirname(tool!)));
-    cluster = await LocalCluster.start({ memberCount: 1 });
   });
-  afterAll(async () => {
-    rmSync(generated, { recursive: true, force: true });
-    await cluster.close();
-  });
+  afterAll(() => rmSync(generated, { recursive: true, force: true }));
 
   test('the commands of docs/grpc.md give Python modules and type stubs for the whole API', async () => {
     const names = globSync('proto/envcli/v1/*.proto').map((path) => basename(path, '.proto'));
@@ -31,9 +26,9 @@ const tool = pathOf(python());
     expect(await shell(commands, generated, envWith(dirname(tool!)))).toBe('');
   });
 
-  test('a Python client writes in a session, reads its writes, pipelines, watches, and reads error details', () => {
-    const { stdout, stderr } = spawnSync(tool!, ['test/clients/client.py', cluster.member(1).apiAddress], {
-      encoding: 'utf8',
+  test('a Python client writes in a session, reads its writes, pipelines, watches, and reads error details', async () => {
+    const { addresses } = await useCluster({ members: 1 });
+    const { stdout, stderr } = await runProgram([tool!, 'test/clients/client.py', addresses], {
       env: { ...process.env, PYTHONPATH: generated },
     });
     expect(stderr).toBe('');

@@ -1,10 +1,10 @@
-import { connect } from '@env-cli/client';
 import { Environments } from '@env-cli/wire';
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { expect, test } from '@jest/globals';
 
-import { LocalCluster } from '../support/cluster.ts';
+import { useCluster } from '../kit/cluster.ts';
+import { closedAtEnd } from '../kit/lifetime.ts';
 import { buildGo } from '../support/go-build.ts';
-import { type EncodingRelay, startEncodingRelay } from './encoding-relay.ts';
+import { startEncodingRelay } from './encoding-relay.ts';
 import { grpcurl, pathOf, python } from './tools.ts';
 import { grpcurlClient, programClient, type UnaryCall, type UnaryClient, type UnaryResult } from './unary-clients.ts';
 
@@ -29,20 +29,9 @@ const cases: readonly (UnaryCall & { readonly expected: Partial<UnaryResult> })[
   },
 ];
 
-let cluster: LocalCluster;
-let relay: EncodingRelay;
-
-beforeAll(async () => {
-  cluster = await LocalCluster.start({ memberCount: 1 });
-  const client = await connect(cluster.addresses);
-  await client.environments.create('existing');
-  await client.close();
-  relay = await startEncodingRelay(cluster.member(1).apiAddress);
-});
-afterAll(async () => {
-  relay.close();
-  await cluster.close();
-});
+const { addresses, admin } = await useCluster({ members: 1 });
+await admin.run('create existing');
+const relay = closedAtEnd(await startEncodingRelay(addresses));
 
 /** Replaces the values that change with each write by their types. */
 function comparable(results: readonly UnaryResult[]): unknown {
@@ -50,7 +39,7 @@ function comparable(results: readonly UnaryResult[]): unknown {
 }
 
 async function expectEqualWays(client: UnaryClient): Promise<void> {
-  const direct = await client(cluster.member(1).apiAddress, cases);
+  const direct = await client(addresses, cases);
   expect(direct).toMatchObject(cases.map(({ expected }) => expected));
   expect(direct.filter(({ code, details }) => code !== 0 && details.length === 0)).toEqual([]);
   expect(comparable(await client(relay.address, cases))).toEqual(comparable(direct));

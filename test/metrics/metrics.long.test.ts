@@ -2,11 +2,12 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { connect } from '@env-cli/client';
-import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { until } from '@env-cli/support/testing';
+import { beforeAll, describe, expect, test } from '@jest/globals';
 
 import { pathOf, python } from '../clients/tools.ts';
-import { LocalCluster, type MemberProcess } from '../support/cluster.ts';
+import { useCluster } from '../kit/cluster.ts';
+import type { LocalCluster, MemberProcess } from '../support/cluster.ts';
 
 interface Sample {
   readonly name: string;
@@ -74,8 +75,8 @@ const runtime = /^env_cli_(process|nodejs)_(?!anonymous)/;
     )?.value;
 
   beforeAll(async () => {
-    cluster = await LocalCluster.start();
-    const client = await connect(cluster.addresses);
+    const { client, processes } = await useCluster({ members: 3 });
+    cluster = processes;
     await client.mirrors.create({
       name: 'files',
       target: { provider: 'file', directory: join(cluster.directory, 'files'), format: 'dotenv' },
@@ -86,17 +87,16 @@ const runtime = /^env_cli_(process|nodejs)_(?!anonymous)/;
     // A dotenv file cannot contain this value, so that the delivery becomes a dead letter.
     await client.environments.create('c', { variables: { A: '\r' } });
     // The other members apply the report of the leader a little later.
-    for (const member of cluster.members) while (!/^env_cli_outbox_dead_letters 1$/m.test(await fetchMetrics(member)));
+    for (const member of cluster.members)
+      await until(async () => /^env_cli_outbox_dead_letters 1$/m.test(await fetchMetrics(member)));
     // The leader counts the objects of its mirrors after the first request for metrics.
     const costs = () => Promise.all(cluster.members.map((member) => fetchMetrics(member)));
-    while (!(await costs()).some((text) => text.includes('env_cli_mirror_monthly_cost_usd{'))) continue;
+    await until(async () => (await costs()).some((text) => text.includes('env_cli_mirror_monthly_cost_usd{')));
     byMember = new Map(await Promise.all(cluster.members.map(async (member) => [member.id, await familiesOf(member)] as const)));
     leader = [...byMember].find(
       ([, families]) => families.find(({ name }) => name === 'env_cli_raft_is_leader')!.samples[0]!.value === 1,
     )![0];
-    await client.close();
   });
-  afterAll(() => cluster.close());
 
   test('every member exports exactly the metrics of docs/metrics.md, each with HELP and TYPE', () => {
     const documented = rows.map(({ name, type }) => ({ name: name.replace(/_total$/, ''), type })).toSorted(byName);

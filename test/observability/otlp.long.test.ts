@@ -1,18 +1,17 @@
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
-import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { createGunzip } from 'node:zlib';
 
-import { connect } from '@env-cli/client';
 import { until } from '@env-cli/support/testing';
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { beforeAll, expect, test } from '@jest/globals';
 
 import { python } from '../clients/tools.ts';
-import { LocalCluster } from '../support/cluster.ts';
+import { useCluster } from '../kit/cluster.ts';
+import { useFolder, writeIn } from '../kit/folder.ts';
+import { closedAtEnd } from '../kit/lifetime.ts';
 
 const heads = new Set<string>();
 const bodies: string[] = [];
@@ -24,22 +23,19 @@ const receiver = createServer((request, response) => {
     return response.end('{}');
   });
 });
-let cluster: LocalCluster;
+await once(closedAtEnd(receiver).listen(0, '127.0.0.1'), 'listening');
+const { client, processes } = await useCluster({
+  flags: [
+    `--tracing-endpoint=http://127.0.0.1:${(receiver.address() as AddressInfo).port}`,
+    '--tracing-sample-one-in=1',
+    `--tracing-headers-file=${writeIn(useFolder(), 'headers', '\uFEFFX-API-Key: key-1\r\n')}`,
+  ],
+});
 
-const metrics = async (): Promise<string> => (await fetch(`http://127.0.0.1:${cluster.member(1).metricsPort}/metrics`)).text();
+const metrics = async (): Promise<string> => (await fetch(`http://127.0.0.1:${processes.member(1).metricsPort}/metrics`)).text();
 let metricsBeforeStop: string;
 
 beforeAll(async () => {
-  await once(receiver.listen(0, '127.0.0.1'), 'listening');
-  cluster = await LocalCluster.create({
-    memberCount: 1,
-    flags: [`--tracing-endpoint=http://127.0.0.1:${(receiver.address() as AddressInfo).port}`, '--tracing-sample-one-in=1'],
-    memberFlags: () => [`--tracing-headers-file=${join(cluster.directory, 'headers')}`],
-  });
-  writeFileSync(join(cluster.directory, 'headers'), '\uFEFFX-API-Key: key-1\r\n', { mode: 0o600 });
-  cluster.startMember(1);
-  await cluster.ready();
-  const client = await connect(cluster.addresses);
   await Promise.all(
     Array.from({ length: 40 }, (_, at) => client.environments.create(`app-${at}`, { variables: { A: 'hunter2' } })),
   );
@@ -48,18 +44,13 @@ beforeAll(async () => {
   await client.environments.get('app-0').catch(() => null);
   await client.close();
   metricsBeforeStop = await metrics();
-  await cluster.end(1, 'SIGTERM');
-});
-
-afterAll(async () => {
-  await cluster.close();
-  receiver.close();
+  await processes.end(1, 'SIGTERM');
 });
 
 test('a member sends all spans with its headers before it stops, and no value', () => {
   expect([...heads]).toEqual(['POST /v1/traces application/json key-1']);
   expect(bodies.join().match(/"name":"envcli.v1.Environments\/Write"/g)).toHaveLength(41);
-  expect(`${bodies.join()}${cluster.member(1).log}`).not.toMatch(/hunter2|key-1/);
+  expect(`${bodies.join()}${processes.member(1).log}`).not.toMatch(/hunter2|key-1/);
 });
 
 test('metrics count each call of a pipeline, and no deleted environment', () => {
@@ -73,15 +64,6 @@ test('metrics count each call of a pipeline, and no deleted environment', () => 
 test('the official schema of OTLP accepts the requests', () => {
   const tool = python('otlp', ['opentelemetry-proto==1.38.0']);
   if ('missing' in tool) throw new Error(tool.missing);
-  execFileSync(tool.path, [
-    '-m',
-    'pip',
-    'install',
-    '--quiet',
-    '--no-compile',
-    '--disable-pip-version-check',
-    'opentelemetry-proto==1.38.0',
-  ]);
   const spans = execFileSync(tool.path, ['test/observability/parse-otlp.py'], { input: bodies.join('\n'), encoding: 'utf8' });
   expect(spans).toContain('envcli.v1.Environments/Write SPAN_KIND_SERVER\npropose SPAN_KIND_INTERNAL\n');
 }, 300_000);

@@ -6,13 +6,13 @@ import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 
 import { until } from '@env-cli/support/testing';
-import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
+import { beforeAll, expect, jest, test } from '@jest/globals';
 
-import { run } from '../../apps/cli/src/testing/run-program.ts';
 import { freePorts } from '../../apps/server/src/testing/free-ports.ts';
-import { Program } from '../kubernetes/support/program.ts';
+import { type Cluster, useCluster } from '../kit/cluster.ts';
+import { closedAtEnd } from '../kit/lifetime.ts';
+import { Program } from '../kit/program.ts';
 import { describeWhere } from '../support/capability.ts';
-import { LocalCluster } from '../support/cluster.ts';
 import { debianPrograms } from '../support/debian-programs.ts';
 import { replaced } from '../support/examples.ts';
 import { prometheusProgram } from './prometheus.ts';
@@ -42,23 +42,23 @@ describeWhere(
         return response.end();
       });
     });
-    let cluster: LocalCluster;
+    let cluster: Cluster;
 
-    const path = (name: string): string => join(cluster.directory, name);
-    const cli = (line: string) => run([...line.split(' '), '--timeout', '60s'], { env: { ENV_CLI_ENDPOINT: cluster.addresses } });
-    const succeed = async (line: string): Promise<void> => expect(await cli(line)).toMatchObject({ exitCode: 0 });
+    const path = (name: string): string => join(cluster.folder, name);
+    const cli = (line: string) => cluster.admin.attempt(line);
+    const succeed = (line: string) => cluster.admin.run(line);
     const arrival = (name: string, mirror: string, status = 'firing'): Promise<Alert> =>
       until(() => {
         const ended = programs.find(({ isRunning }) => !isRunning);
-        if (ended !== undefined) throw new Error(ended.log());
+        if (ended !== undefined) throw new Error(ended.output);
         return received.find(
           (alert) => alert.labels['alertname'] === name && alert.labels['mirror'] === mirror && alert.status === status,
         );
       });
 
     beforeAll(async () => {
-      cluster = await LocalCluster.start({ memberCount: 1 });
-      await once(webhook.listen(0, '127.0.0.1'), 'listening');
+      cluster = await useCluster({ needs: 'mirrors' });
+      await once(closedAtEnd(webhook).listen(0, '127.0.0.1'), 'listening');
       const [own, manager] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`);
       const files = {
         // Only the waiting times differ from the rules that users get.
@@ -71,7 +71,7 @@ describeWhere(
             {
               job_name: 'env-cli',
               static_configs: [
-                { targets: [`127.0.0.1:${cluster.member(1).metricsPort}`], labels: { store: 'main', role: 'voter' } },
+                { targets: [`127.0.0.1:${cluster.processes.member(1).metricsPort}`], labels: { store: 'main', role: 'voter' } },
               ],
             },
           ],
@@ -112,13 +112,8 @@ describeWhere(
           '--rules.alert.resend-delay=1s',
         ],
       ];
-      programs.push(...commands.map((command) => new Program(command, { PATH: process.env['PATH'] })));
+      programs.push(...commands.map((command) => new Program(command, { env: { PATH: process.env['PATH'] } })));
     }, 600_000);
-    afterAll(async () => {
-      await Promise.all(programs.map((program) => program.stop('SIGKILL')));
-      webhook.close();
-      await cluster?.close();
-    });
 
     test('the alert of a failing mirror reaches a webhook with its name, a link that opens, and commands that end it', async () => {
       await succeed('set payments A=1 --create -n shop');

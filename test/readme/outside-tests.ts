@@ -1,14 +1,14 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { type Client, connect, type MirrorTarget } from '@env-cli/client';
+import type { Client, MirrorTarget } from '@env-cli/client';
 import { until } from '@env-cli/support/testing';
-import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { beforeAll, describe, expect, test } from '@jest/globals';
 
 import { TestProxy } from '../../libs/http/src/testing/index.ts';
 import { keyServiceProblem, mirrorProviders } from '../../libs/providers/registry/src/index.ts';
-import { type ClusterOptions, LocalCluster } from '../support/cluster.ts';
+import { type KitOptions, useCluster } from '../kit/cluster.ts';
+import { useFolder } from '../kit/folder.ts';
+import { atEnd, closedAtEnd } from '../kit/lifetime.ts';
 import { keyCases, targetCases } from './outside-cases.ts';
 import {
   missingServers,
@@ -38,13 +38,10 @@ export function describeOutsideCalls(way: 'direct' | 'proxied', installedServer:
     let servers: Servers;
 
     beforeAll(async () => {
-      folder = mkdtempSync(join(tmpdir(), 'env-cli-outside-'));
+      folder = useFolder();
       servers = await startServers();
+      atEnd(() => stopServers(servers));
     }, 600_000);
-    afterAll(async () => {
-      await stopServers(servers);
-      rmSync(folder, { recursive: true, force: true });
-    });
 
     test('every kind of target and every key service has a case', () => {
       const providers = Object.values(mirrorProviders).map(({ name }) => name);
@@ -56,23 +53,16 @@ export function describeOutsideCalls(way: 'direct' | 'proxied', installedServer:
     describe(`with ${way} connections`, () => {
       let proxy: TestProxy;
       let routes: Routes;
-      let options: ClusterOptions;
-      let cluster: LocalCluster;
+      let options: KitOptions;
       let client: Client;
 
       beforeAll(async () => {
-        proxy = await TestProxy.start();
+        proxy = closedAtEnd(await TestProxy.start());
         routes = await routesTo(servers, join(folder, way));
+        for (const relay of routes.relays.values()) closedAtEnd(relay);
         const env = { ...routes.env, ...(way === 'proxied' ? proxy.env : {}) };
-        options = { memberCount: 1, program: installedServer, env, flags: routes.flags };
-        cluster = await LocalCluster.start(options);
-        client = await connect(cluster.addresses, { timeoutMs: waitMs });
-      });
-      afterAll(async () => {
-        await client?.close();
-        await cluster?.close();
-        for (const relay of routes.relays.values()) relay.close();
-        proxy.close();
+        options = { program: installedServer, env, flags: routes.flags };
+        ({ client } = await useCluster(options));
       });
 
       const proxiedCount = (port: number | string): number => proxy.reached.filter((each) => each.endsWith(`:${port}`)).length;
@@ -118,20 +108,13 @@ export function describeOutsideCalls(way: 'direct' | 'proxied', installedServer:
           `the key service ${kind} holds the master key across a restart`,
           async () => {
             const key = await createKey(servers, `${way}-key`, folder);
-            const alone = await LocalCluster.start({ ...options, masterKeyFlags: () => [`--master-key-kms=${kind}:${key}`] });
-            const user = await connect(alone.addresses, { timeoutMs: waitMs, lazy: true });
-            try {
-              await user.environments.create('shop', { variables: { KEY: { value: 'hush', secret: true } } });
-              await alone.end(1);
-              alone.startMember(1);
-              await alone.ready();
-              const { environment } = await user.environments.get('shop', { view: 'full' });
-              expect(environment.variables).toMatchObject([{ value: 'hush' }]);
-              expectWay(server);
-            } finally {
-              await user.close();
-              await alone.close();
-            }
+            const alone = await useCluster({ ...options, masterKeyFlags: () => [`--master-key-kms=${kind}:${key}`] });
+            await alone.client.environments.create('shop', { variables: { KEY: { value: 'hush', secret: true } } });
+            await alone.processes.end(1);
+            await alone.processes.startStopped();
+            const { environment } = await alone.client.environments.get('shop', { view: 'full' });
+            expect(environment.variables).toMatchObject([{ value: 'hush' }]);
+            expectWay(server);
           },
           testMs,
         );

@@ -1,13 +1,12 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { afterAll, beforeAll, describe, expect, jest, test } from '@jest/globals';
 
 import { oldestNode } from '../client/oldest-node.ts';
 import { pathOf } from '../clients/tools.ts';
+import { useFolder } from '../kit/folder.ts';
+import { Program } from '../kit/program.ts';
 import { packedFile } from '../support/packed.ts';
 import { billedForNpm, installedBelow } from './bill-of-materials.ts';
 import { GlobalPrefix } from './global-prefix.ts';
@@ -20,19 +19,17 @@ import { replayTranscript, transcript } from './transcript.ts';
 jest.setTimeout(installMsMax);
 
 const fullFile = `env-cli-${version}.tgz`;
-let folder: string;
+const folder = useFolder();
 let full: GlobalPrefix;
 let slim: GlobalPrefix;
 
 beforeAll(async () => {
-  folder = mkdtempSync(join(tmpdir(), 'env-cli-readme-'));
   // With an empty cache, the first start installs its Node.js.
   const env = { ...userEnv(pathOf(oldestNode()) ?? process.execPath), XDG_CACHE_HOME: folder };
   [full, slim] = [new GlobalPrefix(folder, env), new GlobalPrefix(folder, env)];
   full.install(await packedFile('full'));
   slim.install(await packedFile('slim'), '--offline');
 });
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 test('a global installation has exactly the versions of the bill of materials', () => {
   expect(installedBelow(full.folder)).toEqual(billedForNpm(full.packageFolder));
@@ -82,15 +79,8 @@ describe('the slim package with a cluster', () => {
   });
 
   test('the slim package serves the console', async () => {
-    const child = spawn('env-cli', ['console'], { cwd: slim.home, env: slim.env, stdio: ['ignore', 'pipe', 'ignore'] });
-    const closed = once(child, 'close');
-    try {
-      const [link] = await Promise.race([once(child.stdout, 'data'), closed]);
-      expect(await (await fetch(String(link))).text()).toContain('/ui/assets/');
-    } finally {
-      child.kill('SIGINT');
-      await closed;
-    }
+    const [link] = await new Program(['env-cli', 'console'], { cwd: slim.home, env: slim.env }).waitFor(/^http\S+(?=\n)/);
+    expect(await (await fetch(link!)).text()).toContain('/ui/assets/');
   });
 });
 

@@ -1,9 +1,10 @@
-import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, symlinkSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 
 import { expect, jest, test } from '@jest/globals';
 
+import { useFolder } from '../kit/folder.ts';
+import { atEnd } from '../kit/lifetime.ts';
 import { sh, StartedCluster, userEnv } from './installation.ts';
 import { commandsOf, sessionOf, writeShopFiles } from './page-session.ts';
 
@@ -21,7 +22,7 @@ const sessions = [
 ];
 
 test.each(sessions)('the manual shows the real output of a new trial cluster: $pages', async ({ pages }) => {
-  const user = realpathSync(mkdtempSync(join(tmpdir(), 'env-cli-page-')));
+  const user = useFolder();
   mkdirSync(join(user, 'bin'));
   symlinkSync(resolve('apps/cli/bin/env-cli.js'), join(user, 'bin', 'env-cli'));
   const base = userEnv(process.execPath);
@@ -32,14 +33,10 @@ test.each(sessions)('the manual shows the real output of a new trial cluster: $p
     .join('')
     .replaceAll('/tmp/', `${user}/`);
   const cluster = await StartedCluster.start(user, env, ['env-cli']);
-  try {
-    await cluster.ready();
-    // Some examples show a refusal.
-    const real = commandsOf(shown).map((line) => `$ ${line}\n${sh(`exec 2>&1; ${line} || true`, user, cluster.clientEnv)}`);
-    expect(real.length).toBeGreaterThan(8);
-    expect(stable(real.join(''))).toBe(stable(shown));
-  } finally {
-    await cluster.stop();
-    rmSync(user, { recursive: true, force: true });
-  }
+  atEnd(() => cluster.stop());
+  await cluster.ready();
+  // Some examples show a refusal.
+  const real = commandsOf(shown).map((line) => `$ ${line}\n${sh(`exec 2>&1; ${line} || true`, user, cluster.clientEnv)}`);
+  expect(real.length).toBeGreaterThan(8);
+  expect(stable(real.join(''))).toBe(stable(shown));
 });
