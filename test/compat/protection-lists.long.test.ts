@@ -1,44 +1,33 @@
-import { execFile } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
-import { promisify } from 'node:util';
-
 import { featureLevelMax } from '@env-cli/environments';
 import { eventually } from '@env-cli/support/testing';
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { expect, test } from '@jest/globals';
 
-import { run } from '../../apps/cli/src/testing/run-program.ts';
+import { closedAtEnd } from '../kit/lifetime.ts';
+import { runProgram } from '../kit/program.ts';
+import { userAt } from '../kit/user.ts';
 import { LocalFederation } from '../regions/federation.ts';
 import { arrived, write } from '../regions/values.ts';
 import { all } from '../support/all-items.ts';
-import { bundledMember } from '../support/cluster.ts';
-import { unpackBuild } from './packed-build.ts';
+import { bundledMember, smallFiles } from '../support/cluster.ts';
+import { cliOf, serverOf } from './packed-build.ts';
 
 const waitMs = 120_000;
-const folder = mkdtempSync(join(tmpdir(), 'env-cli-protection-lists-'));
+const build = 'level-5-5b21c1f';
 const listed = { selfApproval: true, emergency: ['oncall'] } as const;
-let released: string;
-let programOfUs: string;
-let federation: LocalFederation;
-
-const envOf = (region: string) => ({ XDG_CONFIG_HOME: folder, ENV_CLI_ENDPOINT: federation.cluster(region).addresses });
-
-const releasedCli = (...words: string[]) =>
-  promisify(execFile)(process.execPath, [join(dirname(released), 'cli.js'), ...words], { env: envOf('eu') });
-const cli = (line: string) => run(line.split(' '), { env: envOf('us'), now: () => new Date() });
-
-beforeAll(async () => {
-  programOfUs = released = unpackBuild('level-5-5b21c1f', folder);
-  federation = await LocalFederation.start({
+let programOfUs = serverOf(build);
+const federation = closedAtEnd(
+  await LocalFederation.start({
     regions: ['eu', 'us'],
-    cluster: (name) => ({ program: () => (name === 'us' ? programOfUs : bundledMember), flags: ['--level-raise-after=1d'] }),
-  });
-});
-afterAll(async () => {
-  await federation?.close();
-  rmSync(folder, { recursive: true, force: true });
-});
+    cluster: (name) => ({
+      program: () => (name === 'us' ? programOfUs : bundledMember),
+      flags: ['--level-raise-after=1d'],
+      env: smallFiles,
+    }),
+  }),
+);
+
+const releasedCli = (...words: string[]) => runProgram([...cliOf(build), ...words, '-e', federation.cluster('eu').addresses]);
+const { attempt: cli } = userAt(federation.cluster('us').addresses);
 
 test('the command line of 0.5.0 lists a protection with persons for emergencies, and cannot replace it', async () => {
   const { protections } = federation.client('eu');

@@ -1,23 +1,18 @@
-import { execFile } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 
 import { until } from '@env-cli/support/testing';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 
+import { User, userAt } from '../kit/user.ts';
 import { LocalFederation } from './federation.ts';
 
 const waitMs = 180_000;
 let federation: LocalFederation;
 let target: string;
 
-/** Returns both output streams of a command in a region. */
-async function cli(region: string, ...args: readonly string[]): Promise<string> {
-  const connection = ['-e', federation.cluster(region).addresses, '--timeout', '2m'];
-  const { stdout, stderr } = await promisify(execFile)(process.execPath, ['apps/cli/bin/env-cli.js', ...args, ...connection]);
-  return stdout + stderr;
-}
+const adminIn = (region: string): User => userAt(federation.cluster(region).addresses, { ENV_CLI_TIMEOUT: '2m' });
+const cli = (region: string, ...words: readonly string[]): Promise<string> => adminIn(region).output(words);
 
 /** Uses a new session, because the SDK cannot repeat an interrupted write in one that is older than a move. */
 async function set(region: string, name: string, value: string): Promise<void> {
@@ -76,20 +71,20 @@ test('after a planned move, the new home delivers the pending changes and deleti
 test('the command line reports a mirror that a move has stopped, until it delivers the copy', async () => {
   const directory = `${target}-plain`;
   const rotate = (region: string, value: string) =>
-    cli(region, 'set', 'p/a', '--secret', `KEY=${value}`, '--create', '--wait', 'mirrored');
+    adminIn(region).attempt(`set p/a --secret KEY=${value} --create --wait mirrored`);
   await federation.client('eu').regions.setPlacement('p/');
   await federation.settled('p/', 'eu');
   await cli('eu', 'mirror', 'create', 'plain', '--file', directory, '--format', 'dotenv', '--prefix', 'p/');
-  await rotate('eu', 'one');
+  expect(await rotate('eu', 'one')).toMatchObject({ exitCode: 0 });
   expect(await cli('eu', 'placement', 'move', 'p/', '--to', 'us')).toMatch(/have stopped.*: plain\./);
-  const failure = { code: 1, stderr: expect.stringContaining('env-cli mirror update plain --copies') };
-  for (const region of ['eu', 'us']) await expect(rotate(region, region)).rejects.toMatchObject(failure);
-  await expect(cli('eu', 'mirror', 'wait', 'plain')).rejects.toMatchObject(failure);
+  const failure = { exitCode: 1, stderr: expect.stringContaining('env-cli mirror update plain --copies') };
+  for (const region of ['eu', 'us']) expect(await rotate(region, region)).toMatchObject(failure);
+  expect(await adminIn('eu').attempt('mirror wait plain')).toMatchObject(failure);
   expect(await cli('eu', 'mirror', 'list')).toContain('1 abandoned');
   expect(await cli('eu', 'mirror', 'status', 'plain')).toContain('1 environment abandoned');
   expect(await cli('eu', 'cluster', 'alarms')).toContain('mirror-abandoned');
   await cli('eu', 'mirror', 'update', 'plain', '--copies');
-  await rotate('eu', 'two');
+  expect(await rotate('eu', 'two')).toMatchObject({ exitCode: 0 });
   expect(readFileSync(join(directory, 'p/a.env'), 'utf8')).toContain('two');
   await cli('eu', 'mirror', 'delete', 'plain', '--abandon');
 }, 600_000);
