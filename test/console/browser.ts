@@ -15,6 +15,15 @@ export const chromiumMissing: string | null = existsSync(chromiumPath)
  */
 export const journeyMsMax = 300_000;
 
+const disabledFeatures = [
+  // Each profile would render the popups of its address bar, and start a spare process.
+  'WebUIOmniboxPopup,WebUIOmniboxAimPopup,InitialWebUI,PreloadTopChromeWebUI,SpareRendererForSitePerProcess',
+  // Chromium reads only the last list, so this one repeats what Playwright disables.
+  'AvoidUnnecessaryBeforeUnloadCheckSync,AvoidCorsURLLoaderRestartOnRedirect,DestroyProfileOnBrowserClose,PaintHolding',
+  'HttpsUpgrades,HttpsFirstBalancedModeAutoEnable,ThirdPartyStoragePartitioning,LensOverlay,MediaRouter',
+  'OptimizationHints,NetworkTimeServiceQuerying,AimEnabled,PreconnectToSearch',
+];
+
 /** Starts a browser that resolves only loopback names. Each name that ends in `.test` is another site on this machine. */
 export function launchChromium(args: readonly string[] = []): Promise<Browser> {
   return chromium.launch({
@@ -22,6 +31,7 @@ export function launchChromium(args: readonly string[] = []): Promise<Browser> {
     args: [
       '--no-proxy-server',
       '--disable-gpu',
+      `--disable-features=${disabledFeatures.join()}`,
       '--font-render-hinting=none',
       '--host-resolver-rules=MAP *.test 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE localhost, EXCLUDE 127.0.0.1',
       ...args,

@@ -2,7 +2,6 @@ import { type Client, type ClusterCallers, connect } from '@env-cli/client';
 import { until } from '@env-cli/support/testing';
 import { afterEach, expect, test } from '@jest/globals';
 
-import { run } from '../../apps/cli/src/testing/run-program.ts';
 import { examine } from '../cluster/examine.ts';
 import { describeWhere } from '../support/capability.ts';
 import { chromiumMissing } from './browser.ts';
@@ -16,20 +15,20 @@ describeWhere('the heaviest callers of three members with TLS', chromiumMissing,
   afterEach(() => Promise.all(clients.splice(0).map((client) => client.close())));
 
   // The administrator knows only member 1, and the programs use only member 3.
-  const env = () => ({ ...stage.site.adminEnv, ENV_CLI_ENDPOINT: stage.site.cluster.member(1).apiAddress });
-  const cli = (line: string) => run(line.replace(/^env-cli /, '').split(' '), { env: env() });
+  const admin = () => stage.site.admin.with({ env: { ENV_CLI_ENDPOINT: stage.site.processes.member(1).apiAddress } });
+  const cli = (line: string) => admin().attempt(line);
   const findings = async (prefix: string) =>
-    (await examine(env(), '--timeout', '1m')).findings.filter(({ id }) => id.startsWith(prefix));
+    (await examine(admin().env, '--timeout', '1m')).findings.filter(({ id }) => id.startsWith(prefix));
 
   /** Returns a function that opens one more client of a new service. */
   async function service(name: string, role: 'maintainer' | 'operator' | 'admin' = 'maintainer'): Promise<() => Promise<Client>> {
     const namespace = role === 'maintainer' ? 'default' : '*';
     await stage.admin.access.change([{ give: { subject: `service:default/${name}`, role, namespace, environments: '' } }]);
     const { token } = await stage.admin.identities.createToken(name);
-    const tls = { caFile: stage.site.adminEnv['ENV_CLI_CA']! };
+    const tls = { caFile: stage.site.pem('ca') };
     const options = { tls, credentials: () => Promise.resolve(token), followLeader: false, timeoutMs: 60_000 };
     return async () => {
-      const client = await connect(stage.site.cluster.member(3).apiAddress, options);
+      const client = await connect(stage.site.processes.member(3).apiAddress, options);
       clients.push(client);
       await client.access.whoAmI();
       return client;
@@ -46,7 +45,7 @@ describeWhere('the heaviest callers of three members with TLS', chromiumMissing,
     expect(await findings('caller-')).toMatchObject([
       { id: 'caller-connections', next: 'env-cli access block service:default/leak' },
     ]);
-    const metrics = await fetch(`http://127.0.0.1:${stage.site.cluster.member(3).metricsPort}/metrics`);
+    const metrics = await fetch(`http://127.0.0.1:${stage.site.processes.member(3).metricsPort}/metrics`);
     expect(await metrics.text()).toContain('env_cli_heavy_callers{resource="connections"} 1');
 
     const visitor = await stage.person('/cluster');

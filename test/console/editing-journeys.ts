@@ -10,7 +10,7 @@ const secret = { value: 'first-not-real', secret: true };
 
 export function editingJourneys(stage: Stage): void {
   test('dropped files become environments, and a change reaches the mirror', async () => {
-    const directory = join(stage.site.cluster.directory, 'first');
+    const directory = join(stage.site.folder, 'first');
     await stage.admin.mirrors.create({
       name: 'files',
       prefix: 'shop/',

@@ -1,6 +1,3 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
-
 import { expect, test } from '@jest/globals';
 
 import type { Stage } from './stage.ts';
@@ -34,37 +31,25 @@ export function failureJourneys(stage: Stage): void {
   });
 
   test("'env-cli console' has the rights of its token, and saves after its member is killed", async () => {
-    const {
-      admin,
-      site: { adminEnv, cluster },
-    } = stage;
+    const { admin, site } = stage;
     await admin.environments.create('local', { variables: { A: '1' } });
-    await admin.access.change([
-      { give: { subject: 'service:default/local', role: 'developer', namespace: 'default', environments: 'local' } },
-    ]);
-    const { token } = await admin.identities.createToken('local');
+    const service = await site.addService('local', 'developer local');
     await admin.cluster.transferLeader(1);
-    const command = spawn(process.execPath, ['dist/lib/env-cli.js', 'console'], {
-      env: { ...adminEnv, ENV_CLI_CERT: undefined, ENV_CLI_KEY: undefined, ENV_CLI_TOKEN: token, ENV_CLI_TIMEOUT: '30s' },
-    });
-    const ended = once(command, 'close');
+    const command = service.spawn('console --timeout 30s');
     try {
-      const visitor = await stage.open(String(await Promise.race([once(command.stdout, 'data'), ended])).trim());
+      const visitor = await stage.open((await command.waitFor(/^(http\S+)\n/))[1]!);
       await visitor.visit('/audit');
       await visitor.sees('You need the right audit.');
       await visitor.visit('/environments/local');
       await visitor.edit('A', '2');
-      await cluster.end(1);
+      await site.processes.end(1);
       await admin.environments.set('local', { AFTER_KILL: '1' });
       await visitor.sees('AFTER_KILL');
       await visitor.push('Save 1 change');
       await visitor.sees('Saved local');
       expect(await stage.stored('local')).toEqual({ A: '2', AFTER_KILL: '1' });
     } finally {
-      command.kill();
-      await Promise.all([ended, cluster.end(1)]);
-      cluster.startMember(1);
-      await cluster.ready();
+      await site.processes.startStopped();
     }
   });
 
@@ -78,7 +63,7 @@ export function failureJourneys(stage: Stage): void {
       '**/Write',
       async (route) => {
         expect((await route.fetch()).status()).toBe(200);
-        await site.cluster.end(3);
+        await site.processes.end(3);
         await route.abort();
       },
       { times: 1 },
@@ -88,13 +73,13 @@ export function failureJourneys(stage: Stage): void {
   });
 
   test('without a connection or a leader, data and pending changes stay, and a save waits', async () => {
-    const { cluster } = stage.site;
+    const { processes } = stage.site;
     const visitor = await stage.person('/environments/checkout/prod');
     await visitor.edit('LOG_LEVEL', 'debug');
     await visitor.page.context().setOffline(true);
     await visitor.sees('Disconnected.');
     await visitor.inspect('disconnected');
-    await Promise.all([cluster.end(2), cluster.end(3)]);
+    await Promise.all([processes.end(2), processes.end(3)]);
     await visitor.page.context().setOffline(false);
     await visitor.button('The cluster has no leader').waitFor();
     await visitor.visit('/environments/checkout/dev');
@@ -107,7 +92,7 @@ export function failureJourneys(stage: Stage): void {
     await visitor.visit('/cluster');
     await visitor.sees('Unreachable');
     await visitor.inspect('no-leader');
-    cluster.startMember(2);
+    processes.startMember(2);
     await visitor.save();
     expect(await stage.stored('checkout/prod')).toMatchObject({ LOG_LEVEL: 'debug' });
   });

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
 
-import { type LoginCluster, startLoginCluster } from '../http/login-cluster.ts';
+import { type LoginCluster, useLoginCluster } from '../http/login-cluster.ts';
 import { describeWhere } from '../support/capability.ts';
 import { journeyMsMax } from './browser.ts';
 import { Firefox, firefoxMissing } from './firefox.ts';
@@ -16,12 +16,12 @@ describeWhere('the console in Firefox', firefoxMissing, () => {
   let firefox: Firefox;
   beforeAll(async () => {
     firefox = new Firefox();
-    [site] = await Promise.all([startLoginCluster(), firefox.start()]);
+    [site] = await Promise.all([useLoginCluster(), firefox.start()]);
   });
-  afterAll(() => Promise.all([firefox.stop(), site.close()]));
+  afterAll(() => firefox.stop());
 
   test('a developer imports files, edits, reveals, copies, pastes and searches', async () => {
-    const { access, environments, identities } = site.admin;
+    const { access, environments, identities } = site.client;
     const subject = 'service:default/app/me';
     await access.change([{ give: { subject, role: 'developer', namespace: 'default', environments: 'app/' } }]);
     await firefox.open(`${site.origins[0]}/ui/environments/app/`);

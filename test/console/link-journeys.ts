@@ -68,7 +68,7 @@ export function linkJourneys(stage: Stage): void {
   test('the review and the receipt of a source include the mirror of its dependent', async () => {
     const { mirrors } = stage.admin;
     await family('reach');
-    const directory = join(stage.site.cluster.directory, 'reach');
+    const directory = join(stage.site.folder, 'reach');
     await mirrors.create({ name: 'prod-json', prefix: 'reach/prod', target: { provider: 'file', format: 'json', directory } });
     await mirrors.wait({ names: ['prod-json'] });
     await mirrors.pause('prod-json');
@@ -163,7 +163,7 @@ export function linkJourneys(stage: Stage): void {
     await environments.create('team/base', { variables: { KEY: secret, REGION: 'eu' } });
     await environments.create('team/pasted', { variables: { TOKEN: secret } });
     await environments.create('team/prod');
-    const directory = join(stage.site.cluster.directory, 'team');
+    const directory = join(stage.site.folder, 'team');
     await mirrors.create({ name: 'files', prefix: 'team/', target: { provider: 'file', format: 'dotenv', directory } });
     const visitor = await stage.holder('maintainer', 'team/');
     await visitor.visit('/environments/team/base?tab=links');

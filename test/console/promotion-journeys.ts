@@ -1,15 +1,9 @@
-import { execFile } from 'node:child_process';
-import { promisify } from 'node:util';
-
 import { expect, test } from '@jest/globals';
 
 import type { Stage } from './stage.ts';
 
 export function promotionJourneys(stage: Stage): void {
-  const promote = (): Promise<unknown> =>
-    promisify(execFile)(process.execPath, ['dist/lib/env-cli.js', 'promote', 'shop/staging', 'shop/prod'], {
-      env: stage.site.adminEnv,
-    });
+  const promote = (): Promise<unknown> => stage.site.admin.run('promote shop/staging shop/prod');
 
   test('the console and the command line continue the promotions of each other, and move secrets only on request', async () => {
     const { environments, schemas } = stage.admin;

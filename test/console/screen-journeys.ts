@@ -8,9 +8,9 @@ import type { Stage } from './stage.ts';
 
 /** The main screens with the example data. */
 export function screenJourneys(stage: Stage): void {
-  const foreignFile = (): string => join(stage.site.cluster.directory, 'reports/ledger/prod.env');
+  const foreignFile = (): string => join(stage.site.folder, 'reports/ledger/prod.env');
   beforeAll(async () => {
-    const { directory } = stage.site.cluster;
+    const directory = stage.site.folder;
     await loadExample(stage.admin, { mirrorDirectory: join(directory, 'prod') });
     mkdirSync(join(foreignFile(), '..'), { recursive: true, mode: 0o700 });
     writeFileSync(foreignFile(), 'OWNER=another program\n');

@@ -2,10 +2,11 @@ import assert from 'node:assert/strict';
 
 import type { Client, Role } from '@env-cli/client';
 import { until } from '@env-cli/support/testing';
-import { afterAll, afterEach, beforeAll, jest } from '@jest/globals';
+import { afterEach, beforeAll, jest } from '@jest/globals';
 import type { Browser } from 'playwright-core';
 
-import { type LoginCluster, type MemberSettings, person, startLoginCluster } from '../http/login-cluster.ts';
+import { type LoginCluster, type MemberSettings, person, useLoginCluster } from '../http/login-cluster.ts';
+import { closedAtEnd } from '../kit/lifetime.ts';
 import { journeyMsMax, launchChromium } from './browser.ts';
 import { type Appearances, Visitor } from './visitor.ts';
 
@@ -21,15 +22,14 @@ export class Stage {
     jest.setTimeout(journeyMsMax);
     beforeAll(async () => {
       const settings = await settingsOf?.();
-      [this.site, this.#browser] = await Promise.all([startLoginCluster(members, settings), launchChromium()]);
+      [this.site, this.#browser] = await Promise.all([useLoginCluster(members, settings), launchChromium().then(closedAtEnd)]);
       await this.admin.access.change([{ give: { subject: person, role: 'admin', namespace: '*', environments: '' } }]);
     });
     afterEach(() => this.#endVisits());
-    afterAll(() => Promise.all([this.#browser.close(), this.site.close()]));
   }
 
   get admin(): Client {
-    return this.site.admin;
+    return this.site.client;
   }
 
   stranger(route: string, options = { hasTouch: false }): Promise<Visitor> {

@@ -4,7 +4,6 @@ import type { AddressInfo } from 'node:net';
 
 import { afterAll, expect, test } from '@jest/globals';
 
-import { run } from '../../apps/cli/src/testing/run-program.ts';
 import { describeWhere } from '../support/capability.ts';
 import { chromiumMissing } from './browser.ts';
 import { choose } from './jobs/environment-steps.ts';
@@ -131,8 +130,8 @@ describeWhere('warnings in the console', chromiumMissing, () => {
   test('the console warns about a certificate that ends', async () => {
     const visitor = await stage.person('/cluster');
     await visitor.sees('Healthy');
-    const line = `certs member 1 --renew --for 5d --directory ${stage.site.adminEnv['XDG_CONFIG_HOME']}`;
-    expect((await run(line.split(' '), { now: () => new Date() })).exitCode).toBe(0);
+    const line = `certs member 1 --renew --for 5d --directory ${stage.site.folder}/certs`;
+    expect((await stage.site.admin.attempt(line)).exitCode).toBe(0);
     await visitor.sees('env-cli cluster renew FOLDER');
     await visitor.sees('Needs attention');
     await visitor.inspect('cluster-warnings');

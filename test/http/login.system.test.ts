@@ -1,24 +1,19 @@
 import { randomBytes } from 'node:crypto';
 
 import { until } from '@env-cli/support/testing';
-import { afterAll, afterEach, beforeAll, expect, test } from '@jest/globals';
+import { afterEach, beforeAll, expect, test } from '@jest/globals';
 
-import { run } from '../../apps/cli/src/testing/run-program.ts';
 import { webSecret } from '../support/oidc-issuer.ts';
-import { type LoginCluster, person, startLoginCluster } from './login-cluster.ts';
+import { person, useLoginCluster } from './login-cluster.ts';
 import { Page } from './page.ts';
 import { HttpUser, writeOf } from './requests.ts';
 
-let world: LoginCluster;
-beforeAll(async () => {
-  world = await startLoginCluster(3);
-  await untilIssuers(1);
-});
+const world = await useLoginCluster(3);
+beforeAll(() => untilIssuers(1));
 afterEach(() => {
   world.issuer.interceptor = null;
   world.issuer.groups = ['payments'];
 });
-afterAll(() => world.close());
 
 const memberAt = (at: number, version: 1 | 2 = 1): HttpUser => new HttpUser(world.origins[at]!, { ca: world.ca }, version);
 
@@ -86,7 +81,7 @@ test.each([1, 2] as const)(
 );
 
 test('the secret of a client reaches its issuer, and no caller', async () => {
-  await world.admin.identities.deleteIssuer('corp');
+  await world.client.identities.deleteIssuer('corp');
   await untilIssuers(0);
   await world.addIssuer('web', '--client-id env-cli --audience web');
   await untilIssuers(1);
@@ -101,7 +96,7 @@ test('no token and no malformed request reaches the log of a member', async () =
   for (const body of ['{"name": MARKED}', '{"options": {"view": "MARKED"}}', '{"token": "MARKED"}'])
     for (const path of ['Environments/Get', '/login/token', '/login/finish'])
       expect((await new Page(memberAt(0)).call(path, body)).text).not.toContain('MARKED');
-  const log = world.cluster.members.map((member) => member.log).join('');
+  const log = world.processes.members.map((member) => member.log).join('');
   expect(['MARKED', 'eyJ', 'internal error', webSecret, ...world.issuer.received].filter((text) => log.includes(text))).toEqual(
     [],
   );
@@ -110,8 +105,7 @@ test('no token and no malformed request reaches the log of a member', async () =
 test("'env-cli console' lends its identity for a one-time code, and continues after its member stops", async () => {
   const interrupted = new AbortController();
   const printed = Promise.withResolvers<string>();
-  const result = run(['console', '-n', 'team'], {
-    env: world.adminEnv,
+  const result = world.admin.attempt('console -n team', {
     interrupted: interrupted.signal,
     onOutput: printed.resolve,
   });
@@ -135,9 +129,9 @@ test("'env-cli console' lends its identity for a one-time code, and continues af
     const { header } = (await user.call('Environments/Write', writeOf('create', 'a', { A: '1' }), key)).json;
     expect((await watch.next()).value).toMatchObject({ changes: { changes: [{ principal: 'alice' }] } });
     await watch.return();
-    expect(await world.cluster.end(Number(header.memberId), 'SIGTERM')).toBe(0);
+    expect(await world.processes.end(Number(header.memberId), 'SIGTERM')).toBe(0);
     await until(async () => (await user.call('Environments/Get', { name: 'a' }, key)).status === 200);
-    expect(await run(['console', '--port', link.port], { env: world.adminEnv })).toMatchObject({
+    expect(await world.admin.attempt(`console --port ${link.port}`)).toMatchObject({
       exitCode: 1,
       stderr: expect.stringContaining('EADDRINUSE'),
     });

@@ -1,11 +1,9 @@
-import assert from 'node:assert/strict';
 import { join } from 'node:path';
 
 import type { CloudOverview } from '@env-cli/client';
 import { until } from '@env-cli/support/testing';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 
-import { run } from '../../apps/cli/src/testing/run-program.ts';
 import { chromiumMissing } from '../console/browser.ts';
 import { Stage } from '../console/stage.ts';
 import type { Visitor } from '../console/visitor.ts';
@@ -29,24 +27,13 @@ const rowOf = (visitor: Visitor, name: string) =>
     });
     afterAll(() => clouds.close());
 
-    const cli = (line: string, env = stage.site.adminEnv) => run([...line.split(' '), '--timeout', '60s'], { env });
-    const overview = async (env = stage.site.adminEnv) =>
-      JSON.parse((await cli('cloud list -o json', env)).stdout) as CloudOverview;
+    const cli = (line: string, user = stage.site.admin) => user.attempt(line);
+    const overview = async (user = stage.site.admin) =>
+      JSON.parse((await cli('cloud list -o json', user)).stdout) as CloudOverview;
     const drifts = async () => (await overview()).mirrors.map(({ lastDrift }) => lastDrift.kind);
-    const succeeds = async (line: string): Promise<void> => {
-      const { exitCode, stderr } = await cli(line);
-      assert.equal(exitCode, 0, stderr);
-    };
-
-    /** The settings of a user with one role. */
-    async function envOf(role: 'viewer' | 'maintainer', environments: string): Promise<Record<string, string>> {
-      const service = `${environments}${role}`;
-      await stage.admin.access.change([
-        { give: { subject: `service:default/${service}`, role, namespace: 'default', environments } },
-      ]);
-      const { ENV_CLI_CERT: _cert, ENV_CLI_KEY: _key, ...shared } = stage.site.adminEnv;
-      return { ...shared, ENV_CLI_TOKEN: (await stage.admin.identities.createToken(service)).token };
-    }
+    const succeeds = (line: string) => stage.site.admin.run(line);
+    const userWith = (role: 'viewer' | 'maintainer', scope: string) =>
+      stage.site.addService(`${scope}${role}`, `${role} ${scope}`);
 
     beforeAll(async () => {
       const secret = { value: 'not-real', secret: true };
@@ -185,8 +172,8 @@ const rowOf = (visitor: Visitor, name: string) =>
     });
 
     test('a user with few rights sees vendors, regions and states, and unknown instead of a cost', async () => {
-      const viewerEnv = await envOf('viewer', 'shop/');
-      const viewed = await cli('cloud list', viewerEnv);
+      const shopViewer = await userWith('viewer', 'shop/');
+      const viewed = await cli('cloud list', shopViewer);
       expect(viewed.exitCode).toBe(0);
       expect(viewed.stdout).toMatch(
         /^aws +AWS +hidden +eu-west-1 +unknown +delivered .* unknown\nazure .* 3 failed [^]*^total +unknown$/m,
@@ -198,11 +185,11 @@ const rowOf = (visitor: Visitor, name: string) =>
       await stage.admin.access.change([
         { give: { subject: 'service:default/search/maintainer', role: 'viewer', namespace: 'default', environments: 'shop/' } },
       ]);
-      const partlyEnv = await envOf('maintainer', 'search/');
-      const partly = await overview(partlyEnv);
+      const searchMaintainer = await userWith('maintainer', 'search/');
+      const partly = await overview(searchMaintainer);
       expect(partly.mirrors.map(({ monthlyCostUsd }) => monthlyCostUsd)).toEqual([null, null, null, partly.totalUsd]);
       expect([partly.complete, partly.mirrors[0]!.problems]).toEqual([false, []]);
-      expect((await cli('cloud list', partlyEnv)).stdout).toMatch(/^total +>= 0\.\d\d$/m);
+      expect((await cli('cloud list', searchMaintainer)).stdout).toMatch(/^total +>= 0\.\d\d$/m);
 
       const visitor = await stage.holder('viewer', 'shop/');
       await visitor.visit('/mirrors');
@@ -221,7 +208,7 @@ const rowOf = (visitor: Visitor, name: string) =>
       await clouds.change('google', 'env-cli-shop-dev--PORT', '1');
       await succeeds('cloud sync push --mirrors google');
       expect((await drifts())[2]).toBe('found');
-      expect((await overview(await envOf('viewer', 'shop/eu/'))).mirrors[2]).toMatchObject({
+      expect((await overview(await userWith('viewer', 'shop/eu/'))).mirrors[2]).toMatchObject({
         name: 'google',
         lastDrift: { kind: 'unknown' },
       });
@@ -232,7 +219,7 @@ const rowOf = (visitor: Visitor, name: string) =>
         const target = {
           provider: 'file',
           format: 'json',
-          directory: join(stage.site.cluster.directory, `files-${at}`),
+          directory: join(stage.site.folder, `files-${at}`),
         } as const;
         await stage.admin.mirrors.create({ name: `files-${at}`, prefix: 'search/', target });
       }

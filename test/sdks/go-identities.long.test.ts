@@ -1,13 +1,12 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { GetWebIdentityTokenCommand, STSClient } from '@aws-sdk/client-sts';
-import { afterAll, beforeAll, beforeEach, expect, test } from '@jest/globals';
+import { beforeAll, beforeEach, expect, test } from '@jest/globals';
 
-import { run as runCli } from '../../apps/cli/src/testing/run-program.ts';
 import { TestIssuer } from '../../libs/identity/src/testing/test-issuer.ts';
-import { type LoginCluster, startLoginCluster } from '../http/login-cluster.ts';
+import { type LoginCluster, useLoginCluster } from '../http/login-cluster.ts';
+import { useFolder, writeIn } from '../kit/folder.ts';
+import { closedAtEnd } from '../kit/lifetime.ts';
 import { describeWhere, linuxMissing } from '../support/capability.ts';
 import { buildEnvCliRun } from '../support/env-cli-run.ts';
 import { Driver, type Env } from './driver.ts';
@@ -36,9 +35,8 @@ describeWhere('identities of platforms in env-cli-run and the Go SDK', linuxMiss
   let claims = {};
   const services = new FakeTokenServices((aud) => signer.sign({ aud, sub: 'web', ...claims }));
 
-  const cli = async (line: string): Promise<string> => (await runCli(line.split(' '), { env: world.adminEnv })).stdout;
   const accept = (...audiences: string[]): Promise<unknown> =>
-    world.admin.identities.setIssuer({
+    world.client.identities.setIssuer({
       ...signer.settings({ name: 'cloud', ca: world.ca, audiences }),
       tokenAgeMaxSeconds: 3_600,
     });
@@ -52,25 +50,24 @@ describeWhere('identities of platforms in env-cli-run and the Go SDK', linuxMiss
   }
 
   beforeAll(async () => {
-    folder = mkdtempSync(join(tmpdir(), 'env-cli-go-identities-'));
-    writeFileSync(join(folder, 'secret'), `${platformSecret}\n`);
-    [program, sdks, world] = await Promise.all([buildEnvCliRun(), buildDrivers(folder), startLoginCluster(), services.start()]);
+    folder = useFolder();
+    writeIn(folder, 'secret', `${platformSecret}\n`);
+    [program, sdks, world] = await Promise.all([
+      buildEnvCliRun(),
+      buildDrivers(folder),
+      useLoginCluster(),
+      closedAtEnd(services).start(),
+    ]);
     // The provider signs only for people, so its server publishes a second issuer.
     signer = await TestIssuer.start(`${world.issuer.url}/cloud`);
     world.issuer.interceptor = async (context, next) =>
       context.path.startsWith('/cloud/') ? (context.body = await signer.load(world.issuer.url + context.path)) : await next();
     await accept('env-cli', 'api://env');
-    await cli('create web LEVEL=1');
-    await cli('access grant cloud:web consumer web');
-    base = { ...services.env, ENV_CLI_CONNECTION: await cli('invite -o connection') };
+    await world.admin.runAll('create web LEVEL=1', 'access grant cloud:web consumer web');
+    base = { ...services.env, ENV_CLI_CONNECTION: (await world.admin.run('invite -o connection')).stdout };
   }, 600_000);
   beforeEach(() => {
     [services.issued, services.failures] = [[], []];
-  });
-  afterAll(async () => {
-    services.close();
-    await world.close();
-    rmSync(folder, { recursive: true });
   });
 
   test('the fake of STS serves the AWS SDK too', async () => {
@@ -164,13 +161,13 @@ describeWhere('identities of platforms in env-cli-run and the Go SDK', linuxMiss
     );
     try {
       await driver.next('change');
-      await cli('set web LEVEL=2');
+      await world.admin.run('set web LEVEL=2');
       await driver.next('change', ({ level }) => level === '2');
       expect(services.issued).toHaveLength(1);
       claims = { aud: 'next' };
       await accept('next');
       for (const next of ['3', '4']) {
-        await cli(`set web LEVEL=${next}`);
+        await world.admin.run(`set web LEVEL=${next}`);
         await driver.next('change', ({ level }) => level === next);
       }
       expect(services.issued).toHaveLength(2);

@@ -1,12 +1,12 @@
-import { readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { readFileSync } from 'node:fs';
 
 import { parseConnection } from '@env-cli/support';
 import { expect, test } from '@jest/globals';
 
-import { run } from '../../../apps/cli/src/testing/run-program.ts';
+import { useCluster } from '../../kit/cluster.ts';
+import { writeIn } from '../../kit/folder.ts';
+import { User } from '../../kit/user.ts';
 import { describeWhere } from '../../support/capability.ts';
-import { LocalCluster } from '../../support/cluster.ts';
 import { chromiumMissing } from '../browser.ts';
 import { Stage } from '../stage.ts';
 import type { Visitor } from '../visitor.ts';
@@ -20,14 +20,7 @@ async function copied(visitor: Visitor, button: string): Promise<string> {
 
 describeWhere('tokens, grants and proposals in the console', chromiumMissing, () => {
   const stage = new Stage(1);
-  const withToken = (token: string, line: string) =>
-    run(line.split(' '), {
-      env: {
-        ENV_CLI_TOKEN: token,
-        ENV_CLI_ENDPOINT: stage.site.cluster.addresses,
-        ENV_CLI_CA: stage.site.adminEnv['ENV_CLI_CA']!,
-      },
-    });
+  const withToken = (token: string, line: string) => stage.site.as(null).attempt(line, { env: { ENV_CLI_TOKEN: token } });
 
   test.each(['shop/', 'solo/prod'])(
     'a maintainer of %s gets a token that reads one environment, in five steps',
@@ -47,12 +40,12 @@ describeWhere('tokens, grants and proposals in the console', chromiumMissing, ()
       const command = await copied(visitor, 'Copy the command');
       expect(command).toContain(`env-cli run ${name} --mask -- npm start`);
       const [ca] = await Promise.all([visitor.page.waitForEvent('download'), visitor.push('Download ca.pem')]);
-      expect(readFileSync(await ca.path(), 'utf8')).toBe(readFileSync(stage.site.adminEnv['ENV_CLI_CA']!, 'utf8'));
+      expect(readFileSync(await ca.path(), 'utf8')).toBe(readFileSync(stage.site.pem('ca'), 'utf8'));
       expect(await visitor.page.getByText('require client certificates').count()).toBe(0);
       expect(command).not.toContain(token);
       await visitor.inspect('connection');
       const env = { ENV_CLI_CONNECTION: await copied(visitor, 'Copy the connection') };
-      expect((await run(['export', name, '--reveal'], { env })).stdout).toContain(secret.value);
+      expect((await new User({ env }).run(`export ${name} --reveal`)).stdout).toContain(secret.value);
       expect(parseConnection(env.ENV_CLI_CONNECTION, 'it').urls).toEqual([new URL(visitor.page.url()).origin]);
       expect(await visitor.page.content()).not.toContain(token);
       await visitor.fill('HTTP addresses', 'http://env.example');
@@ -68,17 +61,12 @@ describeWhere('tokens, grants and proposals in the console', chromiumMissing, ()
   );
 
   test("'env-cli console' warns that members require certificates, and offers only the certificates of its CA file", async () => {
-    const { adminEnv } = stage.site;
-    const folder = adminEnv['XDG_CONFIG_HOME']!;
-    const pem = (name: string): string => join(folder, `${name}.pem`);
+    const { admin, folder, pem } = await useCluster({ tls: 'required' });
     const ca = readFileSync(pem('ca'), 'utf8');
-    writeFileSync(pem('ca-with-key'), ca + readFileSync(pem('ca-key'), 'utf8'));
-    const flags = [`--tls-ca=${pem('ca')}`, `--tls-cert=${pem('member-1')}`, `--tls-key=${pem('member-1-key')}`];
-    const strict = await LocalCluster.start({ memberCount: 1, flags });
-    const env = { ...adminEnv, ENV_CLI_ENDPOINT: strict.addresses, ENV_CLI_CA: pem('ca-with-key'), ENV_CLI_TIMEOUT: '30s' };
+    const env = { ENV_CLI_CA: writeIn(folder, 'ca-with-key.pem', ca + readFileSync(pem('ca-key'), 'utf8')) };
     const [interruption, link] = [new AbortController(), Promise.withResolvers<string>()];
-    await run(['create', 'shop/prod'], { env });
-    const served = run(['console'], { env, interrupted: interruption.signal, onOutput: link.resolve });
+    await admin.run('create shop/prod', { env });
+    const served = admin.attempt('console', { env, interrupted: interruption.signal, onOutput: link.resolve });
     try {
       const visitor = await stage.open((await link.promise).trim());
       await visitor.visit('/environments/shop/prod?tab=use');
@@ -92,7 +80,6 @@ describeWhere('tokens, grants and proposals in the console', chromiumMissing, ()
     } finally {
       interruption.abort();
       await served;
-      await strict.close();
     }
   });
 

@@ -19,7 +19,7 @@ describeWhere('the findings of doctor in the console', chromiumMissing, () => {
       ],
     });
     await schemas.put({ name: 'all', scope: '', variables: { PORT: { type: 'number' } } });
-    const directory = join(stage.site.cluster.directory, 'files');
+    const directory = join(stage.site.folder, 'files');
     await mirrors.create({ name: 'files', prefix: 'team/', target: { provider: 'file', format: 'json', directory } });
     await mirrors.wait({ names: ['files'] });
     await mirrors.pause('files');
@@ -31,7 +31,7 @@ describeWhere('the findings of doctor in the console', chromiumMissing, () => {
     const items = visitor.page.getByRole('list', { name: 'Findings' }).getByRole('listitem');
     await visitor.sees(/files is paused\./);
     await visitor.inspect('doctor');
-    const { findings } = await examine(stage.site.adminEnv);
+    const { findings } = await examine(stage.site.admin.env);
     const ofCluster = findings.filter(({ id, state }) => state !== 'not-checked' && !/^(?:identity|client)-/.test(id));
     expect(ofCluster.map(({ id }) => id)).toEqual(
       expect.arrayContaining(['backups-off', 'mirror-paused', 'schema-violated', 'token-ends', 'rotation-stuck']),

@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 
 import { until } from '@env-cli/support/testing';
 
-import { run } from '../../../apps/cli/src/testing/run-program.ts';
 import type { Stage } from '../stage.ts';
 import type { Visitor } from '../visitor.ts';
 
@@ -37,7 +36,5 @@ export async function request(stage: Stage, visitor: Visitor): Promise<() => Pro
 
 /** The output of a command of the administrator. */
 export async function output({ site }: Stage, line: string): Promise<string> {
-  const { exitCode, stdout, stderr } = await run(line.split(' '), { env: site.adminEnv, now: () => new Date() });
-  assert.equal(exitCode, 0, stderr);
-  return stdout;
+  return (await site.admin.run(line)).stdout;
 }

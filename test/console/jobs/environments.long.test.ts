@@ -181,7 +181,7 @@ describeWhere('the jobs for whole environments in the console', chromiumMissing,
     const { environments, mirrors, schemas, access } = stage.admin;
     await family('old');
     await environments.set('old/prod', { DSN: { template: 'pg://${old/base:KEY}@db' } });
-    const target = { provider: 'file', format: 'dotenv', directory: join(stage.site.cluster.directory, 'old') } as const;
+    const target = { provider: 'file', format: 'dotenv', directory: join(stage.site.folder, 'old') } as const;
     await mirrors.create({ name: 'files', prefix: 'old/', target });
     await schemas.put({ name: 'hosts', scope: 'old/', variables: { HOST: { required: true } } });
     await access.change([{ give: { subject: 'carol', role: 'viewer', namespace: 'default', environments: 'old/' } }]);
@@ -208,7 +208,7 @@ describeWhere('the jobs for whole environments in the console', chromiumMissing,
   test('a move is refused if it would empty an adopted store', async () => {
     const { environments, mirrors } = stage.admin;
     await environments.create('sole/app', { variables: { PORT: '80' } });
-    const target = { provider: 'file', format: 'dotenv', directory: join(stage.site.cluster.directory, 'sole') } as const;
+    const target = { provider: 'file', format: 'dotenv', directory: join(stage.site.folder, 'sole') } as const;
     await mirrors.create({ name: 'sole', prefix: 'sole/app', target, adoption: { omittedPrefix: 'sole/app' } });
     const visitor = await stage.person('/environments/sole/app');
     await choose(visitor, 'Rename or move');

@@ -56,7 +56,7 @@ describeWhere('the console loses no work and shows no secret by accident', chrom
 
   test('a mirror or a schema that changes during the review is not overwritten', async () => {
     const { mirrors, schemas } = stage.admin;
-    const target = { provider: 'file', format: 'dotenv', directory: join(stage.site.cluster.directory, 'files') } as const;
+    const target = { provider: 'file', format: 'dotenv', directory: join(stage.site.folder, 'files') } as const;
     await mirrors.create({ name: 'files', prefix: 'none/', target });
     await schemas.put({ name: 'rules', scope: 'none/', variables: { A: {} } });
     const visitor = await stage.person('/mirrors/files');

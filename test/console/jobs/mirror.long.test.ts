@@ -11,7 +11,7 @@ import { field, refusedAt } from './form.ts';
 
 describeWhere('mirrors in the console', chromiumMissing, () => {
   const stage = new Stage(1);
-  const folder = (...names: string[]): string => join(stage.site.cluster.directory, ...names);
+  const folder = (...names: string[]): string => join(stage.site.folder, ...names);
   const stored = async (name: string) => (await stage.admin.mirrors.list()).mirrors.find((mirror) => mirror.name === name);
   const delivered = (name: string) => stage.admin.mirrors.wait({ names: [name], timeoutMs: 60_000 });
 

@@ -28,8 +28,8 @@ describeWhere('the readers of a secret in the console', chromiumMissing, () => {
       { give: { subject: `service:default/${service}`, role, namespace: 'default', environments } },
     ]);
     const { token } = await stage.admin.identities.createToken(service);
-    const client = await connect(stage.site.cluster.addresses.split(',').at(-1)!, {
-      tls: { caFile: stage.site.adminEnv['ENV_CLI_CA']! },
+    const client = await connect(stage.site.addresses.split(',').at(-1)!, {
+      tls: { caFile: stage.site.pem('ca') },
       credentials: async () => token,
     });
     try {

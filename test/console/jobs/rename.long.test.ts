@@ -57,7 +57,7 @@ describeWhere('the rename of a variable in the console', chromiumMissing, () => 
 
   test('overrides, references, link grants and mirrors follow, after an approval if a dependent is protected', async () => {
     const { environments, mirrors, protections } = stage.admin;
-    const directory = join(stage.site.cluster.directory, 'renamed');
+    const directory = join(stage.site.folder, 'renamed');
     await mirrors.create({ name: 'files', prefix: 'app/', target: { provider: 'file', format: 'dotenv', directory } });
     await environments.create('app/base', { variables: { HOST: 'base', URL: { template: 'db://${HOST}' } } });
     await environments.create('app/prod', { variables: { HOST: 'prod' } });

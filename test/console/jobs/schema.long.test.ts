@@ -1,6 +1,5 @@
 import { beforeAll, expect, test } from '@jest/globals';
 
-import { run } from '../../../apps/cli/src/testing/run-program.ts';
 import { describeWhere } from '../../support/capability.ts';
 import { chromiumMissing } from '../browser.ts';
 import { Stage } from '../stage.ts';
@@ -8,8 +7,7 @@ import { field, refusedAt } from './form.ts';
 
 describeWhere('schemas in the console', chromiumMissing, () => {
   const stage = new Stage(1);
-  const cli = async (line: string): Promise<unknown> =>
-    JSON.parse((await run(`${line} -o json`.split(' '), { env: stage.site.adminEnv })).stdout);
+  const cli = async (line: string): Promise<unknown> => JSON.parse((await stage.site.admin.run(`${line} -o json`)).stdout);
   const stored = async (name: string) => {
     for await (const schema of stage.admin.schemas.list({ name })) return schema;
     return undefined;

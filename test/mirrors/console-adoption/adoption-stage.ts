@@ -1,8 +1,5 @@
-import assert from 'node:assert/strict';
-
 import { afterAll, beforeEach } from '@jest/globals';
 
-import { run } from '../../../apps/cli/src/testing/run-program.ts';
 import { type EmulatedAccount, startAccount } from '../../../libs/providers/aws/src/testing/emulated-account.ts';
 import type { Statement } from '../../../libs/providers/aws/src/testing/policy.ts';
 import { field } from '../../console/jobs/form.ts';
@@ -63,9 +60,7 @@ export class AdoptionStage {
   }
 
   async cli(line: string, exitCode = 0): Promise<string> {
-    const result = await run([...line.split(' '), '--timeout', '1m'], { env: this.stage.site.adminEnv });
-    assert.equal(result.exitCode, exitCode, result.stderr);
-    return result.stdout;
+    return (await this.stage.site.admin.run(line, { exitCode })).stdout;
   }
 
   /** Opens the dialog, and enters the place of the test. */
