@@ -1,34 +1,30 @@
-import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { copyFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { copyFileSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { eventually } from '@env-cli/support/testing';
-import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
+import { beforeAll, expect, jest, test } from '@jest/globals';
 
-import { run } from '../../apps/cli/src/testing/run-program.ts';
-import { levelOf, releasedBuilds, unpackBuild } from '../compat/packed-build.ts';
+import { serverOf } from '../compat/packed-build.ts';
+import { useCluster } from '../kit/cluster.ts';
+import { useFolder } from '../kit/folder.ts';
+import { stoppedAtEnd } from '../kit/lifetime.ts';
+import type { Result } from '../kit/program.ts';
+import { User } from '../kit/user.ts';
 import { describeWhere } from '../support/capability.ts';
-import { LocalCluster } from '../support/cluster.ts';
+import type { LocalCluster } from '../support/cluster.ts';
 import { Seaweed } from '../support/object-stores.ts';
 import { examine } from './examine.ts';
 
 jest.setTimeout(180_000);
 
-const folder = mkdtempSync(join(tmpdir(), 'env-cli-doctor-'));
+const folder = useFolder();
 const path = (name: string): string => join(folder, name);
 const user = (name: string) => ({ ENV_CLI_CERT: path(`user-${name}.pem`), ENV_CLI_KEY: path(`user-${name}-key.pem`) });
 const newKey = (name: string): void => writeFileSync(path(name), `${randomBytes(32).toString('base64')}\n`, { mode: 0o600 });
 let env: Record<string, string> = {};
 
-afterAll(() => rmSync(folder, { recursive: true }));
-
-async function cli(line: string, stdin = '') {
-  const result = await run(line.split(' '), { env, stdin, now: () => new Date() });
-  assert.equal(result.exitCode, 0, `${line}: ${result.stderr}`);
-  return result;
-}
+const cli = (line: string): Promise<Result> => new User({ env }).run(line);
 
 function expectFindings(expected: Record<string, unknown>, settings = env): ReturnType<typeof examine> {
   const look = async () => {
@@ -41,16 +37,16 @@ function expectFindings(expected: Record<string, unknown>, settings = env): Retu
 
 describeWhere('a production cluster that gets one problem after the other', Seaweed.missing(), () => {
   let cluster: LocalCluster;
-  let store: Seaweed;
   let isThirdWrong = false;
 
   beforeAll(async () => {
-    store = await Seaweed.start();
+    const store = stoppedAtEnd(await Seaweed.start());
     await cli(`certs create ${folder}`);
     newKey('1.key');
     for (const id of [2, 3]) copyFileSync(path('1.key'), path(`${id}.key`));
     writeFileSync(path('clock.cjs'), 'const { now } = Date; Date.now = () => now() - 300_000;');
-    cluster = await LocalCluster.start({
+    ({ processes: cluster } = await useCluster({
+      members: 3,
       env: store.env,
       flags: [`--tls-ca=${path('ca.pem')}`, '--client-certificates=optional'],
       masterKeyFlags: (id) => [`--master-key-file=${path(`${id}.key`)}`],
@@ -60,7 +56,7 @@ describeWhere('a production cluster that gets one problem after the other', Seaw
         `--tls-key=${path(`member-${id}-key.pem`)}`,
         ...(isThirdWrong ? [`--backup-dir=${path('backups')}`, '--backup-interval=2s'] : [`--backup-url=${store.url('prod')}`]),
       ],
-    });
+    }));
     env = { ENV_CLI_ENDPOINT: cluster.addresses, ENV_CLI_CA: path('ca.pem'), ...user('admin') };
     await eventually(
       'the first backup',
@@ -70,11 +66,10 @@ describeWhere('a production cluster that gets one problem after the other', Seaw
     for (const line of ['access grant admin admin', 'access on --force', 'create infra/db HOST=a', 'create shop/a A=1'])
       await cli(line);
   });
-  afterAll(() => Promise.all([cluster?.close(), store?.stop()]));
 
   test('doctor warns of a first backup without data, and then counts the revisions since the proposed one', async () => {
     const { findings } = await expectFindings({ found: { backups: 'backup-empty' } });
-    await cli(findings.find(({ id }) => id === 'backup-empty')!.next.replace('env-cli ', ''));
+    await cli(findings.find(({ id }) => id === 'backup-empty')!.next);
     await cli('set shop/a A=2');
     expect((await cli('doctor --timeout 30s')).stdout).toMatch(/^ok +backups .*, 1 revision since$/m);
   });
@@ -130,7 +125,7 @@ describeWhere('a production cluster that gets one problem after the other', Seaw
   test('doctor reports a token that ends until it has a successor', async () => {
     await cli('token create shop/api --for 2d --namespace team');
     const { findings } = await expectFindings({ found: { tokens: 'token-ends' } });
-    await cli(findings.find(({ id }) => id === 'token-ends')!.next.replace('env-cli ', ''));
+    await cli(findings.find(({ id }) => id === 'token-ends')!.next);
     await expectFindings({ ok: expect.arrayContaining(['tokens']) });
   });
 
@@ -147,7 +142,7 @@ describeWhere('a production cluster that gets one problem after the other', Seaw
       found: { mirrors: 'mirror-failed mirror-paused', environments: 'environment-frozen' },
     });
     expect(findings.map(({ next }) => next)).toContain('env-cli check a/child --namespace team');
-    await cli(findings.find(({ id }) => id === 'mirror-paused')!.next.replace('env-cli ', ''));
+    await cli(findings.find(({ id }) => id === 'mirror-paused')!.next);
     await expectFindings({ found: { mirrors: 'mirror-failed mirror-paused' } });
   });
 
@@ -184,17 +179,9 @@ describeWhere('a production cluster that gets one problem after the other', Seaw
 });
 
 test('what a member of 0.4.0 does not report is not checked', async () => {
-  const program = unpackBuild(
-    releasedBuilds().find((build) => levelOf(build) === 4)!,
-    path('released'),
-  );
-  const cluster = await LocalCluster.start({ memberCount: 1, program: () => program });
-  try {
-    const subjects = ['clocks', 'disks', 'certificates', 'keys', 'backups'];
-    const { found, ok } = await examine({ ENV_CLI_ENDPOINT: cluster.addresses });
-    expect(found).toMatchObject(Object.fromEntries(subjects.map((subject) => [subject, 'member-too-old'])));
-    expect(ok).toEqual(expect.arrayContaining(['quorum', 'versions', 'quota', 'tokens', 'mirrors', 'environments', 'regions']));
-  } finally {
-    await cluster.close();
-  }
+  const cluster = await useCluster({ program: () => serverOf('level-4-f1b3e8d') });
+  const subjects = ['clocks', 'disks', 'certificates', 'keys', 'backups'];
+  const { found, ok } = await examine({ ENV_CLI_ENDPOINT: cluster.addresses });
+  expect(found).toMatchObject(Object.fromEntries(subjects.map((subject) => [subject, 'member-too-old'])));
+  expect(ok).toEqual(expect.arrayContaining(['quorum', 'versions', 'quota', 'tokens', 'mirrors', 'environments', 'regions']));
 });

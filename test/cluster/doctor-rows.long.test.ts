@@ -1,22 +1,24 @@
-import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { copyFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { createAuthority } from '@env-cli/certificates';
 import { eventually } from '@env-cli/support/testing';
-import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
+import { beforeAll, expect, jest, test } from '@jest/globals';
 
 import { run } from '../../apps/cli/src/testing/run-program.ts';
-import { levelOf, releasedBuilds, unpackBuild } from '../compat/packed-build.ts';
-import { LocalCluster } from '../support/cluster.ts';
+import { serverOf } from '../compat/packed-build.ts';
+import { useCluster } from '../kit/cluster.ts';
+import { useFolder } from '../kit/folder.ts';
+import type { Result } from '../kit/program.ts';
+import { User } from '../kit/user.ts';
+import type { LocalCluster } from '../support/cluster.ts';
 import { OidcIssuer } from '../support/oidc-issuer.ts';
 import { examine } from './examine.ts';
 
 jest.setTimeout(240_000);
 
-const folder = mkdtempSync(join(tmpdir(), 'env-cli-doctor-'));
+const folder = useFolder();
 const path = (name: string): string => join(folder, name);
 const user = (name: string) => ({
   ENV_CLI_CERT: path(`certs/user-${name}.pem`),
@@ -28,15 +30,7 @@ let cluster: LocalCluster;
 let env: Record<string, string> = {};
 const at = (id: number, name = 'admin') => ({ ...env, ...user(name), ENV_CLI_ENDPOINT: cluster.member(id).apiAddress });
 
-async function cli(line: string, settings = env) {
-  const words = line
-    .replace(/^env-cli /, '')
-    .replace('FOLDER', folder)
-    .split(' ');
-  const result = await run(words, { env: settings, now: () => new Date() });
-  assert.equal(result.exitCode, 0, `${line}: ${result.stderr}`);
-  return result;
-}
+const cli = (line: string, settings = env): Promise<Result> => new User({ env: settings }).run(line.replace('FOLDER', folder));
 
 /** Waits until a subject has exactly these findings, and returns the first one. */
 function findingOf(subject: string, ids: string | undefined, settings = env) {
@@ -65,7 +59,8 @@ beforeAll(async () => {
       while (require('node:fs').existsSync(${JSON.stringify(path('busy-'))} + process.pid)) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 20);
     }, 20).unref();`,
   );
-  cluster = await LocalCluster.start({
+  ({ processes: cluster } = await useCluster({
+    members: 3,
     nodeFlags: () => ['--require', path('busy.cjs')],
     masterKeyFlags: (id) => [`--master-key-file=${path(`${id}.key`)}`],
     memberFlags: (id) => [
@@ -73,13 +68,9 @@ beforeAll(async () => {
       `--tls-cert=${path(`certs/member-${id}.pem`)}`,
       `--tls-key=${path(`certs/member-${id}-key.pem`)}`,
     ],
-  });
+  }));
   env = { ENV_CLI_ENDPOINT: cluster.addresses, ENV_CLI_CA: path('certs/ca.pem'), ...user('admin') };
   for (const line of ['access grant admin admin', 'access on --force', 'create infra/db HOST=a']) await cli(line);
-});
-afterAll(async () => {
-  await cluster?.close();
-  rmSync(folder, { recursive: true });
 });
 
 test('doctor names the one member that still has the old master key', async () => {
@@ -193,16 +184,8 @@ test('doctor and the status propose a replacement only while a majority runs', a
 });
 
 test('what a member of 0.5.0 does not report is not checked', async () => {
-  const program = unpackBuild(
-    releasedBuilds().find((build) => levelOf(build) === 5)!,
-    path('released'),
-  );
-  const released = await LocalCluster.start({ memberCount: 1, program: () => program });
-  try {
-    const { found, ok } = await examine({ ENV_CLI_ENDPOINT: released.addresses }, '--timeout', '40s');
-    for (const subject of ['members', 'certificates', 'keys', 'issuers']) expect(found[subject]).toContain('member-too-old');
-    expect(ok).toEqual(expect.arrayContaining(['quorum', 'clocks']));
-  } finally {
-    await released.close();
-  }
+  const released = await useCluster({ program: () => serverOf('level-5-5b21c1f') });
+  const { found, ok } = await examine({ ENV_CLI_ENDPOINT: released.addresses }, '--timeout', '40s');
+  for (const subject of ['members', 'certificates', 'keys', 'issuers']) expect(found[subject]).toContain('member-too-old');
+  expect(ok).toEqual(expect.arrayContaining(['quorum', 'clocks']));
 });

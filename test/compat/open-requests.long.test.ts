@@ -1,61 +1,35 @@
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
-import { promisify } from 'node:util';
 
 import type { ChangeRequest } from '@env-cli/client';
-import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { beforeAll, describe, expect, test } from '@jest/globals';
 
-import { run } from '../../apps/cli/src/testing/run-program.ts';
-import { bundledMember, LocalCluster } from '../support/cluster.ts';
-import { serverOf } from './packed-build.ts';
+import { useCluster } from '../kit/cluster.ts';
+import type { Result } from '../kit/program.ts';
+import { wordsOf } from '../kit/user.ts';
+import { bundledMember } from '../support/cluster.ts';
+import { cliOf, serverOf } from './packed-build.ts';
 
 type Version = 'released' | 'present';
 
-const released = serverOf('level-5-5b21c1f');
-const folder = mkdtempSync(join(tmpdir(), 'env-cli-open-requests-'));
-const certs = join(folder, 'certs');
+const build = 'level-5-5b21c1f';
 const levels = [5, 6] as const;
 const waitMs = 240_000;
 /** The numbers of the requests that 0.5.0 has stored, by the variable that each one sets. */
 const numbers = new Map<string, string>();
 /** The ids of their tokens. */
 const tokenIds = new Map<number, string>();
-let [cluster, program]: [LocalCluster, string] = [undefined!, released];
+let program = serverOf(build);
+const users = { lea: [], dev: [], gone5: [], gone6: [] };
+const { as, processes } = await useCluster({ tls: true, admin: 'root', users, program: () => program });
 
-/** Returns the exit code and the output of a command line. `user` is the name in a certificate, or a token. */
-async function attempt(version: Version, user: string, line: string): Promise<{ readonly code: number; readonly text: string }> {
-  const proof = user.startsWith('envcli_')
-    ? { ENV_CLI_TOKEN: user }
-    : { ENV_CLI_CERT: join(certs, `user-${user}.pem`), ENV_CLI_KEY: join(certs, `user-${user}-key.pem`) };
-  const env = {
-    HOME: folder,
-    ENV_CLI_ENDPOINT: cluster.addresses,
-    ENV_CLI_TIMEOUT: '30s',
-    ENV_CLI_CA: join(certs, 'ca.pem'),
-    ...proof,
-  };
-  if (version === 'present') {
-    const { exitCode, stdout, stderr } = await run(line.split(' '), { env, now: () => new Date() });
-    return { code: exitCode, text: stdout + stderr };
-  }
-  const args = [join(dirname(released), 'cli.js'), ...line.split(' ')];
-  const options = { env: { ...env, NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'] } };
-  const result: { code?: number; stdout: string; stderr: string } = await promisify(execFile)(
-    process.execPath,
-    args,
-    options,
-  ).catch((error: unknown) => error as never);
-  return { code: result.code ?? 0, text: result.stdout + result.stderr };
+/** `name` is that in a certificate, or a token. */
+function attempt(version: Version, name: string, line: string): Promise<Result> {
+  const user = name.startsWith('envcli_') ? as(null).with({ env: { ENV_CLI_TOKEN: name } }) : as(name);
+  return version === 'present' ? user.attempt(line) : user.start([...cliOf(build), ...wordsOf(line)]).result();
 }
 
-async function say(user: string, line: string, version: Version = 'present'): Promise<string> {
-  const { code, text } = await attempt(version, user, line);
-  assert.equal(code, 0, `${line}: ${text}`);
-  return text;
-}
+const say = async (user: string, line: string, version: Version = 'present'): Promise<string> =>
+  (await attempt(version, user, line)).expecting(0, line).output;
 
 async function submit(user: string, environment: string, variable: string, when: string): Promise<string> {
   const text = await say(user, `set ${environment} --secret ${variable}=proposed ${when}`, 'released');
@@ -78,18 +52,6 @@ async function createToken(service: string): Promise<{ readonly id: string; read
 }
 
 beforeAll(async () => {
-  for (const words of [
-    ['create', certs, '--members', '1', '--user', 'root'],
-    ['user', 'lea', 'dev', 'gone5', 'gone6', '--directory', certs],
-  ])
-    assert.equal((await run(['certs', ...words], { env: { HOME: folder }, now: () => new Date() })).exitCode, 0);
-  const files = { ca: 'ca', cert: 'member-1', key: 'member-1-key' };
-  const tls = Object.entries(files).map(([flag, name]) => `--tls-${flag}=${join(certs, `${name}.pem`)}`);
-  cluster = await LocalCluster.start({
-    memberCount: 1,
-    program: () => program,
-    memberFlags: () => ['--client-certificates=optional', ...tls],
-  });
   for (const line of [
     'cluster level --hold',
     ...['shop/prod', 'shop/dev'].map((name) => `create ${name} A=1`),
@@ -118,15 +80,9 @@ beforeAll(async () => {
     await submit(leaked.token, 'shop/dev', `LEAKED${level}`, level === 5 ? time : '--at 5h');
   }
   await say('root', `token delete ${tokenIds.get(5)}`, 'released');
-  await cluster.end(1, 'SIGTERM');
+  await processes.end(1, 'SIGTERM');
   program = bundledMember;
-  cluster.startMember(1);
-  await cluster.ready();
-});
-
-afterAll(async () => {
-  await cluster?.close();
-  rmSync(folder, { recursive: true, force: true });
+  await processes.startStopped();
 });
 
 describe.each(levels)('the requests of 0.5.0 at feature level %d', (level) => {
@@ -151,25 +107,28 @@ describe.each(levels)('the requests of 0.5.0 at feature level %d', (level) => {
     await createToken(`shop/leaked${level}`);
     if (level === 6)
       assert.ok((await say('root', `token delete ${tokenIds.get(level)}`)).includes(`env-cli request close ${number}`));
-    expect(await attempt('released', 'dev', `request wait ${number}`)).toEqual({
-      code: 1,
-      text: expect.stringContaining('its author'),
+    expect(await attempt('released', 'dev', `request wait ${number}`)).toMatchObject({
+      exitCode: 1,
+      output: expect.stringContaining('its author'),
     });
   });
 
   test(`at level ${level}, an approval of 0.5.0 is void at once, and no further approval is dropped silently`, async () => {
     await say('root', `access remove gone${level} --yes`);
     expect(await requestOf(`VOID${level}`)).toMatchObject({ state: 'waiting', approvals: [] });
-    const { code, text } = await attempt('released', 'lea', `request approve ${numbers.get(`VOID${level}`)} --yes`);
-    expect([code, text]).toEqual([level === 5 ? 1 : 0, expect.stringContaining(level === 5 ? 'feature level 6' : 'runs at')]);
+    const { exitCode, output } = await attempt('released', 'lea', `request approve ${numbers.get(`VOID${level}`)} --yes`);
+    expect([exitCode, output]).toEqual([
+      level === 5 ? 1 : 0,
+      expect.stringContaining(level === 5 ? 'feature level 6' : 'runs at'),
+    ]);
   });
 });
 
 test('after the rise of the level, an outdated request of 0.5.0 is final, and a void approval can be replaced', async () => {
   await say('dev', 'unset shop/dev OUTDATED');
-  expect(await attempt('released', 'dev', `request wait ${numbers.get('OUTDATED')}`)).toEqual({
-    code: 4,
-    text: expect.stringContaining('is outdated'),
+  expect(await attempt('released', 'dev', `request wait ${numbers.get('OUTDATED')}`)).toMatchObject({
+    exitCode: 4,
+    output: expect.stringContaining('is outdated'),
   });
   await say('lea', `request approve ${numbers.get('VOID5')} --yes`);
   expect(await requestOf('VOID5')).toMatchObject({ state: 'approved', approvals: [{ principal: 'lea' }] });
