@@ -1,19 +1,20 @@
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
-import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 
-import { afterAll, beforeAll, describe, expect, jest, test } from '@jest/globals';
+import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 
 import { type EmulatedAccount, startAccount } from '../../libs/providers/aws/src/testing/emulated-account.ts';
 import { manualPolicy } from '../../libs/providers/aws/src/testing/policy.ts';
+import { useCluster } from '../kit/cluster.ts';
+import { useFolder } from '../kit/folder.ts';
+import { closedAtEnd } from '../kit/lifetime.ts';
+import { runProgram } from '../kit/program.ts';
+import type { User } from '../kit/user.ts';
 import { emulatorOrSkip } from '../support/aws-emulators.ts';
 import { describeWhere } from '../support/capability.ts';
-import { LocalCluster } from '../support/cluster.ts';
 import { condaPrograms } from '../support/conda-programs.ts';
 import { parameterStore, secretsManager } from './adopted-stores/aws-stores.ts';
-import { cli } from './adopted-stores/command-line.ts';
 
 jest.setTimeout(900_000);
 const moto = emulatorOrSkip('moto');
@@ -58,34 +59,30 @@ resource "aws_ssm_parameter" "all" {
 (moto === null ? describe.skip : describe)('with AWS (moto)', () =>
   describeWhere('OpenTofu and mirrors on the same objects', 'missing' in installed ? installed.missing : null, () => {
     let account: EmulatedAccount;
-    let cluster: LocalCluster;
+    let admin: User;
 
     /** Returns a function that applies the configuration of a round. */
     async function initialize(configuration: string): Promise<(round: number) => Promise<string>> {
       assert.ok('bin' in installed);
-      const cwd = mkdtempSync(join(cluster.directory, 'tofu-'));
+      const cwd = useFolder();
       const env = { ...account.emulator.clientEnv, HOME: cwd, CHECKPOINT_DISABLE: '1', TF_INPUT: '0', GOGC: '400' };
       const tofu = async (...words: string[]) =>
-        (await promisify(execFile)(join(installed.bin, 'tofu'), [...words, '-no-color'], { cwd, env })).stdout;
+        (await runProgram([join(installed.bin, 'tofu'), ...words, '-no-color'], { cwd, env })).stdout;
       writeFileSync(join(cwd, 'main.tf'), configuration);
       await tofu('init', `-plugin-dir=${join(installed.bin, '../plugins')}`);
       return (round) => tofu('apply', '-auto-approve', `-var=names=${JSON.stringify(namesIn(round))}`);
     }
 
     beforeAll(async () => {
-      account = await startAccount(moto!, manualPolicy({ 'env-cli': 'acme' }));
-      cluster = await LocalCluster.start({ memberCount: 1, env: account.memberEnv });
-    });
-    afterAll(async () => {
-      await cluster.close();
-      await account.close();
+      account = closedAtEnd(await startAccount(moto!, manualPolicy({ 'env-cli': 'acme' })));
+      ({ admin } = await useCluster({ needs: 'mirrors', env: account.memberEnv }));
     });
 
     test.each([
       ['without', ''],
       ['with', ignoreTags],
     ])('%s ignore_tags, no write is blocked and no removed secret stays readable in five rounds', async (name, setting) => {
-      const command = (line: string) => cli(cluster, `${line} -n ${name}`);
+      const command = (line: string) => admin.run(`${line} -n ${name}`);
       const folder = `acme/${name}`;
       const apply = await initialize(configurationOf(account, folder, setting));
       const stores = [

@@ -1,18 +1,18 @@
-import { type Client, connect, type MirrorDefinition } from '@env-cli/client';
+import type { Client, MirrorDefinition } from '@env-cli/client';
 import { until } from '@env-cli/support/testing';
 import { status } from '@grpc/grpc-js';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 
-import { run } from '../../../apps/cli/src/testing/run-program.ts';
 import { type EmulatedAccount, startAccount } from '../../../libs/providers/aws/src/testing/emulated-account.ts';
 import { manualPolicy } from '../../../libs/providers/aws/src/testing/policy.ts';
 import { sdkClientsOf } from '../../../libs/providers/aws/src/testing/sdk-clients.ts';
 import { Refused } from '../../../libs/providers/google/src/testing/fake-google.ts';
 import { FakeParameterManager } from '../../../libs/providers/google/src/testing/fake-parameter-manager.ts';
 import { FakeSecretManager } from '../../../libs/providers/google/src/testing/fake-secret-manager.ts';
+import { type Cluster, useCluster } from '../../kit/cluster.ts';
+import { closedAtEnd, stoppedAtEnd } from '../../kit/lifetime.ts';
 import { emulatorOrSkip } from '../../support/aws-emulators.ts';
 import { AzureFake } from '../../support/azure/azure-fake.ts';
-import { LocalCluster } from '../../support/cluster.ts';
 import { isFullRun } from '../../support/full-run.ts';
 import {
   appConfigurationBill,
@@ -40,10 +40,10 @@ const variables = (count: number, value = 'a') => Object.fromEntries(Array.from(
   let azure: AzureFake;
   let google: FakeSecretManager;
   let parameters: FakeParameterManager;
-  let cluster: LocalCluster;
+  let cluster: Cluster;
   let client: Client;
   const table = [['store', 'cloud cost', 'bill', 'difference', 'charged calls', 'in the bill']];
-  const cli = (line: string) => run([...line.split(' '), '--timeout', '200s'], { env: { ENV_CLI_ENDPOINT: cluster.addresses } });
+  const cli = (line: string) => cluster.admin.attempt(`${line} --timeout 200s`);
   const costOf = async (flags: string) => JSON.parse((await cli(`cloud cost ${flags} -o json`)).stdout);
   const delivered = async () => expect((await client.mirrors.wait({ timeoutMs: 200_000 })).behind).toEqual([]);
 
@@ -83,8 +83,10 @@ const variables = (count: number, value = 'a') => Object.fromEntries(Array.from(
   }
 
   beforeAll(async () => {
-    [aws, azure, google] = await Promise.all([startAccount(moto!, manualPolicy()), AzureFake.start(), FakeSecretManager.start()]);
-    parameters = await FakeParameterManager.start();
+    aws = closedAtEnd(await startAccount(moto!, manualPolicy()));
+    azure = closedAtEnd(await AzureFake.start());
+    google = stoppedAtEnd(await FakeSecretManager.start());
+    parameters = stoppedAtEnd(await FakeParameterManager.start());
     const env = {
       ...aws.memberEnv,
       ...azure.env,
@@ -102,18 +104,13 @@ const variables = (count: number, value = 'a') => Object.fromEntries(Array.from(
       '--gcp-project-id=test-project',
       '--mirror-scan-interval=24h',
     ];
-    cluster = await LocalCluster.start({ memberCount: 1, env, flags });
-    client = await connect(cluster.addresses, { timeoutMs: 200_000 });
+    cluster = await useCluster({ needs: 'mirrors', env, flags });
+    client = await cluster.admin.client({ timeoutMs: 200_000 });
   });
-  afterAll(async () => {
+  afterAll(() => {
     process.stdout.write(
       `${table.map(([store, ...cells]) => store!.padEnd(62) + cells.map((cell) => cell.padStart(15)).join('')).join('\n')}\n`,
     );
-    await client.close();
-    await cluster.close();
-    google.stop();
-    parameters.stop();
-    await Promise.all([aws.close(), azure.close()]);
   });
 
   test(
@@ -307,11 +304,10 @@ const variables = (count: number, value = 'a') => Object.fromEntries(Array.from(
     async () => {
       const { mirrors } = await costOf('--namespace default');
       const before = Object.fromEntries(mirrors.map(({ mirror: name, usd }: { mirror: string; usd: number }) => [name, usd]));
-      await cluster.end(1, 'SIGTERM');
-      cluster.startMember(1);
-      await cluster.ready();
+      await cluster.processes.end(1, 'SIGTERM');
+      await cluster.processes.startStopped();
       const metrics = async () => {
-        const text = await (await fetch(`http://127.0.0.1:${cluster.member(1).metricsPort}/metrics`)).text();
+        const text = await (await fetch(`http://127.0.0.1:${cluster.processes.member(1).metricsPort}/metrics`)).text();
         const found = text.matchAll(/^env_cli_mirror_monthly_cost_usd\{mirror="default\/(\w+)".*\} (.+)$/gm);
         return Object.fromEntries([...found].map(([, name, usd]) => [name, Number(usd)]));
       };
