@@ -8,7 +8,8 @@ import { useCluster } from '../kit/cluster.ts';
 import { attemptProgram, type Result } from '../kit/program.ts';
 import { bundledMember } from '../support/cluster.ts';
 
-const { admin, client, folder } = await useCluster();
+// The member must compare secrets that are encrypted, of which an empty one has bytes too.
+const { admin, client, folder } = await useCluster({ needs: 'keys' });
 
 const cli = (line: string, stdin: string | Uint8Array = ''): Promise<Result> => admin.attempt(line, { stdin, hides: 'hush' });
 
