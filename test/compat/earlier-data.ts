@@ -13,7 +13,7 @@ const logOf = ({ processes }: Cluster): string => processes.member(1).log;
 
 export function earlierDataTest(build: string): void {
   test('a backup and the data directory of an earlier build can be read, also in a drill', async () => {
-    const alone = await MixedCluster.start(build);
+    const alone = await MixedCluster.start(build, { needs: 'disks' });
     const { admin, client, folder } = alone.kit;
     for (const value of ['1', '2', '3']) await client.environments.set('a', { V: value }, { createIfAbsent: true });
     const backup = join(folder, 'earlier.backup');
