@@ -61,7 +61,8 @@ export function describeOutsideCalls(way: 'direct' | 'proxied', installedServer:
         routes = await routesTo(servers, join(folder, way));
         for (const relay of routes.relays.values()) closedAtEnd(relay);
         const env = { ...routes.env, ...(way === 'proxied' ? proxy.env : {}) };
-        options = { program: installedServer, env, flags: routes.flags };
+        // The package must apply its own settings at the start.
+        options = { program: installedServer, shortLived: false, env, flags: routes.flags };
         ({ client } = await useCluster(options));
       });
 
