@@ -1,3 +1,4 @@
+import { until } from '@env-cli/support/testing';
 import { beforeAll, beforeEach, expect, jest, test } from '@jest/globals';
 
 import { freePorts } from '../../apps/server/src/testing/free-ports.ts';
@@ -72,7 +73,7 @@ describeWhere('the Python SDK under gevent and eventlet', 'missing' in tool ? to
       async (patch, seconds) => {
         const env = { LIBRARY: library, PATCH: patch, FORK_AFTER_SECONDS: String(seconds) };
         const output = await outputOf(['green_app.py'], env, (level, program) =>
-          Promise.all(['parent', 'child'].map((role) => program.waitFor(`${role} ${level} following`))),
+          until(() => ['parent', 'child'].every((role) => program.output.includes(`${role} ${level} following`)), changeMsMax),
         );
         expect(output).not.toContain('Traceback');
       },
