@@ -37,7 +37,8 @@ export function failureJourneys(stage: Stage): void {
     await admin.cluster.transferLeader(1);
     const command = service.spawn('console --timeout 30s');
     try {
-      const visitor = await stage.open((await command.waitFor(/^(http\S+)\n/))[1]!);
+      await command.waitFor(/^http\S+\n/);
+      const visitor = await stage.open(command.stdout.trim());
       await visitor.visit('/audit');
       await visitor.sees('You need the right audit.');
       await visitor.visit('/environments/local');

@@ -79,8 +79,9 @@ describe('the slim package with a cluster', () => {
   });
 
   test('the slim package serves the console', async () => {
-    const [link] = await new Program(['env-cli', 'console'], { cwd: slim.home, env: slim.env }).waitFor(/^http\S+(?=\n)/);
-    expect(await (await fetch(link!)).text()).toContain('/ui/assets/');
+    const served = new Program(['env-cli', 'console'], { cwd: slim.home, env: slim.env });
+    await served.waitFor(/^http\S+\n/);
+    expect(await (await fetch(served.stdout)).text()).toContain('/ui/assets/');
   });
 });
 
