@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 
 import { shellWord } from '@env-cli/support';
+import { until } from '@env-cli/support/testing';
 import { expect, test } from '@jest/globals';
 
 import { writeIn } from '../kit/folder.ts';
@@ -19,7 +20,7 @@ async function shell(user: string, script: string): Promise<string> {
 }
 
 const approve = async (): Promise<void> => {
-  await lea.waitFor('request list', 'gitops');
+  await until(async () => (await lea.output('request list')).includes('gitops'));
   await lea.run('request approve 1 --yes');
 };
 const protect = (approvers: string) => root.output(`protect payments/prod --approvers ${approvers} --authors dev`);

@@ -6,6 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 
+import { until } from '@env-cli/support/testing';
 import { ServerCredentials } from '@grpc/grpc-js';
 import { describe, expect, test } from '@jest/globals';
 
@@ -185,7 +186,7 @@ describe('a mirror of a real member to Google Cloud (our fakes)', () => {
     await cli('mirror', 'create', 'own', '--gcp-secret-manager', '--target-prefix', 'own');
     await cli('mirror', 'create', 'other', '--gcp-secret-manager', '--target-prefix', 'other', '--service-account', email);
     await cli('set', 'shop', '--create', 'A=1');
-    await cluster.admin.waitFor('mirror status own', 'the credentials could not be renewed');
+    await until(async () => (await cli('mirror', 'status', 'own')).includes('the credentials could not be renewed'));
     writeFileSync(join(folder, 'subject-token'), 'a token of another identity provider');
     await cli('mirror', 'wait');
     expect(writeOf('own-shop--A')[0]).toBe('Bearer federated');

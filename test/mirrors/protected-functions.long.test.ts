@@ -1,5 +1,6 @@
 import { dirname, join } from 'node:path';
 
+import { until } from '@env-cli/support/testing';
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 
 import { RawFunctions } from '../../libs/providers/aws/src/testing/lambda-functions.ts';
@@ -52,7 +53,7 @@ const released = (): string => serverOf('level-5-5b21c1f');
     isUpgraded = true;
     processes.startMember(1);
     await processes.ready();
-    await leo.waitFor('mirror list', '1 failed');
+    await until(async () => (await leo.output('mirror list')).includes('1 failed'));
     expect((await robot.attempt('delete payments.prod --yes --wait mirrored')).stderr).toContain('To remove its variables');
     expect(await variables()).toEqual({ ...approved, SHARED: '1' });
     await root.run('protect payments.prod --approvers lea,leo');

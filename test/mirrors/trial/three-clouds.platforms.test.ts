@@ -33,7 +33,7 @@ describeWhere('a trial with three clouds', linuxMissing ?? ('missing' in moto ? 
     expect(replayTranscript(user.folder, user.env, cloudsTranscript)).toBe(cloudsTranscript);
     // Without its correction, moto would still return the changed value.
     expect(await user.cli.output('cloud sync check')).toContain('All environments are equal (3');
-    await user.cli.waitFor('mirror status aws', /LOG_LEVEL +repaired/);
+    await until(async () => /LOG_LEVEL +repaired/.test(await user.cli.output('mirror status aws')));
   });
 
   test('the commands that a trial with clouds proposes show costs, advice and an adoption', async () => {
