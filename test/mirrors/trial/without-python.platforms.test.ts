@@ -44,6 +44,8 @@ describeWhere('a trial with clouds and the example, on a machine that cannot ins
   });
 
   test('a trial leaves AWS out with the reason, and the commands that it proposes work', async () => {
+    // This message is on standard error, and the start has waited only for standard output.
+    await until(() => /AWS is left out: .*\n/.test(trial.output));
     expect(trial.output).toMatch(/AWS is left out: .*No matching distribution found.*needs Python/);
     let output = '';
     for (const line of proposedBy(trial)) output += await user.run(line);
