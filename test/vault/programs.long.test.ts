@@ -28,7 +28,10 @@ function binOf(requirement: string): string {
   return found.bin;
 }
 
-const machine = await ClientMachine.start();
+let machine: ClientMachine;
+beforeAll(async () => {
+  machine = await ClientMachine.start();
+});
 
 const sh = (script: string): Promise<Result> =>
   machine.run('sh', ['-ec', script], { PATH: `${binOf('vault=2.0.1')}${delimiter}${process.env['PATH']}` });
