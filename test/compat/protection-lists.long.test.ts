@@ -2,6 +2,7 @@ import { featureLevelMax } from '@env-cli/environments';
 import { eventually } from '@env-cli/support/testing';
 import { expect, test } from '@jest/globals';
 
+import { useFolder } from '../kit/folder.ts';
 import { closedAtEnd } from '../kit/lifetime.ts';
 import { runProgram } from '../kit/program.ts';
 import { userAt } from '../kit/user.ts';
@@ -26,7 +27,8 @@ const federation = closedAtEnd(
   }),
 );
 
-const releasedCli = (...words: string[]) => runProgram([...cliOf(build), ...words, '-e', federation.cluster('eu').addresses]);
+const env = { XDG_CONFIG_HOME: useFolder(), ENV_CLI_ENDPOINT: federation.cluster('eu').addresses };
+const releasedCli = (...words: string[]) => runProgram([...cliOf(build), ...words], { env });
 const { attempt: cli } = userAt(federation.cluster('us').addresses);
 
 test('the command line of 0.5.0 lists a protection with persons for emergencies, and cannot replace it', async () => {
