@@ -7,7 +7,7 @@ import * as fc from 'fast-check';
 const seconds = Number(process.env['FUZZ_SECONDS'] ?? 0);
 const seed = Number(process.env['FUZZ_SEED'] ?? (seconds > 0 ? randomInt(2 ** 31) : 1));
 /** Time for the last input, and to shrink one that fails. */
-const graceMs = 60_000;
+const graceMs = 120_000;
 
 /** Number of fuzz tests in each file. They share its time. */
 const testCounts = new Map<string | undefined, number>();

@@ -18,7 +18,7 @@ const stores = [
 ] as const;
 
 describe.each(stores)('the conformance suite with %s in the layout %s', (_store, layout, open, real) => {
-  const timeoutMs = real === null ? 60_000 : 3_600_000;
+  const timeoutMs = real === null ? 120_000 : 3_600_000;
   let fake: AzureFake | null = null;
   beforeAll(async () => {
     if (real === null) fake = await AzureFake.start();

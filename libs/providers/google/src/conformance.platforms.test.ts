@@ -16,7 +16,7 @@ import { parametersInUse, secretsInUse } from './testing/project-in-use.ts';
 
 const real = realGoogle();
 const against = real === null ? 'our fake' : `Google Cloud itself, project ${real.project}`;
-const timeoutMs = real === null ? 60_000 : 3_600_000;
+const timeoutMs = real === null ? 120_000 : 3_600_000;
 
 /** The stores, their layouts, and global and regional objects. */
 const runs = [

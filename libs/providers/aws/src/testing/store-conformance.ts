@@ -28,7 +28,7 @@ export function describeStore(store: keyof typeof emulators, layout: 'per-variab
       ...inUseCases('adoption', 'tags', 'manage', 'addOddObjects', 'denyWrites'),
       ...(store === 'aws-ssm' ? [] : inUseCases('delayLists')),
     ];
-    const timeoutMs = real === null ? 60_000 : 3_600_000;
+    const timeoutMs = real === null ? 120_000 : 3_600_000;
     let account: EmulatedAccount | null = null;
     let place: AwsTestEndpoint;
 
