@@ -5,6 +5,9 @@ import os
 import time
 from collections.abc import Callable
 
+# The function of eventlet waits in an epoll that parent and child share, where one can cancel the other's wait for the same output.
+plain_write = os.write
+
 
 def patch_if(moment: str) -> None:
     if os.environ["PATCH"] != moment:
@@ -35,7 +38,7 @@ def follow(role: str) -> None:
     for level in ("0", "1", "2"):
         while levels[-1] != level:
             time.sleep(0.01)
-        os.write(1, f"{role} {live.current['LEVEL']} {live.status.state}\n".encode())
+        plain_write(1, f"{role} {live.current['LEVEL']} {live.status.state}\n".encode())
     live.close()
     # A traceback of the follower needs time to appear.
     time.sleep(0.1)
