@@ -127,7 +127,8 @@ export class Program {
 
   #describe(): string {
     const tails = (['stdout', 'stderr'] as const).map((stream) => `${stream}: ${this[stream].slice(-shownCharactersMax)}`);
-    return [`The output of ${this.#command} ends with:`, ...tails].join('\n');
+    const state = this.isRunning ? 'is running' : `has ended with ${this.process.signalCode ?? this.process.exitCode}`;
+    return [`${this.#command} ${state}. Its output ends with:`, ...tails].join('\n');
   }
 }
 

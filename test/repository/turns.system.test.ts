@@ -36,6 +36,14 @@ test('a turn passes over the suites whose recorded cost does not fit into its ti
   });
 });
 
+test('the suites with the longest recorded duration run first', () => {
+  const testSequencer = resolve('tools/tests/longest-first.mjs');
+  const project = new SampleProject({ short: passing, long: passing, unknown: passing }, { testSequencer });
+  const costs = { 'short.test.ts': { processor: 0, duration: 0 }, 'long.test.ts': { processor: 1, duration: 300 } };
+  project.write('test/costs.json', JSON.stringify(costs));
+  expect(project.run().started).toEqual(['long', 'unknown', 'short']);
+});
+
 test('a run records the processor time of the programs that a suite starts, and nothing for a suite that fails', () => {
   const busy = 'while (process.cpuUsage().user < 2e6);';
   const starting = `import { execFileSync } from 'node:child_process'; ${passing} execFileSync(process.execPath, ['-e', '${busy}']);`;
