@@ -5,7 +5,7 @@ import os
 import time
 from collections.abc import Callable
 
-# The function of eventlet waits in an epoll that parent and child share, where one can cancel the other's wait for the same output.
+# The function of eventlet waits in an epoll that parent and child share, where one can cancel the wait of the other.
 plain_write = os.write
 
 
