@@ -126,10 +126,10 @@ export function requireAccepted(result: CommandResult): void {
   if (result.kind !== 'refused') return;
   const { refusal } = result;
   if (refusal.code === 'regions-changed')
-    throw new RegionError('changed', 'the regions or placements changed meanwhile. Run the command again');
+    throw RegionError.withNextStep('changed', 'the regions or placements changed meanwhile. Run the command again');
   if (refusal.code === 'level-too-low') {
     const problem = `regions need feature level ${refusal.needed}, and the cluster has level ${refusal.level}`;
-    throw new RegionError('not-ready', `${problem}. Upgrade its members, and check \`env-cli cluster level\``);
+    throw RegionError.withNextStep('not-ready', `${problem}. Upgrade its members, and check \`env-cli cluster level\``);
   }
   throw new RegionError('unavailable', `the cluster refused a command of the federation: ${refusal.code}`);
 }

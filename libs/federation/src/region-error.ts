@@ -22,17 +22,24 @@ export const regionErrorCodes = [
 
 export type RegionErrorCode = (typeof regionErrorCodes)[number];
 
-/** An expected failure. The message names the cause and the next step, and contains no value. */
+/** An expected failure. The message names the cause, and contains no value. */
 export class RegionError extends Error {
   override readonly name = 'RegionError';
   readonly code: RegionErrorCode;
   /** Whether it is certain that the request has not left this member. */
   readonly isUnsent: boolean;
+  /** Whether the message ends with a next step. Otherwise, a client gets the usual step for the code. */
+  readonly namesNextStep: boolean;
 
-  constructor(code: RegionErrorCode, message: string, { isUnsent = false } = {}) {
+  constructor(code: RegionErrorCode, message: string, { isUnsent = false, namesNextStep = false } = {}) {
     super(message);
     this.code = code;
     this.isUnsent = isUnsent;
+    this.namesNextStep = namesNextStep;
+  }
+
+  static withNextStep(code: RegionErrorCode, message: string): RegionError {
+    return new RegionError(code, message, { namesNextStep: true });
   }
 }
 

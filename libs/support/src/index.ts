@@ -15,6 +15,7 @@ export { type ProgramResult, programResultIn, programResultLine, programResultVa
 export { randomSecret, secretBytes, type SecretFormat, secretFormats } from './random-secret.ts';
 export { formatAge, formatCount, formatDuration, formatSize, formatTime, formatTimeBetween } from './quantities.ts';
 export {
+  hasReleasedNextStep,
   isReleasedDiskFull,
   isReleasedLeftRule,
   isReleasedWithoutCluster,

@@ -63,3 +63,8 @@ export function releasedShortProblemIn(text: string): string {
 export function releasedDroppedRequestsIn(stdout: string): string[] {
   return /^The restore drops .*(?:\n {2}.*)+/m.exec(stdout)?.[0].split('\n') ?? [];
 }
+
+/** Whether the error message of another region ends with a next step. */
+export function hasReleasedNextStep(message: string): boolean {
+  return message.includes('. ');
+}

@@ -30,7 +30,7 @@ export async function drainRegion(operation: Operation, federation: Federation, 
     return;
   const homed = slotsIn(federation, region).find((slot) => needs(slot, region));
   if (homed !== undefined && (await surveyRegions(local, federation, signal, [region])).reached.length === 0)
-    throw new RegionError(
+    throw RegionError.withNextStep(
       'not-ready',
       `the region ${name} is a home of ${homed.prefix}, and does not respond. If it is lost, first run ` +
         `\`env-cli placement move ${scopeWords(homed)} --to ${federation.name} --force --reason '${name} is lost'\``,
@@ -51,7 +51,7 @@ async function awaitSlots({ local, signal }: Operation, region: Region): Promise
     if (left.length < last.count) last = { count: left.length, atMs };
     if (left.length === 0) return;
     if (atMs >= last.atMs + slotMsMax)
-      throw new RegionError(
+      throw RegionError.withNextStep(
         'not-ready',
         `the region ${name} is leaving, and still has ${left.length} slots. Wait for them with \`env-cli placement wait ${scopeWords(left[0]!)}\`, ` +
           `and run the command again. To keep the region, run \`env-cli region add ${name}\``,

@@ -35,7 +35,7 @@ export async function withFailover(
 export function requireFailoverAt(target: string, state: RegionState, placement: Placement): void {
   const risk = hasAutomaticFailover(placement.settings) ? failoverRiskOf(state) : null;
   if (risk === null) return;
-  throw new RegionError(
+  throw RegionError.withNextStep(
     'not-ready',
     `${placement.prefix} has automatic failover, which the region ${target} cannot provide: ${risk.problem}. ` +
       `Choose another region, or first run \`env-cli placement set ${scopeWords(placement)} --failover manual\``,
@@ -44,12 +44,12 @@ export function requireFailoverAt(target: string, state: RegionState, placement:
 
 function requireOneHome({ merge, spread }: PlacementSettings, { prefix }: Scope): void {
   if (merge !== null)
-    throw new RegionError(
+    throw RegionError.withNextStep(
       'invalid',
       `${prefix} needs no failover, because each region of a shared placement accepts writes. Omit --failover`,
     );
   if (spread?.isHomeHashed)
-    throw new RegionError(
+    throw RegionError.withNextStep(
       'invalid',
       `${prefix} cannot have both automatic failover and homes that are spread by hash. Name one region with --home, or use --failover manual`,
     );
@@ -59,7 +59,7 @@ function requireOneHome({ merge, spread }: PlacementSettings, { prefix }: Scope)
 async function requireLevel({ local }: Operation): Promise<void> {
   const level = await local.read('any', (_, tables) => positionOf(tables).featureLevel);
   if (level >= correctionsLevel) return;
-  throw new RegionError(
+  throw RegionError.withNextStep(
     'not-ready',
     `--failover needs feature level ${correctionsLevel}, and the region ${local.ports.describe().name} has level ${level}. ` +
       'Upgrade its members, and check `env-cli cluster level` there',
@@ -69,7 +69,7 @@ async function requireLevel({ local }: Operation): Promise<void> {
 function requireSurvival({ local: { ports } }: Operation, { prefix }: Scope): void {
   const risk = ports.siteRisk();
   if (risk === null) return;
-  throw new RegionError(
+  throw RegionError.withNextStep(
     'not-ready',
     `the region ${ports.describe().name} cannot provide automatic failover for ${prefix}: ${risk.problem}. ` +
       'It needs running voters in three sites (docs/stretched-cluster.md). Check `env-cli cluster status` there',

@@ -49,7 +49,10 @@ export function lostRegionsOf(slots: readonly LostSlot[], named: readonly string
   if (named.length > 0) return named;
   const silent = [...new Set(slots.flatMap((slot) => slot.silent))].toSorted();
   if (silent.length <= 1) return silent;
-  throw new RegionError('not-ready', `the regions ${silent.join(', ')} do not respond. Name those that are lost with --lost`);
+  throw RegionError.withNextStep(
+    'not-ready',
+    `the regions ${silent.join(', ')} do not respond. Name those that are lost with --lost`,
+  );
 }
 
 export function isGivenUp({ silent }: LostSlot, lostRegions: readonly string[]): boolean {

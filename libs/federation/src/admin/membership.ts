@@ -39,7 +39,7 @@ export async function addRegion(operation: Operation, request: AddedRegion): Pro
   const { name } = request;
   if (!regionNamePattern.test(name))
     throw new RegionError('invalid', `${shellWord(name)} is not the name of a region: 1 to 32 characters of a-z, 0-9 and -`);
-  if (name === local.ports.describe().name) throw new RegionError('invalid', `${name} is this region. Name another one`);
+  if (name === local.ports.describe().name) throw RegionError.withNextStep('invalid', `${name} is this region. Name another one`);
   if ((await local.federation('strong')) === null) await beginFederation(operation, request);
   const before = await activeFederation(operation);
   const known = otherRegions(before).find((region) => region.name === name);
@@ -70,9 +70,9 @@ async function beginFederation({ local, propose, signal }: Operation, request: A
 async function join({ local, propose, signal }: Operation, federation: Federation, request: AddedRegion): Promise<void> {
   const { regionsMax, knownRegionsMax } = regionLimits;
   if (otherRegions(federation).length + 1 >= regionsMax)
-    throw new RegionError('invalid', `a federation has at most ${regionsMax} regions. Remove one first`);
+    throw RegionError.withNextStep('invalid', `a federation has at most ${regionsMax} regions. Remove one first`);
   if (federation.regions.filter(({ name }) => name !== request.name).length >= knownRegionsMax)
-    throw new RegionError(
+    throw RegionError.withNextStep(
       'invalid',
       `a federation remembers at most ${knownRegionsMax} names of regions. Use the name of a removed one`,
     );
@@ -101,7 +101,7 @@ async function requireSameCluster({ local, signal }: Operation, federation: Fede
   const error = (await surveyRegions(local, federation, signal, [region])).unreached[0]?.error;
   if (error === undefined) return;
   if (error.code !== 'rejected') throw error;
-  throw new RegionError(
+  throw RegionError.withNextStep(
     'not-ready',
     `the federation has another cluster with the name ${region.name}. Remove it first with \`env-cli region remove ${region.name}\``,
   );
@@ -111,7 +111,8 @@ async function requireSameCluster({ local, signal }: Operation, federation: Fede
 export async function removeRegion(operation: Operation, name: string): Promise<void> {
   const before = await activeFederation(operation);
   regionNamed(before, name);
-  if (name === before.name) throw new RegionError('invalid', `${name} is this region. Run the command in a region that stays`);
+  if (name === before.name)
+    throw RegionError.withNextStep('invalid', `${name} is this region. Run the command in a region that stays`);
   const survey = await surveyAllMembers(operation.local, before, operation.signal);
   const federation = await activeFederation(operation);
   const region = regionNamed(federation, name);
@@ -129,13 +130,16 @@ function requireNoHome(federation: Federation, { reached }: Survey, name: string
     !settings.isRemoved && tenure.homeName === name && !isUntakeable(federation, settings, name);
   const homed = federation.placements.find((placement) => !isSlot(placement) && isHomed(placement));
   if (homed !== undefined)
-    throw new RegionError('not-ready', `the region ${name} is the home of ${homed.prefix}. Move or remove that placement first`);
+    throw RegionError.withNextStep(
+      'not-ready',
+      `the region ${name} is the home of ${homed.prefix}. Move or remove that placement first`,
+    );
   // Other regions send the records of hidden placements without their prefixes, and this region does not store them.
   const hidden = reached.flatMap(({ state }) => state.directory.placements).filter(({ id }) => !federation.holdings.has(id));
   for (const records of Map.groupBy(hidden, ({ id }) => id).values()) {
     const newest = records.toSorted((a, b) => b.tenure.epoch - a.tenure.epoch || b.settings.stamp - a.settings.stamp)[0]!;
     if (isHomed(newest) && !records.some(({ settings }) => settings.isRemoved))
-      throw new RegionError(
+      throw RegionError.withNextStep(
         'not-ready',
         `the region ${name} is the home of a placement that is hidden from this region. Run the command in a region with the jurisdiction ${newest.settings.stay.join(' or ')}`,
       );
@@ -164,7 +168,7 @@ export async function rejoin(operation: Operation, { alone }: { readonly alone: 
   const [missing] = survey.unreached;
   if (missing !== undefined && !alone) {
     const problem = `the region ${missing.region.name} can have newer writes than the backup, but ${missing.error.message}`;
-    throw new RegionError('unreached', `${problem}. Try again, or continue without it with --alone`);
+    throw RegionError.withNextStep('unreached', `${problem}. Try again, or continue without it with --alone`);
   }
   if (standingOf(informed) === 'restored')
     await local.change({ kind: 'rejoin', region: local.newRecord(informed.regions), refills: sharedElsewhere(survey) }, propose);

@@ -59,18 +59,18 @@ export async function moveHome(operation: Operation, scope: Scope & { readonly a
     requireHome(federation, scope);
     if (!isInside(settings, target)) throw outsideError(to, scope, settings.stay);
     if (!mayHold(settings, target))
-      throw new RegionError(
+      throw RegionError.withNextStep(
         'not-ready',
         `the region ${to} has no copy of ${scope.prefix}. Add it with \`env-cli placement set ${scopeWords(scope)} --copies ${settings.copiesToAll ? 'all' : [...settings.copies, to].join(',')}\``,
       );
     if (delayMsOf(settings, to) > 0)
-      throw new RegionError(
+      throw RegionError.withNextStep(
         'not-ready',
         `the region ${to} follows with a delay. End it with \`env-cli placement set ${scopeWords(scope)} --follow-after ${to}=0s\``,
       );
     const problem = await awaitTarget(operation, federation, placement, target);
     if (problem !== null)
-      throw new RegionError(
+      throw RegionError.withNextStep(
         'not-ready',
         `the copy of ${scope.prefix} in the region ${to} ${problem}. Check \`env-cli region status\`, and try again`,
       );
@@ -89,12 +89,12 @@ export async function moveHome(operation: Operation, scope: Scope & { readonly a
   if (await waitFor(operation, id, (placed) => placed.placement.tenure.start !== null)) {
     const { homeName, previous } = (await current(operation, id)).placement.tenure;
     if (homeName === to || previous?.home === target.number) return;
-    throw new RegionError(
+    throw RegionError.withNextStep(
       'changed',
       `the region ${homeName} has taken the home of ${scope.prefix} meanwhile. Run the command again`,
     );
   }
-  throw new RegionError(
+  throw RegionError.withNextStep(
     'unreached',
     `the region ${to} has not confirmed the move, so ${scope.prefix} may have no home. Wait for it, or move the home back with --force`,
   );
@@ -163,13 +163,13 @@ export async function takeSlots(operation: Operation, request: ForcedMove): Prom
   const lostRegions = lostRegionsOf(homeless, request.lostRegions ?? []);
   const lost = homeless.filter((slot) => isGivenUp(slot, lostRegions));
   if (lost.length === 0)
-    throw new RegionError(
+    throw RegionError.withNextStep(
       'not-ready',
       `${homeless.length === 0 ? 'all' : 'the named'} homes of ${prefix} respond. Move it without --force, which loses no write`,
     );
   const missing = lost.filter(({ heir }) => heir === null).length;
   if (missing > 0 && !request.acceptsIncomplete)
-    throw new RegionError(
+    throw RegionError.withNextStep(
       'not-ready',
       `no region that responds has a complete copy of ${missing} slots of ${prefix}. Restore their home from a backup. ` +
         'With --accept-incomplete, the placement continues, and their environments can be missing or outdated',
@@ -211,7 +211,7 @@ async function attemptTakeHome(operation: Operation, survey: Survey, id: number,
   if (!manages(federation, { placement, holding })) {
     if (!isInside(settings, ownRegion(federation))) throw outsideError(federation.name, placement, settings.stay);
     if (tenure.start !== null && survey.reached.some(({ region }) => region.number === tenure.home))
-      throw new RegionError(
+      throw RegionError.withNextStep(
         'not-ready',
         `the home of ${prefix}, the region ${tenure.homeName}, responds. Move it without --force, which loses no write`,
       );
@@ -237,7 +237,10 @@ async function takeNewestCopy(operation: Operation, survey: Survey, id: number):
   const { federation, placement, holding: copy } = await current(operation, id);
   const isShared = sharedElsewhere(survey).includes(id) && mayHold(placement.settings, ownRegion(federation));
   if (isShared && !(await waitFor(operation, id, ({ holding }) => holding.kind !== 'shared' || holding.phase === 'open')))
-    throw new RegionError('not-ready', `this region is still being filled with ${placement.prefix}. Run the command again`);
+    throw RegionError.withNextStep(
+      'not-ready',
+      `this region is still being filled with ${placement.prefix}. Run the command again`,
+    );
   if (copy.kind !== 'copy') return;
   const regions = survey.reached.map(({ region }) => region);
   // If only the lost home has the newest policies, the earlier ones stay.
@@ -248,7 +251,7 @@ async function takeNewestCopy(operation: Operation, survey: Survey, id: number):
   if (copy.fill?.relay?.region !== source.number || copy.problem !== null)
     await beginFill(operation.local, { federation, source, placement, copy }, null, operation.signal);
   if (await waitFor(operation, id, ({ holding }) => holding.kind !== 'copy' || holding.fill === null)) return;
-  throw new RegionError(
+  throw RegionError.withNextStep(
     'not-ready',
     `the newer copy of ${placement.prefix} in the region ${source.name} does not arrive. Run the command again, or move the home to that region`,
   );
@@ -281,7 +284,7 @@ async function waitFor(operation: Operation, id: number, holds: (placed: Placed)
 }
 
 export function outsideError(name: string, { prefix }: Scope, stay: readonly string[]): RegionError {
-  return new RegionError(
+  return RegionError.withNextStep(
     'residency',
     `${prefix} must stay in ${stay.join(' or ')}, and the certificate of the region ${name} lacks that jurisdiction. Choose another region`,
   );

@@ -17,15 +17,15 @@ export interface Operation {
 export async function activeFederation({ local }: Operation): Promise<Federation> {
   const federation = await local.federation('strong');
   if (federation === null)
-    throw new RegionError(
+    throw RegionError.withNextStep(
       'not-ready',
       'this region belongs to no federation. Add another one with `env-cli region add NAME HOST:PORT`',
     );
   const standing = standingOf(federation);
   if (standing === 'restored')
-    throw new RegionError('not-ready', 'this region was restored from a backup. Run `env-cli region rejoin` first');
+    throw RegionError.withNextStep('not-ready', 'this region was restored from a backup. Run `env-cli region rejoin` first');
   if (standing === 'removed')
-    throw new RegionError(
+    throw RegionError.withNextStep(
       'not-ready',
       'this region was removed from its federation. Run `env-cli region add` in one of the other regions',
     );
@@ -36,7 +36,7 @@ export function regionNamed({ regions }: Federation, name: string): Region {
   const live = regions.filter(({ isRemoved }) => !isRemoved);
   const region = live.find((each) => each.name === name);
   if (region !== undefined) return region;
-  throw new RegionError(
+  throw RegionError.withNextStep(
     'unknown-region',
     `the federation has no region ${shellWord(name)}. Use one of ${live.map((each) => each.name).join(', ')}`,
   );
@@ -58,7 +58,7 @@ export function findPlacement(federation: Federation, { namespace, prefix }: Sco
 export function requirePlacement(federation: Federation, scope: Scope): Placed {
   const placed = findPlacement(federation, scope);
   if (placed !== null) return placed;
-  throw new RegionError(
+  throw RegionError.withNextStep(
     'unknown-placement',
     `there is no placement ${shellWord(scope.prefix)} in the namespace ${scope.namespace}. List them with \`env-cli placement list\``,
   );
@@ -69,8 +69,8 @@ export function requireHome(federation: Federation, scope: Scope): Placed {
   if (manages(federation, placed)) return placed;
   const { homeName, start } = placed.placement.tenure;
   if (start !== null && homeName !== federation.name)
-    throw new RegionError('not-home', `the home of ${scope.prefix} is the region ${homeName}. Run the command there`);
-  throw new RegionError(
+    throw RegionError.withNextStep('not-home', `the home of ${scope.prefix} is the region ${homeName}. Run the command there`);
+  throw RegionError.withNextStep(
     'not-ready',
     `${scope.prefix} has no home until its move to ${homeName} ends. Check \`env-cli region status\``,
   );
@@ -81,8 +81,11 @@ export function requireFreeNames(regionName: string, { taken: [first] }: Respons
   if (first === undefined) return;
   const { prefix, by } = first;
   if (by === 'placement')
-    throw new RegionError('overlap', `${prefix} overlaps a placement that the region ${regionName} knows. Choose another prefix`);
-  throw new RegionError(
+    throw RegionError.withNextStep(
+      'overlap',
+      `${prefix} overlaps a placement that the region ${regionName} knows. Choose another prefix`,
+    );
+  throw RegionError.withNextStep(
     'names-exist',
     `the region ${regionName} has environments of its own under ${prefix}. List them there with \`env-cli list ${scopeWords(first)}\`, ` +
       `and delete or rename them. Its schemas for such names count too. With --force, they stay local until you run \`env-cli placement adopt ${scopeWords(first)}\` there`,

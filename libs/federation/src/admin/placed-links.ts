@@ -27,7 +27,7 @@ export async function requireUncutLinks(
         slotOf(name) === null || slotOf(source) === null
           ? [`the border of ${prefix}`, 'Choose a prefix that contains both']
           : [`two slots of ${prefix}`, 'Create a placement that is not spread'];
-      throw new RegionError(
+      throw RegionError.withNextStep(
         'invalid',
         `${name} depends on ${source}, and a link cannot cross ${border}. ${next}, or run \`env-cli link detach ${shellWord(name)} -n ${shellWord(namespace)}\``,
       );
@@ -53,5 +53,5 @@ export async function requireFittingPolicies(
   const found = heads.find((head) => placement !== 'own' || !isInScope(scope.prefix, head.scope));
   if (found === undefined) return;
   const policy = isSchemaHead(found) ? `the schema ${found.name}` : `the protection of ${found.scope || 'the namespace'}`;
-  throw new RegionError('invalid', `${policy} applies to ${scope.prefix}, but ${policyProblems[placement]}`);
+  throw RegionError.withNextStep('invalid', `${policy} applies to ${scope.prefix}, but ${policyProblems[placement]}`);
 }

@@ -85,12 +85,12 @@ function requireNewScope(federation: Federation, scope: Scope): void {
     );
   const other = overlapping(federation, scope);
   if (other !== null)
-    throw new RegionError(
+    throw RegionError.withNextStep(
       'overlap',
       `${prefix} overlaps the placement ${other.prefix}, whose home is ${other.tenure.homeName}. Choose another prefix, or change that placement`,
     );
   if (allPlaced(federation).some(({ placement, holding }) => isInEffect(holding) && overlaps(placement, scope)))
-    throw new RegionError(
+    throw RegionError.withNextStep(
       'not-ready',
       `this region still deletes its copy of a removed placement under ${prefix}. Try again later`,
     );
@@ -98,7 +98,7 @@ function requireNewScope(federation: Federation, scope: Scope): void {
 
 function requireSpace(federation: Federation, slotCount: number): void {
   if (federation.placements.filter(({ settings }) => !settings.isRemoved).length + slotCount >= regionLimits.placementsMax)
-    throw new RegionError(
+    throw RegionError.withNextStep(
       'invalid',
       `a federation has at most ${regionLimits.placementsMax} placements, and each slot counts as one. Remove one, or use shorter prefixes or fewer --slots`,
     );
@@ -121,7 +121,7 @@ async function askForNames(
     if (!(response instanceof RegionError))
       requireFreeNames(name, { taken: response.body.taken.filter(({ by }) => !force || by === 'placement') });
     else if (!force)
-      throw new RegionError(
+      throw RegionError.withNextStep(
         'unreached',
         `cannot check whether the region ${name} has names under ${prefix}: ${response.message}. Try again, or skip the check with --force`,
       );
@@ -153,17 +153,17 @@ export async function adoptPlacement(operation: Operation, scope: Scope): Promis
   const blocked = [placed, ...slotsOf(federation, placement)].filter((each) => each.holding.kind === 'blocked');
   const { holding } = blocked[0] ?? placed;
   if (holding.kind !== 'blocked')
-    throw new RegionError(
+    throw RegionError.withNextStep(
       'not-ready',
       `no environments of the region ${federation.name} block ${scope.prefix}. \`env-cli region status\` names the regions to run this in`,
     );
   if (holding.by === 'placement')
-    throw new RegionError(
+    throw RegionError.withNextStep(
       'overlap',
       `${scope.prefix} overlaps another placement. Remove one of them with \`env-cli placement remove\``,
     );
   if (!mayHold(placement.settings, ownRegion(federation)))
-    throw new RegionError(
+    throw RegionError.withNextStep(
       'not-ready',
       `the region ${federation.name} gets no copy of ${scope.prefix}. Delete or rename its own environments with this prefix`,
     );

@@ -65,7 +65,7 @@ export async function requireProtectableHome(
 
 function requireLevel(name: string, { featureLevel }: RegionState, { prefix }: Scope, needed: number): void {
   if (featureLevel >= needed) return;
-  throw new RegionError(
+  throw RegionError.withNextStep(
     'not-ready',
     `the region ${name} has a copy of ${prefix} and feature level ${featureLevel}, so it cannot store protections${needed > requestsLevel ? ' of this kind' : ''}. Upgrade it to level ${needed}, or remove its copy`,
   );

@@ -51,7 +51,7 @@ export function settingsAfter(federation: Federation, before: PlacementSettings,
   const known = new Set(regions.flatMap(({ jurisdictions }) => jurisdictions));
   const unknown = request.stay?.find((name) => !known.has(name));
   if (unknown !== undefined)
-    throw new RegionError(
+    throw RegionError.withNextStep(
       'residency',
       `no certificate of a region has the jurisdiction ${shellWord(unknown)}. \`env-cli region list\` shows the jurisdictions`,
     );
@@ -61,7 +61,7 @@ export function settingsAfter(federation: Federation, before: PlacementSettings,
   const outsider = required.find((region) => !isInside({ stay }, region));
   if (outsider !== undefined) {
     const next = outsider.name === federation.name ? 'Choose a home in that jurisdiction first' : 'Remove it from the copies';
-    throw new RegionError(
+    throw RegionError.withNextStep(
       'residency',
       `the certificate of the region ${outsider.name} does not have the jurisdiction ${stay.join(' or ')}. ${next}`,
     );
@@ -82,10 +82,10 @@ type Delays = PlacementSettings['delays'];
 function requireSameMode({ merge }: PlacementSettings, request: SettingsRequest, delays: Delays): void {
   if (request.merge === 'any' ? merge === null : (request.merge ?? merge) !== merge) {
     const mode = merge === null ? 'is not shared' : `merges by ${merge}`;
-    throw new RegionError('invalid', `the placement ${mode}, and this cannot change. Remove it, and create it again`);
+    throw RegionError.withNextStep('invalid', `the placement ${mode}, and this cannot change. Remove it, and create it again`);
   }
   if (merge !== null && delays.length > 0)
-    throw new RegionError(
+    throw RegionError.withNextStep(
       'invalid',
       'a region that accepts writes cannot follow with a delay. Use a placement that is not shared',
     );
@@ -95,7 +95,10 @@ function delaysAfter(federation: Federation, copies: readonly string[], before: 
   for (const { region, ms } of requested) {
     regionNamed(federation, region);
     if (ms > 0 && (region === federation.name || !copies.includes(region)))
-      throw new RegionError('invalid', `the region ${region} is the home or has no copy. Only a copy can follow with a delay`);
+      throw RegionError.withNextStep(
+        'invalid',
+        `the region ${region} is the home or has no copy. Only a copy can follow with a delay`,
+      );
     if (!Number.isInteger(ms) || ms < 0 || ms > regionLimits.delayMsMax)
       throw new RegionError('invalid', 'a delay must be whole milliseconds, and at most 24 hours');
   }

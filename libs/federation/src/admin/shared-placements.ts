@@ -10,7 +10,7 @@ import type { Operation } from './operation.ts';
 export async function requireShareable({ local, signal }: Operation, { placements }: Federation, scope: Scope): Promise<void> {
   const { placementsMax, sharedVariablesMax, sharedBytesMax } = sharedLimits;
   if (placements.filter(({ settings }) => settings.merge !== null && !settings.isRemoved).length >= placementsMax)
-    throw new RegionError(
+    throw RegionError.withNextStep(
       'invalid',
       `a federation has at most ${placementsMax} shared placements. Remove one, or use shorter prefixes`,
     );
@@ -18,14 +18,14 @@ export async function requireShareable({ local, signal }: Operation, { placement
     signal.throwIfAborted();
     const linked = environments.find(({ properties }) => hasLinks(properties) || hasLinkGrants(properties));
     if (linked !== undefined)
-      throw new RegionError(
+      throw RegionError.withNextStep(
         'invalid',
         `${linked.name} has links or link grants, which a merge could not keep valid. Remove them with \`env-cli link detach\` and \`env-cli link revoke\`, or do not share the placement`,
       );
     const large = environments.find((environment) => excessOf(environment) !== null);
     if (large === undefined) continue;
     const limit = `${sharedVariablesMax} variables and ${sharedBytesMax / 1024} KiB`;
-    throw new RegionError(
+    throw RegionError.withNextStep(
       'invalid',
       `${large.name} exceeds the ${limit} of a shared environment. Divide it, or choose another prefix`,
     );

@@ -29,20 +29,23 @@ export function withSpread(
   } = request;
   if (before === undefined && copyCount === null && !isHomeHashed) {
     if (request.slotCount === undefined) return settings;
-    throw new RegionError('invalid', 'only a spread placement has slots. Add --home hash, or a number of --copies');
+    throw RegionError.withNextStep('invalid', 'only a spread placement has slots. Add --home hash, or a number of --copies');
   }
   if (settings.merge !== null)
-    throw new RegionError('invalid', 'a shared placement cannot be spread by hash. Use --copies all, or name the regions');
+    throw RegionError.withNextStep(
+      'invalid',
+      'a shared placement cannot be spread by hash. Use --copies all, or name the regions',
+    );
   requireCount('copies', copyCount ?? 1, regionLimits.regionsMax);
   requireCount('slots', slotCount, regionLimits.slotsMax);
   if (!isNew && slotCount !== before?.table.length)
-    throw new RegionError(
+    throw RegionError.withNextStep(
       'invalid',
       `${prefix} was created with ${before?.table.length ?? 'no'} slots, which cannot change. Run \`env-cli placement remove ${scopeWords(request)}\`, ` +
         'which keeps the environments at the home, and create it again there',
     );
   if (settings.delays.length > 0)
-    throw new RegionError(
+    throw RegionError.withNextStep(
       'invalid',
       'the copies of a spread placement cannot follow with a delay. Create a placement with --copies all, or with named regions',
     );
@@ -62,7 +65,7 @@ export function requireGathered(federation: Federation, head: Placement): void {
   const isGathered =
     !head.settings.spread?.isHomeHashed && slotsOf(federation, head).every(({ holding }) => holding.kind === 'home');
   if (isGathered) return;
-  throw new RegionError(
+  throw RegionError.withNextStep(
     'not-ready',
     `the environments of ${head.prefix} have several homes. Gather them first with \`env-cli placement set ${scopeWords(head)} --home ${federation.name}\``,
   );

@@ -10,13 +10,13 @@ export type Accepted = 'complete' | 'missing' | 'mixed';
 export function requireTakeable({ name }: Federation, placed: Placed, accepted: Accepted): string | null {
   const { placement, holding } = placed;
   if (holding.kind !== 'copy' && holding.kind !== 'remote' && holding.kind !== 'shared')
-    throw new RegionError(
+    throw RegionError.withNextStep(
       'not-ready',
       `the region ${name} cannot become the home of ${placement.prefix} now. \`env-cli region status\` shows the reason`,
     );
   const gap = gapOf(placed);
   if (gap === null || accepted === 'mixed' || accepted === gap.kind) return gap?.text ?? null;
-  throw new RegionError(
+  throw RegionError.withNextStep(
     'not-ready',
     `the region ${name} has no complete copy of ${placement.prefix}: ${gap.text}. ` +
       'Choose a region that has one, or restore the home from a backup. To continue with this copy, run ' +

@@ -18,7 +18,7 @@ export function waitingChangeIn(tables: ReadTables, { namespace, prefix }: Scope
 export async function requireNoWaitingChange({ local }: Operation, scope: Scope, problem: string): Promise<void> {
   const found = await local.read('strong', (_, tables) => waitingChangeIn(tables, scope));
   if (found !== null)
-    throw new RegionError(
+    throw RegionError.withNextStep(
       'not-ready',
       `${scope.prefix} has ${found}. List all with \`env-cli request list ${scopeWords(scope)}\`. ${problem}`,
     );

@@ -22,7 +22,7 @@ export function requireFederation(federation: Federation | null, request: Envelo
     throw new RegionError('rejected', 'the called region does not belong to this federation');
   const standing = standingOf(federation);
   if (standing === 'restored')
-    throw new RegionError(
+    throw RegionError.withNextStep(
       'not-ready',
       `the region ${federation.name} was restored from a backup. Run \`env-cli region rejoin\` there`,
     );

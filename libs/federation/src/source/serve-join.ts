@@ -66,5 +66,5 @@ function requireFree(federation: Federation | null): void {
     standingOf(federation) === 'removed'
       ? 'still deletes the copies from before its removal. Try again later'
       : 'belongs to another federation, or has placements of its own. Run `env-cli region add` in that region instead';
-  throw new RegionError('not-ready', `the region ${federation.name} ${problem}`);
+  throw RegionError.withNextStep('not-ready', `the region ${federation.name} ${problem}`);
 }

@@ -245,7 +245,7 @@ export type RegionRefusalCode =
 
 /** Refusals of the federation. */
 type RegionRefusal = {
-  readonly [Code in RegionRefusalCode]: { readonly code: Code; readonly problem: string };
+  readonly [Code in RegionRefusalCode]: { readonly code: Code; readonly problem: string; readonly namesNextStep: boolean };
 }[RegionRefusalCode];
 
 /** Refusals of the consensus layer. */

@@ -18,6 +18,8 @@ const refusalCodes: Readonly<Record<Exclude<RegionErrorCode, 'changed'>, RegionR
 };
 
 /** The refusal that a client receives for a failure of the federation. */
-export function refusedOf({ code, message }: RegionError): Refused {
-  return new Refused(code === 'changed' ? { code: 'regions-changed' } : { code: refusalCodes[code], problem: message });
+export function refusedOf({ code, message, namesNextStep }: RegionError): Refused {
+  return new Refused(
+    code === 'changed' ? { code: 'regions-changed' } : { code: refusalCodes[code], problem: message, namesNextStep },
+  );
 }

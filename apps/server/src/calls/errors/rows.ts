@@ -1,5 +1,5 @@
 import { formatSize, hexOf } from '@env-cli/support';
-import { anyHome, type ClusterReason, clusterReasons } from '@env-cli/wire';
+import { anyHome, type ClusterReason } from '@env-cli/wire';
 
 import { promotionLagEntriesMax } from '../../member/membership/change-check.ts';
 import { metadataOfFailure, problemOfFailure } from './link-problems.ts';
@@ -806,11 +806,6 @@ function metadataOf({
   };
 }
 
-/** A message of the federation that has a second sentence names its own next step. */
-function regionRow(reason: ClusterReason): RefusalRow<{ readonly problem: string }> {
-  return {
-    reason,
-    problem: ({ problem }) => (problem.includes('. ') ? problem : `${problem}. ${clusterReasons[reason].next}`),
-    namesNextStep: true,
-  };
+function regionRow(reason: ClusterReason): RefusalRow<{ readonly problem: string; readonly namesNextStep: boolean }> {
+  return { reason, problem: ({ problem }) => problem, namesNextStep: ({ namesNextStep }) => namesNextStep };
 }

@@ -154,7 +154,7 @@ export function restoredProblem({ name }: Federation): string {
 export function requireRejoined({ name, restoredRevision }: Federation): void {
   if (restoredRevision === null) return;
   const problem = `the region ${name} was restored from a backup, and serves only eventual reads of placed environments`;
-  throw new Refused({ code: 'region-not-ready', problem: `${problem}. Run \`env-cli region rejoin\`` });
+  throw new Refused({ code: 'region-not-ready', problem: `${problem}. Run \`env-cli region rejoin\``, namesNextStep: true });
 }
 
 /** Sender and home both check this, each by the certificate of the sender. */
@@ -173,6 +173,7 @@ export function stayOf(all: readonly Placed[]): readonly string[] {
   throw new Refused({
     code: 'residency',
     problem: 'the placements of the call have no jurisdiction in common. Send one call for each',
+    namesNextStep: true,
   });
 }
 

@@ -66,7 +66,7 @@ export function regionPortsOf({ member, secrets, transport, options }: PortParts
 export function asRegionError(error: unknown): unknown {
   if (!(error instanceof MemberUnavailable || error instanceof Refused)) return error;
   const { message } = error instanceof Refused ? rpcStatusOf(error.refusal) : error;
-  return new RegionError('unavailable', message.replace(/\.$/, ''));
+  return RegionError.withNextStep('unavailable', message.replace(/\.$/, ''));
 }
 
 function throwAsRegionError(error: unknown): never {

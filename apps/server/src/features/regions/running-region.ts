@@ -81,7 +81,7 @@ export class RunningRegion implements MemberRegion {
   async *#handle(method: string, request: Received, signal: AbortSignal): AsyncGenerator {
     const handler = this.#handlers.get(method);
     if (handler === undefined)
-      throw new RegionError('rejected', 'the called region runs a version without this call. Upgrade it');
+      throw RegionError.withNextStep('rejected', 'the called region runs a version without this call. Upgrade it');
     // A follower otherwise delays the entries that a stream waits for.
     const endRequest = this.#member.applyPromptly();
     try {
@@ -92,7 +92,7 @@ export class RunningRegion implements MemberRegion {
       const { name } = this.local.ports.describe();
       if (signal.aborted) throw new RegionError('unreached', `a member of the region ${name} ended the call`);
       this.#events.unexpected(`the call ${method} of another region`, error);
-      throw new RegionError('unavailable', `a member of the region ${name} had an internal error. See its log`);
+      throw RegionError.withNextStep('unavailable', `a member of the region ${name} had an internal error. See its log`);
     } finally {
       endRequest();
     }

@@ -17,5 +17,5 @@ export function drillTransport(options: OptionValues): RegionTransport | null {
 }
 
 function refuse(): Promise<never> {
-  return Promise.reject(new RegionError('unreached', drillProblem, { isUnsent: true }));
+  return Promise.reject(new RegionError('unreached', drillProblem, { namesNextStep: true, isUnsent: true }));
 }

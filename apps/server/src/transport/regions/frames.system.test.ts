@@ -1,5 +1,7 @@
 import { Readable } from 'node:stream';
 import { expect, test } from '@jest/globals';
+import { refusedOf } from '../../calls/errors/region-refusal.ts';
+import { rpcStatusOf } from '../../calls/errors/status.ts';
 import { errorIn, frameOf, messageBytesMax, messagesIn } from './frames.ts';
 
 function read(chunks: readonly Buffer[]): Promise<unknown[]> {
@@ -23,4 +25,14 @@ test('the error for invalid JSON does not quote it', async () => {
 
 test('an error of a later version is a rejection without control characters', () => {
   expect(errorIn({ kind: 'error', code: 'new', message: 'a\nb' })).toMatchObject({ code: 'rejected', message: 'a b' });
+});
+
+test.each([
+  ['says so', 'wait a moment', true, true],
+  ['says that it has none', 'the region "a. b" is unknown', false, false],
+  ['is a released one, and sends two sentences', 'it was restored. Rejoin it', undefined, true],
+  ['is a released one, and sends one sentence', 'it was restored', undefined, false],
+])('a refusal gets the usual next step unless the message has its own, if the other region %s', (_, message, sent, isOwn) => {
+  const error = errorIn({ kind: 'error', code: 'not-ready', message, ...(sent !== undefined && { namesNextStep: sent }) });
+  expect(rpcStatusOf(refusedOf(error).refusal).message).toBe(isOwn ? message : `${message}. Check \`env-cli region status\`.`);
 });

@@ -57,7 +57,7 @@ export class RegionConnection {
       typeof peer === 'string'
         ? peer
         : `belongs to the region ${peer.identity.name}, not to ${name}. Check the name and the address`;
-    throw new RegionError('certificate', `the certificate at ${address} ${problem}`);
+    throw RegionError.withNextStep('certificate', `the certificate at ${address} ${problem}`);
   }
 
   private constructor(socket: TLSSocket, peer: VerifiedPeer, { name, address, checkMs, onSilent }: Dial) {
@@ -70,7 +70,7 @@ export class RegionConnection {
     this.#session.on('error', () => socket.destroy());
     this.#session.on('goaway', (code: number, _lastStream: number, reason?: Buffer) => {
       if (code !== constants.NGHTTP2_INADEQUATE_SECURITY) return;
-      this.#rejection = new RegionError(
+      this.#rejection = RegionError.withNextStep(
         'certificate',
         `${this.#shown} rejects the certificate of this region: it ${printable(String(reason))}`,
       );
@@ -106,7 +106,7 @@ export class RegionConnection {
   /** Throws only `RegionError`. */
   async *call(method: string, request: Buffer, signal: AbortSignal, isRepeatable: boolean): AsyncGenerator<Received> {
     if (this.#callCount >= callsMax)
-      throw new RegionError('unavailable', `${callsMax} calls wait for ${this.#shown}. Try again later`);
+      throw RegionError.withNextStep('unavailable', `${callsMax} calls wait for ${this.#shown}. Try again later`);
     const ended = new AbortController();
     const end = (): void => ended.abort();
     signal.addEventListener('abort', end);
@@ -171,7 +171,10 @@ async function handshake({ name, address, tls, signal }: Dial): Promise<TLSSocke
   } catch (error) {
     socket.destroy();
     if (socket.authorizationError)
-      throw new RegionError('certificate', `the certificate of the region ${name} at ${address} ${certificateProblemOf(socket)}`);
+      throw RegionError.withNextStep(
+        'certificate',
+        `the certificate of the region ${name} at ${address} ${certificateProblemOf(socket)}`,
+      );
     const { code, message } = error as NodeJS.ErrnoException;
     const cause = /^(ERR_SSL_|EPROTO)/.test(code ?? '') ? 'this is not the port of distributed.region_listen' : (code ?? message);
     throw new RegionError('unreached', `the region ${name} cannot be reached at ${address} (${cause})`);

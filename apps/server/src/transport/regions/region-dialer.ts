@@ -84,7 +84,7 @@ export class RegionDialer implements RegionNetwork {
     const first = this.#turns.get(name) ?? 0;
     const found = Promise.withResolvers<Route>();
     const attempts: Promise<void>[] = [];
-    let failure = new RegionError('invalid', `the address of the region ${name} is unknown. Name it as HOST:PORT`);
+    let failure = RegionError.withNextStep('invalid', `the address of the region ${name} is unknown. Name it as HOST:PORT`);
     let route: Route | void = undefined;
     const onFailure = (error: unknown): void => {
       if (!(error instanceof RegionError)) found.reject(error);
@@ -96,7 +96,8 @@ export class RegionDialer implements RegionNetwork {
       route = await waitAtMost(Promise.race([found.promise, attempt]), this.#parts.checkMs / 2);
     }
     route ??= await Promise.race([found.promise, Promise.all(attempts).then(() => undefined)]);
-    if (route === undefined) throw new RegionError(failure.code, failure.message, { isUnsent: true });
+    if (route === undefined)
+      throw new RegionError(failure.code, failure.message, { isUnsent: true, namesNextStep: failure.namesNextStep });
     if (route.turn > first) this.#failed(to, route.turn - 1);
     return route;
   }

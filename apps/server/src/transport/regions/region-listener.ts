@@ -107,7 +107,10 @@ export class RegionListener {
     let reservedBytes = 0;
     const reserve = (bytes: number): void => {
       if (this.#requestBytes + bytes > requestBytesMax)
-        throw new RegionError('unavailable', `the requests of other regions exceed ${requestBytesMax} bytes. Try again later`);
+        throw RegionError.withNextStep(
+          'unavailable',
+          `the requests of other regions exceed ${requestBytesMax} bytes. Try again later`,
+        );
       this.#requestBytes += reservedBytes = bytes;
     };
     let last: Reply = { kind: 'end' };
@@ -126,7 +129,7 @@ export class RegionListener {
       }
     } catch (error) {
       if (!(error instanceof RegionError)) throw error;
-      last = { kind: 'error', code: error.code, message: error.message };
+      last = { kind: 'error', code: error.code, message: error.message, namesNextStep: error.namesNextStep };
     } finally {
       this.#requestBytes -= reservedBytes;
       this.#streaming.delete(call);

@@ -69,7 +69,10 @@ export class PlacementsController {
       const home = findPlacement(federation, wanted)?.placement.tenure.homeName;
       if (named !== null && home !== undefined && home !== named.name) {
         const command = `env-cli placement move ${scopeWords(wanted)} --to ${named.name}`;
-        throw new RegionError('not-home', `the home of ${wanted.prefix} is the region ${home}. Move it with \`${command}\``);
+        throw RegionError.withNextStep(
+          'not-home',
+          `the home of ${wanted.prefix} is the region ${home}. Move it with \`${command}\``,
+        );
       }
       const to =
         home === undefined
@@ -200,7 +203,7 @@ function newHome(
   if (region.name === federation.name) return null;
   if (!isInside(placement, region)) throw outsideError(region.name, placement, placement.stay);
   if (viaRegion !== null)
-    throw new RegionError('not-home', `this change belongs to the region ${region.name}. Run the command there`);
+    throw RegionError.withNextStep('not-home', `this change belongs to the region ${region.name}. Run the command there`);
   return { region, stay: placement.stay };
 }
 

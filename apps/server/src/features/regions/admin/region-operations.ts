@@ -22,7 +22,7 @@ const frame = { namespace: defaultNamespace, session: null, reason: '' } as cons
 
 export function requireRegion(region: MemberRegion | null): MemberRegion {
   if (region !== null) return region;
-  throw new RegionError(
+  throw RegionError.withNextStep(
     'not-ready',
     'this cluster is not a region. Set `distributed.region` and its certificate on all members (docs/regions.md)',
   );

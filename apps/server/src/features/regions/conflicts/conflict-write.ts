@@ -33,6 +33,7 @@ export function requireWayToHome(federation: Federation, conflict: Conflict): vo
       problem:
         `this region was removed from its federation, so the home of ${name} would not get the write. ` +
         `Run \`env-cli region add ${shellWord(federation.name)} HOST:PORT\` in another region, and take the conflict then`,
+      namesNextStep: true,
     });
   if (placedAt(federation, namespace, name) !== null) return;
   const [last] = federation.placements
@@ -44,6 +45,7 @@ export function requireWayToHome(federation: Federation, conflict: Conflict): vo
     problem:
       `the placement ${last.prefix} is not in effect here, so the region ${last.tenure.homeName} would not get the write. ` +
       `Read the values with \`env-cli conflicts show ${conflictWords(conflict)} --reveal\`, write them there, and dismiss the conflict`,
+    namesNextStep: true,
   });
 }
 
