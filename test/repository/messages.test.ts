@@ -7,7 +7,7 @@ import { messageReadersIn, messageReadersInSdks } from './message-readers.ts';
 /** By reason: the files that may search text, with the largest number of lines that do. */
 const allowed: Readonly<Record<string, Readonly<Record<string, number>>>> = {
   'the sentences of released versions, for a response or a stored status without the field': {
-    'libs/support/src/released-sentences.ts': 7,
+    'libs/support/src/released-sentences.ts': 8,
   },
   'the words of other programs, or words that are no message': {
     'apps/cli/src/arguments/parser-message.ts': 3,
@@ -39,17 +39,10 @@ const allowed: Readonly<Record<string, Readonly<Record<string, number>>>> = {
     'libs/outbox/src/provider.ts': 1,
     'libs/providers/registry/src/backups/backup-source.ts': 1,
   },
-  'a quoted command is markup, whatever the words around it are': {
+  'an option or a quoted command is markup, whatever the words around it are': {
     'apps/cli/src/output/proposed-commands.ts': 1,
-  },
-  // This is not ideal, because advice in these messages has no structure yet. With other words, a person sees the original.
-  'the console replaces the flags in advice of members and providers, which the API sends only as text': {
     'apps/console/src/api/refusal-wording.ts': 1,
-    'apps/console/src/mirrors/adoption-advice.ts': 4,
-    'apps/console/src/mirrors/target-fields.tsx': 1,
-  },
-  'a failure of the federation, also from a released region, has no field that says whether it names a next step': {
-    'apps/server/src/calls/errors/rows.ts': 1,
+    'apps/console/src/base/option-labels.ts': 1,
   },
 };
 

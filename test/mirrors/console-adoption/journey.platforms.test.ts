@@ -64,8 +64,8 @@ const moto = emulatorOrSkip('moto');
       const problems = await visitor.page.getByRole('dialog').getByRole('alert').locator('p').allTextContents();
       expect(problems.map((each) => each.split('. ')[0])).toEqual(refused.problems.map((each) => each.split('. ')[0]));
       expect(problems).toEqual([
-        'team1/shop: the cluster has other values for PORT. To take those of the store, select “Overwrite in the cluster”.',
-        'team1/shop: only the cluster has OWN. To write them to the store, select “Add variables to the store”. To keep them apart, enter another “Folder in the cluster”.',
+        'team1/shop: the cluster has other values for PORT. To take those of the store, add the option “Overwrite in the cluster”.',
+        'team1/shop: only the cluster has OWN. To write them to the store, add the option “Add variables to the store”. To keep them apart, use another “Folder in the cluster”.',
       ]);
 
       await visitor.tick('Overwrite in the cluster');

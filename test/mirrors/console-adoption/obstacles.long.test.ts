@@ -207,7 +207,7 @@ async function repeat(visitor: Visitor, scope: string): Promise<void> {
       const visitor = await stage.person(`/mirrors/${name}`);
       await visitor.push('Adopt');
       await visitor.push('Show the plan');
-      await visitor.sees('To keep them apart, enter the environment under “Leave out”');
+      await visitor.sees('To keep them apart, leave the environment out with the field “Leave out”');
       await field(visitor, 'Leave out').fill(`${name}/b`);
       await visitor.push('Show the plan');
       await visitor.sees('will adopt');
@@ -260,7 +260,7 @@ async function repeat(visitor: Visitor, scope: string): Promise<void> {
       await refusedAt(field(visitor, 'Store'), 'You need the role maintainer for these environments');
       await field(visitor, 'Folder in the cluster').fill(folder);
       await visitor.push('Show the plan');
-      await visitor.sees(/prod: it is protected\. .* in a change request, or enter it under “Leave out”/);
+      await visitor.sees(/prod: it is protected\. .* with a change request, or leave it out with the field “Leave out”/);
       await field(visitor, 'Leave out').fill(`${folder}prod`);
       await visitor.push('Show the plan');
       await visitor.push('Adopt');

@@ -2,6 +2,7 @@ import { Code, ConnectError } from '@connectrpc/connect';
 import { releasedSettingIn, releasedShortProblemIn } from '@env-cli/support';
 import { BadRequestSchema, ErrorInfoSchema, type Reason, reasonTable } from '@env-cli/wire/messages';
 
+import { withLabels } from '../base/option-labels.ts';
 import { capitalized } from '../base/wording.ts';
 import { wordingOf } from './refusal-wording.ts';
 
@@ -48,15 +49,14 @@ export function problemOf(error: unknown): Problem {
   const sent = info?.reason === 'REQUEST_INCOMPLETE' ? 'DEADLINE_EXCEEDED' : (info?.reason ?? '');
   const reason = Object.hasOwn(reasonTable, sent) ? (sent as Reason) : 'OTHER';
   const metadata = info?.metadata ?? {};
-  const field = error.findDetails(BadRequestSchema)[0]?.fieldViolations[0]?.field;
-  const wording = wordingOf(reason, error.rawMessage, field);
+  const wording = wordingOf(reason, error.rawMessage, error.findDetails(BadRequestSchema)[0]?.fieldViolations[0]);
   const { atField } = wording;
   if (atField === undefined) return { reason, metadata, ...wording };
   const { setting, short_problem: short } = metadata;
   const inForm =
     setting === undefined && short === undefined
       ? { setting: releasedSettingIn(atField), atSetting: capitalized(releasedShortProblemIn(atField)) }
-      : { setting, atSetting: short === undefined ? atField : capitalized(wordingOf(reason, short).message) };
+      : { setting, atSetting: short === undefined ? atField : capitalized(withLabels(wordingOf(reason, short).message)) };
   return { reason, metadata, ...wording, ...inForm };
 }
 

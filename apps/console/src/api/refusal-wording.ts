@@ -1,10 +1,12 @@
 import type { Reason } from '@env-cli/wire/messages';
 
+import { withLabels, withProtectionLabels } from '../base/option-labels.ts';
 import { capitalized } from '../base/wording.ts';
 
 const fieldReasons: ReadonlySet<Reason> = new Set(['INVALID_FIELD', 'TOO_LARGE']);
 const indexedPath = /\b(?:\w+\.)*\w+\[\d+\](?:\.\w+(?:\[\d+\])?)*/g;
-const option = /\s--[a-z][a-z-]*/;
+/** An option in brackets, and a command at the end for which the console has a dialog. Both only repeat the sentence. */
+const repetition = / \(--[a-z][^)]*\)|: `env-cli protect [^`]*`(?=\.?$)/g;
 
 /** The names in the path of a field, the innermost first. */
 export const namesOfPath = (path: string): string[] =>
@@ -16,18 +18,18 @@ export const namesOfPath = (path: string): string[] =>
 /** A user knows the label of a field, and not its place in the request. */
 const labelOf = (path: string): string => namesOfPath(path.replace(/s\[\d+\]$/, ''))[0]!.replaceAll('_', ' ');
 
-/** Removes the advice for the command line. The first sentence is the problem itself, and stays. */
-function withoutOptions(message: string): string {
-  const [problem, ...advice] = message.replaceAll(/ \(--[a-z][^)]*\)/g, '').split(/(?<=\.) (?=[A-Z])/);
-  return [problem, ...advice.filter((sentence) => !option.test(sentence))].join(' ');
-}
+const shown = (text: string): string => withProtectionLabels(text.replaceAll(repetition, ''));
 
-/** The message of a member in the words of the console. The message about a wrong field begins with its path. */
-export function wordingOf(reason: Reason, sent: string, field?: string): { message: string; field?: string; atField?: string } {
-  // The console has a dialog in place of the command that protects.
-  const message = withoutOptions(sent.replace(/: `env-cli protect .*`\.?$/, '.').replace('both in one command', 'both together'));
-  if (!fieldReasons.has(reason)) return { message };
-  const text = (field === undefined ? message : message.slice(`${field}: `.length)).replaceAll(indexedPath, labelOf);
-  if (field === undefined) return { message: text };
-  return { message: `${capitalized(labelOf(field))}: ${text}`, field, atField: capitalized(text) };
+/** `violation` names the wrong field of the request, and describes the problem without that name. */
+export function wordingOf(
+  reason: Reason,
+  sent: string,
+  violation?: { readonly field: string; readonly description: string },
+): { message: string; field?: string; atField?: string } {
+  if (!fieldReasons.has(reason)) return { message: shown(sent) };
+  const text = shown(violation?.description ?? sent).replaceAll(indexedPath, labelOf);
+  if (violation === undefined) return { message: text };
+  const { field } = violation;
+  const labelled = namesOfPath(field).includes('mirror') ? withLabels(text) : text;
+  return { message: `${capitalized(labelOf(field))}: ${labelled}`, field, atField: capitalized(labelled) };
 }

@@ -7,9 +7,9 @@ import { api } from '../api/clients.ts';
 import { firstPages } from '../api/findings.ts';
 import type { RightCheck } from '../api/identity.ts';
 import { isTemporary, problemOf } from '../api/problem.ts';
+import { withLabels } from '../base/option-labels.ts';
 import { namespace } from '../base/place.ts';
 import { failedStates } from '../mirrors/mirror-state.ts';
-import { withLabels } from '../mirrors/target-fields.tsx';
 import { numeric, wordOf } from './member-facts.ts';
 
 export function gapOf(error: unknown): Gap {

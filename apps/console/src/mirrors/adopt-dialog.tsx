@@ -3,12 +3,12 @@ import { type ReactNode, useEffect, useRef, useState } from 'react';
 import { flushSync } from 'react-dom';
 
 import { FieldError, problemOf } from '../api/problem.ts';
+import { adoptionLabels, withAdoptionLabels } from '../base/option-labels.ts';
 import { capitalized } from '../base/wording.ts';
 import { Dialog, openDialog, staysOpen } from '../controls/dialog.tsx';
 import type { FormFields } from '../controls/fields.tsx';
 import { announce } from '../controls/notice.tsx';
 import { Callout } from '../controls/states.tsx';
-import { adoptionLabels, inAdoptionWords } from './adoption-advice.ts';
 import { adoptionCalls } from './adoption-calls.ts';
 import { ChoiceFields, choicesOf, fieldsOfStore, StoreFields } from './adoption-form.tsx';
 import { Problems, Progress, ReportTables } from './adoption-report.tsx';
@@ -27,10 +27,10 @@ function atField(error: unknown, provider: string): unknown {
   // A right for the environments is missing, and the folder decides their names.
   if (reason === null && field === 'prefix') return new FieldError('into', text);
   // The folder also decides the placement whose home a mirror follows.
-  if (field === 'mirror.prefix' && setting === 'follow_home') return new FieldError('into', inAdoptionWords(text));
+  if (field === 'mirror.prefix' && setting === 'follow_home') return new FieldError('into', withAdoptionLabels(text));
   return new FieldError(
     field.replace(/^(layout|name_template)$/, (name) => `option_${name.replace('_t', 'T')}`),
-    inAdoptionWords(text),
+    withAdoptionLabels(text),
   );
 }
 

@@ -4,10 +4,10 @@ import { parseDurationMs } from '@env-cli/support';
 import type { Mirror } from '@env-cli/wire/messages';
 import { type ReactNode, useState } from 'react';
 
+import { adoptionLabels } from '../base/option-labels.ts';
 import { namespace } from '../base/place.ts';
 import { Checkbox, type FormFields, Input, Select } from '../controls/fields.tsx';
 import { useOwnRegion } from '../regions/region-status.tsx';
-import { adoptionLabels } from './adoption-advice.ts';
 import type { AdoptionInput } from './adoption-run.ts';
 import { fieldsOfProvider, TargetFields, targetOf } from './target-fields.tsx';
 

@@ -2,11 +2,11 @@ import { adoptionNoteOf } from '@env-cli/adoption';
 import type { AdoptionReport } from '@env-cli/adoption';
 import { type ReactNode, useState } from 'react';
 
+import { withAdoptionLabels } from '../base/option-labels.ts';
 import { counted, formatNumber } from '../base/wording.ts';
 import { Button } from '../controls/button.tsx';
 import { Table } from '../controls/page.tsx';
 import { Callout } from '../controls/states.tsx';
-import { inAdoptionWords } from './adoption-advice.ts';
 import type { AdoptionProgress } from './adoption-run.ts';
 
 /** A store can have 20,000 objects, so a list grows on demand. */
@@ -62,7 +62,7 @@ export function Problems({ of }: { readonly of: readonly string[] }): ReactNode 
         <Callout tone="bad">
           <div role="alert" className="stack tight">
             {shown.map((problem) => (
-              <p key={problem}>{inAdoptionWords(problem)}</p>
+              <p key={problem}>{withAdoptionLabels(problem)}</p>
             ))}
           </div>
         </Callout>
@@ -94,7 +94,7 @@ export function ReportTables({ report }: { readonly report: AdoptionReport }): R
           <Table
             label="Left alone"
             rows={rows}
-            columns={{ 'Left alone': ({ key }) => <code>{key}</code>, Reason: ({ reason }) => inAdoptionWords(reason) }}
+            columns={{ 'Left alone': ({ key }) => <code>{key}</code>, Reason: ({ reason }) => withAdoptionLabels(reason) }}
           />
         )}
       </Growing>

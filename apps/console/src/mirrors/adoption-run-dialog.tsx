@@ -7,6 +7,7 @@ import { Link } from 'wouter';
 import { api } from '../api/clients.ts';
 import { needsLogin } from '../api/problem.ts';
 import { pollMs } from '../api/queries.ts';
+import { withLabels } from '../base/option-labels.ts';
 import { namespace } from '../base/place.ts';
 import { useStore } from '../base/store.ts';
 import { counted, formatNumber } from '../base/wording.ts';
@@ -17,7 +18,6 @@ import { AdoptDialog } from './adopt-dialog.tsx';
 import { Problems, Progress, ReportTables, scopeOf } from './adoption-report.tsx';
 import { type AdoptionInput, adoptionRun, forgetAdoption, isComplete } from './adoption-run.ts';
 import { useMirrors } from './mirror-queries.ts';
-import { withLabels } from './target-fields.tsx';
 
 const stampsWait = { seconds: 1n };
 

@@ -2,10 +2,10 @@ import { withExclusions } from '@env-cli/adoption';
 import type { AdoptionPlan } from '@env-cli/adoption';
 import type { ReactNode } from 'react';
 
+import { withAdoptionLabels } from '../base/option-labels.ts';
 import { counted } from '../base/wording.ts';
 import { Button } from '../controls/button.tsx';
 import { Command } from '../controls/command.tsx';
-import { inAdoptionWords } from './adoption-advice.ts';
 import { fieldsOfStore, storeForms } from './adoption-form.tsx';
 import { scopeOf } from './adoption-report.tsx';
 import { TargetFacts } from './mirror-review.tsx';
@@ -43,7 +43,7 @@ export function Verdict({ plan, onBack }: { readonly plan: AdoptionPlan; readonl
         </Button>
       </div>
       <p>{detail}</p>
-      {plan.environments.length > 0 && plan.notes?.map((note) => <p key={note}>{inAdoptionWords(note)}</p>)}
+      {plan.environments.length > 0 && plan.notes?.map((note) => <p key={note}>{withAdoptionLabels(note)}</p>)}
       {plan.survey.restCommand !== '' && (
         <details>
           <summary>A second mirror can take objects whose names do not fit this one</summary>

@@ -4,6 +4,7 @@ import type { ReactNode } from 'react';
 import { Link } from 'wouter';
 
 import type { Shown } from '../api/environments.ts';
+import { withLabels } from '../base/option-labels.ts';
 import { lastSegmentOf, routeOf } from '../base/place.ts';
 import { counted, formatNumber } from '../base/wording.ts';
 import { Age, Light, Tag } from '../controls/labels.tsx';
@@ -12,7 +13,6 @@ import { Empty, Loaded } from '../controls/states.tsx';
 import { NewMirrorButton } from './mirror-dialog.tsx';
 import { useDeliveries, useMirrors } from './mirror-queries.ts';
 import { byUrgency, deliveryHealth, providerOf } from './mirror-state.ts';
-import { withLabels } from './target-fields.tsx';
 
 const variablesShownMax = 5;
 

@@ -4,11 +4,11 @@ import type { ReactNode } from 'react';
 
 import { api } from '../api/clients.ts';
 import { problemOf } from '../api/problem.ts';
+import { withLabels } from '../base/option-labels.ts';
 import { counted, formatNumber } from '../base/wording.ts';
 import { Tag } from '../controls/labels.tsx';
 import { Callout } from '../controls/states.tsx';
 import { useRun } from './mirror-run.ts';
-import { withLabels } from './target-fields.tsx';
 
 type Change = NonNullable<MessageInitShape<typeof MirrorsForecastRequestSchema>['change']>;
 

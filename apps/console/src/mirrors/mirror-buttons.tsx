@@ -6,6 +6,7 @@ import type { ReactNode } from 'react';
 import { api } from '../api/clients.ts';
 import { useMissingRight } from '../api/identity.ts';
 import { queries } from '../api/queries.ts';
+import { withLabels } from '../base/option-labels.ts';
 import { namespace } from '../base/place.ts';
 import { counted, enumName } from '../base/wording.ts';
 import { Button } from '../controls/button.tsx';
@@ -16,7 +17,6 @@ import { announce } from '../controls/notice.tsx';
 import { Table } from '../controls/page.tsx';
 import { Loaded } from '../controls/states.tsx';
 import { RepairDialog } from './repair-dialog.tsx';
-import { withLabels } from './target-fields.tsx';
 import { TestDialog } from './test-dialog.tsx';
 
 const results = { retry: 'tries again', pause: 'is paused', resume: 'delivers again' };

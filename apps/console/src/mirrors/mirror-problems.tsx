@@ -3,12 +3,12 @@ import { DeliveryState, type Mirror, type MirrorsStatusResponse, type StoreCost 
 import type { ReactNode } from 'react';
 import { Link } from 'wouter';
 
+import { withLabels } from '../base/option-labels.ts';
 import { Age, Light, Tag } from '../controls/labels.tsx';
 import { Callout } from '../controls/states.tsx';
 import { MirrorButtons } from './mirror-buttons.tsx';
 import { useChecked } from './mirror-queries.ts';
 import { providerOf, selectionOf } from './mirror-state.ts';
-import { withLabels } from './target-fields.tsx';
 
 /** The callouts of a mirror. Empty if it has no problem. */
 export function problemsOf(mirror: Mirror, status: MirrorsStatusResponse | undefined, cost?: StoreCost): ReactNode[] {

@@ -12,7 +12,6 @@ import {
 import type { ReactNode } from 'react';
 
 import { FieldError, namesOfPath, type Problem } from '../api/problem.ts';
-import { capitalized } from '../base/wording.ts';
 import { Checkbox, type FormFields, Input, Select } from '../controls/fields.tsx';
 import { useMirrors } from './mirror-queries.ts';
 
@@ -95,16 +94,4 @@ export function TargetFields({ fields, values }: { readonly fields: readonly For
       />
     );
   });
-}
-
-const adoptionLabels = new Set(['Adopt managed', 'Encrypt adopted']);
-
-/** Members name options as the command line does. This gives them their labels in the form. */
-export function withLabels(message: string): string {
-  return message
-    .replace(/run `env-cli mirror update \S+ --copies`/, 'let the mirror deliver copies')
-    .replaceAll(/--([a-z-]+)/g, (flag, word: string) => {
-      const label = capitalized(word.replaceAll('-', ' '));
-      return adoptionLabels.has(label) || formFields.some((field) => field.label === label) ? `the option "${label}"` : flag;
-    });
 }

@@ -3,6 +3,7 @@ import { useQuery } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
 
 import { api } from '../api/clients.ts';
+import { withLabels } from '../base/option-labels.ts';
 import { namespace } from '../base/place.ts';
 import { capitalized } from '../base/wording.ts';
 import { Button } from '../controls/button.tsx';
@@ -10,7 +11,6 @@ import { Dialog } from '../controls/dialog.tsx';
 import { Light, type Tone } from '../controls/labels.tsx';
 import { Table } from '../controls/page.tsx';
 import { Callout, Loaded } from '../controls/states.tsx';
-import { withLabels } from './target-fields.tsx';
 
 /** A member ends a test after two minutes. */
 const testTimeoutMs = 130_000;

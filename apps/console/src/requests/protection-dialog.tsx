@@ -8,6 +8,7 @@ import { FieldError, problemOf } from '../api/problem.ts';
 import { readProtectionProblems, readProtections } from '../api/protections.ts';
 import { queries } from '../api/queries.ts';
 import { rereadRequests } from '../api/requests.ts';
+import { selfApprovalLabel } from '../base/option-labels.ts';
 import { isFolder, namespace } from '../base/place.ts';
 import { counted } from '../base/wording.ts';
 import { Dialog, openDialog, staysOpen } from '../controls/dialog.tsx';
@@ -130,11 +131,7 @@ export function ProtectionDialog({
           defaultValue={before ? scope || '/' : scope}
           hint="They change only by an approved request. Include their parents and other sources. / stands for all."
         />
-        <Checkbox
-          label="Any writer can approve, also the author"
-          checked={selfApproval}
-          onChange={({ target }) => setSelfApproval(target.checked)}
-        />
+        <Checkbox label={selfApprovalLabel} checked={selfApproval} onChange={({ target }) => setSelfApproval(target.checked)} />
         <fieldset className="stack" disabled={selfApproval} hidden={selfApproval}>
           <div className="approvers">
             {list('approvers', 'Approvers', 'With commas, such as corp:lea@example.com, group:corp/leads')}

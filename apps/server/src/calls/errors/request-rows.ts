@@ -36,7 +36,7 @@ export const requestRows = {
   'protection-of-dependent': {
     reason: 'PROTECTION_INCOMPLETE',
     problem: ({ environment, source }) =>
-      `${environment} takes values from ${source}, which would need fewer approvals. Protect both in one command, or remove the link`,
+      `${environment} takes values from ${source}, which would need fewer approvals. Protect both in one step, or remove the link`,
     namesNextStep: true,
     metadata: ({ environment, source }) => ({ environment, source }),
   },
