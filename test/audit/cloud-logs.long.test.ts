@@ -1,16 +1,14 @@
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { readFileSync } from 'node:fs';
 import { promisify } from 'node:util';
-import { type Client, connect } from '@env-cli/client';
 import { eventually } from '@env-cli/support/testing';
 import { type handleUnaryCall, Server, ServerCredentials, status } from '@grpc/grpc-js';
-import { afterAll, afterEach, beforeAll, expect, jest, test } from '@jest/globals';
+import { expect, jest, test } from '@jest/globals';
 
 import { freePorts } from '../../apps/server/src/testing/free-ports.ts';
+import { useCluster } from '../kit/cluster.ts';
+import { atEnd, closedAtEnd, stoppedAtEnd } from '../kit/lifetime.ts';
 import { emulatorOrSkip, RunningEmulator } from '../support/aws-emulators.ts';
 import { EmulatedStore } from '../support/aws-store.ts';
-import { LocalCluster } from '../support/cluster.ts';
 import { replaced } from '../support/examples.ts';
 import { RecordingServer } from '../support/recording-server.ts';
 import { buildCollector, OtelCollector } from './otel-collector.ts';
@@ -18,25 +16,9 @@ import { buildCollector, OtelCollector } from './otel-collector.ts';
 jest.setTimeout(240_000);
 
 const program = await buildCollector();
-const folder = mkdtempSync(join(tmpdir(), 'env-cli-cloud-logs-'));
 const address = `127.0.0.1:${(await freePorts(1))[0]}`;
-const recorder = await RecordingServer.start();
-const closers: (() => unknown)[] = [];
-let cluster: LocalCluster;
-let client: Client;
-
-beforeAll(async () => {
-  cluster = await LocalCluster.start({ memberCount: 1, flags: [`--audit-otlp-endpoint=http://${address}`] });
-  client = await connect(cluster.addresses);
-});
-afterEach(async () => {
-  for (const close of closers.splice(0).toReversed()) await close();
-});
-afterAll(async () => {
-  await client.close();
-  await Promise.all([cluster.close(), recorder.close()]);
-  rmSync(folder, { recursive: true });
-});
+const recorder = closedAtEnd(await RecordingServer.start());
+const { client, folder } = await useCluster({ flags: [`--audit-otlp-endpoint=http://${address}`] });
 
 interface Recipe {
   readonly name: string;
@@ -50,8 +32,7 @@ async function shipped({ name, replacements, env }: Recipe, received: () => Prom
     '127.0.0.1:4318': address,
     ...replacements,
   });
-  const collector = await OtelCollector.start(program, folder, configuration, { ...recorder.confinement, ...env });
-  closers.push(() => collector.stop());
+  stoppedAtEnd(await OtelCollector.start(program, folder, configuration, { ...recorder.confinement, ...env }));
   await client.environments.create(`shop/${name}`, { variables: { KEY: { value: 'hunter2', secret: true } } });
   await client.environments.get(`shop/${name}`, { view: 'full' });
   await eventually('the record', async () => (await received()).includes(`shop/${name}`), 90_000);
@@ -62,8 +43,7 @@ async function shipped({ name, replacements, env }: Recipe, received: () => Prom
 }
 
 test('a real Collector sends the audit log to CloudWatch Logs (moto)', async () => {
-  const aws = await RunningEmulator.start(emulatorOrSkip('moto')!);
-  closers.push(() => aws.stop());
+  const aws = stoppedAtEnd(await RunningEmulator.start(emulatorOrSkip('moto')!));
   // This exporter ignores NO_PROXY.
   const env = { ...aws.clientEnv, HTTPS_PROXY: aws.endpoint };
   const events = () => new EmulatedStore(aws).logEvents('/env-cli/audit');
@@ -87,7 +67,7 @@ test('a real Collector sends the audit log to Cloud Logging (a server that recor
   const server = new Server();
   server.register('/google.logging.v2.LoggingServiceV2/WriteLogEntries', write, asIs, asIs, 'unary');
   const port = await promisify(server.bindAsync.bind(server))('127.0.0.1:0', ServerCredentials.createInsecure());
-  closers.push(() => server.forceShutdown());
+  atEnd(() => server.forceShutdown());
   const replacements = { ' log:\n': ` log:\n      endpoint: 127.0.0.1:${port}\n      use_insecure: true\n` };
   expect(await shipped({ name: 'cloud-logging', replacements }, () => requests.slice(1).join())).toContain(
     'projects/your-project-id/logs/env-cli-audit',

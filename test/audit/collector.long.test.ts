@@ -1,16 +1,17 @@
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type AuditRecord, recordOf } from '@env-cli/audit';
-import { type Client, connect } from '@env-cli/client';
+import type { Client } from '@env-cli/client';
 import { until } from '@env-cli/support/testing';
 import { Environments } from '@env-cli/wire';
-import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
+import { beforeEach, describe, expect, test } from '@jest/globals';
 
 import { OtlpReceiver } from '../../apps/server/src/base/otlp/otlp-receiver.ts';
 import { freePorts } from '../../apps/server/src/testing/free-ports.ts';
 import { TestClient } from '../../apps/server/src/testing/test-server.ts';
-import { LocalCluster } from '../support/cluster.ts';
+import { type Cluster, useCluster } from '../kit/cluster.ts';
+import { useFolder } from '../kit/folder.ts';
+import { stoppedAtEnd } from '../kit/lifetime.ts';
 import { buildCollector, type CollectedRecord, OtelCollector, receivedRecords } from './otel-collector.ts';
 import { signals } from '../../apps/server/src/base/otlp/signals.ts';
 
@@ -22,10 +23,8 @@ const endpointOfPage = 'https://logs.example.com:4318';
 let folder: string;
 let receiverAddress: string;
 let receiverPort: number;
-let cluster: LocalCluster;
+let cluster: Cluster;
 let client: Client;
-/** Run after the test, the last one first. */
-let closers: (() => Promise<void>)[];
 
 /** The first example of a language on the page, with other paths and addresses. */
 function exampleOf(language: string, replacements: Readonly<Record<string, string>>): string {
@@ -38,18 +37,15 @@ function exampleOf(language: string, replacements: Readonly<Record<string, strin
 }
 
 async function startMemberWith(flags: readonly string[]): Promise<void> {
-  cluster = await LocalCluster.start({ memberCount: 1, flags });
-  closers.push(() => cluster.close());
-  client = await connect(cluster.addresses);
-  closers.push(() => client.close());
+  cluster = await useCluster({ flags });
+  client = cluster.client;
 }
 
 async function startReceiver(): Promise<void> {
-  const receiver = await OtelCollector.startReceiver(program, folder, receiverPort);
-  closers.push(() => receiver.stop());
+  stoppedAtEnd(await OtelCollector.startReceiver(program, folder, receiverPort));
 }
 
-const auditFolder = (): string => join(cluster.member(1).dataDir, 'audit');
+const auditFolder = (): string => join(cluster.processes.member(1).dataDir, 'audit');
 
 function recordsOnDisk(): AuditRecord[] {
   return readdirSync(auditFolder())
@@ -66,7 +62,7 @@ async function revealSecret(environment: string): Promise<void> {
 
 /** Makes a call that the member refuses. Within a minute, further ones are in the same record. */
 async function causeRefusal(): Promise<void> {
-  const pretender = new TestClient(cluster.member(1).apiAddress);
+  const pretender = new TestClient(cluster.addresses);
   const metadata = { 'env-cli-forwarded-by': '2', 'env-cli-principal': 'alice' };
   await expect(pretender.call(Environments, 'get', { name: 'a' }, { metadata })).rejects.toMatchObject({
     reason: 'FORWARD_UNPROVEN',
@@ -76,10 +72,9 @@ async function causeRefusal(): Promise<void> {
 
 async function killMember(): Promise<void> {
   await client.close();
-  await cluster.end(1, 'SIGKILL');
-  cluster.startMember(1);
-  await cluster.ready();
-  client = await connect(cluster.addresses);
+  await cluster.processes.end(1, 'SIGKILL');
+  await cluster.processes.startStopped();
+  client = await cluster.admin.client();
 }
 
 /** The facts of a record that both ways of the export contain. */
@@ -111,14 +106,9 @@ async function problemAt(endpoint: string): Promise<string> {
 }
 
 beforeEach(async () => {
-  folder = mkdtempSync(join(tmpdir(), 'env-cli-collector-'));
+  folder = useFolder();
   [receiverPort = 0] = await freePorts(2);
   receiverAddress = `http://127.0.0.1:${receiverPort}`;
-  closers = [];
-});
-afterEach(async () => {
-  for (const close of closers.toReversed()) await close();
-  rmSync(folder, { recursive: true });
 });
 
 describe('a real OpenTelemetry Collector', () => {
@@ -131,7 +121,7 @@ describe('a real OpenTelemetry Collector', () => {
     await revealSecret('a');
     await causeRefusal();
     await until(() => recordsOnDisk().length === 2, 30_000);
-    await until(() => cluster.member(1).log.includes('ECONNREFUSED'), 30_000);
+    await until(() => cluster.processes.member(1).log.includes('ECONNREFUSED'), 30_000);
     await killMember();
     await startReceiver();
     await revealSecret('b');
@@ -153,7 +143,7 @@ describe('a real OpenTelemetry Collector', () => {
       ]),
     ).toEqual(recordsOnDisk().map(factsOf));
     expect(records.map(({ severity }) => severity)).toEqual(['INFO', 'WARN', 'INFO', 'WARN', 'INFO', 'WARN']);
-    expect(cluster.member(1).log).not.toContain('a-key-for-tests');
+    expect(cluster.processes.member(1).log).not.toContain('a-key-for-tests');
   }, 180_000);
 
   test('reads the files of a member with the configuration of docs/audit.md', async () => {
@@ -168,12 +158,11 @@ describe('a real OpenTelemetry Collector', () => {
       [endpointOfPage]: receiverAddress,
     });
     await startReceiver();
-    const reader = await OtelCollector.start(program, folder, configuration);
+    const reader = stoppedAtEnd(await OtelCollector.start(program, folder, configuration));
     await received(({ attributes }) => attributes['sequence'], 2);
     await reader.stop();
     await revealSecret('b');
-    const next = await OtelCollector.start(program, folder, configuration);
-    closers.push(() => next.stop());
+    stoppedAtEnd(await OtelCollector.start(program, folder, configuration));
 
     const records = await received(({ attributes }) => attributes['sequence'], 3);
     expect(

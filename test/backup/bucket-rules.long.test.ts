@@ -1,18 +1,15 @@
-import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-
-import { type Client, connect } from '@env-cli/client';
 import { ObjectStore, parseStoreUrl } from '@env-cli/provider-registry';
 import { eventually } from '@env-cli/support/testing';
-import { afterAll, beforeAll, beforeEach, expect, jest, test } from '@jest/globals';
+import { beforeAll, beforeEach, expect, jest, test } from '@jest/globals';
 
-import { run } from '../../apps/cli/src/testing/run-program.ts';
 import { storeSettingsOf } from '../../apps/cli/src/backups/store-settings.ts';
 import { createLockedBucket } from '../../libs/providers/aws/src/testing/locked-bucket.ts';
 import { denial, type Statement } from '../../libs/providers/aws/src/testing/policy.ts';
+import { type Cluster, useCluster } from '../kit/cluster.ts';
+import { writeIn } from '../kit/folder.ts';
+import { closedAtEnd, stoppedAtEnd } from '../kit/lifetime.ts';
 import { emulator, RunningEmulator } from '../support/aws-emulators.ts';
 import { describeWhere } from '../support/capability.ts';
-import { LocalCluster } from '../support/cluster.ts';
 import { blocksOf, sectionOf } from '../support/page-blocks.ts';
 import { S3PolicyProxy } from './s3-policy-proxy.ts';
 
@@ -39,55 +36,44 @@ const moto = emulator('moto');
 
 // The tests are the steps of one story.
 describeWhere('a locked bucket with a KMS key, and the policy of the manual', 'missing' in moto ? moto.missing : null, () => {
-  let server: RunningEmulator;
   let proxy: S3PolicyProxy;
   let bucket: Awaited<ReturnType<typeof createLockedBucket>>;
-  let cluster: LocalCluster;
-  let client: Client;
+  let cluster: Cluster;
   let url: string;
   let store: ObjectStore;
 
-  const cli = (...words: string[]) =>
-    run(words, { env: { ...envOf('reader'), ENV_CLI_ENDPOINT: cluster.addresses }, now: () => new Date() });
-  const drill = (from: string) => cli('backup', 'drill', '--from', from, '--master-key-file', cluster.masterKeyFile);
+  const cli = (...words: string[]) => cluster.admin.attempt(words, { env: envOf('reader') });
+  const drill = (from: string) => cli('backup', 'drill', '--from', from, '--master-key-file', cluster.processes.masterKeyFile);
   const listed = async (...flags: string[]): Promise<{ name: string; url: string }[]> =>
     JSON.parse((await cli('backup', 'list', url, '-o', 'json', ...flags)).stdout);
-  const health = async () => (await client.cluster.status()).health!;
+  const health = async () => (await cluster.client.cluster.status()).health!;
 
   beforeAll(async () => {
     if ('missing' in moto) return;
-    server = await RunningEmulator.start(moto);
-    bucket = await createLockedBucket(server.endpoint, 'acme-backups');
-    proxy = Object.assign(new S3PolicyProxy(server.port), { kmsKey, demandsKey: true, policies: { member: without('Read') } });
+    const server = stoppedAtEnd(await RunningEmulator.start(moto));
+    bucket = closedAtEnd(await createLockedBucket(server.endpoint, 'acme-backups'));
+    proxy = closedAtEnd(new S3PolicyProxy(server.port));
+    Object.assign(proxy, { kmsKey, demandsKey: true, policies: { member: without('Read') } });
     url = `s3://acme-backups/prod?endpoint=http://127.0.0.1:${await proxy.listen()}`;
-    store = new ObjectStore(parseStoreUrl(url)!, storeSettingsOf(envOf('member'), {}));
+    store = closedAtEnd(new ObjectStore(parseStoreUrl(url)!, storeSettingsOf(envOf('member'), {})));
     const flags = [
       `--backup-url=${url}`,
       '--backup-keep-count=1',
       '--backup-s3-encryption=aws:kms',
       `--backup-s3-kms-key=${kmsKey}`,
     ];
-    cluster = await LocalCluster.start({ memberCount: 1, env: envOf('member'), flags });
-    client = await connect(cluster.addresses, { timeoutMs: waitMs });
+    cluster = await useCluster({ env: envOf('member'), flags });
     await eventually('the first backup', async () => (await health()).backups[0]?.newestTime, waitMs);
-    await client.environments.create('app', { variables: { KEY: { value: 'hush', secret: true } } });
+    await cluster.client.environments.create('app', { variables: { KEY: { value: 'hush', secret: true } } });
   });
   beforeEach(
     () => void Object.assign(proxy, { explains: true, policies: { member: without('Read'), reader: without('Write') } }),
   );
-  afterAll(async () => {
-    await client?.close();
-    await cluster?.close();
-    store?.close();
-    bucket?.close();
-    proxy?.close();
-    await server?.stop();
-  });
 
   test('a member stores a backup with the credentials of the bucket and the demanded key, and a reader restores it', async () => {
     expect(await cli('backup', '--now')).toMatchObject({ exitCode: 0 });
     expect(await drill(url)).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('1 present') });
-    expect(cluster.member(1).log).not.toContain('secret-of-');
+    expect(cluster.processes.member(1).log).not.toContain('secret-of-');
   });
 
   test.each([
@@ -102,8 +88,7 @@ describeWhere('a locked bucket with a KMS key, and the policy of the manual', 'm
     'an upload without the demanded header names the option (the store explains denials: %s)',
     async (explains) => {
       proxy.explains = explains;
-      const file = join(cluster.directory, 'small');
-      writeFileSync(file, 'small');
+      const file = writeIn(cluster.folder, 'small', 'small');
       await expect(store.add('x', file, signal)).rejects.toThrow('If the bucket demands an encryption, set backup.s3_encryption');
     },
   );
@@ -113,14 +98,14 @@ describeWhere('a locked bucket with a KMS key, and the policy of the manual', 'm
     expect(await cli('backup', '--now')).toMatchObject({ exitCode: 0 });
     const description = expect.stringContaining('s3:GetLifecycleConfiguration');
     expect(await health()).toMatchObject({ backups: [{ hiddenCount: 1 }], warnings: [{ kind: 'backups-hidden', description }] });
-    expect(cluster.member(1).log).toContain('behind delete markers');
-    expect(cluster.member(1).log).not.toContain('were deleted');
+    expect(cluster.processes.member(1).log).toContain('behind delete markers');
+    expect(cluster.processes.member(1).log).not.toContain('were deleted');
   });
 
   test('the warning about delete markers ends with the lifecycle rule of the manual, and not with one for another prefix', async () => {
     const warningsWith = async (Prefix: string) => {
       await bucket.setRules([{ ...lifecycle.Rules[0], Filter: { Prefix } }]);
-      await client.cluster.storeBackup();
+      await cluster.client.cluster.storeBackup();
       return (await health()).warnings;
     };
     expect(await warningsWith('other/')).toMatchObject([{ kind: 'backups-hidden' }]);

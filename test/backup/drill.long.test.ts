@@ -3,16 +3,16 @@ import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 
-import { type Client, connect } from '@env-cli/client';
+import type { Client } from '@env-cli/client';
 import { eventually, until } from '@env-cli/support/testing';
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { beforeAll, expect, test } from '@jest/globals';
 
-import { run } from '../../apps/cli/src/testing/run-program.ts';
+import { useCluster } from '../kit/cluster.ts';
+import { closedAtEnd } from '../kit/lifetime.ts';
+import { userAt } from '../kit/user.ts';
 import { LocalFederation } from '../regions/federation.ts';
 import { read, write } from '../regions/values.ts';
 import { all } from '../support/all-items.ts';
-import { LocalCluster } from '../support/cluster.ts';
-import { restoreInto } from '../support/restore.ts';
 
 const waitMs = 180_000;
 const saysDrill = expect.stringContaining('is a restore drill');
@@ -20,34 +20,32 @@ const mirrored = { awaitMirrors: { names: ['files'] } };
 /** The connections that restored clusters have opened. */
 const connections = { region: 0, audit: 0 };
 const listeners = (['region', 'audit'] as const).map((kind) =>
-  createServer((socket) => {
-    connections[kind]++;
-    socket.destroy();
-  }),
+  closedAtEnd(
+    createServer((socket) => {
+      connections[kind]++;
+      socket.destroy();
+    }),
+  ),
 );
-const clusters: LocalCluster[] = [];
 let federation: LocalFederation;
-let drill: LocalCluster;
+let drill: Awaited<ReturnType<typeof restored>>;
 let client: Client;
 let flags: string[];
 
 const path = (name: string): string => join(federation.directory, name);
 const atTarget = (): unknown => JSON.parse(readFileSync(path('target/live/app.json'), 'utf8'));
-const cli = (command: string) => run([...command.split(' '), '-e', drill.member(1).apiAddress, '--timeout=1m']);
+const cli = (command: string) => drill.user.attempt(command);
 const effects = () => ({ ...connections, backups: existsSync(path('backups')), target: atTarget() });
 const none = { region: 0, audit: 0, backups: false, target: { X: 'new' } };
 
-async function restored(...extra: readonly string[]): Promise<readonly [LocalCluster, string]> {
-  const cluster = await LocalCluster.create({ memberCount: 1, spareCount: 1, masterKeyFlags: () => [], flags });
-  clusters.push(cluster);
-  const output = await restoreInto(cluster, path('eu.backup'), ...flags, ...extra);
-  cluster.startMember(1);
-  await cluster.ready();
-  return [cluster, output];
+async function restored(...extra: readonly string[]) {
+  const { processes, restore } = await useCluster({ spareCount: 1, masterKeyFlags: () => [], flags, starts: false });
+  const output = await restore(path('eu.backup'), ...flags, ...extra);
+  return { processes, output, user: userAt(processes.member(1).apiAddress) };
 }
 
 beforeAll(async () => {
-  federation = await LocalFederation.start({ regions: ['eu', 'us'] });
+  federation = closedAtEnd(await LocalFederation.start({ regions: ['eu', 'us'] }));
   const eu = federation.client('eu');
   const { addresses, masterKeyFile } = federation.cluster('eu');
   await eu.mirrors.create({
@@ -59,7 +57,7 @@ beforeAll(async () => {
   await write(eu, 'shop/app', 'placed');
   await eu.regions.setPlacement('shop/');
   await federation.settled('shop/', 'eu');
-  await run(['backup', path('eu.backup'), '-e', addresses]);
+  await userAt(addresses).run(['backup', path('eu.backup')]);
   await eu.environments.set('live/app', { X: 'new' }, mirrored);
   await Promise.all(federation.names.map((name) => federation.kill(name)));
 
@@ -73,20 +71,14 @@ beforeAll(async () => {
   writeFileSync(path('member.toml'), settings.join('\n'));
   const ofRegion = federation.flagsOf('eu', 1).filter((flag) => !flag.startsWith('--regions='));
   flags = [`--config=${path('member.toml')}`, ...ofRegion, `--regions=us=${region}`];
+  drill = await restored('--drill');
+  client = await userAt(drill.processes.addresses).client({ timeoutMs: waitMs });
 }, 600_000);
-afterAll(async () => {
-  await client?.close();
-  await Promise.all([...clusters.map((cluster) => cluster.close()), federation?.close()]);
-  for (const listener of listeners) listener.close();
-});
 
 test('a drill serves the secrets of the backup, and says that it is a drill', async () => {
-  const [cluster, output] = await restored('--drill');
-  drill = cluster;
-  client = await connect(drill.addresses, { timeoutMs: waitMs });
-  expect(output).toContain('This is a drill');
+  expect(drill.output).toContain('This is a drill');
   expect(await read(client, 'live/app')).toBe('old');
-  expect([drill.member(1).log, (await cli('cluster status')).stderr]).toEqual([saysDrill, saysDrill]);
+  expect([drill.processes.member(1).log, (await cli('cluster status')).stderr]).toEqual([saysDrill, saysDrill]);
 }, 300_000);
 
 test('a drill reports no delivery, not even one from before the backup', async () => {
@@ -126,36 +118,34 @@ test('the drill of a region becomes the home of its placements without a call', 
 }, 300_000);
 
 test('a drill calls nothing after a restart, or with a leader that joined it', async () => {
-  await drill.end(1);
-  drill.startMember(1);
-  await drill.ready();
-  const joining = drill.joinMember(2, 2);
+  await drill.processes.end(1);
+  await drill.processes.startStopped();
+  const joining = drill.processes.joinMember(2, 2);
   await until(() => joining.log.includes('waits to be added'), waitMs);
   await eventually(
     'member 2 is added',
     () => client.cluster.addMember({ memberId: 2, peerAddress: joining.peerAddress }),
     waitMs,
   );
-  await drill.ready();
+  await drill.processes.ready();
   await eventually('member 2 is the leader', () => client.cluster.transferLeader(2), waitMs);
   await write(client, 'live/app', 'joined');
   await expect(client.mirrors.plan('files')).rejects.toMatchObject({ message: saysDrill });
   expect((await client.cluster.statusOfAll()).members).toMatchObject([{ status: { drill: true } }, { status: { drill: true } }]);
   await client.close();
-  for (const id of [1, 2]) await drill.end(id, 'SIGTERM');
+  for (const id of [1, 2]) await drill.processes.end(id, 'SIGTERM');
   expect(effects()).toEqual(none);
 }, 600_000);
 
 test('an ordinary restore with the same options names its target, and makes all these calls', async () => {
-  await drill.close();
-  const [cluster, output] = await restored();
+  await drill.processes.close();
+  const { user, output } = await restored();
   expect(output).toContain(`file "${path('target')}" (mirror files of the namespace default)`);
-  for (const command of ['get live/app --reveal', 'region rejoin'])
-    await run([...command.split(' '), '-e', cluster.member(1).apiAddress]);
+  for (const command of ['get live/app --reveal', 'region rejoin']) await user.attempt(command);
   await until(
     () => connections.region > 0 && connections.audit > 0 && effects().backups && readdirSync(path('backups')).length > 0,
     waitMs,
   );
-  await run(['cloud', 'sync', 'push', '--overwrite', '--timeout', '2m', '-e', cluster.member(1).apiAddress]);
+  await user.attempt('cloud sync push --overwrite --timeout 2m');
   await until(() => JSON.stringify(atTarget()) === '{"X":"old"}', waitMs);
 }, 600_000);

@@ -1,32 +1,21 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { expect, test } from '@jest/globals';
 
-import { connect } from '@env-cli/client';
-
-import { LocalCluster } from '../support/cluster.ts';
+import { useCluster } from '../kit/cluster.ts';
+import { useFolder } from '../kit/folder.ts';
 import { type CpuProfile, threadTime, type Window } from './cpu-profile.ts';
 import { nowUs, profileFlags, threadProfiles } from './member-profiles.ts';
 
-const directory = mkdtempSync(join(tmpdir(), 'env-cli-profiles-'));
-let window: Window;
-
-beforeAll(async () => {
-  const cluster = await LocalCluster.start({ memberCount: 1, nodeFlags: () => profileFlags(directory) });
-  try {
-    const client = await connect(cluster.addresses);
-    const fromUs = nowUs();
-    for (let n = 0; n < 50; n++) await client.environments.set('profiled', { N: String(n) }, { createIfAbsent: true });
-    window = { fromUs, toUs: nowUs() };
-    await client.close();
-    await cluster.end(1, 'SIGTERM');
-  } finally {
-    await cluster.close();
-  }
-});
-afterAll(() => rmSync(directory, { recursive: true }));
+const directory = useFolder();
+const { client, processes } = await useCluster({ needs: 'speed', nodeFlags: () => profileFlags(directory) });
+await client.ready();
+const fromUs = nowUs();
+for (let n = 0; n < 50; n++) await client.environments.set('profiled', { N: String(n) }, { createIfAbsent: true });
+const window: Window = { fromUs, toUs: nowUs() };
+await client.close();
+await processes.end(1, 'SIGTERM');
 
 test('each thread of a member has a profile of the load, also beside a profile from before its restart', () => {
   // The names of the files contain the second of the start. After a fast restart, the second profile replaces the first one.

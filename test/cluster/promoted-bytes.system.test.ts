@@ -1,20 +1,17 @@
 // The bytes that reach the old generation decide the cost of garbage collection, and do not depend on the speed of the machine (decision 156).
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { type ClientHttp2Session, connect as connectHttp2, type OutgoingHttpHeaders } from 'node:http2';
-import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
+import { resolve } from 'node:path';
 
-import { type Client, connect } from '@env-cli/client';
 import { until } from '@env-cli/support/testing';
 import { Consistency, View } from '@env-cli/wire';
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { beforeAll, expect, test } from '@jest/globals';
 
-import { freePorts } from '../../apps/server/src/testing/free-ports.ts';
-import { adminName, createCertificates, tlsOf } from '../bench/production.ts';
 import { environmentsMethod, withLength } from '../bench/requests.ts';
+import { type Cluster, useCluster } from '../kit/cluster.ts';
+import { atEnd } from '../kit/lifetime.ts';
 import { describeWhere, linuxMissing } from '../support/capability.ts';
-import { LocalCluster } from '../support/cluster.ts';
 
 const inFlight = 32;
 const secrets = Object.fromEntries(
@@ -22,46 +19,29 @@ const secrets = Object.fromEntries(
 );
 
 describeWhere('the API thread of a member', linuxMissing, () => {
-  const directory = mkdtempSync(join(tmpdir(), 'env-cli-promoted-'));
-  const sessions: ClientHttp2Session[] = [];
-  let cluster: LocalCluster;
-  let client: Client;
+  let cluster: Cluster;
   let grpc: ClientHttp2Session;
   let http: ClientHttp2Session;
 
   beforeAll(async () => {
-    const { certs, ca } = await createCertificates(directory);
-    const httpAddress = `127.0.0.1:${(await freePorts(1))[0]}`;
-    cluster = await LocalCluster.start({
-      memberCount: 1,
+    cluster = await useCluster({
+      needs: 'speed',
+      tls: 'required',
+      http: true,
       // With a young generation of a fixed size, no call survives two collections.
       nodeFlags: () => ['--min-semi-space-size=32', `--import=${resolve('test/support/promoted-bytes-preload.ts')}`],
-      flags: [
-        `--tls-ca=${certs}/ca.pem`,
-        `--tls-cert=${certs}/member-1.pem`,
-        `--tls-key=${certs}/member-1-key.pem`,
-        `--http-listen=${httpAddress}`,
-      ],
     });
-    const tls = tlsOf(certs, adminName);
-    client = await connect(cluster.addresses, { tls, timeoutMs: 60_000 });
-    await client.environments.set('secrets', secrets, { createIfAbsent: true });
-    const [cert, key] = [tls.certFile, tls.keyFile].map((path) => readFileSync(path!));
-    sessions.push(...[cluster.addresses, httpAddress].map((address) => connectHttp2(`https://${address}`, { ca, cert, key })));
-    [grpc, http] = sessions as [ClientHttp2Session, ClientHttp2Session];
+    await cluster.client.environments.set('secrets', secrets, { createIfAbsent: true });
+    const [ca, cert, key] = ['ca', 'user-admin', 'user-admin-key'].map((name) => readFileSync(cluster.pem(name)));
+    grpc = connectHttp2(`https://${cluster.addresses}`, { ca, cert, key });
+    http = connectHttp2(cluster.origins[0]!, { ca, cert, key });
+    for (const session of [grpc, http]) atEnd(() => session.destroy());
     // The HTTP listener closes a connection that has had no request.
     await readOverHttp();
   });
 
-  afterAll(async () => {
-    for (const session of sessions) session.destroy();
-    await client?.close();
-    await cluster?.close();
-    rmSync(directory, { recursive: true, force: true });
-  });
-
   async function takePromotedBytes(): Promise<number> {
-    const member = cluster.member(1);
+    const member = cluster.processes.member(1);
     member.log = '';
     member.process!.kill('SIGUSR2');
     const report = (): string | undefined => /promoted bytes: (.*)\n/.exec(member.log)?.[1];

@@ -1,24 +1,21 @@
 import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
 import { connect as connectTcp, type Socket } from 'node:net';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 
-import { type Client, connect } from '@env-cli/client';
-import { afterAll, afterEach, beforeAll, expect, test } from '@jest/globals';
+import type { Client } from '@env-cli/client';
+import { afterEach, beforeAll, expect, test } from '@jest/globals';
 
-import { adminName, createCertificates, tlsOf } from '../bench/production.ts';
+import { useCluster } from '../kit/cluster.ts';
+import type { User } from '../kit/user.ts';
 import { describeWhere } from '../support/capability.ts';
-import { LocalCluster, loopback } from '../support/cluster.ts';
+import { type LocalCluster, loopback } from '../support/cluster.ts';
 
 const filesMax = 400;
-const patience = { timeoutMs: 120_000, connectTimeoutMs: 120_000, attemptMs: 60_000, followLeader: false };
+const patience = { timeoutMs: 120_000, connectTimeoutMs: 120_000, attemptMs: 60_000, followLeader: false, lazy: false };
 
 describeWhere('members with few files', process.platform === 'linux' ? null : 'only Linux reports the limit', () => {
   const leaked: Client[] = [];
   const sockets: Socket[] = [];
   const interruptions: unknown[] = [];
-  let directory: string;
   let cluster: LocalCluster;
   let service: Client;
   let leaderId: number;
@@ -26,31 +23,25 @@ describeWhere('members with few files', process.platform === 'linux' ? null : 'o
   let newCaller: (id: number) => Promise<Client>;
 
   beforeAll(async () => {
-    directory = mkdtempSync(join(tmpdir(), 'env-cli-leaks-'));
-    const { certs } = await createCertificates(directory);
-    const caFile = join(certs, 'ca.pem');
-    cluster = await LocalCluster.start({
+    const {
+      processes,
+      admin,
+      client: setup,
+      addService,
+    } = await useCluster({
+      members: 3,
+      access: true,
       network: { ...loopback, launcherOf: () => ['sh', '-c', `ulimit -n ${filesMax} && exec "$@"`, 'sh'] },
-      flags: [`--tls-ca=${caFile}`, '--client-certificates=optional'],
-      memberFlags: (id) => [`--tls-cert=${certs}/member-${id}.pem`, `--tls-key=${certs}/member-${id}-key.pem`],
     });
-    newCaller = (id) => connect(cluster.member(id).apiAddress, { ...patience, tls: tlsOf(certs, adminName) });
-    const admin = await newCaller(1);
-    leaked.push(admin);
-    await admin.access.change([
-      { give: { subject: adminName, role: 'admin', namespace: '*', environments: '' } },
-      { give: { subject: 'service:default/leaker', role: 'developer', namespace: 'default', environments: '' } },
-      { setMode: 'on' },
-    ]);
-    const { leaderAddress } = (await admin.environments.create('app')).header;
+    cluster = processes;
+    const clientAt = (user: User, id: number): Promise<Client> =>
+      user.with({ env: { ENV_CLI_ENDPOINT: cluster.member(id).apiAddress } }).client(patience);
+    newCaller = (id) => clientAt(admin, id);
+    const { leaderAddress } = (await setup.environments.create('app')).header;
     leaderId = cluster.members.find(({ apiAddress }) => apiAddress === leaderAddress)!.id;
-    const { token } = await admin.identities.createToken('leaker');
+    const leaker = await addService('leaker', 'developer app');
     leak = async () => {
-      const client = await connect(cluster.member(leaderId).apiAddress, {
-        ...patience,
-        tls: { caFile },
-        credentials: () => Promise.resolve(token),
-      });
+      const client = await clientAt(leaker, leaderId);
       leaked.push(client);
       await client.environments.get('app');
       return client;
@@ -64,12 +55,6 @@ describeWhere('members with few files', process.platform === 'linux' ? null : 'o
     await Promise.all(leaked.splice(0).map((client) => client.close()));
     for (const { id, process: running, log } of cluster.members)
       if (running === null) throw new Error(`member ${id} has stopped:\n${log}`);
-  });
-
-  afterAll(async () => {
-    await service?.close();
-    await cluster?.close();
-    rmSync(directory, { recursive: true, force: true });
   });
 
   async function silentSocket(port: number): Promise<void> {

@@ -1,13 +1,12 @@
-import { cpSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { cpSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { type Client, connect } from '@env-cli/client';
-import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
+import { beforeAll, expect, jest, test } from '@jest/globals';
 
+import { type Cluster, useCluster } from '../kit/cluster.ts';
+import { useFolder } from '../kit/folder.ts';
 import { userEnv } from '../readme/installation.ts';
 import { describeWhere, missingOf } from '../support/capability.ts';
-import { LocalCluster } from '../support/cluster.ts';
 import { debianPrograms } from '../support/debian-programs.ts';
 import { outputOf } from './machines/program.ts';
 
@@ -18,13 +17,12 @@ const libraries = ['libc6', 'libgcc-s1', 'libstdc++6'].map((name) => `${name}-ar
 
 describeWhere('a member with the packages for arm64 under qemu-user', missingOf('dpkg'), () => {
   let root: string;
-  let cluster: LocalCluster;
-  let client: Client;
+  let cluster: Cluster;
 
   beforeAll(async () => {
     const found = debianPrograms('qemu-arm64', ['qemu-user-static', ...libraries]);
     if ('missing' in found) throw new Error(found.missing);
-    root = mkdtempSync(join(tmpdir(), 'env-cli-arm-'));
+    root = useFolder();
     for (const path of ['package.json', 'dist/package.json', 'dist/lib', 'deploy/machine', 'apps/server/bin'])
       cpSync(path, join(root, path), { recursive: true });
     // The image runs this installer, which chooses the packages for its own processor.
@@ -35,33 +33,28 @@ describeWhere('a member with the packages for arm64 under qemu-user', missingOf(
     // The processor of AWS Graviton2.
     const qemu = `'${found.root}/usr/bin/qemu-aarch64-static' -cpu neoverse-n1 -L '${found.root}/usr/aarch64-linux-gnu'`;
     writeFileSync(join(root, 'node'), `#!/bin/sh\nexec ${qemu} '${root}/node_modules/.bin/node' "$@"\n`, { mode: 0o755 });
-    cluster = await LocalCluster.create({
-      memberCount: 1,
+    cluster = await useCluster({
+      needs: 'disks',
+      starts: false,
       node: '/bin/sh',
       program: () => join(root, 'node_modules/.bin/env-cli-server'),
       // Under QEMU, a map of the default size fails with ENOMEM.
       env: { PATH: root, ENV_CLI_STORAGE_MAP_SIZE: '1GiB' },
     });
-    client = await connect(cluster.addresses, { lazy: true, timeoutMs: 60_000 });
-  });
-  afterAll(async () => {
-    await client?.close();
-    await cluster?.close();
-    if (root) rmSync(root, { recursive: true });
   });
 
   async function start(): Promise<void> {
-    cluster.startMember(1);
-    await cluster.ready(startMsMax);
+    cluster.processes.startMember(1);
+    await cluster.processes.ready(startMsMax);
   }
 
   test('a member on arm64 stores a secret, and still has it after a crash', async () => {
     expect(readdirSync(join(root, 'node_modules/@lmdb'))).toEqual(['lmdb-linux-arm64']);
     await start();
-    await client.environments.create('shop/prod', { variables: { KEY: { value: 'example', secret: true } } });
-    await cluster.end(1, 'SIGKILL');
+    await cluster.client.environments.create('shop/prod', { variables: { KEY: { value: 'example', secret: true } } });
+    await cluster.processes.end(1, 'SIGKILL');
     await start();
-    const { environment } = await client.environments.get('shop/prod', { view: 'full' });
+    const { environment } = await cluster.client.environments.get('shop/prod', { view: 'full' });
     expect(environment.variables).toMatchObject([{ name: 'KEY', value: 'example' }]);
   });
 });

@@ -1,11 +1,10 @@
-import { mkdirSync } from 'node:fs';
-import { join } from 'node:path';
+import { beforeAll, expect, test } from '@jest/globals';
+import type { Client } from '@env-cli/client';
 
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import { type Client, connect } from '@env-cli/client';
-
+import { useCluster } from '../kit/cluster.ts';
+import { useFolder } from '../kit/folder.ts';
 import { describeWhere } from '../support/capability.ts';
-import { LocalCluster } from '../support/cluster.ts';
+import type { LocalCluster } from '../support/cluster.ts';
 import { FaultyDisk, faultyMissing } from './faulty-disk.ts';
 import { blockThread, inspectorAddress } from './inspector.ts';
 
@@ -29,21 +28,15 @@ describeWhere('a leader that stays slow', faultyMissing(), () => {
   const memberThatLogged = (words: RegExp): number | undefined => cluster.members.find(({ log }) => words.test(log))?.id;
 
   beforeAll(async () => {
-    cluster = await LocalCluster.create({
+    const directory = useFolder();
+    for (const id of [1, 2, 3]) disks.set(id, new FaultyDisk(directory, `member-${id}`));
+    ({ processes: cluster, client } = await useCluster({
+      members: disks.size,
+      needs: 'disks',
       flags: ['--heartbeat-interval=100ms', '--election-ticks=10', '--slow-leader-timeout=2s'],
       nodeFlags: () => ['--inspect=127.0.0.1:0'],
-      memberEnv: (id) => disks.get(id)?.env ?? {},
-    });
-    const directory = join(cluster.directory, 'faulty');
-    mkdirSync(directory);
-    for (const { id } of cluster.members) disks.set(id, new FaultyDisk(directory, `member-${id}`));
-    for (const { id } of cluster.members) cluster.startMember(id);
-    await cluster.ready();
-    client = await connect(cluster.addresses);
-  });
-  afterAll(async () => {
-    await client?.close();
-    await cluster?.close();
+      memberEnv: (id) => disks.get(id)!.env,
+    }));
   });
 
   test('a leader with a thread that is blocked repeatedly transfers leadership', async () => {

@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { eventually, until } from '@env-cli/support/testing';
 import { afterAll, afterEach, beforeAll, expect, test } from '@jest/globals';
 
+import { userAt } from '../kit/user.ts';
 import { hashDifferences, settled } from '../support/equality.ts';
-import { envCli } from './command-line.ts';
 import { LocalFederation } from './federation.ts';
 import { read, write } from './values.ts';
 
@@ -85,7 +85,8 @@ test(
   async () => {
     const [us, ap] = [federation.client('us'), federation.client('ap')];
     const target = join(federation.directory, 'target');
-    await envCli(federation.cluster('ap').addresses, `mirror create near --file ${target} --format json --prefix shared/seen/`);
+    const create = `mirror create near --file ${target} --format json --prefix shared/seen/`;
+    (await userAt(federation.cluster('ap').addresses).spawn(create).result()).expecting(0, create);
     await write(ap, 'shared/seen/a', 'first');
     await merged('shared/seen/a', ['first']);
     const live = await ap.live('shared/seen/a').ready;

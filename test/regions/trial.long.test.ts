@@ -1,32 +1,27 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-
-import { afterAll, expect, test } from '@jest/globals';
+import { expect, test } from '@jest/globals';
 
 import { trialSettings } from '../../apps/server/src/subcommands/trial/settings.ts';
 import { Program } from '../../apps/server/src/testing/program.ts';
-import { envCli } from './command-line.ts';
+import { useFolder } from '../kit/folder.ts';
+import { stoppedAtEnd } from '../kit/lifetime.ts';
+import { User } from '../kit/user.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'env-cli-trial-'));
+const folder = useFolder();
 /** The regions need ports that are 100 apart. These lie between those of `freePorts` and the ephemeral ones. */
 const port = 32_000 + (process.pid % 20) * 5;
 const [eu, ap] = [`127.0.0.1:${port}`, `127.0.0.1:${port + 200}`];
-let trial: Program | undefined;
 
 function start(regions = 'eu,us,ap', ...flags: string[]): Program {
   const ports = ['api', 'peer', 'metrics', 'region', 'http'].map((name, at) => `--${name}-port=${port + at}`);
-  return (trial = new Program(
-    [`--regions=${regions}`, '--delay=20ms', `--data-dir=${folder}`, ...ports, ...flags],
-    {},
-    'cluster',
-  ));
+  return stoppedAtEnd(
+    new Program([`--regions=${regions}`, '--delay=20ms', `--data-dir=${folder}`, ...ports, ...flags], {}, 'cluster'),
+  );
 }
 
-afterAll(async () => {
-  await trial?.stop();
-  rmSync(folder, { recursive: true });
-});
+/** Runs `env-cli` as the package contains it, and returns all its output. Rejects with the output unless the exit code is 0. */
+async function envCli(endpoint: string, line: string): Promise<string> {
+  return (await new User({ env: { ENV_CLI_ENDPOINT: endpoint } }).spawn(line).result()).expecting(0, line).output;
+}
 
 test('the commands that a trial of regions proposes work, and its data survives a restart', async () => {
   const first = start();
@@ -44,9 +39,10 @@ test('the commands that a trial of regions proposes work, and its data survives 
   const other = start('us,eu');
   expect(await other.exited).toBe(1);
   expect(other.output).toContain('was created with --regions eu,us,ap');
-  await start('eu,us,ap', '--example').waitForOutput('Ctrl-C stops');
+  const second = start('eu,us,ap', '--example');
+  await second.waitForOutput('Ctrl-C stops');
   expect(await envCli(ap, 'get payments/prod')).toContain('healed');
-  expect(trial?.output).toContain(`ap  http://127.0.0.1:${port + 204}/ui/`);
+  expect(second.output).toContain(`ap  http://127.0.0.1:${port + 204}/ui/`);
   expect(await envCli(eu, 'placement list')).toMatch(/stores\/us\/ +us /);
   expect(await envCli(ap, 'get stores/us/chicago')).toContain('USD');
 }, 300_000);

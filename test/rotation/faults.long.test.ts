@@ -3,15 +3,17 @@ import { once } from 'node:events';
 import { type AddressInfo, connect as connectSocket, createServer } from 'node:net';
 import { setTimeout as pause } from 'node:timers/promises';
 
-import { type Client, connect } from '@env-cli/client';
+import type { Client } from '@env-cli/client';
 import { stateIn } from '@env-cli/rotation';
 import { eventually, until } from '@env-cli/support/testing';
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { beforeAll, expect, test } from '@jest/globals';
 import type { Client as Session } from 'pg';
 
+import { useCluster } from '../kit/cluster.ts';
+import { closedAtEnd } from '../kit/lifetime.ts';
 import { cliCommand } from '../kit/user.ts';
 import { describeWhere } from '../support/capability.ts';
-import { LocalCluster } from '../support/cluster.ts';
+import type { LocalCluster } from '../support/cluster.ts';
 import { isFullRun } from '../support/full-run.ts';
 import { postgresMissing, PostgresServer } from '../support/postgres-server.ts';
 import { Random } from '../support/random.ts';
@@ -52,15 +54,11 @@ for (const version of [15, 18] as const)
     let cluster: LocalCluster;
     let client: Client;
     beforeAll(async () => {
-      server = new PostgresServer();
+      server = closedAtEnd(new PostgresServer());
       await server.start(version);
-      cluster = await LocalCluster.start({ flags: ['--reconnect-time=3s'] });
-      client = await connect(cluster.addresses, { timeoutMs: waitMs });
-    });
-    afterAll(async () => {
-      await client?.close();
-      await cluster?.close();
-      await server.close();
+      const { processes, admin } = await useCluster({ members: 3, flags: ['--reconnect-time=3s'] });
+      cluster = processes;
+      client = await admin.client({ timeoutMs: waitMs });
     });
 
     /** Starts a rotator as a process, behind a relay that holds its statement or the response at `point` until `release`. */

@@ -6,7 +6,7 @@ import { expect, test } from '@jest/globals';
 
 import { run } from '../../apps/cli/src/testing/run-program.ts';
 import { freePorts } from '../../apps/server/src/testing/free-ports.ts';
-import { LocalCluster } from '../support/cluster.ts';
+import { useCluster } from '../kit/cluster.ts';
 import { client, create, describePostgres, server, started, wholeRotationTest } from './postgres-suite.ts';
 import { dayMs, Rotation } from './rotation.ts';
 
@@ -149,24 +149,19 @@ for (const version of [15, 18] as const)
       const production = await started('copied');
       const published = await production.read(client);
       await server.sql((await production.run('--print-setup')).stdout);
-      const other = await LocalCluster.start({ memberCount: 1 });
-      try {
-        const env = { ENV_CLI_ENDPOINT: other.addresses };
-        await run(['create', 'copied'], { env });
-        const expectRefusals = async (): Promise<void> => {
-          for (const flags of [[], ['--repair'], ['--now']]) {
-            const { exitCode, stderr } = await run(['rotate', '-f', production.path, ...flags], { env });
-            expect(`${exitCode} ${stderr}`).toMatch(/^1 env-cli: copied_b belongs to another rotation .*, cluster [\da-f]{32}\)/);
-          }
-        };
-        await expectRefusals();
-        const staging = new Rotation(other.directory, 'copied', env);
-        staging.set({ users: production.fields['users'] });
-        await staging.step();
-        await expectRefusals();
-      } finally {
-        await other.close();
-      }
+      const { admin, folder } = await useCluster({ members: 1 });
+      await admin.run('create copied');
+      const expectRefusals = async (): Promise<void> => {
+        for (const flags of [[], ['--repair'], ['--now']]) {
+          const { exitCode, stderr } = await admin.attempt(['rotate', '-f', production.path, ...flags]);
+          expect(`${exitCode} ${stderr}`).toMatch(/^1 env-cli: copied_b belongs to another rotation .*, cluster [\da-f]{32}\)/);
+        }
+      };
+      await expectRefusals();
+      const staging = new Rotation(folder, 'copied', admin.env);
+      staging.set({ users: production.fields['users'] });
+      await staging.step();
+      await expectRefusals();
       await (await server.connect(published)).end();
       expect(await production.step()).toMatchObject({ generation: 1, stop: null });
     });

@@ -1,8 +1,10 @@
-import { type Client, connect } from '@env-cli/client';
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import type { Client } from '@env-cli/client';
+import { beforeAll, expect, test } from '@jest/globals';
 
+import { useCluster } from '../kit/cluster.ts';
+import { closedAtEnd } from '../kit/lifetime.ts';
 import { describeWhere } from '../support/capability.ts';
-import { LocalCluster } from '../support/cluster.ts';
+import type { LocalCluster } from '../support/cluster.ts';
 import { postgresMissing, PostgresServer } from '../support/postgres-server.ts';
 import { generatedPassword, Rotation } from './rotation.ts';
 
@@ -14,15 +16,9 @@ export let client: Client;
 export function describePostgres(version: 15 | 18, tests: () => void): void {
   describeWhere(`PostgreSQL ${version}`, postgresMissing(version), () => {
     beforeAll(async () => {
-      server = new PostgresServer();
+      server = closedAtEnd(new PostgresServer());
       await server.start(version);
-      cluster = await LocalCluster.start({ memberCount: 1 });
-      client = await connect(cluster.addresses, { timeoutMs: 60_000 });
-    });
-    afterAll(async () => {
-      await client?.close();
-      await cluster?.close();
-      await server.close();
+      ({ processes: cluster, client } = await useCluster({ members: 1 }));
     });
     tests();
   });

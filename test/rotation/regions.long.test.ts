@@ -1,17 +1,16 @@
-import { mkdtempSync, rmSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
-import { type Client, connect } from '@env-cli/client';
+import type { Client } from '@env-cli/client';
 import { stateIn } from '@env-cli/rotation';
 import { until } from '@env-cli/support/testing';
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { beforeAll, expect, test } from '@jest/globals';
 
-import { run } from '../../apps/cli/src/testing/run-program.ts';
-import { levelOf, packedBuilds, unpackBuild } from '../compat/packed-build.ts';
+import { levelOf, packedBuilds, serverOf } from '../compat/packed-build.ts';
+import { useCluster } from '../kit/cluster.ts';
+import { closedAtEnd } from '../kit/lifetime.ts';
+import { User } from '../kit/user.ts';
 import { LocalFederation } from '../regions/federation.ts';
-import { LocalCluster } from '../support/cluster.ts';
-import { restoreInto } from '../support/restore.ts';
 import { Rotation } from './rotation.ts';
 
 const waitMs = 60_000;
@@ -20,21 +19,17 @@ let eu: Client;
 let us: Client;
 
 beforeAll(async () => {
-  federation = await LocalFederation.start({ regions: ['eu', 'us'] });
+  federation = closedAtEnd(await LocalFederation.start({ regions: ['eu', 'us'] }));
   [eu, us] = [federation.client('eu'), federation.client('us')];
   for (const region of federation.names)
     await cli(region, `context set ${region} --endpoint ${federation.cluster(region).addresses}`);
 });
-afterAll(() => federation.close());
 
 function envOf(region: string): Record<string, string> {
   return { ENV_CLI_ENDPOINT: federation.cluster(region).addresses, XDG_CONFIG_HOME: federation.directory };
 }
 
-async function cli(region: string, line: string): Promise<void> {
-  const { exitCode, stderr } = await run(line.split(' '), { env: envOf(region) });
-  if (exitCode !== 0) throw new Error(`${line}: ${stderr}`);
-}
+const cli = (region: string, line: string) => new User({ env: envOf(region) }).run(line);
 
 async function create(name: string, client = eu, env = envOf('eu')): Promise<Rotation> {
   await client.environments.create(name);
@@ -146,46 +141,30 @@ test('after a forced move that has lost a publication, the rotation stops and ch
 });
 
 test('after a restart, the incomplete list alone prevents the retirement, and after a restore, the rotation stops', async () => {
-  const cluster = await LocalCluster.start({ memberCount: 1 });
-  const open = (): Promise<Client> => connect(cluster.addresses, { timeoutMs: waitMs });
-  const client = await open();
-  try {
-    const rotation = await create('db', client, { ENV_CLI_ENDPOINT: cluster.addresses });
-    await rotation.step();
-    const backup = join(cluster.directory, 'a.backup');
-    await writeFile(backup, await client.cluster.backup());
-    rotation.set({ drain: '1h' });
-    await rotation.due();
-    await subscribe(rotation, client);
-    await rotation.step();
-    rotation.set({ drain: '0s' });
-    await cluster.end(1, 'SIGTERM');
-    cluster.startMember(1);
-    await cluster.ready();
-    expect(await rotation.waits()).toEqual([
-      expect.stringMatching(/^the list of instances of db is incomplete: member 1 has restarted/),
-    ]);
+  const { addresses, client, folder, processes, restore } = await useCluster({ needs: 'signals' });
+  const rotation = await create('db', client, { ENV_CLI_ENDPOINT: addresses });
+  await rotation.step();
+  const backup = join(folder, 'a.backup');
+  await writeFile(backup, await client.cluster.backup());
+  rotation.set({ drain: '1h' });
+  await rotation.due();
+  await subscribe(rotation, client);
+  await rotation.step();
+  rotation.set({ drain: '0s' });
+  await processes.end(1, 'SIGTERM');
+  await processes.startStopped();
+  expect(await rotation.waits()).toEqual([
+    expect.stringMatching(/^the list of instances of db is incomplete: member 1 has restarted/),
+  ]);
 
-    await cluster.end(1, 'SIGTERM');
-    rmSync(cluster.member(1).dataDir, { recursive: true });
-    await restoreInto(cluster, backup, `--master-key-file=${cluster.masterKeyFile}`);
-    cluster.startMember(1);
-    await cluster.ready();
-    expect([await rotation.failure(), rotation.enabled]).toEqual([expect.stringMatching(/^1 .*as after a restore/), 'ab']);
-  } finally {
-    await client.close();
-    await cluster.close();
-  }
+  await processes.end(1, 'SIGTERM');
+  await restore(backup, `--master-key-file=${processes.masterKeyFile}`);
+  expect([await rotation.failure(), rotation.enabled]).toEqual([expect.stringMatching(/^1 .*as after a restore/), 'ab']);
 }, 180_000);
 
 test('a cluster of feature level 4 is refused before any change', async () => {
   const build = packedBuilds().find((each) => levelOf(each) === 4)!;
-  const program = unpackBuild(build, mkdtempSync(join(federation.directory, 'build-')));
-  const cluster = await LocalCluster.start({ memberCount: 1, program: () => program });
-  try {
-    const rotation = new Rotation(federation.directory, 'db', { ENV_CLI_ENDPOINT: cluster.addresses });
-    expect([await rotation.failure(), rotation.enabled]).toEqual([expect.stringMatching(/^1 .*version/), '']);
-  } finally {
-    await cluster.close();
-  }
+  const { addresses } = await useCluster({ program: () => serverOf(build) });
+  const rotation = new Rotation(federation.directory, 'db', { ENV_CLI_ENDPOINT: addresses });
+  expect([await rotation.failure(), rotation.enabled]).toEqual([expect.stringMatching(/^1 .*version/), '']);
 }, 180_000);
