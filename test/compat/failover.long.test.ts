@@ -1,37 +1,26 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
-
-import type * as Sdk from '@env-cli/client';
 import { eventually } from '@env-cli/support/testing';
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { beforeAll, expect, test } from '@jest/globals';
 
 import { run } from '../../apps/cli/src/testing/run-program.ts';
+import { closedAtEnd } from '../kit/lifetime.ts';
 import { LocalFederation } from '../regions/federation.ts';
 import type { ClusterOptions } from '../support/cluster.ts';
-import { unpackBuild } from './packed-build.ts';
+import { sdkOf, serverOf } from './packed-build.ts';
 
 const waitMs = 180_000;
 const pollMs = 500;
+const build = 'level-4-f1b3e8d';
 
-let folder: string;
-let released: string;
 let federation: LocalFederation;
 
 beforeAll(async () => {
-  folder = mkdtempSync(join(tmpdir(), 'env-cli-compat-'));
-  released = unpackBuild('level-4-f1b3e8d', folder);
   const clusters: Record<string, ClusterOptions> = {
     eu: { memberCount: 3, memberEnv: (id) => ({ ENV_CLI_LOCATION_REGION: `site-${id}` }) },
     us: {},
-    old: { program: () => released },
+    old: { program: () => serverOf(build) },
   };
-  federation = await LocalFederation.start({ regions: Object.keys(clusters), cluster: (name) => clusters[name]! });
+  federation = closedAtEnd(await LocalFederation.start({ regions: Object.keys(clusters), cluster: (name) => clusters[name]! }));
 }, 600_000);
-afterAll(async () => {
-  await federation?.close();
-  rmSync(folder, { recursive: true, force: true });
-});
 
 /** Runs a command in `us`, and returns all its output. */
 async function cli(line: string): Promise<string> {
@@ -52,7 +41,7 @@ test('a released region is a copy but not the home of automatic failover, and it
   expect(await cli('placement set p/ --home old --failover automatic')).toMatch(/upgrade/i);
   expect(await cli('placement set p/ --home eu --failover automatic')).toContain('Its failover is set to automatic.');
   expect(await cli('placement move p/ --to old')).toContain('it has feature level 4');
-  const sdk = (await import(join(dirname(released), 'sdk.js'))) as typeof Sdk;
+  const sdk = await sdkOf(build);
   const client = await sdk.connect(federation.cluster('old').addresses, { timeoutMs: waitMs });
   try {
     await client.regions.setPlacement('p/', { outside: 'forward' });

@@ -1,23 +1,22 @@
-import { execFile } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
-import { promisify } from 'node:util';
+import { join } from 'node:path';
 
-import { type Client, connect } from '@env-cli/client';
+import type { Client } from '@env-cli/client';
 import { featureLevelMax } from '@env-cli/environments';
 import { eventually, until } from '@env-cli/support/testing';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 
 import { run } from '../../apps/cli/src/testing/run-program.ts';
+import { useCluster } from '../kit/cluster.ts';
+import { useFolder } from '../kit/folder.ts';
+import { runProgram } from '../kit/program.ts';
 import { LocalFederation } from '../regions/federation.ts';
 import { arrived, read, write } from '../regions/values.ts';
 import { all } from '../support/all-items.ts';
-import { bundledMember, LocalCluster } from '../support/cluster.ts';
+import { bundledMember } from '../support/cluster.ts';
 import { Ledger } from '../support/ledger.ts';
 import { restoreInto } from '../support/restore.ts';
 import { createLinkedData, linkedDataOf } from './linked-data.ts';
-import { levelOf, unpackBuild } from './packed-build.ts';
+import { cliOf, levelOf, serverOf } from './packed-build.ts';
 
 const waitMs = 180_000;
 const regions = ['eu', 'us'] as const;
@@ -38,8 +37,6 @@ export function regionsUpgradeTests({ build, protection, protectionLevel, refuse
   const upgraded = new Set<string>();
   let ledgers: Record<Region, Ledger>;
   let phase = 0;
-  let folder: string;
-  let released: string;
   let backup: string;
   let federation: LocalFederation;
   let load: Promise<unknown>;
@@ -133,14 +130,12 @@ export function regionsUpgradeTests({ build, protection, protectionLevel, refuse
   }
 
   beforeAll(async () => {
-    folder = mkdtempSync(join(tmpdir(), 'env-cli-compat-'));
-    released = unpackBuild(build, folder);
-    backup = join(folder, 'eu.backup');
+    backup = join(useFolder(), 'eu.backup');
     federation = await LocalFederation.start({
       regions,
       memberCount: 3,
       cluster: (name) => ({
-        program: (id) => (upgraded.has(`${name} ${id}`) ? bundledMember : released),
+        program: (id) => (upgraded.has(`${name} ${id}`) ? bundledMember : serverOf(build)),
         flags: ['--log-segment-size=4MiB', '--reserve-size=1MiB', '--level-raise-after=1d'],
       }),
     });
@@ -154,13 +149,11 @@ export function regionsUpgradeTests({ build, protection, protectionLevel, refuse
     }
     await createLinkedData(federation);
     before = await dataOfBoth();
-    const args = [join(dirname(released), 'cli.js'), 'backup', backup, '-e', federation.cluster('eu').addresses];
-    await promisify(execFile)(process.execPath, args);
+    await runProgram([...cliOf(build), 'backup', backup, '-e', federation.cluster('eu').addresses]);
   }, 600_000);
   afterAll(async () => {
     process.stdout.write(`The load during the upgrade from ${build}: ${JSON.stringify(counts)}\n`);
     await federation?.close();
-    rmSync(folder, { recursive: true, force: true });
   });
 
   test('the released build has stored links, a schema, a placement and a conflict', () => {
@@ -212,30 +205,30 @@ export function regionsUpgradeTests({ build, protection, protectionLevel, refuse
       exitCode: 0,
       stdout: expect.stringContaining('opens all'),
     });
-    let program = released;
+    let program = serverOf(build);
     const flags = federation.flagsOf('eu', 1);
-    const drill = await LocalCluster.create({ memberCount: 1, program: () => program, masterKeyFlags: () => [keyFlag], flags });
-    const reader = await connect(drill.addresses, { lazy: true, timeoutMs: waitMs });
+    const { processes: drill, admin } = await useCluster({
+      program: () => program,
+      masterKeyFlags: () => [keyFlag],
+      flags,
+      starts: false,
+    });
+    const reader = await admin.client({ timeoutMs: waitMs });
     const start = (next: string): void => {
       program = next;
       drill.startMember(1);
     };
     const awaitRefusedStart = async (code: string): Promise<void> => {
-      start(released);
+      start(serverOf(build));
       await until(() => drill.member(1).process === null && drill.member(1).log.includes(`[${code}]`), waitMs);
     };
-    try {
-      await restoreInto(drill, backup, '--drill', keyFlag, ...flags);
-      if (refusesDrills) await awaitRefusedStart('directory-incomplete');
-      start(bundledMember);
-      await drill.ready();
-      await reader.regions.rejoin({ alone: true });
-      expect(await linkedDataOf(reader)).toEqual(before.eu);
-      await drill.end(1, 'SIGTERM');
-      if (refusesDrills) await awaitRefusedStart('first-entry-damaged');
-    } finally {
-      await reader.close();
-      await drill.close();
-    }
+    await restoreInto(drill, backup, '--drill', keyFlag, ...flags);
+    if (refusesDrills) await awaitRefusedStart('directory-incomplete');
+    start(bundledMember);
+    await drill.ready();
+    await reader.regions.rejoin({ alone: true });
+    expect(await linkedDataOf(reader)).toEqual(before.eu);
+    await drill.end(1, 'SIGTERM');
+    if (refusesDrills) await awaitRefusedStart('first-entry-damaged');
   }, 600_000);
 }

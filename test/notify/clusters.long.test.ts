@@ -4,9 +4,8 @@ import { join } from 'node:path';
 import { until } from '@env-cli/support/testing';
 import { expect, test } from '@jest/globals';
 
-import { folderOf, levelOf, packedBuilds, serverOf, unpackBuild } from '../compat/packed-build.ts';
+import { folderOf, levelOf, packedBuilds, serverOf } from '../compat/packed-build.ts';
 import { type Cluster, type KitOptions, useCluster } from '../kit/cluster.ts';
-import { useFolder } from '../kit/folder.ts';
 import { closedAtEnd } from '../kit/lifetime.ts';
 import { LocalFederation } from '../regions/federation.ts';
 import { Notifier } from './notifier.ts';
@@ -19,10 +18,7 @@ async function start(options: KitOptions): Promise<Cluster & { readonly notifier
 }
 
 test('a notifier works with the release of feature level 4, and sends requests after the upgrade', async () => {
-  const earlier = unpackBuild(
-    packedBuilds().find((build) => levelOf(build) === 4)!,
-    join(useFolder(), 'build'),
-  );
+  const earlier = serverOf(packedBuilds().find((build) => levelOf(build) === 4)!);
   const programs = [earlier, 'dist/lib/main.js'];
   const { processes, client, notifier } = await start({ program: () => programs.shift()! });
   await client.environments.create('payments/prod');

@@ -1,32 +1,24 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-
 import { featureLevelMax } from '@env-cli/environments';
 import { eventually } from '@env-cli/support/testing';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 
-import { unpackBuild } from '../compat/packed-build.ts';
+import { serverOf } from '../compat/packed-build.ts';
 import { LocalFederation } from '../regions/federation.ts';
 import { all } from '../support/all-items.ts';
 import { bundledMember } from '../support/cluster.ts';
 
 const waitMs = 120_000;
-const folder = mkdtempSync(join(tmpdir(), 'env-cli-protected-regions-'));
 let programOfUs: string;
 let federation: LocalFederation;
 
 beforeAll(async () => {
-  programOfUs = unpackBuild('level-5-5b21c1f', folder);
+  programOfUs = serverOf('level-5-5b21c1f');
   federation = await LocalFederation.start({
     regions: ['eu', 'us'],
     cluster: (name) => ({ program: () => (name === 'us' ? programOfUs : bundledMember), flags: ['--level-raise-after=1d'] }),
   });
 });
-afterAll(async () => {
-  await federation?.close();
-  rmSync(folder, { recursive: true, force: true });
-});
+afterAll(() => federation?.close());
 
 test('self-approval with an exempt rotator reaches no region of 0.5.0, by a copy or a move, until its upgrade', async () => {
   const [eu, us] = [federation.client('eu'), federation.client('us')];
