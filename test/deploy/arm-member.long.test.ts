@@ -5,10 +5,10 @@ import { beforeAll, expect, jest, test } from '@jest/globals';
 
 import { type Cluster, useCluster } from '../kit/cluster.ts';
 import { useFolder } from '../kit/folder.ts';
+import { runProgram } from '../kit/program.ts';
 import { userEnv } from '../readme/installation.ts';
 import { describeWhere, missingOf } from '../support/capability.ts';
 import { debianPrograms } from '../support/debian-programs.ts';
-import { outputOf } from './machines/program.ts';
 
 const startMsMax = 400_000;
 jest.setTimeout(3 * startMsMax);
@@ -27,7 +27,7 @@ describeWhere('a member with the packages for arm64 under qemu-user', missingOf(
       cpSync(path, join(root, path), { recursive: true });
     // The image runs this installer, which chooses the packages for its own processor.
     const asArm = '--import=data:text/javascript,Object.defineProperty(process,"arch",{value:"arm64"})';
-    await outputOf([process.execPath, asArm, join(root, 'deploy/machine/install-dependencies.mjs')], {
+    await runProgram([process.execPath, asArm, join(root, 'deploy/machine/install-dependencies.mjs')], {
       env: userEnv(process.execPath),
     });
     // The processor of AWS Graviton2.

@@ -3,8 +3,9 @@ import { seal } from '@env-cli/client';
 import { eventually } from '@env-cli/support/testing';
 import { expect, test } from '@jest/globals';
 
+import { atEnd, closedAtEnd } from '../kit/lifetime.ts';
+import { Program } from '../kit/program.ts';
 import { DeliverySetup } from '../kubernetes/environments/delivery-setup.ts';
-import { Program } from '../kubernetes/support/program.ts';
 import { describeKubernetes } from '../kubernetes/support/requirements.ts';
 import { RecordingServer } from '../support/recording-server.ts';
 import { type Health, startArgo, startFlux } from './controllers.ts';
@@ -50,33 +51,26 @@ describeKubernetes('real controllers with the examples of deploy/gitops', {}, ()
     '%s waits for the Secret, reports a refused object, prunes it, and delivers a sealed value',
     async (_name, start) => {
       const setup = new DeliverySetup();
-      const programs: Program[] = [];
-      const [git, outside] = await Promise.all([GitServer.start(), RecordingServer.start()]);
-      try {
-        await setup.start();
-        git.commit(example);
-        const { kube } = setup;
-        const { folder } = kube.server;
-        const common = {
-          ...outside.confinement,
-          PATH: process.env['PATH'],
-          HOME: folder,
-          TMPDIR: folder,
-          KUBECONFIG: kube.server.kubeconfig('gitops'),
-        };
-        const health = await start({
-          kube,
-          repository: git.url,
-          run: (command, env) => programs.push(new Program(command, { ...common, ...env })),
-        });
-        expect(await followCommits(setup, git, health)).toEqual({ LOG_LEVEL: 'debug', TIMEOUT_SECONDS: '30', KEY: 'hunter2' });
-      } catch (error) {
-        for (const program of programs) process.stderr.write(`${program.log().slice(-3_000)}\n`);
-        throw error;
-      } finally {
-        await Promise.all(programs.map((program) => program.stop('SIGKILL')));
-        await Promise.all([setup.stop(), git.close(), outside.close()]);
-      }
+      const git = closedAtEnd(await GitServer.start());
+      const outside = closedAtEnd(await RecordingServer.start());
+      atEnd(() => setup.stop());
+      await setup.start();
+      git.commit(example);
+      const { kube } = setup;
+      const { folder } = kube.server;
+      const common = {
+        ...outside.confinement,
+        PATH: process.env['PATH'],
+        HOME: folder,
+        TMPDIR: folder,
+        KUBECONFIG: kube.server.kubeconfig('gitops'),
+      };
+      const health = await start({
+        kube,
+        repository: git.url,
+        run: (command, env) => new Program(command, { env: { ...common, ...env } }),
+      });
+      expect(await followCommits(setup, git, health)).toEqual({ LOG_LEVEL: 'debug', TIMEOUT_SECONDS: '30', KEY: 'hunter2' });
     },
     2_400_000,
   );

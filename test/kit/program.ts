@@ -40,9 +40,11 @@ export interface ProgramOptions {
   readonly cwd?: string;
   /** Defaults to an empty input. With null, the test writes to `process.stdin`. */
   readonly stdin?: string | Uint8Array | null;
+  /** For a program of a fixture that several tests use. The fixture must end it. Defaults to false. */
+  readonly outlivesTest?: boolean;
 }
 
-/** A child process. It is killed at the end of the running test, block or file. A failed test shows its output, unless it took the result. */
+/** A child process. By default, it is killed at the end of the running test, block or file. A failed test shows its output, unless it took the result. */
 export class Program {
   readonly process: ChildProcessWithoutNullStreams;
   /** Resolves to the exit code when all output has arrived. */
@@ -53,7 +55,7 @@ export class Program {
   #hasEnded = false;
   #isResultTaken = false;
 
-  constructor([file, ...args]: readonly string[], { env, cwd, stdin = '' }: ProgramOptions = {}) {
+  constructor([file, ...args]: readonly string[], { env, cwd, stdin = '', outlivesTest = false }: ProgramOptions = {}) {
     const child = spawn(file!, args, { env, cwd });
     this.process = child;
     this.#command = [file, ...args].join(' ');
@@ -71,9 +73,10 @@ export class Program {
         resolve(code ?? 128 + constants.signals[signal!]);
       }),
     );
+    if (outlivesTest) return;
     atEnd(
       () => this.kill(),
-      () => (this.#isResultTaken ? '' : this.#describe()),
+      () => (this.#isResultTaken ? '' : this.describe()),
     );
   }
 
@@ -99,7 +102,7 @@ export class Program {
       if (found === null && this.#hasEnded) throw new Error('the program has ended');
       return found;
     }).catch((cause: unknown) => {
-      throw new Error(`${String(wanted)} did not appear. ${this.#describe()}`, { cause });
+      throw new Error(`${String(wanted)} did not appear. ${this.describe()}`, { cause });
     });
   }
 
@@ -125,7 +128,8 @@ export class Program {
     await until(() => !descendants.some(isAlive));
   }
 
-  #describe(): string {
+  /** The command, its state, and the end of both streams. */
+  describe(): string {
     const tails = (['stdout', 'stderr'] as const).map((stream) => `${stream}: ${this[stream].slice(-shownCharactersMax)}`);
     const state = this.isRunning ? 'is running' : `has ended with ${this.process.signalCode ?? this.process.exitCode}`;
     return [`${this.#command} ${state}. Its output ends with:`, ...tails].join('\n');

@@ -5,8 +5,8 @@ import { eventually } from '@env-cli/support/testing';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { parse } from 'yaml';
 
+import { runProgram } from '../kit/program.ts';
 import { deliverExample, leakedForms, manual, secret } from './support/manual-example.ts';
-import { Program } from './support/program.ts';
 import { envCli, installRelease, voterPods } from './support/release.ts';
 import { describeKubernetes, toolPath } from './support/requirements.ts';
 import { TestCluster } from './support/test-cluster.ts';
@@ -83,13 +83,14 @@ describeKubernetes('from helm install to the variables of a pod', { nodes: true 
     'the commands of the manual issue a certificate with which a user reads',
     async () => {
       const commands = /## Connect.*?```sh\n(.*?)```/s.exec(manual)![1]!;
-      const shell = new Program(['sh', '-ec', `${commands} env-cli get shop/payments -e main.env-cli.svc:7371 --timeout=1m`], {
+      const script = `${commands} env-cli get shop/payments -e main.env-cli.svc:7371 --timeout=1m`;
+      const env = {
         PATH: [dirname(toolPath('kubectl')), resolve('node_modules/.bin'), process.env['PATH']].join(':'),
         HOME: join(cluster.server.folder, 'alice'),
         KUBECONFIG: cluster.server.kubeconfig('alice'),
         ...cluster.kubelet.names.environment,
-      });
-      expect(await shell.output()).toContain('LOG_LEVEL');
+      };
+      expect((await runProgram(['sh', '-ec', script], { env })).stdout).toContain('LOG_LEVEL');
     },
     testMsMax,
   );

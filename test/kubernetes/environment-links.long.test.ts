@@ -64,7 +64,7 @@ describeKubernetes('Environment objects with links', {}, () => {
       await setup.versions('shop', 'Environment'),
     ];
     const before = await state();
-    await setup.killOperators();
+    await setup.kube.killOperators();
     await setup.startOperator();
     await setup.synchronized(3);
     expect(await state()).toEqual(before);
@@ -114,7 +114,7 @@ describeKubernetes('Environment objects with links', {}, () => {
     });
     await setup.object('shop/web', { ...child, parents: ['shop/base', 'shop/manual'] });
     await setup.object('shop/edited', { parents: ['shop/manual'], withdrawal: 'delete' });
-    await setup.killOperators();
+    await setup.kube.killOperators();
     await setup.set('shop/edited', { B: '1' });
     await setup.set('shop/manual', { A: '2' });
     for (const name of ['base', 'edited', 'web']) await setup.kube.delete('Environment', `shop/${name}`);

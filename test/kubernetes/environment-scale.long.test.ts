@@ -75,7 +75,7 @@ describeKubernetes('many Environment objects', {}, () => {
     await forEachNumber(1000, (at) => setup.apply('Environment', keyAt(at), { spec }));
     await setup.startOperator();
     await setup.synchronized(1000, waitMsMax);
-    await setup.killOperators();
+    await setup.kube.killOperators();
     await setup.kube.delete('Namespace', 'team-0');
     await eventually('the end of the namespace', async () => (await setup.kube.get('Namespace', 'team-0')) === null);
     const startMs = performance.now();

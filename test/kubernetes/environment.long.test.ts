@@ -159,7 +159,7 @@ describeKubernetes('Environment objects', {}, () => {
       await setup.object('gone/left', { variables: withdrawing.variables });
       await setup.cli('copy gone/a gone/copy');
       await setup.set('gone/edited', { MANUAL: '1' });
-      await setup.killOperators();
+      await setup.kube.killOperators();
       await setup.kube.delete('Namespace', 'gone');
       await eventually('the end of the objects', async () => (await setup.kube.list('Environment', 'gone')).length === 0);
       await setup.startOperator();
@@ -169,7 +169,7 @@ describeKubernetes('Environment objects', {}, () => {
     });
 
     test('the delete brake counts the deletions of an earlier operator, and an annotation releases it', async () => {
-      await setup.killOperators();
+      await setup.kube.killOperators();
       for (const key of ['kept/a', 'kept/b']) await setup.kube.delete('Environment', key);
       await setup.startOperator();
       await held(2);
@@ -262,7 +262,7 @@ describeKubernetes('Environment objects', {}, () => {
       await setup.object('shop/pool', { variables: [{ name: 'POOL', value: '50' }] }, 'Drifted=False');
       expect((await requests.temporaryValues({ scope: 'shop/pool' }).pages().next()).value!.items).toEqual([]);
       expect(await setup.kube.secret('shop/pool')).toEqual({ POOL: '50' });
-      await eventually('the warning', () => /"shop\/pool".*"RETURN_CANCELLED".*POOL/.test(setup.operator.log()));
+      await eventually('the warning', () => /"shop\/pool".*"RETURN_CANCELLED".*POOL/.test(setup.operator.output));
     });
 
     test('drift is reported or overwritten, and manual variables outlive the declaration', async () => {
@@ -318,7 +318,7 @@ describeKubernetes('Environment objects', {}, () => {
         await restarts(),
         (await setup.client.cluster.status()).header.revision,
       ];
-      await setup.killOperators();
+      await setup.kube.killOperators();
       const before = await state();
       await setup.startOperator();
       await setup.synchronized(5);
@@ -349,7 +349,7 @@ describeKubernetes('Environment objects', {}, () => {
         ['Environment', 'Store', 'Event', 'Deployment', 'Pod', 'ConfigMap'].map((kind) => setup.kube.list(kind)),
       );
       const metadata = (await setup.kube.list('Secret')).map((each) => each.metadata);
-      const logs = [setup.members.member(1).log, ...setup.operators.map((operator) => operator.log())];
+      const logs = [setup.members.member(1).log, ...setup.operators.map((operator) => operator.output)];
       const text = JSON.stringify([objects, metadata, logs, await setup.operator.metrics()]);
       expect(text).toContain('delivered an environment');
       expect([canary, btoa(canary)].filter((form) => text.includes(form))).toEqual([]);
@@ -361,9 +361,9 @@ describeKubernetes('Environment objects', {}, () => {
       const state = async () => [await setup.versions('', 'Secret'), await setup.names(''), await restarts()];
       const before = await state();
       await setup.kube.delete('CustomResourceDefinition', definition);
-      await eventually('a withdrawal without the CRD', () => setup.operator.log().includes('"queue":"withdrawals"'));
+      await eventually('a withdrawal without the CRD', () => setup.operator.output.includes('"queue":"withdrawals"'));
       await eventually('the end of the CRD', async () => (await setup.kube.get('CustomResourceDefinition', definition)) === null);
-      await setup.killOperators();
+      await setup.kube.killOperators();
       await setup.kube.installDefinitions();
       await setup.startOperator();
       await setup.object('apps/web', { variables: [{ name: 'DECLARED', value: '20' }] });

@@ -48,7 +48,7 @@ export class StoreUnderTest {
 
   /** Kills the operator when it has logged a step of this kind, and starts another one. */
   async killOperatorAfter(step: string): Promise<void> {
-    await eventually(`the step ${step}`, () => this.operator.log().includes(`"step":"${step}"`));
+    await eventually(`the step ${step}`, () => this.operator.output.includes(`"step":"${step}"`));
     await this.restartOperator();
   }
 
@@ -57,9 +57,7 @@ export class StoreUnderTest {
   }
 
   async reaches(condition: string): Promise<Condition> {
-    return await this.cluster.condition('Store', key, condition, testMsMax / 2).catch(({ message }: Error) => {
-      throw new Error(`${message}\n${this.operator.log().slice(-2_000)}`);
-    });
+    return await this.cluster.condition('Store', key, condition, testMsMax / 2);
   }
 
   async status(): Promise<StoreStatus> {

@@ -59,7 +59,7 @@ describeKubernetes('a Store of three members', { nodes: true }, () => {
       'a turn',
       async () => (await operator.metric('env_cli_operator_reconciles_total', { queue: 'stores', result: 'done' })) > 0,
     );
-    expect(operator.log()).not.toMatch(/"reason":"(?!Running)/);
+    expect(operator.output).not.toMatch(/"reason":"(?!Running)/);
     expect(new Set((await operator.metrics()).match(/method="\w+"/g))).toEqual(new Set(['method="GET"']));
   });
 

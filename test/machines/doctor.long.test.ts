@@ -35,9 +35,9 @@ describeWhere('the commands that doctor proposes for unfinished work on a machin
   });
 
   test('the proposed command removes the old master key after an interrupted rotation', async () => {
-    await lab.run('env-cli cluster rotate-master-key prod --settle 0s --yes', {
-      killsAt: (text) => text.includes('Removing the old master key'),
-    });
+    await lab.runUntil('env-cli cluster rotate-master-key prod --settle 0s --yes', (text) =>
+      text.includes('Removing the old master key'),
+    );
     await lab.sh(`${(await proposalFor('master-key-old'))!} --settle 0s --yes`);
     expect(await proposalFor('master-key-old')).toBeUndefined();
   });

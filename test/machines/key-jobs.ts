@@ -26,10 +26,10 @@ export async function killInEachRound(lab: Lab, line: string, file: string, afte
     text.startsWith('==> ') && steps.size < steps.add(text + readFileSync(lab.path(file), 'utf8')).size;
   let output = '';
   while (steps.size < killsMax) {
-    const { exitCode, stdout, stderr } = await lab.run(line, { killsAt });
+    const { exitCode, isKilled, stdout, stderr } = await lab.runUntil(line, killsAt);
     output += stdout + stderr;
     if (exitCode === 0) return output;
-    if (exitCode !== null) break;
+    if (!isKilled) break;
     await afterKill();
   }
   throw new Error(`${line} did not succeed: ${output}`);

@@ -49,7 +49,7 @@ describeWhere('new machines for a region of one member', labMissing(), () => {
       await issue(federation, { region: 'eu', jurisdictions: [] }, 1, past),
     );
     const restore = 'env-cli cluster restore eu --from eu.backup --machines 10.0.0.4 --settle 1ms --wait 1m';
-    expect(await lab.run(restore, { killsAt: (line) => line.includes('==> Updating') })).toMatchObject({ exitCode: null });
+    expect(await lab.runUntil(restore, (line) => line.includes('==> Updating'))).toMatchObject({ isKilled: true });
     await lab.machine(4).sh('mv /var/lib/env-cli/identity /var/lib/');
     await expect(lab.sh(restore)).rejects.toThrow('has lost the restored data');
     await lab.machine(4).sh('mv /var/lib/identity /var/lib/env-cli/');

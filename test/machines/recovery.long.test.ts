@@ -137,7 +137,7 @@ describeWhere('the way out of a lost majority and a lost folder', labMissing(), 
     );
     const identity = await lab.machine(3).sh('sha256sum </var/lib/env-cli/identity');
     for (const step of ['Stopping', 'Reading', 'Writing', 'Moving', 'Preparing', 'Starting member 2'])
-      expect(await lab.run(restore, { killsAt: (line) => line.includes(`==> ${step}`) })).toMatchObject({ exitCode: null });
+      expect(await lab.runUntil(restore, (line) => line.includes(`==> ${step}`))).toMatchObject({ isKilled: true });
     expect(await messageOf(restore, 'succeeds')).toMatch(
       /cannot know which.*have access in the restored data:\n.*admin.*token delete ID.*Tokens that were created after.*rotate -f FILE.*shop \(state rotations\/shop\)/s,
     );
@@ -163,7 +163,7 @@ describeWhere('the way out of a lost majority and a lost folder', labMissing(), 
     const fetched = await messageOf(fetch.replace('HOSTS', '10.0.0.3'), 'succeeds');
     const question = await messageOf(proposed(fetched, 'cluster renew'), 'fails');
     const renew = proposed(question, 'cluster renew');
-    expect(await lab.run(renew, { killsAt: (line) => line.includes('==> Starting member 3') })).toMatchObject({ exitCode: null });
+    expect(await lab.runUntil(renew, (line) => line.includes('==> Starting member 3'))).toMatchObject({ isKilled: true });
     const renewed = await messageOf(renew, 'succeeds');
     await lab.sh(`${proposed(renewed, 'context set')} && env-cli certs user bob --directory prod/certs`);
     await lab.sh(proposed(await messageOf(proposed(renewed, 'cluster renew'), 'fails'), 'cluster renew'));

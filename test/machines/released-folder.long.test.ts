@@ -85,8 +85,8 @@ describeWhere('a folder and a member of 0.5.0', labMissing(), () => {
     await lab.machine(1).destroy();
     await lab.machine(1).powerOn();
     const restore = `cluster restore begun --from released.backup ${flags}`;
-    const killed = await lab.run(`env-cli-0.5.0 ${restore}`, { killsAt: (line) => line.includes('==> Restoring member') });
-    expect(killed.exitCode).toBeNull();
+    const killed = await lab.runUntil(`env-cli-0.5.0 ${restore}`, (line) => line.includes('==> Restoring member'));
+    expect(killed.isKilled).toBe(true);
     expect(await lab.sh(`env-cli ${restore}`)).toMatch(/The restore of .* continues/);
     await expectService('0.5.0');
   });

@@ -51,7 +51,7 @@ describeWhere('cluster replace with a folder and members of 0.4.0', labMissing()
 
   test('the old host cancels a replacement whose new machine is blocked, with a kill at each step', async () => {
     const before = await state();
-    await lab.run(replace('3 10.0.0.4'), { killsAt: (line) => line.includes('==> Starting') });
+    await lab.runUntil(replace('3 10.0.0.4'), (line) => line.includes('==> Starting'));
     const chain = 'type filter hook input priority 0; iifname != lo tcp dport 7381 reject;';
     await lab.machine(4).sh(`nft "table ip wall { chain in { ${chain} }; }"`);
     expect((await lab.run(replace('3 10.0.0.4'))).stderr).toMatch(/==> Replacing member 3.*is not waiting at \S+:7381/s);
@@ -83,7 +83,7 @@ describeWhere('cluster replace with a folder and members of 0.4.0', labMissing()
     for (const machine of [lab.machine(2), lab.machine(3)]) await machine.destroy().then(() => machine.powerOn());
     const marker = '{"verb":"renew","words":["--retire-old-ca"]}';
     await lab.sh(`echo '${marker}' >prod/unfinished-job.json`);
-    await lab.run(replace('2 10.0.0.2'), { killsAt: (line) => line.includes('==> Replacing') });
+    await lab.runUntil(replace('2 10.0.0.2'), (line) => line.includes('==> Replacing'));
     await lab.machine(2).destroy();
     expect(await lab.run(replace("2 10.0.0.3 --location site-1 --force 'lose redundancy'"))).toMatchObject({
       exitCode: 0,

@@ -39,8 +39,8 @@ describeWhere('cluster upgrade', labMissing(), () => {
 
   test('other verbs name a half-finished upgrade, and a rollback ends it, with a kill at each step', async () => {
     let restarts = 0;
-    const half = await lab.run(upgrade, { killsAt: (line) => line.includes('Restarting') && ++restarts === 2 });
-    expect(half).toMatchObject({ exitCode: null, stderr: expect.stringMatching(/is verified.*Restarting/s) });
+    const half = await lab.runUntil(upgrade, (line) => line.includes('Restarting') && ++restarts === 2);
+    expect(half).toMatchObject({ isKilled: true, stderr: expect.stringMatching(/is verified.*Restarting/s) });
     expect((await lab.run('env-cli cluster apply prod')).stderr).toContain("First run 'env-cli cluster upgrade prod'");
     const steps = await lab.killAtEachStep(`${upgrade} --rollback`, step);
     expect(steps.join()).toMatch(/^Sending,Writing,Restarting/);

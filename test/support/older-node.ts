@@ -2,7 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { OwnPackage } from '../../apps/cli/src/programs/machines/init/own-package.ts';
-import { outputOf } from '../deploy/machines/program.ts';
+import { runProgram } from '../kit/program.ts';
 import { userEnv } from '../readme/installation.ts';
 
 interface Manifest {
@@ -29,5 +29,5 @@ export async function installWithOlderNode(root: string): Promise<void> {
     manifest.lockedPackages[name] = { ...manifest.lockedPackages[name], version: olderNode, integrity };
   }
   writeFileSync(path, JSON.stringify(manifest));
-  await outputOf([process.execPath, join(root, 'deploy/machine/install-dependencies.mjs')], { env: userEnv(process.execPath) });
+  await runProgram([process.execPath, join(root, 'deploy/machine/install-dependencies.mjs')], { env: userEnv(process.execPath) });
 }

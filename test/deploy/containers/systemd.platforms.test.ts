@@ -32,7 +32,7 @@ describeWhere('docs/container-recipes.md with the real systemd', labMissing() ??
     await lab.sh('env-cli cluster init prod --machines 10.0.0.1 --admin alice && env-cli cluster apply prod');
     // The copy of the token lets a test search for it.
     const steps = replaced(prepare, { '10.0.0.9': '10.0.0.1', '-o connection |': '-o connection | tee connection |' });
-    await lab.sh(`set -e\n${steps}env-cli set shop/prod --secret KEY=-`, { input: secret });
+    await lab.sh(`set -e\n${steps}env-cli set shop/prod --secret KEY=-`, { stdin: secret });
     await sh('cat >/etc/systemd/system/shop.service', unit);
   });
   afterAll(() => lab?.close());

@@ -2,12 +2,13 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, realpathSync, writeFi
 import { rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
+import { createInterface } from 'node:readline';
 
 import { Namespaces, namespacesMissing } from '../../faults/namespaces.ts';
+import { attemptProgram, Program, type ProgramOptions, type Result } from '../../kit/program.ts';
 import { sh, userEnv } from '../../readme/installation.ts';
 import { controlGroups, Machine } from './machine.ts';
 import { npmCacheFor, type Release, releasedPackage } from './packages.ts';
-import { type Outcome, outputOf, type ProgramOptions, runProgram } from './program.ts';
 
 const killsMax = 100;
 
@@ -78,13 +79,25 @@ export class Lab {
   }
 
   /** Runs a command line of the administrator, after `local`. */
-  run(line: string, options: ProgramOptions = {}): Promise<Outcome> {
-    return runProgram(['sh', '-c', this.local(line)], { cwd: this.folder, env: this.env, ...options });
+  run(line: string, options: ProgramOptions = {}): Promise<Result> {
+    return attemptProgram(['sh', '-c', this.local(line)], { cwd: this.folder, env: this.env, ...options });
   }
 
   /** Like `run`, but returns the standard output, and throws if the command fails. */
-  sh(line: string, options: ProgramOptions = {}): Promise<string> {
-    return outputOf(['sh', '-c', this.local(line)], { cwd: this.folder, env: this.env, ...options });
+  async sh(line: string, options: ProgramOptions = {}): Promise<string> {
+    return (await this.run(line, options)).expecting(0, line).stdout;
+  }
+
+  /** Like `run`, but kills the command with all its children at the first line of its standard error that `killsAt` accepts. */
+  async runUntil(line: string, killsAt: (text: string) => boolean): Promise<Result & { readonly isKilled: boolean }> {
+    // One signal ends a whole process group, so no process can react to the end of another one.
+    const program = new Program(['setsid', 'sh', '-c', this.local(line)], { cwd: this.folder, env: this.env });
+    let isSignalled = false;
+    createInterface(program.process.stderr).on('line', (text) => {
+      if (!isSignalled && program.isRunning && killsAt(text)) isSignalled = process.kill(-program.pid, 'SIGKILL');
+    });
+    const result = await program.result();
+    return Object.assign(result, { isKilled: isSignalled && program.process.signalCode === 'SIGKILL' });
   }
 
   /**
@@ -98,9 +111,9 @@ export class Lab {
       return match !== undefined && !steps.includes(match) && steps.push(match) > 0;
     };
     while (steps.length < killsMax) {
-      const { exitCode, stdout, stderr } = await this.run(line, { killsAt });
+      const { exitCode, isKilled, output } = await this.runUntil(line, killsAt);
       if (exitCode === 0) return steps;
-      if (exitCode !== null) throw new Error(`${line} failed after the kill at '${steps.at(-1)}': ${stderr}${stdout}`);
+      if (!isKilled) throw new Error(`${line} failed after the kill at '${steps.at(-1)}': ${output}`);
       await afterKill?.();
     }
     throw new Error(`${line} has more than ${killsMax} steps`);

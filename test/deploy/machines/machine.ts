@@ -1,13 +1,11 @@
-import { type ChildProcess, spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
-import { once } from 'node:events';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 
 import { until } from '@env-cli/support/testing';
 
-import { outputOf, runProgram } from './program.ts';
+import { attemptProgram, Program, runProgram } from '../../kit/program.ts';
 
 export interface MachineParts {
   readonly host: string;
@@ -38,7 +36,7 @@ export class Machine {
   readonly disk: string;
   readonly #parts: MachineParts;
   readonly #group = join(controlGroups()!, `env-cli-${randomUUID()}`);
-  #running: { readonly process: ChildProcess; readonly closed: Promise<unknown> } | null = null;
+  #running: Program | null = null;
 
   constructor(parts: MachineParts) {
     this.#parts = parts;
@@ -54,25 +52,20 @@ export class Machine {
     const namespaces = ['unshare', '--mount', '--pid', '--uts', '--ipc', '--cgroup', '--kill-child'];
     const script = 'echo $$ >"$0/cgroup.procs"; exec setpriv --pdeathsig KILL "$@"';
     const boot = [resolve('test/deploy/machines/boot'), this.disk, ...shared];
-    const child = spawn('sh', ['-ec', script, this.#group, ...launcher, ...namespaces, ...boot], {
-      stdio: ['ignore', 'ignore', 'pipe'],
-    });
-    let messages = '';
-    child.stderr.on('data', (text: Buffer) => (messages += text.toString()));
-    this.#running = { process: child, closed: once(child, 'close') };
-    const listeners = () => outputOf([...launcher, 'ss', '-Hltn', 'sport = 22']);
-    await until(async () => child.exitCode !== null || (await listeners()) !== '', bootMsMax);
-    if (child.exitCode !== null) throw new Error(`the machine ${this.host} did not start: ${messages}`);
+    const system = new Program(['sh', '-ec', script, this.#group, ...launcher, ...namespaces, ...boot], { outlivesTest: true });
+    this.#running = system;
+    const listeners = () => runProgram([...launcher, 'ss', '-Hltn', 'sport = 22']);
+    await until(async () => !system.isRunning || (await listeners()).stdout !== '', bootMsMax);
+    if (!system.isRunning) throw new Error(`the machine ${this.host} did not start: ${system.output}`);
   }
 
   /** Kills all processes. The files stay. */
   async powerOff(): Promise<void> {
     if (this.#running === null) return;
-    this.#running.process.kill('SIGKILL');
-    await this.#running.closed;
+    await this.#running.stop('SIGKILL');
     this.#running = null;
     await until(() => readFileSync(join(this.#group, 'cgroup.events'), 'utf8').includes('populated 0'), bootMsMax);
-    await outputOf(['find', this.#group, '-type', 'd', '-delete']);
+    await runProgram(['find', this.#group, '-type', 'd', '-delete']);
   }
 
   /** Deletes the machine. `powerOn` then starts an empty one at the same address. */
@@ -84,22 +77,22 @@ export class Machine {
   /** While it is cut off, the machine drops all packets, and their senders get no error. */
   async cutOff(isCut: boolean): Promise<void> {
     const rules = `table ip site {\n${droppingChain('input', 'iifname')}\n${droppingChain('output', 'oifname')}\n}`;
-    await outputOf([...this.#parts.launcher, 'nft', isCut ? rules : 'delete table ip site']);
+    await runProgram([...this.#parts.launcher, 'nft', isCut ? rules : 'delete table ip site']);
   }
 
   /** Runs a command line as root, without ssh. Throws if it fails. */
-  sh(line: string, input = ''): Promise<string> {
-    return outputOf(this.#inside(line), { input });
+  async sh(line: string, stdin = ''): Promise<string> {
+    return (await attemptProgram(this.#inside(line), { stdin })).expecting(0, line).stdout;
   }
 
   /** The log of the member since `powerOn`. */
   async log(): Promise<string> {
-    return (await runProgram(this.#inside('journalctl -o cat -u env-cli-server'))).stdout;
+    return (await attemptProgram(this.#inside('journalctl -o cat -u env-cli-server'))).stdout;
   }
 
   #inside(line: string): readonly string[] {
     if (this.#running === null) throw new Error(`the machine ${this.host} is off`);
-    const { pid } = this.#running.process;
+    const { pid } = this.#running;
     const namespaces = [`--target=${pid}`, '--mount', '--net', '--cgroup', `--pid=/proc/${pid}/ns/pid_for_children`];
     return ['nsenter', ...namespaces, '/usr/bin/env', '-i', 'PATH=/usr/local/bin:/usr/sbin:/usr/bin', 'sh', '-c', line];
   }

@@ -1,9 +1,9 @@
 import { cpSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 
+import { runProgram } from '../../kit/program.ts';
 import { userEnv } from '../../readme/installation.ts';
 import { cachedToolAsync } from '../../support/tool-cache.ts';
-import { outputOf } from './program.ts';
 
 export const releasedCommits = { '0.4.0': 'f1b3e8d4', '0.5.0': '5b21c1f4', '0.6.0': 'b6c5635a' } as const;
 
@@ -22,7 +22,7 @@ export function releasedPackage(release: Release): Promise<string> {
     mkdir "$0/node_modules"
     cp -R node_modules/reflect-metadata "$0/node_modules"`;
   return cachedToolAsync(`env-cli-${release}`, [script], (folder) =>
-    outputOf(['sh', '-ec', script, folder], { env: userEnv(process.execPath) }),
+    runProgram(['sh', '-ec', script, folder], { env: userEnv(process.execPath) }),
   );
 }
 
@@ -35,7 +35,7 @@ export function npmCacheFor(roots: readonly string[], registry: string): Promise
       for (const path of manifests) cpSync(join(root, path), join(copy, path));
       for (const path of ['deploy/machine', 'apps/server/bin']) cpSync(path, join(copy, path), { recursive: true });
       const env = { ...userEnv(process.execPath), npm_config_cache: cache };
-      await outputOf([process.execPath, join(copy, 'deploy/machine/install-dependencies.mjs')], { env });
+      await runProgram([process.execPath, join(copy, 'deploy/machine/install-dependencies.mjs')], { env });
       rmSync(copy, { recursive: true });
     }
   });

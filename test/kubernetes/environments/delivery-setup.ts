@@ -6,10 +6,10 @@ import { type Client, connect, type TlsOptions } from '@env-cli/client';
 import { eventually } from '@env-cli/support/testing';
 
 import type { EnvironmentObject } from '../../../apps/operator/src/environments/environment-object.ts';
+import { runProgram } from '../../kit/program.ts';
 import { LocalCluster } from '../../support/cluster.ts';
 import type { Condition } from '../support/objects.ts';
 import type { OperatorProcess } from '../support/operator-process.ts';
-import { Program } from '../support/program.ts';
 import { TestCluster, type TestClusterOptions } from '../support/test-cluster.ts';
 
 const callsAtOnce = 16;
@@ -59,10 +59,6 @@ export class DeliverySetup {
 
   get operator(): OperatorProcess {
     return this.operators.at(-1)!;
-  }
-
-  async killOperators(): Promise<void> {
-    await Promise.all(this.operators.map((operator) => operator.stop('SIGKILL')));
   }
 
   /** Puts a new, empty cluster at the same address. */
@@ -158,8 +154,9 @@ export class DeliverySetup {
     await eventually('the start of the member', () => this.client.environments.sealingKey());
   }
 
-  async #run(args: readonly string[], input = ''): Promise<string> {
-    return await new Program([process.execPath, 'apps/cli/bin/env-cli.js', ...args], { HOME: this.#folder }, input).output();
+  async #run(args: readonly string[], stdin = ''): Promise<string> {
+    return (await runProgram([process.execPath, 'apps/cli/bin/env-cli.js', ...args], { env: { HOME: this.#folder }, stdin }))
+      .stdout;
   }
 
   #tlsOf(name: string): Required<TlsOptions> {

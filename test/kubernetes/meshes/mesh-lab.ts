@@ -3,10 +3,10 @@ import { dirname, join } from 'node:path';
 
 import { eventually } from '@env-cli/support/testing';
 
+import { Program } from '../../kit/program.ts';
 import { replaced } from '../../support/examples.ts';
 import { HashicorpServer, managementToken } from '../../support/hashicorp-servers.ts';
 import { DeliverySetup } from '../environments/delivery-setup.ts';
-import { Program } from '../support/program.ts';
 import { toolPath } from '../support/requirements.ts';
 import type { Pod } from './history.ts';
 import { propagationSeconds } from './traffic.ts';
@@ -62,20 +62,19 @@ export class MeshLab extends DeliverySetup {
 
   /** Runs a command, and starts pods meanwhile. Rejects with its output if it fails. */
   async run(command: string): Promise<string> {
-    const program = new Program(['/bin/sh', '-ec', `cd "$HOME"\n${command.replaceAll('-n shop ', `-n ${this.namespace} `)}`], {
+    const env = {
       PATH: [this.#path('bin'), dirname(toolPath('kubectl')), process.env['PATH']].join(':'),
       HOME: this.#path('.'),
       KUBECONFIG: this.#path('admin.kubeconfig'),
       NAMESPACE: this.namespace,
       CONSUL_HTTP_ADDR: this.#consul!.address,
       CONSUL_HTTP_TOKEN: managementToken,
+    };
+    const program = new Program(['/bin/sh', '-ec', `cd "$HOME"\n${command.replaceAll('-n shop ', `-n ${this.namespace} `)}`], {
+      env,
     });
-    try {
-      await this.startPodsUntil(command, () => !program.isRunning);
-      return await program.output();
-    } finally {
-      await program.stop('SIGKILL');
-    }
+    await this.startPodsUntil(command, () => !program.isRunning);
+    return (await program.result()).expecting(0, command).stdout;
   }
 
   /** Does the work of a kubelet: a pod starts when its Secret exists, and keeps the content that it found. */

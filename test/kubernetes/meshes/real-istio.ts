@@ -9,7 +9,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { eventually } from '@env-cli/support/testing';
 
 import { pathOf, python } from '../../clients/tools.ts';
-import { Program } from '../support/program.ts';
+import { Program } from '../../kit/program.ts';
 import type { Pod } from './history.ts';
 import type { MeshLab } from './mesh-lab.ts';
 
@@ -56,19 +56,14 @@ export class RealIstio {
       '1',
     ];
     this.#programs.push(
-      new Program(
-        ['/usr/bin/env', '-C', kube.server.folder, pilotDiscovery, 'discovery', ...flags.split(' ')],
-        Object.fromEntries(off),
-      ),
-      new Program([...envoy, '--config-yaml', JSON.stringify(bootstrapOf(namespace))], {}),
+      new Program([pilotDiscovery, 'discovery', ...flags.split(' ')], { cwd: kube.server.folder, env: Object.fromEntries(off) }),
+      new Program([...envoy, '--config-yaml', JSON.stringify(bootstrapOf(namespace))], { env: {} }),
     );
     await eventually(
       'the first response',
       async () => {
         await this.#servePods();
-        if ((await this.#request()) !== 'info')
-          throw new Error(this.#programs.map((program) => program.log().slice(-3_000)).join('\n'));
-        return true;
+        return (await this.#request()) === 'info';
       },
       60_000,
     );

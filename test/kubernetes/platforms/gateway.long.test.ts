@@ -8,9 +8,9 @@ import { freePorts } from '../../../apps/server/src/testing/free-ports.ts';
 import { person } from '../../http/login-cluster.ts';
 import { Page } from '../../http/page.ts';
 import { HttpUser, type Sent } from '../../http/requests.ts';
+import { runProgram } from '../../kit/program.ts';
 import { OidcIssuer } from '../../support/oidc-issuer.ts';
 import { manual } from '../support/manual-example.ts';
-import { Program } from '../support/program.ts';
 import { envCli, installRelease, tlsFiles, voterPods } from '../support/release.ts';
 import { describeKubernetes } from '../support/requirements.ts';
 import { TestCluster } from '../support/test-cluster.ts';
@@ -29,14 +29,13 @@ class SiteUser extends HttpUser {
 
 describeKubernetes('a Store with its console behind Traefik', { nodes: true }, () => {
   let cluster: TestCluster;
-  let traefik: Program;
   let issuer: OidcIssuer;
   let user: SiteUser;
   const cli = (line: string): Promise<string> => envCli(cluster, line.split(' '));
   const responds = (isWanted: (status: number) => boolean): Promise<number> =>
     eventually('the response of Traefik', async () => {
       const { status } = await user.send('/readyz');
-      if (!isWanted(status)) throw new Error(`HTTP ${status}\n${traefik.log()}`);
+      if (!isWanted(status)) throw new Error(`HTTP ${status}`);
       return status;
     });
 
@@ -53,13 +52,12 @@ describeKubernetes('a Store with its console behind Traefik', { nodes: true }, (
     await cli('set shop/payments LOG_LEVEL=info --create');
     const [port] = await freePorts(1);
     const site = (await cluster.secret('env-cli/main-member-1'))!;
-    traefik = await startTraefik(cluster, port!, site);
+    await startTraefik(cluster, port!, site);
     user = new SiteUser(`https://127.0.0.1:${port!}`, { ca: site['ca.crt']! });
     await responds((status) => status === 200);
   });
   afterAll(async () => {
     issuer?.close();
-    await traefik?.stop('SIGKILL');
     await cluster?.stop();
   });
 
@@ -95,12 +93,10 @@ describeKubernetes('a Store with its console behind Traefik', { nodes: true }, (
 
   test('the connection of the manual lets a program read over gRPC and over HTTP', async () => {
     const line = await cli(/env-cli (token create .*?) \|/s.exec(manual)![1]!.replaceAll(/\\\s+/g, ''));
-    const program = new Program([process.execPath, 'apps/cli/bin/env-cli.js', 'get', 'shop/payments', '--timeout=1m'], {
-      HOME: cluster.server.folder,
-      ENV_CLI_CONNECTION: line,
-      ...cluster.kubelet.names.environment,
+    const { stdout } = await runProgram([process.execPath, 'apps/cli/bin/env-cli.js', 'get', 'shop/payments', '--timeout=1m'], {
+      env: { HOME: cluster.server.folder, ENV_CLI_CONNECTION: line, ...cluster.kubelet.names.environment },
     });
-    expect(await program.output()).toContain('LOG_LEVEL');
+    expect(stdout).toContain('LOG_LEVEL');
     const { urls, ca, token } = parseConnection(line, 'the output');
     expect(urls).toEqual(['https://main-read.env-cli.svc:7391']);
     const headers = { authorization: `Bearer ${token}` };

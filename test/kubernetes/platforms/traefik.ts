@@ -1,9 +1,9 @@
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
+import { Program } from '../../kit/program.ts';
 import { condaPrograms } from '../../support/conda-programs.ts';
 import { go } from '../../support/go-checks.ts';
-import { Program } from '../support/program.ts';
 import { voterPods } from '../support/release.ts';
 import type { TestCluster } from '../support/test-cluster.ts';
 
@@ -54,5 +54,5 @@ export async function startTraefik(cluster: TestCluster, port: number, site: Rea
     '--providers.kubernetesGateway',
     `--entryPoints.https.address=127.0.0.1:${port}`,
   ];
-  return new Program([join(found.bin, 'traefik'), ...flags], { KUBECONFIG: cluster.server.kubeconfig('traefik') });
+  return new Program([join(found.bin, 'traefik'), ...flags], { env: { KUBECONFIG: cluster.server.kubeconfig('traefik') } });
 }

@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, readlinkSync } from '
 import { tmpdir } from 'node:os';
 import { basename, join, resolve } from 'node:path';
 
-import { Program } from '../support/program.ts';
+import { Program, type ProgramOptions } from '../../kit/program.ts';
 
 const scripts = resolve('test/kubernetes/real-node');
 const controllers = ['cpu', 'cpuacct', 'cpuset', 'memory', 'devices', 'freezer', 'blkio', 'pids'];
@@ -53,15 +53,14 @@ export class Isolation {
   }
 
   /** Starts a program in the namespaces and cgroups. */
-  spawn(command: readonly string[], env: Readonly<Record<string, string>> = {}, input?: string): Program {
+  spawn(command: readonly string[], env: Readonly<Record<string, string>> = {}, options: ProgramOptions = {}): Program {
     if (this.#pid === null || this.#supervisor.exitCode !== null) throw new Error('the node is not running');
     const enter = ['nsenter', `--target=${this.#pid}`, '--net', '--mount', '--pid', '--uts', '--ipc', '--cgroup', '/isolated'];
     const variables = Object.entries({ PATH: systemPath, ...env }).map((pair) => pair.join('='));
-    return new Program(
-      ['sh', join(scripts, 'in-cgroups.sh'), ...enter, 'env', '-i', ...variables, ...command],
-      { PATH: systemPath, CGROUPS: this.#cgroups.join(' ') },
-      input,
-    );
+    return new Program(['sh', join(scripts, 'in-cgroups.sh'), ...enter, 'env', '-i', ...variables, ...command], {
+      ...options,
+      env: { PATH: systemPath, CGROUPS: this.#cgroups.join(' ') },
+    });
   }
 
   /** Ends process 1, and with it all processes and mounts. Rejects if a cgroup or the folder remains. */
@@ -95,7 +94,7 @@ export class Isolation {
       '[ "$(stat -f -c %T /proc/sys/vm/overcommit_memory)" = tmpfs ]',
       `[ ! -e '${this.#folder}' ]`,
     ];
-    await this.spawn(['sh', '-exc', checks.join('\n')]).output();
+    (await this.spawn(['sh', '-exc', checks.join('\n')]).result()).expecting(0, 'the checks of the isolation');
   }
 }
 

@@ -59,10 +59,10 @@ async function reasonsOfRoll(store: string, change: string): Promise<string[]> {
   const reason = '{.status.conditions[?(@.type=="Ready")].reason}{"\\n"}';
   const watch = node.start(`kubectl get store ${store} --watch -o jsonpath='${reason}' & echo $! > /run/watch; wait`);
   try {
-    await eventually('the start of the watch', () => watch.log().includes('Running'));
+    await watch.waitFor('Running');
     await node.run(change);
-    await eventually('the end of the update', () => /Rolling\n.*Running\n$/s.test(watch.log()), 2 * waitMsMax);
-    const reasons = watch.log().trim().split('\n');
+    await eventually('the end of the update', () => /Rolling\n.*Running\n$/s.test(watch.stdout), 2 * waitMsMax);
+    const reasons = watch.stdout.trim().split('\n');
     return reasons.filter((each, at) => each !== reasons[at - 1]);
   } finally {
     await node.run('kill "$(cat /run/watch)"');
@@ -116,8 +116,7 @@ describeWhere('the manual on a real kubelet', isolationMissing() ?? goMissing, (
   test('a user with a certificate reads through port-forward', async () => {
     const [forward, get] = block(mainPage, 'Connect', 2).split('\n');
     await node.run(`${block(mainPage, 'Connect')}export -p | grep ENV_CLI_ > ~/alice.sh`);
-    const forwarding = node.start(forward!);
-    await eventually('the open port', () => forwarding.log().includes('Forwarding from'));
+    await node.start(forward!).waitFor('Forwarding from');
     expect(await node.run(`. ~/alice.sh; ${get!}`)).toContain('LOG_LEVEL');
   });
 
@@ -145,13 +144,12 @@ describeWhere('the manual on a real kubelet', isolationMissing() ?? goMissing, (
 
   test('the sidecar delivers a variable and its change with the token of a service account', async () => {
     const connected = '. ~/alice.sh; export ENV_CLI_ENDPOINT=localhost:7372; cd ~/env-cli-certs';
-    const forwarding = node.start('kubectl port-forward service/main-api 7372:7371');
-    await eventually('the open port', () => forwarding.log().includes('Forwarding from'));
+    await node.start('kubectl port-forward service/main-api 7372:7371').waitFor('Forwarding from');
     await node.run(`${connected}; ln -s /src/deploy .\n${block('docs/identities.md', 'A Kubernetes workload', 2)}`);
     const following = node.start(`${connected}\n${block('docs/agent.md', 'A sidecar on Kubernetes')}`);
     const logged = async (line: string): Promise<void> => {
-      await eventually(line, () => following.log().includes(line) || !following.isRunning, waitMsMax);
-      expect(following.log()).toContain(line);
+      await eventually(line, () => following.output.includes(line) || !following.isRunning, waitMsMax);
+      expect(following.output).toContain(line);
     };
     await logged('LOG_LEVEL is info');
     await node.run('kubectl exec service/main-api -- env-cli set payments/prod LOG_LEVEL=debug');

@@ -4,9 +4,9 @@ import { dirname, join } from 'node:path';
 import { eventually } from '@env-cli/support/testing';
 
 import { saveImage } from '../../deploy/image/build.ts';
+import type { Program, ProgramOptions } from '../../kit/program.ts';
 import { condaPrograms } from '../../support/conda-programs.ts';
 import { debianPrograms } from '../../support/debian-programs.ts';
-import type { Program } from '../support/program.ts';
 import { toolPath } from '../support/requirements.ts';
 import { productImages, writeBusyboxImage } from './images.ts';
 import { Isolation } from './isolation.ts';
@@ -18,7 +18,6 @@ const debianPackages = [
   ...'libip4tc2 libip6tc2 libmnl0 libnetfilter-conntrack3 libnfnetlink0 libnftnl11 libseccomp2 libxtables12'.split(' '),
 ];
 const startMsMax = 600_000;
-const logCharactersMax = 2_000;
 
 /** One node of Kubernetes with its control plane, containerd, a kubelet, kube-proxy and CoreDNS, all in an {@link Isolation}. */
 export class RealNode {
@@ -58,20 +57,19 @@ export class RealNode {
       await node.#boot(debian);
       return node;
     } catch (error) {
-      const logs = [...node.#programs].map(([name, program]) => `${name}: ${program.log().slice(-logCharactersMax)}`);
       await node.stop();
-      throw new Error([(error as Error).message, ...logs].join('\n\n'), { cause: error });
+      throw error;
     }
   }
 
-  /** Starts a shell script on the node, in the folder of the clone. It ends with the node at the latest. */
-  start(script: string, input?: string): Program {
-    return this.#isolation.spawn(['sh', '-ec', script], this.#env, input);
+  /** Starts a shell script on the node, in the folder of the clone. */
+  start(script: string, options?: ProgramOptions): Program {
+    return this.#isolation.spawn(['sh', '-ec', script], this.#env, options);
   }
 
   /** Runs a shell script on the node and returns its output. Rejects if a command fails. */
-  async run(script: string, input?: string): Promise<string> {
-    return await this.start(script, input).output();
+  async run(script: string, stdin = ''): Promise<string> {
+    return (await this.start(script, { stdin }).result()).expecting(0, script).stdout;
   }
 
   /** Creates a StorageClass and its volumes, which behave like disks of a cloud. With `tmpfsSize`, they can become full. */

@@ -1,24 +1,18 @@
 import { resolve } from 'node:path';
 
-import { eventually } from '@env-cli/support/testing';
+import { Program } from '../../kit/program.ts';
 
-import { Program } from './program.ts';
-
-/** The built operator, outside of a pod. */
+/** The built operator, outside of a pod. It ends with its `TestCluster`. */
 export class OperatorProcess extends Program {
   /** Later arguments replace earlier ones, so `--lease=NAME` turns the leader election on. */
   constructor(args: readonly string[], env: NodeJS.ProcessEnv) {
     const program = resolve('apps/operator/bin/env-cli-operator.js');
-    super([process.execPath, program, '--context=tests', '--metrics-port=0', '--lease=', ...args], env);
+    super([process.execPath, program, '--context=tests', '--metrics-port=0', '--lease=', ...args], { env, outlivesTest: true });
   }
 
   /** The text of `/metrics`. Waits for the start of the process. */
   async metrics(): Promise<string> {
-    const port = await eventually(
-      'the start of the operator',
-      () => !this.isRunning || /"metricsPort":(\d+)/.exec(this.log())?.[1],
-    );
-    if (port === true) throw new Error(`the operator has ended: ${this.log()}`);
+    const [, port] = await this.waitFor(/"metricsPort":(\d+)/);
     return await (await fetch(`http://127.0.0.1:${port}/metrics`)).text();
   }
 

@@ -1,7 +1,7 @@
 import { releasedCommits, type Release } from '../../deploy/machines/packages.ts';
+import { runProgram } from '../../kit/program.ts';
 import { userEnv } from '../../readme/installation.ts';
 import { cachedToolAsync } from '../../support/tool-cache.ts';
-import { Program } from './program.ts';
 
 /**
  * Builds a release from the Git history, and returns the folder with its chart and the programs of its image. The image of 0.5.0 ran
@@ -14,6 +14,6 @@ export function releasedImage(release: Release): Promise<string> {
     npm run build
     rm -r sources.tar ${release === '0.5.0' ? 'dist/lib ' : ''}test`;
   return cachedToolAsync('released-image', [script], (folder) =>
-    new Program(['sh', '-ec', script, folder], userEnv(process.execPath)).output(),
+    runProgram(['sh', '-ec', script, folder], { env: userEnv(process.execPath) }),
   );
 }

@@ -1,10 +1,11 @@
+import { atEnd } from '../../kit/lifetime.ts';
+import { runProgram } from '../../kit/program.ts';
 import { type ControlPlaneOptions, kubernetesOrSkip, KubernetesServer } from '../../support/kubernetes-server.ts';
 import { renderChart } from './chart.ts';
 import { Kubelet } from './kubelet/kubelet.ts';
 import type { Images } from './kubelet/sandbox.ts';
 import { Objects } from './objects.ts';
 import { OperatorProcess } from './operator-process.ts';
-import { Program } from './program.ts';
 import { type Tool, toolPath } from './requirements.ts';
 
 export interface TestClusterOptions extends Pick<ControlPlaneOptions, 'apiFlags'> {
@@ -28,7 +29,7 @@ const controllersForPods = [
 
 /** A real control plane with the namespace `env-cli`, and optionally nodes that run pods. */
 export class TestCluster extends Objects {
-  readonly #programs: Program[] = [];
+  readonly #operators: OperatorProcess[] = [];
   readonly #adminConfig: string = this.server.kubeconfig('admin');
   #operatorConfig: string | null = null;
   #kubelet: Kubelet | null = null;
@@ -40,6 +41,10 @@ export class TestCluster extends Objects {
       scheduler: nodes > 0,
     });
     const cluster = new TestCluster(server);
+    atEnd(
+      () => cluster.killOperators(),
+      () => cluster.#operators.at(-1)?.describe() ?? '',
+    );
     try {
       await cluster.createNamespace('env-cli', { 'pod-security.kubernetes.io/enforce': 'restricted' });
       if (nodes > 0) cluster.#kubelet = await Kubelet.start(cluster, nodes, images);
@@ -67,20 +72,23 @@ export class TestCluster extends Objects {
   async startOperator(args: readonly string[] = [], env: NodeJS.ProcessEnv = {}): Promise<OperatorProcess> {
     this.#operatorConfig ??= this.server.kubeconfig('operator', { token: await this.token('env-cli/env-cli-operator') });
     const operator = new OperatorProcess(args, { KUBECONFIG: this.#operatorConfig, ...this.#kubelet?.names.environment, ...env });
-    this.#programs.push(operator);
+    this.#operators.push(operator);
     await operator.metrics();
     return operator;
   }
 
+  async killOperators(): Promise<void> {
+    await Promise.all(this.#operators.map((operator) => operator.stop('SIGKILL')));
+  }
+
   /** Runs a tool with all permissions and returns its output. Rejects if it fails. */
-  async run(tool: Tool, args: readonly string[], input?: string): Promise<string> {
-    const program = new Program([toolPath(tool), ...args], { HOME: this.server.folder, KUBECONFIG: this.#adminConfig }, input);
-    this.#programs.push(program);
-    return await program.output();
+  async run(tool: Tool, args: readonly string[], stdin = ''): Promise<string> {
+    const env = { HOME: this.server.folder, KUBECONFIG: this.#adminConfig };
+    return (await runProgram([toolPath(tool), ...args], { env, stdin })).stdout;
   }
 
   async stop(): Promise<void> {
-    await Promise.all(this.#programs.map((program) => program.stop('SIGKILL')));
+    await this.killOperators();
     await this.#kubelet?.stop();
     await this.server.stop();
   }

@@ -1,7 +1,7 @@
 import type { IContainer, IContainerState, IContainerStatus } from 'kubernetes-models/v1';
 
 import { pause } from '../../../../apps/operator/src/running/backoff.ts';
-import type { Program } from '../program.ts';
+import type { Program } from '../../../kit/program.ts';
 import { passes } from './probe.ts';
 import { type PodContext, Sandbox, signalCommand } from './sandbox.ts';
 
@@ -129,5 +129,5 @@ export class Container {
 
 /** Omits the line that `unshare` writes after its command got SIGKILL. */
 function outputOf(program: Program): string {
-  return program.log().replace(/unshare: sigprocmask .*\n/, '');
+  return program.output.replace(/unshare: sigprocmask .*\n/, '');
 }

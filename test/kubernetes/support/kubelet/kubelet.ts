@@ -51,8 +51,9 @@ export class Kubelet {
   }
 
   /** Like `kubectl exec`. Returns the output, and rejects if the command fails. */
-  async exec(key: string, command: readonly string[], input?: string): Promise<string> {
-    return await this.#firstContainer(key).sandbox.exec(command, input).output();
+  async exec(key: string, command: readonly string[], stdin = ''): Promise<string> {
+    const result = await this.#firstContainer(key).sandbox.exec(command, { stdin }).result();
+    return result.expecting(0, command.join(' ')).stdout;
   }
 
   signal(key: string, signal: NodeJS.Signals): void {

@@ -3,8 +3,8 @@ import { join, resolve } from 'node:path';
 
 import type { IContainer } from 'kubernetes-models/v1';
 
+import { Program, type ProgramOptions } from '../../../kit/program.ts';
 import type { Objects } from '../objects.ts';
-import { Program } from '../program.ts';
 import type { Names } from './names.ts';
 import type { Pod } from './pod.ts';
 import { expanded, variablesOf } from './sources.ts';
@@ -64,8 +64,8 @@ export class Sandbox {
     return this.exec([...(command ?? ['env-cli-server']), ...args].map((word) => expanded(word, this.#variables)));
   }
 
-  /** Runs a command as process 1 of new namespaces. Its mounts and children end with it, and it ends with the test. */
-  exec(command: readonly string[], input?: string): Program {
+  /** Runs a command as process 1 of new namespaces. Its mounts and children end with it, and it ends with this process at the latest. */
+  exec(command: readonly string[], options: ProgramOptions = { outlivesTest: true }): Program {
     const { pod, objects } = this.#context;
     const {
       runAsUser = imageUser,
@@ -92,7 +92,7 @@ export class Sandbox {
       TEST_POD_NAMESPACE: pod.metadata.namespace,
       TEST_POD_ADDRESS: pod.status.podIP,
     };
-    return new Program(steps.flat(), variables, input);
+    return new Program(steps.flat(), { ...options, env: variables });
   }
 
   terminationMessage(): string {
