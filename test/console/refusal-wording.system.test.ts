@@ -10,6 +10,7 @@ test.each([
   ['TOO_LARGE', 'the size of operations[1].variables[2].value exceeds 5', 'the size of value exceeds 5'],
   ['INVALID_FIELD', 'mirror.variables: must be all. Use --secrets-from', 'Variables: must be all. Use the option "Secrets from"'],
   ['OTHER', 'it has no TLS. Use --self-approval', 'it has no TLS. Use the option “Any writer can approve, also the author”'],
+  ['OTHER', 'add you to --authors of `env-cli protect`', 'add you to “Authors” of the protection'],
   ['OTHER', 'first protect the new name: `env-cli protect b --approvals 2`.', 'first protect the new name.'],
   ['OTHER', 'it is away. Use the consistency eventual (--consistency eventual)', 'it is away. Use the consistency eventual'],
   ['SCHEMA_VIOLATION', 'HOSTS must match a[0]', 'HOSTS must match a[0]'],

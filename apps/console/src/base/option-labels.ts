@@ -64,7 +64,7 @@ export function withAdoptionLabels(message: string): string {
 
 /** A message about a protection, with the labels of its dialog. */
 export function withProtectionLabels(message: string): string {
-  return withTerms(message, (option) => {
+  return withTerms(message.replaceAll('`env-cli protect`', 'the protection'), (option) => {
     if (option === 'self-approval') return `the option “${selfApprovalLabel}”`;
     return ['authors', 'pipelines', 'exempt', 'emergency'].includes(option) ? `“${capitalized(option)}”` : undefined;
   });

@@ -65,7 +65,7 @@ export function regionPortsOf({ member, secrets, transport, options }: PortParts
 /** Converts the expected failures of a member. Returns other errors unchanged. */
 export function asRegionError(error: unknown): unknown {
   if (!(error instanceof MemberUnavailable || error instanceof Refused)) return error;
-  const { message } = error instanceof Refused ? rpcStatusOf(error.refusal) : error;
+  const { message } = rpcStatusOf(error instanceof Refused ? error.refusal : { code: error.code, problem: error.message });
   return RegionError.withNextStep('unavailable', message.replace(/\.$/, ''));
 }
 
