@@ -19,9 +19,8 @@ import { Seaweed } from './object-stores.ts';
 import { postgresMissing } from './postgres-server.ts';
 
 /** Packages of conda-forge whose versions stand in files that only Jest can load. */
-const condaNames = 'act actionlint jaeger-all-in-one kubernetes-client kubernetes-helm=4 lua nodejs powershell terraform'.split(
-  ' ',
-);
+const condaNames =
+  'act actionlint caddy jaeger-all-in-one kubernetes-client kubernetes-helm=4 lua nodejs powershell terraform traefik'.split(' ');
 
 await buildPorcupine();
 emulator('ministack');

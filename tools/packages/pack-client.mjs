@@ -53,9 +53,10 @@ async function bundle(input, file, format, plugins) {
   const { output: chunks } = await bundled.generate({ format, codeSplitting: false, strict: format === 'cjs' });
   await bundled.close();
   if (chunks.length !== 1) throw new Error(`${input} became ${chunks.length} files, not one`);
-  const [{ code, exports, imports }] = chunks;
+  const [{ code, exports, imports, dynamicImports }] = chunks;
   writeFileSync(join(target, file), code);
-  const packages = imports.filter((id) => !id.startsWith('node:'));
+  // The SDK loads ws only for an `https://` address. Its other late imports are optional packages.
+  const packages = [...imports, ...dynamicImports.filter((id) => id === 'ws')].filter((id) => !id.startsWith('node:'));
   return { exports, packages: packages.map((id) => id.split('/', id.startsWith('@') ? 2 : 1).join('/')) };
 }
 

@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import * as fc from 'fast-check';
 
 import type { AuditEvent, CountedEvent } from './event.ts';
-import { MergedEvents, mergeMs } from './merged-events.ts';
+import { anonymousRefusalsMax, MergedEvents, mergeMs } from './merged-events.ts';
 import { refusal, reveal } from './testing/events.ts';
 
 function recordsOf(events: readonly AuditEvent[]): CountedEvent[] {
@@ -117,4 +117,20 @@ test('the repetition of a watch waits for the end of its minute while 100,000 ot
     [1, 5],
     [2, 7],
   ]);
+});
+
+const strangerAt = (at: number, timeMs: number): AuditEvent => ({ ...from(`2001:db8::${at}`), verb: 'authenticate', timeMs });
+
+test('callers without an identity cause a bounded number of records in a minute, and all their refusals are counted', () => {
+  const flood = Array.from({ length: 5_000 }, (_, at) => strangerAt(at, 1_000));
+  const records = recordsOf(flood);
+  expect(records).toHaveLength(anonymousRefusalsMax + 2);
+  expect(records.reduce((sum, { count }) => sum + count, 0)).toBe(flood.length);
+
+  const later: CountedEvent[] = [];
+  const merged = new MergedEvents((event) => later.push(event));
+  for (const event of flood) merged.add(event);
+  merged.advanceTo(1_000 + mergeMs);
+  merged.add(strangerAt(9_999, 1_000 + mergeMs));
+  expect(later.at(-1)?.address).toBe('2001:db8::9999');
 });

@@ -13,6 +13,9 @@ const collectingWeight = 6;
 const endedWeight = 10_000;
 const sourcesMax = 20_000;
 
+/** Different refusals of callers without an identity that have their own records at one time. Further ones keep only their reason. */
+export const anonymousRefusalsMax = 100;
+
 /** Number of names in the record of several refusals. */
 const refusedNamesMax = 100;
 
@@ -50,13 +53,18 @@ export class MergedEvents {
   readonly #byPrincipal = new Map<string, Source>();
   readonly #sources = new Map<string, Source>();
   #sourcesCount = 0;
+  #anonymousCount = 0;
 
   /** `record` receives the events to write. */
   constructor(record: (event: CountedEvent) => void) {
     this.#record = record;
   }
 
-  add(event: AuditEvent): void {
+  add(given: AuditEvent): void {
+    // One caller on the internet can have many addresses.
+    const isExcess =
+      isAnonymousRefusal(given) && this.#anonymousCount >= anonymousRefusalsMax && !this.#recent.has(keyOfRefusal(given));
+    const event = isExcess ? { ...given, address: '', method: '' } : given;
     if (this.#merge(event)) return;
     this.#record({ ...event, count: 1, untilMs: event.timeMs, firstRevision: event.revision });
   }
@@ -91,6 +99,7 @@ export class MergedEvents {
     if (this.#weight >= weightMax) this.#endOldest();
     const like = source === null || event.variables !== undefined ? event : source.event;
     this.#weight += weightOf(like);
+    this.#anonymousCount += Number(isAnonymousRefusal(like));
     this.#recent.set(key, {
       like,
       environment: environments[0] ?? '',
@@ -133,6 +142,7 @@ export class MergedEvents {
     const { like, environment, refusedNames, variables, count, firstRevision, revision } = recent;
     this.#recent.delete(key);
     this.#weight -= weightOf(like);
+    this.#anonymousCount -= Number(isAnonymousRefusal(like));
     if (count === 0) return;
     this.#record({
       ...like,
@@ -145,6 +155,10 @@ export class MergedEvents {
       ...(variables && { variables: variables.size > auditedVariablesMax ? undefined : [...variables] }),
     });
   }
+}
+
+function isAnonymousRefusal({ outcome, principal, verb }: AuditEvent): boolean {
+  return outcome === 'refused' && principal === '' && verb === 'authenticate';
 }
 
 function weightOf({ outcome, variables }: AuditEvent): number {

@@ -3,11 +3,13 @@ import { Sessions, SessionsCloseRequestSchema, SessionsOpenRequestSchema } from 
 
 import { checkMethods, requireArguments } from './arguments/checks.ts';
 import { Relay } from './calls/relay.ts';
+import { isUrl } from './connection/address.ts';
 import { backoffDefault, type BackoffOptions } from './connection/backoff.ts';
+import { extraHeadersOf } from './connection/extra-headers.ts';
 import { withConnection } from './connection/given-connection.ts';
 import { boundsFrom, type Bounds } from './calls/bounds.ts';
 import { Calls } from './calls/calls.ts';
-import { attemptMsDefault, keepaliveIntervalMsDefault } from './connection/channel.ts';
+import { attemptMsDefault, keepaliveIntervalMsDefault, urlTimesMs } from './connection/channel.ts';
 import { ChangeRequests } from './change-requests/change-requests.ts';
 import { Protections } from './change-requests/protections.ts';
 import { Clouds } from './clouds/clouds.ts';
@@ -29,6 +31,7 @@ import { Pipeline } from './pipeline/pipeline.ts';
 import { Session } from './pipeline/session.ts';
 import { queuedMsMax } from './connection/queued-attempts.ts';
 import { isLoopback, securityOf, type TlsSettings } from './connection/tls.ts';
+import { WebSocketWay } from './connection/web-socket-way.ts';
 import { AccessTokens } from './credentials/access-tokens.ts';
 import type { Credentials } from './credentials/credentials.ts';
 import { tokenFunctionOf, usesTokenService } from './credentials/token-source.ts';
@@ -50,14 +53,14 @@ export interface ClientOptions {
   readonly timeoutMs?: number;
   /**
    * Maximum time that a call waits for a connection to any member, in milliseconds. Defaults to 5,000, or to 10,000 with the
-   * identity of a platform. Without this option, `connect` and `ready` wait up to a minute for a member that has accepted the
+   * identity of a platform or an `https://` address. Without this option, `connect` and `ready` wait up to a minute for a member that has accepted the
    * connection, but is busy with those of other clients.
    */
   readonly connectTimeoutMs?: number;
   /**
    * Whether the client moves after its first few calls: to the leader if it has written, and otherwise to a random one of the given
    * addresses. False: the client uses only the given addresses, in their order. Defaults to true. In a cluster over several regions,
-   * the client prefers the nearest healthy member.
+   * the client prefers the nearest healthy member. With an `https://` address, it never leaves the given ones.
    */
   readonly followLeader?: boolean;
   /** Begins at a random address in place of the first one, so that the starts and watches of many programs spread. Defaults to false. */
@@ -67,15 +70,24 @@ export interface ClientOptions {
    * sent only with TLS, or to this machine. Defaults to none.
    */
   readonly credentials?: Credentials;
-  /** Certificates for a cluster with TLS. Defaults to none: connections are neither encrypted nor authenticated. */
+  /**
+   * Certificates for a cluster with TLS. Defaults to none: connections to `host:port` are neither encrypted nor authenticated, and
+   * those to an `https://` address trust the CAs of the system.
+   */
   readonly tls?: TlsSettings;
+  /** Headers for a gateway in front of an `https://` address. Defaults to those in `ENV_CLI_HEADERS`: `NAME=VALUE,NAME=VALUE`. */
+  readonly headers?: Readonly<Record<string, string>>;
   /**
    * Time between two pings on a connection that carries calls, in milliseconds; `Infinity` for none. A gRPC proxy may close
    * connections with more pings than it allows. In that case, use the minimum interval of the proxy: 300,000 by default for
-   * proxies in Go. Defaults to 2,000, which detects a member that hangs within 4 s.
+   * proxies in Go. Defaults to 2,000, which detects a member that hangs within 4 s. With an `https://` address, it defaults
+   * to 5,000, and a ping has at least 15 s.
    */
   readonly keepaliveIntervalMs?: number;
-  /** Maximum duration of one connection attempt or ping, in milliseconds: 100 to 60,000. Raise it for a slow network. Defaults to 2,000. */
+  /**
+   * Maximum duration of one connection attempt or ping, in milliseconds: 100 to 60,000. Raise it for a slow network. Defaults to
+   * 2,000, or to 10,000 with an `https://` address.
+   */
   readonly attemptMs?: number;
   /** Connects with the first call, so that a program can start while the cluster is not available. Defaults to false. */
   readonly lazy?: boolean;
@@ -104,7 +116,7 @@ const closeSessionMs = 500;
 /**
  * Connects to a cluster.
  *
- * `addresses`: one or more members as `host:port`, separated by commas, or the line of a connection. Defaults to the connection in
+ * `addresses`: one or more members as `host:port` or `https://host`, separated by commas, or the line of a connection. Defaults to the connection in
  * `ENV_CLI_CONNECTION` or `ENV_CLI_CONNECTION_FILE`. Rejects with UNREACHABLE if no member responds within `connectTimeoutMs`.
  */
 export async function connect(addresses?: string | readonly string[], options: ClientOptions = {}): Promise<Client> {
@@ -167,26 +179,32 @@ export class Client {
    */
   constructor(addresses: readonly string[], options: ClientOptions) {
     const { timeoutMs = 10_000, followLeader = true, randomStart = false, token = '' } = options;
+    const urls = addresses.filter(isUrl);
+    const hasUrl = urls.length > 0;
     // A second request to a token service needs the time.
-    const { connectTimeoutMs = usesTokenService(options.credentials) ? 10_000 : 5000 } = options;
+    const { connectTimeoutMs = usesTokenService(options.credentials) || hasUrl ? 10_000 : 5000 } = options;
     const backoff = { ...backoffDefault, ...options.backoff };
     const random = Math.random;
     const tls = options.tls ?? null;
     // Reports invalid certificate files at once, and not with every connection attempt.
-    securityOf(tls, addresses[0] ?? '');
+    void (hasUrl ? new WebSocketWay(urls[0]!, tls, () => ({})) : securityOf(tls, addresses[0] ?? ''));
+    const headers = hasUrl ? extraHeadersOf(options.headers) : {};
     this.#connectTimeoutMs = connectTimeoutMs;
     this.#waitsInQueue = options.connectTimeoutMs === undefined;
     this.#addresses = addresses;
     this.#backoff = backoff;
     this.#tokens = new TokenStore(token);
-    const { keepaliveIntervalMs = keepaliveIntervalMsDefault } = options;
-    const source = tokenFunctionOf(options.credentials, tls);
-    if (source !== null && tls === null && !addresses.every(isLoopback)) throw unencryptedError();
+    const { keepaliveIntervalMs = hasUrl ? urlTimesMs.keepaliveInterval : keepaliveIntervalMsDefault } = options;
+    // At an `https://` address, a certificate can only be for the proxy, so it does not replace a token.
+    const source = tokenFunctionOf(options.credentials, hasUrl ? null : tls);
+    if (source !== null && tls === null && !addresses.every((address) => isUrl(address) || isLoopback(address)))
+      throw unencryptedError();
     const tokens = source === null ? null : new AccessTokens(source);
     this.#accessTokens = tokens;
-    const attemptMs = Math.min(attemptMsRange.max, Math.max(attemptMsRange.min, options.attemptMs ?? attemptMsDefault));
+    const { attemptMs: givenMs = hasUrl ? urlTimesMs.attempt : attemptMsDefault } = options;
+    const attemptMs = Math.min(attemptMsRange.max, Math.max(attemptMsRange.min, givenMs));
     const staggerMs = attemptMs * staggerShare;
-    const connecting = { attemptMs, staggerMs, connectTimeoutMs, followLeader, tls, tokens, keepaliveIntervalMs };
+    const connecting = { attemptMs, staggerMs, connectTimeoutMs, followLeader, tls, tokens, keepaliveIntervalMs, headers };
     this.#members = new Members(addresses, { ...connecting, randomStart, backoff, random });
     this.#unary = new UnaryCalls(this.#members, { backoff, random, tokens });
     this.#pipeline = new Pipeline(this.#members, {

@@ -38,7 +38,7 @@ export type { Listing, Page } from './calls/listing.ts';
 export type { Watch, WatchEvent } from './watch/watch.ts';
 export type { Environments } from './environments/environments.ts';
 /** @internal */
-export { parseAddresses } from './connection/address.ts';
+export { isUrl, parseAddresses } from './connection/address.ts';
 /** @internal */
 export { HistoryGuard } from './live/history-guard.ts';
 /** @internal */

@@ -9,6 +9,7 @@ export function healthRoute(isReady: () => boolean): Route {
   return {
     name: 'health',
     methods: ['GET', 'HEAD'],
+    isForProbes: true,
     matches: (path) => paths.has(path),
     serve: (exchange) => {
       const ready = isReady();

@@ -8,6 +8,15 @@ export const limits = {
   /** Open requests of all connections, and of one connection with HTTP/2. */
   requestsMax: 20_000,
   streamsMax: 100,
+  /** Callers that have not proved an identity share these. At a limit, the address with the most loses its oldest one. */
+  unprovenRequestsMax: 512,
+  /** The same for requests with a tiny body or none. After a restart, many valid ones wait together for the check of their tokens. */
+  unprovenReadsMax: 4_096,
+  tinyBodyBytesMax: kiB,
+  unprovenWebSocketsMax: 64,
+  /** What a WebSocket can use until its caller has proved an identity. It also ends after `receiveMsMax`. */
+  unprovenWebSocketBytesMax: 64 * kiB,
+  unprovenWebSocketCallsMax: 16,
   headerBytesMax: 32 * kiB,
   /** The same as with gRPC. */
   bodyBytesMax: 4 * miB,

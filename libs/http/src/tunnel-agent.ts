@@ -3,6 +3,7 @@ import { type ClientRequest, request as requestPlain } from 'node:http';
 import { Agent, type AgentOptions, request as requestSecure, type RequestOptions } from 'node:https';
 import { isIPv6 } from 'node:net';
 import type { Duplex } from 'node:stream';
+import { connect as connectTls } from 'node:tls';
 
 import { proxyFailureOf } from './diagnosis.ts';
 import { destinationOf, type Proxy, type ProxyEnvironment, proxyFor } from './proxy.ts';
@@ -15,6 +16,8 @@ const handshakeMsMax = 30_000;
 
 /**
  * An agent for HTTPS that decides for each connection whether it leads through a proxy.
+ *
+ * With the option `socket`, it serves one request on this connection to the server or to the proxy.
  *
  * The option `proxyEnv` of Node.js knows no ranges in `NO_PROXY`, reads the response of a proxy without a limit, and is missing in Node.js 20.
  */
@@ -61,7 +64,15 @@ export class TunnelAgent extends Agent {
     };
     // Without a server name, Node.js would expect the name in the header `host` in the certificate of the proxy.
     const servername = /^[\d.]+$|:/.test(proxyHost) ? '' : proxyHost;
-    const options = { host: proxyHost, port, servername, method: 'CONNECT', path: authority, headers, agent: false };
+    const { socket: given } = this.options;
+    const way =
+      given === undefined
+        ? { agent: false }
+        : {
+            createConnection: () =>
+              url.protocol === 'https:' ? connectTls({ socket: given, host: proxyHost, servername }) : given,
+          };
+    const options = { host: proxyHost, port, servername, method: 'CONNECT', path: authority, headers, ...way };
     return new Promise((resolve, reject) => {
       const request = (url.protocol === 'https:' ? requestSecure : requestPlain)(options);
       const timer = setTimeout(() => request.destroy(Object.assign(new Error(), { code: 'ETIMEDOUT' })), tunnelMsMax);

@@ -18,6 +18,8 @@ export interface Connection {
   readonly ca: string;
   /** Whether the CAs of the system can also certify `urls`, as behind an ingress. */
   readonly systemCas: boolean;
+  /** Whether clients reach gRPC inside a WebSocket to `urls`. `endpoints` is then only for the readers of 0.7.0, which need it. */
+  readonly webSocket?: true;
   /** A service token, or empty. */
   readonly token: string;
   /** The issuer of an invitation. Only `env-cli join` reads and checks it. */
@@ -82,15 +84,37 @@ export function parseConnection(text: string, source: string): Connection {
   check(given === version && more.length === 0 && checksum === checksumOf(line.slice(0, -9)), 'checksum');
   try {
     const json = decodeUtf8(Uint8Array.from(decoded(fields), (byte) => byte.charCodeAt(0)));
-    const { endpoints, urls, namespace, tls, systemCas = false, login } = JSON.parse(json) as Fields;
+    const { endpoints, urls, namespace, tls, systemCas = false, webSocket, login } = JSON.parse(json) as Fields;
     const urlPattern = new RegExp(`^${tls ? 'https' : 'https?'}://${host}(?::\\d{1,5})?$`);
     check(allMatch(endpoints, endpointPattern) && endpoints.length > 0 && allMatch(urls, urlPattern), 'fields');
     check(allMatch([namespace], /^[\w.-]{1,128}$/) && [tls, systemCas].every((each) => typeof each === 'boolean'), 'fields');
     check(tls || token + ca === '', 'fields');
-    return { endpoints, urls, namespace, tls, ca: pemOf(decoded(ca)), systemCas, token, ...(login && { login }) };
+    check(webSocket !== true || (tls && urls.length > 0), 'fields');
+    return {
+      endpoints,
+      urls,
+      namespace,
+      tls,
+      ca: pemOf(decoded(ca)),
+      systemCas,
+      token,
+      ...(webSocket === true && { webSocket }),
+      ...(login && { login }),
+    };
   } catch {
     throw new InvalidConnection('fields', source);
   }
+}
+
+/** The fields of a connection whose clients all use these `https://` addresses. */
+export function webSocketFieldsOf(urls: readonly string[]): Pick<Connection, 'endpoints' | 'urls' | 'webSocket'> {
+  const endpoints = urls.map((url) => url.slice('https://'.length)).map((each) => (/:\d+$/.test(each) ? each : `${each}:443`));
+  return { endpoints, urls, webSocket: true };
+}
+
+/** The addresses for a client of gRPC. */
+export function addressesOfConnection({ endpoints, urls, webSocket }: Connection): readonly string[] {
+  return webSocket === true ? urls : endpoints;
 }
 
 function allMatch(list: unknown, pattern: RegExp): boolean {

@@ -3,7 +3,15 @@ export { isUnquotedValue } from './unquoted-value.ts';
 export type { Brand } from './brand.ts';
 export { ByteReader, ByteWriter, compareBytes, equalBytes, hexOf, integerMax, varintBytes, MalformedBytes } from './bytes.ts';
 export type { HoldCause, KeptCause, SilenceCause } from './causes.ts';
-export { type Connection, connectionPrefix, formatConnection, InvalidConnection, parseConnection } from './connection-line.ts';
+export {
+  addressesOfConnection,
+  type Connection,
+  connectionPrefix,
+  formatConnection,
+  InvalidConnection,
+  parseConnection,
+  webSocketFieldsOf,
+} from './connection-line.ts';
 export { connectionIn, connectionVariableOf } from './connection-variables.ts';
 export { durationText, durationUnitsMs, parseDurationMs } from './duration.ts';
 export { envFileProblem } from './env-file.ts';

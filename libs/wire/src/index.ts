@@ -24,6 +24,7 @@ export {
   furtherStartsMax,
   reconnectMessage,
   reconnectsKey,
+  webSocketPath,
   sharedMessagesKey,
   spansRegionsKey,
 } from './metadata-keys.ts';

@@ -21,3 +21,6 @@ export const reconnectMessage = 'the connection has reached its maximum age. Con
 
 /** In the metadata of NOT_HOME and in `ReadOptions.home`: all homes of a spread placement. */
 export const anyHome = '*';
+
+/** At this path, the HTTP port serves gRPC inside a WebSocket. */
+export const webSocketPath = '/grpc';

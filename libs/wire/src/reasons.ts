@@ -1074,6 +1074,12 @@ export const httpReasons = {
     meaning: 'The request can come from another site or from a program that was tricked into it.',
     next: 'Compare its headers with the guards in docs/http.md.',
   },
+  PROXY_MISCONFIGURED: {
+    code: 'FAILED_PRECONDITION',
+    meaning:
+      'The member cannot tell that the request was encrypted on its way, or a proxy has removed the headers of a WebSocket.',
+    next: 'Correct the proxy or the member as the message says (docs/reverse-proxy.md).',
+  },
   REQUEST_UNSUPPORTED: {
     code: 'UNIMPLEMENTED',
     meaning: 'The path does not take this HTTP method, content type, compression or kind of stream.',

@@ -131,12 +131,13 @@ const messageFormatters: Partial<Record<Reason, MessageFormatter>> = {
       ? `a token of ${subject} was created by a user who does not have these rights, and would get them. Ask an administrator to replace the token, or ${extend}.`
       : `${creator} created the token ${token} of service:${service}, and is not known to have these rights. Run 'env-cli token delete ${shellWord(token)}' and create a new token yourself. If you trust ${creator} with the rights, ${extend}.`;
   },
-  UNREACHABLE: ({ message, details }, { addressSource }) => {
+  UNREACHABLE: ({ message, details, failedConnections }, { addressSource }) => {
     if (addressSource === 'ENV_CLI_URL')
       return `${message}. ENV_CLI_URL has the HTTP addresses, which env-cli does not use. Set ENV_CLI_ENDPOINT to the gRPC addresses, usually with port 7371, or use ENV_CLI_CONNECTION for all programs.`;
     const { cause, history } = details.metadata;
     if (cause === 'regions') return `${message}. Check each region with 'env-cli cluster status --context NAME'.`;
-    if (cause === 'tls' || history !== undefined) return sentences(message);
+    const isOfProxy = failedConnections.some(({ problem }) => problem === 'proxy');
+    if (cause === 'tls' || history !== undefined || isOfProxy) return sentences(message);
     if (cause === 'dns') return `${message}. Check the name servers of this machine, or wait longer with --timeout 30s.`;
     if (addressSource?.startsWith('ENV_CLI_CONNECTION'))
       return `${message}. Check that the cluster is running, and that this machine can reach the addresses of ${addressSource}.`;

@@ -22,7 +22,12 @@ const cases = [
   ],
 ] as const;
 test.each(cases)('%s', (_case, variables, tls, proof) => {
-  expect(credentialsOf({ env: variables } as unknown as Io, { tls } as Settings)).toEqual(proof);
+  expect(credentialsOf({ env: variables } as unknown as Io, { endpoint: 'a:1', tls } as Settings)).toEqual(proof);
+});
+
+test('at an https:// address, a client certificate does not replace a token', () => {
+  const settings = { endpoint: 'https://a', tls: { certFile: 'alice.pem' }, tokenFile: '/run/token' } as Settings;
+  expect(credentialsOf({ env: {} } as unknown as Io, settings)).toEqual({ kind: 'file', path: '/run/token' });
 });
 
 test('a note says that a token is ignored without TLS', async () => {

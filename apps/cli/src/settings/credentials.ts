@@ -4,7 +4,7 @@ import { platformIdentityIn } from '@env-cli/support';
 import { refusedError, usageError } from '../errors/cli-error.ts';
 import { type Io, printMessage } from '../output/io.ts';
 import { readLogins } from './logins.ts';
-import type { Settings } from './settings.ts';
+import { type Settings, usesUrl } from './settings.ts';
 
 /** A token that ends within this time is replaced before it is used. */
 const leftMsMin = 10_000;
@@ -25,7 +25,7 @@ export function credentialsOf(
     isRegion = false,
   }: Pick<Settings, 'connection' | 'isRegion' | 'endpoint' | 'tls' | 'tokenFile'>,
 ): Credentials | null {
-  if (tls === null || tls.certFile !== undefined) return null;
+  if (!acceptsToken({ endpoint, tls })) return null;
   if (tokenFile !== undefined) return { kind: 'file', path: tokenFile };
   if (connection?.token) return () => Promise.resolve(connection.token);
   const variables: Io['env'] = isRegion ? {} : io.env;
@@ -35,6 +35,11 @@ export function credentialsOf(
   const identity = platformIdentityIn(variables, usageError);
   if (identity !== null) return identity;
   return readLogins(io.env)[endpoint] === undefined ? null : loginTokens(io, endpoint);
+}
+
+/** At an `https://` address, a certificate can only be for the proxy, so it does not replace a token. */
+export function acceptsToken({ endpoint, tls }: Pick<Settings, 'endpoint' | 'tls'>): boolean {
+  return tls !== null && (tls.certFile === undefined || usesUrl(endpoint));
 }
 
 /** Like {@link credentialsOf}, but gets the first token now. A renewal can take longer than the time limit for a connection. */
@@ -54,17 +59,18 @@ export function tokenVariableOf({ env }: Io): string | undefined {
 export function inheritedSecretsOf({ env }: Io, { connection }: Settings): string[] {
   const { ENV_CLI_TOKEN: token = '', ENV_CLI_CONNECTION: line = '' } = env;
   const inner = connection?.token ?? /envcli_\w+/.exec(line)?.[0];
-  return inner ? [token, line.trim(), inner] : [token];
+  const headerValues = (env['ENV_CLI_HEADERS']?.match(/(?<==)[^,]+/g) ?? []).map((value) => value.trim());
+  return [token, ...(inner ? [line.trim(), inner] : []), ...headerValues];
 }
 
 /** The runs of the program that have printed the note. A verb can connect several times. */
 const noted = new WeakSet<Io['env']>();
 
 /** Without this note, an administrator who tests a token would act with the rights of an administrator and not notice it. */
-export async function noteIgnoredToken(io: Io, { tls, origins, tokenFile, isRegion = false }: Settings): Promise<void> {
+export async function noteIgnoredToken(io: Io, { endpoint, tls, origins, tokenFile, isRegion = false }: Settings): Promise<void> {
   const variable = tokenVariableOf(io) ?? (tokenFile === undefined ? undefined : '--token-file');
   const isForOneRegion = isRegion && tokenVariableOf(io) !== undefined;
-  if (variable === undefined || (!isForOneRegion && tls !== null && tls.certFile === undefined) || noted.has(io.env)) return;
+  if (variable === undefined || (!isForOneRegion && acceptsToken({ endpoint, tls })) || noted.has(io.env)) return;
   noted.add(io.env);
   const why = isForOneRegion
     ? 'each region has its own credential. Store --token-file in its context'

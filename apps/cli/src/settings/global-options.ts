@@ -30,7 +30,7 @@ export const globalOptions = {
     inContext: true,
     // The API ports of the trial cluster.
     default: '127.0.0.1:7371,127.0.0.1:7372,127.0.0.1:7373',
-    text: 'addresses of members: host:port, separated by commas',
+    text: 'addresses of members, separated by commas: host:port or https://host',
     problem: nonEmptyProblem,
   },
   ca: {

@@ -1,8 +1,9 @@
 import { existsSync } from 'node:fs';
 import { isAbsolute } from 'node:path';
 
-import type { Consistency, TlsSettings } from '@env-cli/client';
+import { type Consistency, isUrl, type TlsSettings } from '@env-cli/client';
 import {
+  addressesOfConnection,
   type Connection,
   connectionIn,
   connectionPrefix,
@@ -128,7 +129,7 @@ export function readOwnSettings(flags: Flags, env: Env): Settings {
   ) as Record<OptionName, Origin>;
   if (connection !== null) {
     const from = connectionVariableOf(env)!;
-    origins.endpoint = { value: connection.endpoints.join(), kind: 'variable', from };
+    origins.endpoint = { value: addressesOfConnection(connection).join(), kind: 'variable', from };
     if (origins.namespace.from === 'default') origins.namespace = { value: connection.namespace, kind: 'variable', from };
   }
   for (const option of optionNames) {
@@ -140,10 +141,11 @@ export function readOwnSettings(flags: Flags, env: Env): Settings {
   const tokenFile =
     flags.tokenFile ?? (nonEmpty(env['ENV_CLI_TOKEN']) === undefined ? explicitValue(origins.tokenFile) : undefined);
   // This time includes the first token, for which a cloud can need several calls. A token file can appear later.
-  const connectTimeoutMs = origins.timeout.from === 'default' && !env['ENV_CLI_IDENTITY'] ? connectTimeoutMsDefault : timeoutMs;
+  const isQuick = origins.timeout.from === 'default' && !env['ENV_CLI_IDENTITY'] && !usesUrl(origins.endpoint.value);
+  const connectTimeoutMs = isQuick ? connectTimeoutMsDefault : timeoutMs;
   return {
     endpoint: origins.endpoint.value,
-    tls: connection?.tls ? { ca: connection.ca, ...tlsOf(origins) } : tlsOf(origins),
+    tls: connection?.tls ? { ...trustOf(connection, origins), ...tlsOf(origins) } : tlsOf(origins),
     connection,
     tokenFile,
     regions: [],
@@ -188,9 +190,18 @@ function explicitValue({ value, from }: Origin): string | undefined {
   return from === 'default' ? undefined : value;
 }
 
-function tlsOf({ ca, cert, key }: Settings['origins']): TlsSettings | null {
+/** Whether the endpoint is the HTTP port. It always has TLS, takes only tokens, and gives no way to single members. */
+export function usesUrl(endpoint: string): boolean {
+  return endpoint.split(',').some(isUrl);
+}
+
+function trustOf({ ca, systemCas, webSocket }: Connection, origins: Settings['origins']): TlsSettings {
+  return { ca, ...(webSocket && systemCas && origins.ca.from === 'default' && { systemCas }) };
+}
+
+function tlsOf({ endpoint, ca, cert, key }: Settings['origins']): TlsSettings | null {
   const [caFile, certFile, keyFile] = [explicitValue(ca), explicitValue(cert), explicitValue(key)];
-  if (caFile === undefined && certFile === undefined && keyFile === undefined) return null;
+  if (caFile === undefined && certFile === undefined && keyFile === undefined) return usesUrl(endpoint.value) ? {} : null;
   return {
     ...(caFile !== undefined && { caFile }),
     ...(certFile !== undefined && { certFile }),

@@ -1,4 +1,4 @@
-import { type Connection, httpAddressOf } from '@env-cli/support';
+import { type Connection, httpAddressOf, webSocketFieldsOf } from '@env-cli/support';
 
 import { api } from '../api/clients.ts';
 import { loginState, postLogin } from '../api/login.ts';
@@ -16,6 +16,8 @@ export async function readConnection(canInspect: boolean): Promise<Connection> {
     api.access.loginOptions({}),
     canInspect && !isLocal ? api.cluster.members({}) : null,
   ]);
+  if (endpoint.startsWith('https://'))
+    return { ...webSocketFieldsOf(addressesIn(endpoint)), namespace, tls: true, ca, systemCas: false, token: '' };
   const others = cluster?.members.slice(0, membersMax).map(({ apiAddress }) => apiAddress) ?? [];
   const endpoints = endpointsIn([endpoint, ...others].join());
   const direct = endpoints.flatMap((each) => httpAddressOf(each, { port, isLoopback }, true) ?? []);

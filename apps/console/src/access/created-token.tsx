@@ -1,4 +1,4 @@
-import { type Connection, formatConnection } from '@env-cli/support';
+import { type Connection, formatConnection, webSocketFieldsOf } from '@env-cli/support';
 import { useQuery } from '@tanstack/react-query';
 import { Download } from 'lucide-react';
 import { type ReactNode, useState } from 'react';
@@ -16,7 +16,8 @@ import { addressesIn, endpointsIn } from './cluster-connection.ts';
 export function CertificateWarning(): ReactNode {
   const { data } = useQuery({ queryKey: ['access', 'login'], queryFn: () => api.access.loginOptions({}) });
   return (
-    data?.certificateRequired && (
+    data?.certificateRequired &&
+    data.proxyUrl === '' && (
       <Callout tone="warn">
         The members require client certificates, so no client can connect with a token alone. Start them with{' '}
         <code>--client-certificates optional</code>.
@@ -33,7 +34,9 @@ export function CreatedToken({ connection, subject, role, scope }: CreatedTokenP
   const [endpoints, setEndpoints] = useState(connection.endpoints.join(', '));
   const [typedUrls, setUrls] = useState<string | null>(null);
   const urls = typedUrls === null ? connection.urls : addressesIn(typedUrls);
-  const line = lineOf({ ...connection, endpoints: endpointsIn(endpoints), urls, ...(typedUrls !== null && { systemCas: true }) });
+  const { webSocket = false } = connection;
+  const addresses = webSocket ? webSocketFieldsOf(urls) : { endpoints: endpointsIn(endpoints), urls };
+  const line = lineOf({ ...connection, ...addresses, ...(typedUrls !== null && { systemCas: true }) });
   const command = exampleOf(role, scope);
   return (
     <Dialog title="Copy the connection now">
@@ -59,21 +62,23 @@ export function CreatedToken({ connection, subject, role, scope }: CreatedTokenP
         )}
       </p>
       <Command label="Copy the command">{command}</Command>
-      <Input
-        label="gRPC addresses"
-        className="mono"
-        hint="Where env-cli and Node.js reach the members. Copy the line again after a change."
-        value={endpoints}
-        onChange={({ target }) => setEndpoints(target.value)}
-      />
+      {!webSocket && (
+        <Input
+          label="gRPC addresses"
+          className="mono"
+          hint="Where env-cli and Node.js reach the members. Copy the line again after a change."
+          value={endpoints}
+          onChange={({ target }) => setEndpoints(target.value)}
+        />
+      )}
       <Input
         label="HTTP addresses"
         className="mono"
-        hint="Where env-cli-run, Terraform, Python and Go reach them"
+        hint={webSocket ? 'Where all programs reach the cluster' : 'Where env-cli-run, Terraform, Python and Go reach them'}
         value={typedUrls ?? urls.join(', ')}
         onChange={({ target }) => setUrls(target.value)}
       />
-      {endpointsIn(endpoints).length === 1 && (
+      {!webSocket && endpointsIn(endpoints).length === 1 && (
         <small>
           Unless this address is that of a balancer, add the other members, so that programs can start while one is down.
         </small>

@@ -30,7 +30,14 @@ function listenAddresses(options: OptionValues): ListenAddress[] {
     { needsTls: true, key: 'server.peer_listen', flag: 'peer-listen', address: options['server.peer_listen'] },
     ...(options['http.listen'] === null
       ? []
-      : [{ needsTls: true, key: 'http.listen', flag: 'http-listen', address: options['http.listen'] }]),
+      : [
+          {
+            needsTls: !options['http.plain_from_proxy'],
+            key: 'http.listen',
+            flag: 'http-listen',
+            address: options['http.listen'],
+          },
+        ]),
     ...(options['distributed.region'] === ''
       ? []
       : [

@@ -217,6 +217,18 @@ export class Access {
     return { header: headerOf(response.header), denials: response.denials.map(denialOf) };
   }
 
+  /** Like {@link denials}, but the called member asks all members. Equal denials of several members stay separate. Available since 0.8.0. */
+  async denialsOfAll(options: CallOptions = {}): Promise<{
+    readonly header: Header;
+    readonly denials: readonly Denial[];
+    readonly unreached: readonly { readonly memberId: number; readonly error: string }[];
+  }> {
+    const request = create(AccessDenialsRequestSchema, { allMembers: true });
+    const response = await this.#calls.unary(Service.method.denials, request, this.#calls.bounds(options), read);
+    const unreached = response.uncountedMembers.map(({ memberId, error }) => ({ memberId: Number(memberId), error }));
+    return { header: headerOf(response.header), denials: response.denials.map(denialOf), unreached };
+  }
+
   /**
    * Returns the audit records of all members, together with the writes in the history, oldest first. By default, there is no
    * timeout, because members can have many records.

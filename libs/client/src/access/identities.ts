@@ -266,10 +266,19 @@ export class Identities {
   }
 
   /** The HTTP port of the called member. 0 if it has none, and null before version 0.7.0. */
-  async httpPort(options: CallOptions = {}): Promise<{ readonly port: number | null; readonly isLoopback: boolean }> {
+  async httpPort(options: CallOptions = {}): Promise<{
+    readonly port: number | null;
+    readonly isLoopback: boolean;
+    /** Present if the port takes only requests from the proxy with this URL. */
+    readonly proxyUrl?: string;
+  }> {
     const request = create(AccessLoginOptionsRequestSchema);
     const response = await this.#calls.unary(Service.method.loginOptions, request, this.#calls.bounds(options), read);
-    return { port: response.httpPort ?? null, isLoopback: response.httpLoopback };
+    return {
+      port: response.httpPort ?? null,
+      isLoopback: response.httpLoopback,
+      ...(response.proxyUrl && { proxyUrl: response.proxyUrl }),
+    };
   }
 
   /** Whether the called member refuses connections without a client certificate, so that a token alone is not enough. */

@@ -1064,7 +1064,7 @@ const credentialsShape: Shape = {
   ],
 };
 const tlsSettingsShape: Shape = {
-  properties: { 'ca?': 'string', 'caFile?': 'string', 'certFile?': 'string', 'keyFile?': 'string' },
+  properties: { 'ca?': 'string', 'systemCas?': 'boolean', 'caFile?': 'string', 'certFile?': 'string', 'keyFile?': 'string' },
 };
 const clientOptionsShape: Shape = {
   properties: {
@@ -1076,6 +1076,7 @@ const clientOptionsShape: Shape = {
     'randomStart?': 'boolean',
     'credentials?': credentialsShape,
     'tls?': tlsSettingsShape,
+    'headers?': { entries: 'string' },
     'keepaliveIntervalMs?': 'limit',
     'attemptMs?': 'number',
     'lazy?': 'boolean',
@@ -1101,6 +1102,7 @@ const routerOptionsShape: Shape = {
     'connectTimeoutMs?': 'limit',
     'followLeader?': 'boolean',
     'randomStart?': 'boolean',
+    'headers?': { entries: 'string' },
     'keepaliveIntervalMs?': 'limit',
     'attemptMs?': 'number',
     'backoff?': { properties: { 'initialMs?': 'number', 'maxMs?': 'limit' } },
@@ -1121,6 +1123,7 @@ export const functionSignatures = {
   connectRegions: { rejects: true, parameters: { regions: { items: regionEndpointShape }, 'options?': routerOptionsShape } },
   generateSecret: { rejects: false, parameters: { 'options?': generateOptionsShape } },
   historyOfToken: { rejects: false, parameters: { token: 'string' } },
+  isUrl: { rejects: false, parameters: { address: 'string' } },
   parseAddresses: { rejects: false, parameters: { text: { either: ['string', { items: 'string' }] } } },
   seal: { rejects: false, parameters: { request: sealRequestShape } },
 } satisfies Record<string, Signature>;
@@ -1137,6 +1140,7 @@ export const methodSignatures = {
         'options?': { properties: { 'namespace?': 'string', 'timeoutMs?': 'limit', 'signal?': 'signal', 'address?': 'string' } },
       },
     },
+    denialsOfAll: { rejects: true, parameters: { 'options?': callOptionsShape } },
     audit: { rejects: false, parameters: { 'filter?': auditFilterShape, 'options?': callOptionsShape } },
     auditAnchors: { rejects: true, parameters: { memberId: 'count', 'options?': callOptionsShape } },
   },

@@ -6,9 +6,9 @@ import { EnvCliError } from '../errors/error.ts';
 const portDefault = 7371;
 
 /**
- * Parses member addresses: `host`, `host:port` or `[ipv6]:port`, separated by commas.
+ * Parses member addresses: `host`, `host:port`, `[ipv6]:port` or `https://host`, separated by commas.
  *
- * Returns unique addresses as `host:port`, in their original order. Throws INVALID_FIELD if an address is invalid.
+ * Returns unique addresses as `host:port` or as the origin of a URL, in their original order. Throws INVALID_FIELD if an address is invalid.
  */
 export function parseAddresses(text: string | readonly string[]): readonly string[] {
   const parts = (typeof text === 'string' ? text.split(',') : text).map((part) => part.trim()).filter((part) => part !== '');
@@ -18,7 +18,7 @@ export function parseAddresses(text: string | readonly string[]): readonly strin
 
 function parseAddress(text: string): string {
   if (text.includes(connectionPrefix)) throw refusal('a connection cannot be one of several addresses');
-  if (text.includes('://')) throw refusal(`'${text}' is not a member address: it has a URL scheme`);
+  if (text.includes('://')) return originOf(text);
   const match = /^(?<host>\[[0-9a-fA-F:.%]+\]|[^\s[\]:/@]+)(?::(?<port>\d{1,5}))?$/.exec(text);
   const host = match?.groups?.['host'];
   const port = Number(match?.groups?.['port'] ?? portDefault);
@@ -26,10 +26,24 @@ function parseAddress(text: string): string {
   return `${host}:${port}`;
 }
 
+/** Whether an address is that of the HTTP port, where gRPC runs inside a WebSocket. */
+export function isUrl(address: string): boolean {
+  return /^\s*https:\/\//i.test(address);
+}
+
+function originOf(text: string): string {
+  const url = URL.canParse(text) ? new URL(text) : null;
+  // Such parts can be secret, so no message quotes them.
+  if (/[@?#]/.test(text)) throw refusal('the URL of a cluster cannot have a user, a query or a fragment');
+  if (url?.protocol !== 'https:') throw refusal(`'${text}' is not a member address: a URL must begin with https://`);
+  if (url.pathname !== '/') throw refusal(`'${text}' is not a member address: it has a path. Use ${url.origin}`);
+  return url.origin;
+}
+
 function refusal(message: string): EnvCliError {
   return new EnvCliError({
     reason: 'INVALID_FIELD',
     message,
-    next: "Write addresses as 'host:port', separated by commas, for example 'localhost:7371,localhost:7372'.",
+    next: "Write addresses as 'host:port', separated by commas, for example 'localhost:7371,localhost:7372', or write 'https://host'.",
   });
 }

@@ -26,8 +26,11 @@ import { type ConnectionProblem, EnvCliError } from '../errors/error.ts';
 import { errorOfCall } from '../errors/grpc-errors.ts';
 import type { AccessTokens } from '../credentials/access-tokens.ts';
 import { AcceptedConnections } from './accepted-connections.ts';
+import { isUrl } from './address.ts';
+import type { ConnectFailure } from './connect-failure.ts';
 import { memberCertificateCause, usesTls } from './member-certificate.ts';
 import { isLoopback, securityOf, type TlsOptions } from './tls.ts';
+import { WebSocketWay } from './web-socket-way.ts';
 
 /** Options of every connection. */
 const channelOptions: ChannelOptions = {
@@ -56,6 +59,8 @@ export interface ChannelSettings {
   readonly keepaliveIntervalMs: number;
   /** See `ClientOptions.attemptMs`. */
   readonly attemptMs?: number;
+  /** See `ClientOptions.headers`. */
+  readonly headers?: Readonly<Record<string, string>>;
 }
 
 /** An address that drops packets must not block the others. */
@@ -63,6 +68,9 @@ export const attemptMsDefault = 2000;
 
 /** The client detects a suspended or disconnected member within 4 seconds, even while it waits for a response. */
 export const keepaliveIntervalMsDefault = 2000;
+
+/** An `https://` address can be on the other side of the world, and its handshake has more steps. */
+export const urlTimesMs = { attempt: 10_000, keepaliveInterval: 5_000, pingMin: 15_000 } as const;
 
 /** Maximum delay of a Node.js timer. A longer delay is replaced by 1 ms. */
 const timerMsMax = 2 ** 31 - 1;
@@ -91,20 +99,28 @@ export class Channel {
   readonly address: string;
   readonly #client: Client;
   readonly #settings: ChannelSettings;
+  /** Null for the gRPC port. */
+  readonly #way: WebSocketWay | null;
   #uses = 0;
   #retired = false;
   #isQueued = false;
+  #hasLastingFailure = false;
 
   /** Throws INVALID_FIELD if the files of `tls` cannot be used. */
   constructor(address: string, settings: ChannelSettings) {
     this.address = address;
     this.#settings = settings;
-    const { credentials, options } = securityOf(settings.tls, address);
+    const { tls, tokens, headers, attemptMs = attemptMsDefault } = settings;
+    // With its token, the connection does not share the limits of anonymous ones. A gateway can need this header for itself.
+    const upgradeHeaders = () => ({ ...(tokens?.metadata().getMap() as Record<string, string> | undefined), ...headers });
+    const way = isUrl(address) ? new WebSocketWay(address, tls, upgradeHeaders) : null;
+    this.#way = way;
+    const { credentials, options } = way === null ? securityOf(tls, address) : { credentials: way, options: {} };
     const keepalive = {
       'grpc.keepalive_time_ms': Math.min(settings.keepaliveIntervalMs, timerMsMax),
-      'grpc.keepalive_timeout_ms': settings.attemptMs ?? attemptMsDefault,
+      'grpc.keepalive_timeout_ms': way === null ? attemptMs : Math.max(attemptMs, urlTimesMs.pingMin),
     };
-    this.#client = new Client(targetOf(address), credentials, { ...channelOptions, ...keepalive, ...options });
+    this.#client = new Client(targetOf(way?.firstHop ?? address), credentials, { ...channelOptions, ...keepalive, ...options });
   }
 
   get ready(): boolean {
@@ -117,21 +133,29 @@ export class Channel {
    */
   async connect(timeoutMs: number): Promise<void> {
     const wasQueued = this.#isQueued;
-    const accepted = new AcceptedConnections(this.address);
+    // A proxy accepts each connection, whatever the state of the member is.
+    const accepted = this.#way === null ? new AcceptedConnections(this.address) : null;
     try {
       const outcome = await this.#settle(timeoutMs);
-      this.#isQueued = outcome === 'late' && (wasQueued || (await accepted.exist()));
+      this.#isQueued = outcome === 'late' && accepted !== null && (wasQueued || (await accepted.exist()));
       if (outcome === 'connected') return;
       if (outcome === 'late') {
-        const lookup = pendingLookupOf(this.address);
+        const lookup = pendingLookupOf(this.#way?.firstHop ?? this.address);
         const why = lookup ?? `no connection within ${timeoutMs / 1000} s`;
         throw this.#connectError({ problem: lookup === null ? 'other' : 'dns', why });
       }
     } finally {
-      accepted.end();
+      accepted?.end();
     }
     if (this.#retired) throw this.#connectError({ problem: 'other', why: 'no response to the handshake' });
-    throw this.#connectError(await this.#findCause());
+    const cause = await this.#findCause();
+    this.#hasLastingFailure = cause.isLasting === true;
+    throw this.#connectError(cause);
+  }
+
+  /** Whether {@link connect} has failed because of a setting of a proxy or a member. */
+  get hasLastingFailure(): boolean {
+    return this.#hasLastingFailure;
   }
 
   /** Whether the member has accepted the TCP connection, but did not complete the handshake during {@link connect}. It is busy, or it hangs. */
@@ -162,7 +186,9 @@ export class Channel {
   }
 
   async #findCause(): Promise<ConnectFailure> {
+    if (this.#way?.failure) return this.#way.failure;
     const details = await this.#failureDetails();
+    if (this.#way !== null) return failureAtFirstHop(details, this.#way);
     const { certFile } = this.#settings.tls ?? {};
     // A Node.js server that rejects a client certificate closes the connection after the handshake without an alert. If the
     // member requires a certificate and closed this connection, it rejected the certificate.
@@ -287,17 +313,18 @@ export class Channel {
   /** A token never leaves this machine without encryption. */
   #metadata(): Metadata {
     const { tls, tokens } = this.#settings;
-    return tokens === null || (tls === null && !isLoopback(this.address)) ? new Metadata() : tokens.metadata();
+    const isSafe = tls !== null || this.#way !== null || isLoopback(this.address);
+    return tokens === null || !isSafe ? new Metadata() : tokens.metadata();
   }
 
   /** Marks the channel as in use. Returns a function that ends this use. */
   use(): () => void {
-    this.#uses++;
+    if (this.#uses++ === 0) this.#way?.holdProcess(true);
     let released = false;
     return () => {
       if (released) return;
       released = true;
-      this.#uses--;
+      if (--this.#uses === 0) this.#way?.holdProcess(false);
       if (this.#retired && this.#uses === 0) this.#client.close();
     };
   }
@@ -314,14 +341,6 @@ export class Channel {
     this.#retired = true;
     this.#client.close();
   }
-}
-
-/** Why a connection failed. */
-interface ConnectFailure {
-  readonly problem: ConnectionProblem;
-  readonly why: string;
-  /** One side rejected the certificate of the other. Another attempt would fail as well. */
-  readonly certificateRefused?: true;
 }
 
 /** Time limit in milliseconds for the test connection without a client certificate. */
@@ -369,6 +388,13 @@ function connectFailureOf(details: string): ConnectFailure {
     : { problem: certificateProblem[1], why: certificateProblem[2], certificateRefused: true };
 }
 
+function failureAtFirstHop(details: string, { proxy }: WebSocketWay): ConnectFailure {
+  const failure = connectFailureOf(details);
+  return proxy === null
+    ? failure
+    : { problem: 'proxy', why: `the proxy ${proxy.url.origin} in ${proxy.variable}: ${failure.why}` };
+}
+
 function otherFailureOf(details: string, last: string): ConnectFailure {
   if (details.startsWith('Name resolution failed')) return { problem: 'dns', why: 'the host name cannot be resolved' };
   if (/not yet valid/i.test(last))
@@ -377,7 +403,7 @@ function otherFailureOf(details: string, last: string): ConnectFailure {
   if (/wrong version number|packet length too long|EPROTO/i.test(last))
     return { problem: 'tls', why: 'the member does not use TLS: connect without certificates' };
   if (last.includes('Protocol error'))
-    return { problem: 'other', why: 'no gRPC, as at an HTTP port: use the gRPC port, usually 7371' };
+    return { problem: 'other', why: 'no gRPC, as at an HTTP port: use https://HOST:PORT, or the gRPC port, usually 7371' };
   return { problem: /(?:^| )(?:TLS|certificate)\b/.test(last) ? 'tls' : 'other', why: last === '' ? 'no connection' : last };
 }
 

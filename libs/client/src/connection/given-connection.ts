@@ -1,4 +1,11 @@
-import { type Connection, connectionIn, connectionPrefix, InvalidConnection, parseConnection } from '@env-cli/support';
+import {
+  addressesOfConnection,
+  type Connection,
+  connectionIn,
+  connectionPrefix,
+  InvalidConnection,
+  parseConnection,
+} from '@env-cli/support';
 
 import type { Credentials } from '../credentials/credentials.ts';
 import { EnvCliError } from '../errors/error.ts';
@@ -18,11 +25,16 @@ export function withConnection<T extends Options>(
 ): [readonly string[], T] {
   const line = typeof addresses === 'string' && addresses.includes(connectionPrefix) ? addresses : null;
   if (addresses !== undefined && line === null) return [parseAddresses(addresses), options];
-  const { endpoints, namespace: own, tls, ca, token } = connectionOf(line);
+  const connection = connectionOf(line);
+  const { namespace: own, tls, ca, systemCas, token } = connection;
   const { credentials = 'auto', namespace = (line === null && process.env['ENV_CLI_NAMESPACE']) || own } = options;
-  const usesToken = credentials === 'auto' && token !== '' && options.tls?.certFile === undefined;
-  const secured = tls && { tls: { ca, ...options.tls }, credentials: usesToken ? () => Promise.resolve(token) : credentials };
-  return [parseAddresses(endpoints), { ...options, namespace, ...secured }];
+  const usesToken =
+    credentials === 'auto' && token !== '' && (connection.webSocket === true || options.tls?.certFile === undefined);
+  const secured = tls && {
+    tls: { ca, ...(systemCas && options.tls?.caFile === undefined && { systemCas }), ...options.tls },
+    credentials: usesToken ? () => Promise.resolve(token) : credentials,
+  };
+  return [parseAddresses(addressesOfConnection(connection)), { ...options, namespace, ...secured }];
 }
 
 function connectionOf(line: string | null): Connection {

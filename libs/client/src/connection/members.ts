@@ -2,6 +2,7 @@ import { create } from '@bufbuild/protobuf';
 import { lookUpAhead, pendingLookupOf } from '@env-cli/host-lookup';
 import { Consistency, Environments } from '@env-cli/wire';
 
+import { isUrl } from './address.ts';
 import { backoffMs, type BackoffOptions } from './backoff.ts';
 import { boundsFrom, expiredError, within, type Bounds } from '../calls/bounds.ts';
 import { Channel, type ChannelSettings } from './channel.ts';
@@ -53,6 +54,8 @@ const nextSteps = {
 export class Members {
   readonly #configured: readonly string[];
   readonly #options: MembersOptions;
+  /** False with an `https://` address. The members' own addresses then belong to another network, and have other certificates. */
+  readonly #reachesMembers: boolean;
   #next: number;
   #current: Channel | null = null;
   #leader: string | null = null;
@@ -74,12 +77,18 @@ export class Members {
   /** Why there is no access token. */
   #tokenError: EnvCliError | null = null;
   #isWaitingForToken = false;
+  /**
+   * The addresses that a proxy or a member refuses because of its settings. Null after the first connection, because a proxy that
+   * restarts can respond in the same way.
+   */
+  #misconfigured: Set<string> | null = new Set();
   /** The error of the last attempt for each address. */
   readonly #lastErrors = new Map<string, EnvCliError>();
 
   constructor(configured: readonly string[], options: MembersOptions) {
     this.#configured = configured;
     this.#options = options;
+    this.#reachesMembers = !configured.some(isUrl);
     this.#next = options.randomStart === true ? this.#randomPosition() : 0;
   }
 
@@ -121,6 +130,11 @@ export class Members {
   /** Connects to one specific member. The caller closes the channel. */
   async connectTo(address: string, bounds: Bounds): Promise<Channel> {
     this.#assertOpen();
+    // On this machine, such an address can belong to any program, which must not get the token.
+    if (!this.#reachesMembers && !isUrl(address)) {
+      const message = `${address}: a client of an https:// address does not connect to single members`;
+      throw new EnvCliError({ reason: 'UNREACHABLE', message, next: 'Use another client for this address.' });
+    }
     await this.#options.tokens?.ready();
     await within(bounds, lookUpAhead(address), () => {
       const message = `${address}: ${pendingLookupOf(address)}`;
@@ -157,12 +171,13 @@ export class Members {
     this.#distances = null;
     if (leaderAddress === '' || !this.#options.followLeader) return;
     this.#leader = leaderAddress;
-    const isDue = ++this.#responses === responsesBeforeMove + 1 || (this.#hasWritten && this.#responses > responsesBeforeMove);
+    const seeksLeader = this.#hasWritten && this.#reachesMembers;
+    const isDue = ++this.#responses === responsesBeforeMove + 1 || (seeksLeader && this.#responses > responsesBeforeMove);
     if (!isDue || this.#current === null || this.#isSwitching) return;
-    const address = this.#hasWritten ? leaderAddress : this.#configured[this.#randomPosition()]!;
+    const address = seeksLeader ? leaderAddress : this.#configured[this.#randomPosition()]!;
     if (this.#current.address === address || this.#isAvoided(address)) return;
     this.#isSwitching = true;
-    void this.#switchTo(address, this.#hasWritten ? null : leaderAddress).finally(() => {
+    void this.#switchTo(address, seeksLeader ? null : leaderAddress).finally(() => {
       this.#isSwitching = false;
     });
   }
@@ -270,7 +285,8 @@ export class Members {
         }
         if (channel !== null) return (this.#current = channel);
         // A rejected certificate stays invalid. Other errors can be temporary.
-        if (this.#waiters === 0 || this.#certificateRefused) throw this.#unreachable();
+        const isHopeless = this.#certificateRefused || this.#misconfigured?.size === this.#configured.length;
+        if (this.#waiters === 0 || isHopeless) throw this.#unreachable();
         // A round with a queued connection lasts a whole attempt.
         if (this.#queued.isEmpty || this.#tokenError !== null) await this.#pause(rounds);
       }
@@ -330,9 +346,11 @@ export class Members {
     try {
       await channel.connect(this.#options.attemptMs);
       this.#lastErrors.delete(channel.address);
+      this.#misconfigured = null;
       return true;
     } catch (error) {
       if (!isAbandoned()) this.#lastErrors.set(channel.address, error as EnvCliError);
+      this.#misconfigured?.[channel.hasLastingFailure ? 'add' : 'delete'](channel.address);
       return false;
     } finally {
       this.#onClose.delete(giveUp);
@@ -354,7 +372,8 @@ export class Members {
   /** All known addresses without duplicates: measured members by their distance, then the leader and the configured ones. */
   #addressesInOrder(): string[] {
     const configured = [...this.#configured.slice(this.#next), ...this.#configured.slice(0, this.#next)];
-    const leader = this.#leader === null || !this.#options.followLeader || this.#isAvoided(this.#leader) ? [] : [this.#leader];
+    const canFollow = this.#options.followLeader && this.#reachesMembers;
+    const leader = this.#leader === null || !canFollow || this.#isAvoided(this.#leader) ? [] : [this.#leader];
     const others = this.#hasWritten ? [...leader, ...configured] : [...configured, ...leader];
     return [...new Set([...(this.#distances?.addresses ?? []), ...others])];
   }
@@ -381,6 +400,8 @@ export class Members {
   }
 
   get #certificateRefused(): boolean {
+    // Traefik shows a certificate of its own for a moment while it restarts.
+    if (!this.#reachesMembers && this.#misconfigured === null) return false;
     return [...this.#lastErrors.values()].some(({ reason }) => reason === 'CERTIFICATE_REFUSED');
   }
 

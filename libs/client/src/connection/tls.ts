@@ -19,6 +19,8 @@ export interface TlsOptions {
 export interface TlsSettings extends TlsOptions {
   /** The certificates (PEM) of the CAs, if `caFile` is not set. */
   readonly ca?: string;
+  /** Whether the CAs of the system can also certify an `https://` address. Defaults to true without a CA, and otherwise to false. */
+  readonly systemCas?: boolean;
 }
 
 /**
@@ -37,6 +39,17 @@ export interface Security {
  */
 export function securityOf(tls: TlsSettings | null, address: string): Security {
   if (tls === null) return { credentials: credentials.createInsecure(), options: {} };
+  const host = address.slice(0, address.lastIndexOf(':')).replace(/^\[|\]$/g, '');
+  return {
+    credentials: withTlsFiles(tls, (files) => credentialsOf(files, host)),
+    options: isIP(host) === 0 ? {} : { 'grpc.ssl_target_name_override': placeholderServerName },
+  };
+}
+
+export type TlsFiles = Pair & { readonly ca: Pair['cert'] };
+
+/** Passes the present contents of the files to `use`. Throws INVALID_FIELD if a file cannot be read, or if `use` throws. */
+export function withTlsFiles<T>(tls: TlsSettings, use: (files: TlsFiles) => T): T {
   const { caFile, certFile, keyFile } = tls;
   if ((certFile === undefined) !== (keyFile === undefined)) {
     throw refusal(
@@ -49,13 +62,8 @@ export function securityOf(tls: TlsSettings | null, address: string): Security {
     read(certFile, 'cert'),
     read(keyFile, 'key'),
   ];
-  const host = address.slice(0, address.lastIndexOf(':')).replace(/^\[|\]$/g, '');
-  const isIpAddress = isIP(host) !== 0;
   try {
-    return {
-      credentials: withMatchingPair(tls, { cert, key }, (pair) => credentialsOf({ ca, ...pair }, host)),
-      options: isIpAddress ? { 'grpc.ssl_target_name_override': placeholderServerName } : {},
-    };
+    return withMatchingPair(tls, { cert, key }, (pair) => use({ ca, ...pair }));
   } catch (error) {
     // Both PEM formats of encrypted keys contain this word in their first lines.
     if (key?.includes('ENCRYPTED') === true) {
@@ -76,7 +84,7 @@ type Pair = Readonly<Record<'cert' | 'key', Buffer | null | undefined>>;
 const recentCredentials = new Map<string, { readonly files: readonly Pair['key'][]; readonly credentials: ChannelCredentials }>();
 const recentCredentialsMax = 64;
 
-function credentialsOf({ ca, cert, key }: Pair & { readonly ca: Pair['cert'] }, host: string): ChannelCredentials {
+function credentialsOf({ ca, cert, key }: TlsFiles, host: string): ChannelCredentials {
   const files = [ca, cert, key];
   const recent = recentCredentials.get(host);
   if (recent?.files.every((file, at) => (file && files[at] ? file.equals(files[at]) : file === files[at])) === true)

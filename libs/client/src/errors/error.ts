@@ -24,10 +24,18 @@ export const noDetails: ErrorDetails = { metadata: {}, violations: [], precondit
  * - `client-certificate`: the member has rejected the certificate of the client.
  * - `member-certificate-expired`: the certificate of the member, or that of its CA, has expired.
  * - `tls`: another problem of the handshake.
+ * - `proxy`: a proxy does not pass the WebSocket of an `https://` address on, or the member refuses what it passes.
  * - `other`: for example a closed port, or no response.
  */
 export type ConnectionProblem =
-  'dns' | 'tls-required' | 'certificate-required' | 'client-certificate' | 'member-certificate-expired' | 'tls' | 'other';
+  | 'dns'
+  | 'tls-required'
+  | 'certificate-required'
+  | 'client-certificate'
+  | 'member-certificate-expired'
+  | 'tls'
+  | 'proxy'
+  | 'other';
 
 /** The last attempt to connect to an address. */
 export interface FailedConnection {

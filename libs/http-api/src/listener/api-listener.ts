@@ -4,8 +4,10 @@ import { createSecureServer, Http2ServerRequest } from 'node:http2';
 import type { AddressInfo, Server, Socket } from 'node:net';
 import type { SecureContextOptions, TlsOptions, TLSSocket } from 'node:tls';
 
-import type { Admission } from '../admission.ts';
-import type { Connection } from '../backend.ts';
+import { webSocketPath } from '@env-cli/wire';
+
+import type { Admission, NoteCaller } from '../admission.ts';
+import type { Caller, Connection } from '../backend.ts';
 import { Failure, refusal, tooBusy } from '../failure.ts';
 import { limits } from '../limits.ts';
 import { BufferedBodies } from './buffered-bodies.ts';
@@ -13,8 +15,10 @@ import { Callers } from './callers.ts';
 import { Connections, type OpenConnection, type OpenRequest } from './connections.ts';
 import { Conversions } from './conversions.ts';
 import { Exchange, type Resources, type Route } from './exchange.ts';
-import { requireKnownHost, requireSameOrigin, type Site } from './guards.ts';
-import { type ParserError, UnparsedRequests } from './unparsed-requests.ts';
+import { requireEncryptedWay, requireKnownHost, requireProgramWithTls, requireSameOrigin, type Site } from './guards.ts';
+import { type ParserError, responseOf, UnparsedRequests } from './unparsed-requests.ts';
+import { UnprovenShare } from './unproven-share.ts';
+import { canUpgrade, missedUpgradeRoute, type UpgradeOptions, Upgrades } from './upgrades.ts';
 
 interface ListenerTls {
   readonly options: TlsOptions;
@@ -25,6 +29,10 @@ export interface ListenerOptions {
   readonly routes: readonly Route[];
   /** Null: HTTP/1.1 without encryption. */
   readonly tls: ListenerTls | null;
+  /** Without `tls`: serves only requests that a trusted proxy has received with TLS. It needs `publicUrl`. */
+  readonly plainFromProxy?: boolean;
+  /** Without it, the listener accepts no WebSocket. */
+  readonly grpc?: UpgradeOptions;
   /** Without it, the listener rejects connections above its own limit. */
   readonly admission?: Admission;
   readonly publicUrl: URL | null;
@@ -54,19 +62,29 @@ export class ApiListener {
   /** Also those in a handshake. */
   readonly #sockets = new Set<Socket>();
   readonly #resources: Resources = { conversions: new Conversions(), bodies: new BufferedBodies() };
+  readonly #routes: readonly Route[];
+  readonly #upgrades: Upgrades | null;
+  readonly #unproven = {
+    requests: new UnprovenShare(limits.unprovenRequestsMax),
+    reads: new UnprovenShare(limits.unprovenReadsMax),
+  } as const;
   readonly #counts: Record<string, number> = {};
   #requestCount = 0;
   #timer: NodeJS.Timeout | undefined;
   #onDrained: (() => void) | undefined;
 
   constructor(options: ListenerOptions) {
-    const { admission } = options;
+    const { admission, grpc } = options;
     this.#options = options;
-    this.#site = { hasTls: options.tls !== null, publicUrl: options.publicUrl };
+    const encryption = options.tls !== null ? 'own' : options.plainFromProxy === true ? 'proxy' : 'none';
+    this.#site = { encryption, publicUrl: options.publicUrl };
+    this.#routes = grpc === undefined ? options.routes : [...options.routes, missedUpgradeRoute];
+    this.#upgrades = grpc !== undefined && canUpgrade ? new Upgrades(grpc) : null;
     this.#callers = new Callers(options.trustedProxies);
     this.#connections = new Connections(admission, (host) => this.#callers.isProxy(host));
     // Node.js applies and announces one time for all clients. With proxies there are two, so only `closeIdle` applies them.
-    const http1Options = { ...http1Limits, keepAliveTimeout: options.trustedProxies.length === 0 ? limits.idleMsMax : 0 };
+    const keepAliveTimeout = options.trustedProxies.length === 0 ? limits.idleMsMax : 0;
+    const http1Options = { ...http1Limits, keepAliveTimeout };
     this.#server =
       options.tls === null
         ? createServer({ ...socketOptions, ...http1Options }).on('connection', (socket) => this.#connections.add(socket))
@@ -79,6 +97,11 @@ export class ApiListener {
       if (open === undefined) response.destroy();
       else this.#receive(request, response, open);
     });
+    if (this.#upgrades !== null) {
+      // With HTTP/2, Node.js 22 takes this option only as a property.
+      Object.assign(this.#server, { shouldUpgradeCallback: ({ url }: IncomingMessage) => url === webSocketPath });
+      this.#server.on('upgrade', (request: IncomingMessage, _socket, head: Buffer) => void this.#upgrade(request, head));
+    }
     const unparsed = new UnparsedRequests((request, response, open) => this.#receive(request, response, open));
     this.#server.on('clientError', (error: ParserError, socket: Socket) =>
       unparsed.handle(error, socket, this.#connections.open.get(socket)),
@@ -110,17 +133,26 @@ export class ApiListener {
       this.#timer = setTimeout(resolve, this.#requestCount === 0 ? 0 : drainMs);
     });
     clearTimeout(this.#timer);
-    for (const socket of this.#sockets) socket.destroy();
+    // The gRPC server stops later, and gives its calls their own time.
+    const upgraded = new Set(this.#webSockets().map(({ host, port }) => `${host}:${port}`));
+    for (const socket of this.#sockets) if (!upgraded.has(`${socket.remoteAddress}:${socket.remotePort}`)) socket.destroy();
   }
 
   /** Values for metrics. */
   figures(): Record<string, number> {
+    const { requests, reads } = this.#unproven;
     return {
       http_connections: this.#sockets.size,
       http_requests_open: this.#requestCount,
-      http_buffered_bytes: this.#resources.bodies.bytes,
+      http_buffered_bytes: this.#resources.bodies.bytes + this.#resources.bodies.unprovenBytes,
+      http_web_sockets: this.#webSockets().length,
+      http_unproven_evicted_total: requests.evictedCount + reads.evictedCount + (this.#upgrades?.share.evictedCount ?? 0),
       ...this.#counts,
     };
+  }
+
+  #webSockets(): OpenConnection[] {
+    return [...this.#connections.open.values()].filter(({ isUpgraded }) => isUpgraded);
   }
 
   #secureServer(tls: ListenerTls, http1Options: ServerOptions): Server {
@@ -147,14 +179,24 @@ export class ApiListener {
   }
 
   #receive(request: IncomingMessage, response: ServerResponse, open: OpenConnection): void {
-    const exchange = new Exchange(request, response, this.#callers.of(request.headers, open), this.#resources);
-    const route = this.#options.routes.find((each) => each.matches(exchange.path));
+    const caller = this.#callerOf(request, open, () => {
+      exchange.isUnproven = false;
+      freePlace?.();
+    });
+    const exchange = new Exchange(request, response, caller, this.#resources);
+    const route = this.#routes.find((each) => each.matches(exchange.path));
+    // Only a member reports proofs, and only with encryption can a caller give one.
+    exchange.isUnproven = this.#site.encryption !== 'none' && this.#options.admission !== undefined;
+    // An evicted request gets no refusal, because its token can be accepted a moment later, and its call executed.
+    const share = this.#unproven[hasTinyBody(request) ? 'reads' : 'requests'];
+    const freePlace = exchange.isUnproven ? share.add(caller.address, () => response.destroy()) : null;
     const end = (): void => {
       if (!open.requests.delete(entry)) return;
+      freePlace?.();
       // Earlier tables of the set keep the entry until the next full collection. It must not keep the request too.
       entry.end = null;
       entry.response = null;
-      open.idleUntilMs = performance.now() + (this.#callers.isProxy(open.host) ? limits.proxyIdleMsMax : limits.idleMsMax);
+      open.idleUntilMs = performance.now() + (open.isProxy ? limits.proxyIdleMsMax : limits.idleMsMax);
       exchange.close();
       this.#count(
         `http_requests_total{route="${route?.name ?? 'unknown'}",status="${response.headersSent ? response.statusCode : 499}"}`,
@@ -166,11 +208,50 @@ export class ApiListener {
     open.add(entry);
     response.on('close', end);
     request.on('aborted', end);
-    this.#serve(exchange, route).catch((error: unknown) => this.#fail(exchange, route, error));
+    this.#serve(exchange, route, open).catch((error: unknown) => this.#fail(exchange, route, error));
   }
 
-  async #serve(exchange: Exchange, route: Route | undefined): Promise<void> {
+  #callerOf({ headers }: IncomingMessage, open: OpenConnection, onProven: () => void): Caller {
+    const noteCaller: NoteCaller = (name, isProven) => {
+      if (isProven) onProven();
+      // At a member without TLS, any call would count as a proof.
+      if (isProven || this.#site.encryption !== 'proxy') open.noteCaller?.(name, isProven);
+    };
+    return this.#callers.of(headers, { connection: open.connection, host: open.host, port: open.port, noteCaller });
+  }
+
+  async #upgrade(request: IncomingMessage, head: Buffer): Promise<void> {
+    const { headers, socket } = request;
+    const ended = new AbortController();
+    socket.on('error', () => socket.destroy());
+    const open = this.#connections.open.get(socket);
+    // The response to an earlier request would be mixed with the frames.
+    if (open === undefined || open.isBusy()) return void socket.destroy();
+    const caller = this.#callerOf(request, open, () => undefined);
+    const freePlace = this.#unproven.reads.add(caller.address, () => socket.destroy());
+    open.idleUntilMs = performance.now() + limits.receiveMsMax;
+    let status = 400;
+    try {
+      requireEncryptedWay(headers, open, this.#site);
+      requireProgramWithTls(headers, this.#site);
+      const isProven = await this.#upgrades!.isProven(caller, ended.signal);
+      if (!this.#server.listening) throw stopping();
+      open.isUpgraded = this.#upgrades!.accept(request, head, caller, isProven);
+      if (open.isUpgraded) status = 101;
+    } catch (error) {
+      const failure = this.#failureOf(error);
+      status = failure.httpStatus;
+      socket.end(responseOf(status, JSON.stringify(failure)), () => socket.destroy());
+    } finally {
+      ended.abort();
+      freePlace();
+      this.#count(`http_requests_total{route="${missedUpgradeRoute.name}",status="${status}"}`);
+    }
+  }
+
+  async #serve(exchange: Exchange, route: Route | undefined, open: OpenConnection): Promise<void> {
     const { headers, method } = exchange.request;
+    if (route?.isForProbes !== true) requireEncryptedWay(headers, open, this.#site);
     requireKnownHost(headers, this.#site);
     if (route?.isPublic !== true) requireSameOrigin(headers, this.#site);
     if (route === undefined)
@@ -179,14 +260,22 @@ export class ApiListener {
       exchange.response.setHeader('allow', route.methods.join(', '));
       throw refusal('REQUEST_UNSUPPORTED', `this path does not take the HTTP method. Use ${route.methods[0]}`, 405);
     }
-    if (!this.#server.listening) throw refusal('STOPPING', 'the member is stopping. Use another member');
-    if (this.#requestCount > limits.requestsMax) throw tooBusy(`${limits.requestsMax} HTTP requests are open`);
+    if (!this.#server.listening) throw stopping();
+    const { requests, reads } = this.#unproven;
+    // This request counts in any case, because it can still prove an identity.
+    const openCount = this.#requestCount - requests.count - reads.count + Number(exchange.isUnproven);
+    if (openCount > limits.requestsMax) throw tooBusy(`${limits.requestsMax} HTTP requests are open`);
     await route.serve(exchange);
   }
 
+  #failureOf(error: unknown): Failure {
+    if (error instanceof Failure) return error;
+    this.#options.onFault(error);
+    return refusal('INTERNAL', 'internal error. Please report it with the log');
+  }
+
   #fail(exchange: Exchange, route: Route | undefined, error: unknown): void {
-    const failure = error instanceof Failure ? error : refusal('INTERNAL', 'internal error. Please report it with the log');
-    if (failure !== error) this.#options.onFault(error);
+    const failure = this.#failureOf(error);
     const { response } = exchange;
     if (response.headersSent) {
       if (!response.writableEnded) response.destroy();
@@ -200,6 +289,15 @@ export class ApiListener {
   #count(series: string): void {
     this.#counts[series] = (this.#counts[series] ?? 0) + 1;
   }
+}
+
+/** No route reads the body of a GET. With HTTP/2, it has no length either. */
+function hasTinyBody({ method, headers }: IncomingMessage): boolean {
+  return method === 'GET' || Number(headers['content-length']) <= limits.tinyBodyBytesMax;
+}
+
+function stopping(): Failure {
+  return refusal('STOPPING', 'the member is stopping. Use another member');
 }
 
 function connectionOf(request: IncomingMessage | Http2ServerRequest): Connection {

@@ -4,6 +4,8 @@ import { limits } from '../limits.ts';
 /** Counts the bodies in memory, in total and for each client. */
 export class BufferedBodies {
   bytes = 0;
+  /** The bodies of callers that had not proved an identity yet. They are not part of {@link bytes}. */
+  unprovenBytes = 0;
   readonly #byClient = new Map<string, number>();
 
   /** Throws TOO_BUSY if the client cannot add these bytes. */

@@ -19,7 +19,9 @@ export class OpenConnection implements ConnectionProtocol {
   readonly noteCaller: NoteCaller | undefined;
   /** Without a request, the connection is closed at this time of `performance.now()`. */
   idleUntilMs: number = performance.now() + limits.receiveMsMax;
-  readonly #isOfProxy: boolean;
+  readonly isProxy: boolean;
+  /** Whether it has become a WebSocket. The gRPC server then decides when it ends. */
+  isUpgraded = false;
   #endsAfterResponse = false;
 
   constructor(connection: Connection, admission: Admission | undefined, isProxy: (host: string) => boolean) {
@@ -27,7 +29,7 @@ export class OpenConnection implements ConnectionProtocol {
     this.connection = connection;
     this.host = socket.remoteAddress ?? 'unknown';
     this.port = socket.remotePort ?? 0;
-    this.#isOfProxy = isProxy(this.host);
+    this.isProxy = isProxy(this.host);
     this.noteCaller = admission?.attach(socket, this);
   }
 
@@ -44,7 +46,7 @@ export class OpenConnection implements ConnectionProtocol {
   renew(): void {
     if (!(this.connection instanceof Socket)) {
       // Envoy fails the requests that cross a GOAWAY.
-      if (!this.#isOfProxy) this.connection.close();
+      if (!this.isProxy) this.connection.close();
       return;
     }
     this.#endsAfterResponse = true;
@@ -82,8 +84,8 @@ export class Connections {
 
   /** The timeouts of Node.js miss a client of HTTP/2 that sends only pings or parts of headers. */
   closeIdle(nowMs: number): void {
-    for (const { connection, requests, idleUntilMs } of this.open.values())
-      if (requests.size === 0 && nowMs >= idleUntilMs) connection.destroy();
+    for (const { connection, requests, idleUntilMs, isUpgraded } of this.open.values())
+      if (!isUpgraded && requests.size === 0 && nowMs >= idleUntilMs) connection.destroy();
   }
 
   /** Asks the clients of HTTP/2 to send no further requests. */

@@ -13,6 +13,8 @@ export interface Route {
   readonly methods: readonly ('GET' | 'HEAD' | 'POST' | 'PUT' | 'PATCH' | 'LIST' | 'DELETE')[];
   /** Set if the responses contain no data of the cluster, so that other sites may link to them. */
   readonly isPublic?: true;
+  /** Set if load balancers call it themselves, without the headers of a proxy. It must take no credential. */
+  readonly isForProbes?: true;
   /** `path` is neither decoded nor normalized. */
   matches(path: string): boolean;
   /** Responds, or throws a `Failure`. */
@@ -48,11 +50,14 @@ export class Exchange {
   readonly path: string;
   /** With its `?`, or empty. */
   readonly query: string;
+  /** The bodies of such requests are small, and their number has its own limit. They take no space from other callers. */
+  isUnproven = false;
   readonly #resources: Resources;
   /** The token, or else the host. A body costs memory and time before its principal is known. */
   readonly #client: string;
   readonly #ended = new AbortController();
   #heldBytes = 0;
+  #unprovenBytes = 0;
   #sendTimer: NodeJS.Timeout | undefined;
   #onSent: (() => void) | undefined;
 
@@ -78,6 +83,11 @@ export class Exchange {
 
   /** Counts bytes as buffered until the end of the request. Throws TOO_BUSY if there is no space. */
   reserve(bytes: number): void {
+    if (this.isUnproven && !this.signal.aborted) {
+      this.#unprovenBytes += bytes;
+      this.#resources.bodies.unprovenBytes += bytes;
+      return;
+    }
     this.#resources.bodies.requireSpace(this.#client, bytes, this.#heldBytes + bytes > limits.smallBodyBytesMax);
     this.hold(bytes);
   }
@@ -125,6 +135,7 @@ export class Exchange {
   /** Releases the resources of the request. */
   close(): void {
     this.hold(-this.#heldBytes);
+    this.#resources.bodies.unprovenBytes -= this.#unprovenBytes;
     clearTimeout(this.#sendTimer);
     this.#ended.abort(requestEnded);
     this.#onSent?.();

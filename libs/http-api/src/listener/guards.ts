@@ -5,7 +5,8 @@ import { refusal } from '../failure.ts';
 
 /** How clients reach the listener. */
 export interface Site {
-  readonly hasTls: boolean;
+  /** `proxy`: a trusted proxy ends TLS, and passes requests on as plain HTTP. */
+  readonly encryption: 'own' | 'proxy' | 'none';
   readonly publicUrl: URL | null;
 }
 
@@ -17,8 +18,8 @@ function hostOf(headers: IncomingHttpHeaders): string {
 }
 
 /** A page can point its own name to this machine (DNS rebinding). With TLS, the browser then refuses the certificate. */
-export function requireKnownHost(headers: IncomingHttpHeaders, { hasTls, publicUrl }: Site): void {
-  if (hasTls) return;
+export function requireKnownHost(headers: IncomingHttpHeaders, { encryption, publicUrl }: Site): void {
+  if (encryption !== 'none') return;
   const name = hostOf(headers).replace(/:\d+$/, '');
   if (localNames.includes(name) || name === publicUrl?.hostname || isIP(name.replace(/^\[(.*)\]$/, '$1')) !== 0) return;
   throw refusal(
@@ -27,13 +28,44 @@ export function requireKnownHost(headers: IncomingHttpHeaders, { hasTls, publicU
   );
 }
 
-export function requireSameOrigin(headers: IncomingHttpHeaders, { hasTls, publicUrl }: Site): void {
+export function requireSameOrigin(headers: IncomingHttpHeaders, { encryption, publicUrl }: Site): void {
+  const scheme = encryption === 'none' ? 'http' : 'https';
   const { origin, 'sec-fetch-site': site = 'same-origin' } = headers;
-  const isOwn =
-    origin === undefined || origin === publicUrl?.origin || origin === `${hasTls ? 'https' : 'http'}://${hostOf(headers)}`;
+  const isOwn = origin === undefined || origin === publicUrl?.origin || origin === `${scheme}://${hostOf(headers)}`;
   if (isOwn && site === 'same-origin') return;
   throw refusal(
     'REQUEST_REFUSED',
     'a browser can call the API only from the console of the same origin. Behind a proxy, set http.public_url',
   );
+}
+
+/** Traefik writes `wss` for a WebSocket. Each proxy of a chain can append its own value. */
+const encryptedSchemes = /^(?:https|wss)(?: *, *(?:https|wss))*$/i;
+
+/** A port for plain HTTP from proxies serves nothing that came another way. `peer` is the other end of the connection. */
+export function requireEncryptedWay(
+  headers: IncomingHttpHeaders,
+  peer: { readonly host: string; readonly isProxy: boolean },
+  { encryption, publicUrl }: Site,
+): void {
+  if (encryption !== 'proxy') return;
+  const scheme = headers['x-forwarded-proto']?.toString();
+  if (peer.isProxy && encryptedSchemes.test(scheme ?? '')) return;
+  const problem = !peer.isProxy
+    ? `the member does not trust ${peer.host.replace(/^::ffff:(?=\d+\.)/, '')} as a proxy. If this is your proxy, add it to http.trusted_proxies`
+    : scheme === undefined
+      ? 'the request has no header X-Forwarded-Proto. Let the proxy set it to https'
+      : 'the header X-Forwarded-Proto says that the request was not encrypted. Let the proxy that ends TLS set it to https';
+  throw refusal('PROXY_MISCONFIGURED', `${problem}. Clients must use ${publicUrl!.origin}`);
+}
+
+/** A page of any site can open a WebSocket, and the browser adds its cookies and its certificate. Only browsers send `Origin`. */
+export function requireProgramWithTls(headers: IncomingHttpHeaders, { encryption }: Site): void {
+  if (headers.origin !== undefined)
+    throw refusal('REQUEST_REFUSED', 'a browser cannot open this WebSocket. Send no header Origin');
+  if (encryption === 'none')
+    throw refusal(
+      'PROXY_MISCONFIGURED',
+      'the member has no TLS, and trusts no proxy to end it. Set http.plain_from_proxy (docs/reverse-proxy.md)',
+    );
 }

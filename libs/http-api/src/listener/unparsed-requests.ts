@@ -72,7 +72,8 @@ export class UnparsedRequests {
   }
 }
 
-function responseOf(status: number, json: string): string {
-  const content = json === '' ? '' : `Content-Type: application/json\r\nContent-Length: ${json.length}\r\n`;
+/** A whole response, for a connection that the parser of Node.js no longer serves. */
+export function responseOf(status: number, json: string): string {
+  const content = json === '' ? '' : `Content-Type: application/json\r\nContent-Length: ${Buffer.byteLength(json)}\r\n`;
   return `HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\nConnection: close\r\n${content}\r\n${json}`;
 }

@@ -11,7 +11,8 @@ import { type ValuesQuery, valuesQueryOf } from './values-query.ts';
 
 export interface ValuesOptions {
   readonly backend: Backend;
-  readonly hasTls: boolean;
+  /** Whether the member or its proxy has TLS. Each caller then needs an identity. */
+  readonly isEncrypted: boolean;
   /** Differs between clusters in which one revision can name different states. */
   readonly historyId: () => string;
   /** Aborts when the member stops. */
@@ -19,7 +20,7 @@ export interface ValuesOptions {
 }
 
 /** `GET /v1/environments/NAME`. It knows no login, so a cookie never counts. */
-export function valuesRoute({ backend, hasTls, historyId, stopping }: ValuesOptions): Route {
+export function valuesRoute({ backend, isEncrypted, historyId, stopping }: ValuesOptions): Route {
   const turns = new Turns();
   return {
     name: 'values',
@@ -27,7 +28,7 @@ export function valuesRoute({ backend, hasTls, historyId, stopping }: ValuesOpti
     matches: (path) => path.startsWith(valuesPath),
     serve: async (exchange) => {
       // A program that is tricked into fetching a URL sends no special header. With TLS, the gate demands a token or a certificate.
-      if (!hasTls && exchange.header('x-env-cli') === undefined)
+      if (!isEncrypted && exchange.header('x-env-cli') === undefined)
         throw refusal('REQUEST_REFUSED', "without TLS, a request for values needs a header. Send 'X-Env-Cli: true'");
       const query = valuesQueryOf(exchange.path, exchange.query);
       const untilMs = performance.now() + query.waitMs;

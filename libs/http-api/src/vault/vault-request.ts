@@ -30,18 +30,18 @@ export class VaultRequest {
   /** The region that serves all further reads, because revisions and page tokens are valid only there. Undefined for this one. */
   #home: string | undefined;
   readonly #backend: Backend;
-  readonly #hasTls: boolean;
+  readonly #isEncrypted: boolean;
   /** Size of the last binary response, which counts as buffered. */
   #bytes = 0;
 
-  constructor(exchange: Exchange, backend: Backend, hasTls: boolean) {
+  constructor(exchange: Exchange, backend: Backend, isEncrypted: boolean) {
     this.exchange = exchange;
     this.method = exchange.request.method;
     this.path = exchange.path.slice('/v1/'.length).replaceAll(/%2F/gi, '/').replace(/\/$/, '');
     this.namespace = exchange.header('x-vault-namespace')?.replaceAll(/^\/|\/$/g, '') ?? '';
     this.token = tokenOf(exchange);
     this.#backend = backend;
-    this.#hasTls = hasTls;
+    this.#isEncrypted = isEncrypted;
   }
 
   async call<M extends DescMethod>(method: M, request: MessageInitShape<M['input']>): Promise<MessageShape<M['output']>> {
@@ -85,7 +85,7 @@ export class VaultRequest {
 
   #caller(): Caller {
     const { token, exchange } = this;
-    if (!this.#hasTls) {
+    if (!this.#isEncrypted) {
       if (token === trialToken) return exchange.caller;
       throw refusal('TOKEN_UNENCRYPTED', `this member has no TLS, so it accepts no access tokens. Use the token "${trialToken}"`);
     }

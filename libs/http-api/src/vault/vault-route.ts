@@ -8,13 +8,13 @@ import { VaultRequest } from './vault-request.ts';
 const mount = { path: 'secret/', type: 'kv', options: { version: '2' } } as const;
 
 /** The reads of Vault's engine KV version 2, and the logins that its clients need. */
-export function vaultRoute(backend: Backend, hasTls: boolean): Route {
+export function vaultRoute(backend: Backend, isEncrypted: boolean): Route {
   return {
     name: 'vault',
     methods: ['GET', 'POST', 'PUT', 'PATCH', 'DELETE', 'LIST'],
     // Unknown paths too, because the listener would respond with 404.
     matches: (path) => path.startsWith('/v1/') && !path.startsWith('/v1/environments'),
-    serve: (exchange) => serve(new VaultRequest(exchange, backend, hasTls)),
+    serve: (exchange) => serve(new VaultRequest(exchange, backend, isEncrypted)),
     respondToFailure,
   };
 }

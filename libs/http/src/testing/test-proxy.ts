@@ -62,7 +62,7 @@ export class TestProxy {
     if (this.refusal !== null) return void client.end(`HTTP/1.1 ${this.refusal} Refused\r\ncontent-length: 0\r\n\r\n`);
     const upstream = connect(Number(incoming.url?.split(':').at(-1)), '127.0.0.1', () => client.write('HTTP/1.1 200 OK\r\n\r\n'));
     // Either side may end the connection at any time, and then the other one ends as well.
-    pipeline(client, upstream, client, () => {});
+    pipeline(client.setMaxListeners(20), upstream, client, () => {});
   }
 
   #record({ url = '', headers }: IncomingMessage): void {

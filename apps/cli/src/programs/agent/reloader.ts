@@ -89,7 +89,7 @@ async function runCommand({ env }: Io, { command, timeoutMs }: Reload & { kind: 
   const child = spawn(command, {
     shell: true,
     detached,
-    env: { ...env, ENV_CLI_TOKEN: undefined, ENV_CLI_CONNECTION: undefined },
+    env: { ...env, ENV_CLI_TOKEN: undefined, ENV_CLI_CONNECTION: undefined, ENV_CLI_HEADERS: undefined },
     stdio: ['ignore', 2, 2],
   });
   const [code, signal] = await once(child, 'exit', { signal: AbortSignal.timeout(Math.ceil(timeoutMs)) }).catch(

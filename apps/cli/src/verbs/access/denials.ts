@@ -1,4 +1,4 @@
-import type { Client, Denial } from '@env-cli/client';
+import { type Client, type Denial, isUrl } from '@env-cli/client';
 import { shellWord } from '@env-cli/support';
 
 import { smallestRoles } from '../../errors/smallest-roles.ts';
@@ -61,15 +61,23 @@ export async function denials(invocation: Invocation): Promise<void> {
 }
 
 /** Asks every member. Equal denials of several members are counted together. */
-export async function denialsOfCluster({ access, cluster }: Client, timeoutMs: number): Promise<ClusterDenials> {
+export async function denialsOfCluster(client: Client, timeoutMs: number): Promise<ClusterDenials> {
+  const found = await (client.parts.addresses.some(isUrl) ? client.access.denialsOfAll() : askEachMember(client, timeoutMs));
+  const byKey = new Map<string, Denial>();
+  for (const denial of found.denials) merge(byKey, denial);
+  return { denials: [...byKey.values()].toSorted((a, b) => timeOf(b) - timeOf(a)), unreached: found.unreached };
+}
+
+/** This also works with members before 0.8.0. */
+async function askEachMember({ access, cluster }: Client, timeoutMs: number): Promise<ClusterDenials> {
   const { members } = await cluster.members();
   const unreached: { memberId: number; error: string }[] = [];
-  const byKey = new Map<string, Denial>();
+  const all: Denial[] = [];
   const ask = async ({ memberId, apiAddress: address }: (typeof members)[number]): Promise<void> => {
     try {
       if (address === '') throw new Error('its API address is not known yet');
       const response = await access.denials({ address, timeoutMs: Math.min(timeoutMs, memberTimeoutMs) });
-      for (const denial of response.denials) merge(byKey, denial);
+      all.push(...response.denials);
     } catch (error) {
       // Every member refuses a client without the right.
       if ((error as { readonly reason?: string }).reason === 'ACCESS_DENIED') throw error;
@@ -77,7 +85,7 @@ export async function denialsOfCluster({ access, cluster }: Client, timeoutMs: n
     }
   };
   await Promise.all(members.map(ask));
-  return { denials: [...byKey.values()].toSorted((a, b) => timeOf(b) - timeOf(a)), unreached };
+  return { denials: all, unreached };
 }
 
 function timeOf({ lastTime }: Denial): number {

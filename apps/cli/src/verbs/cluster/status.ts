@@ -7,6 +7,7 @@ import { printData, printMessage } from '../../output/io.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { cell, formatTable, type Column } from '../../output/table.ts';
 import { formatSize, oneLine } from '../../output/text.ts';
+import { usesUrl } from '../../settings/settings.ts';
 import { formatAlarm } from './alarms.ts';
 import { formatNodeVersions } from './node-versions.ts';
 import { formatQuota } from './quota.ts';
@@ -43,6 +44,10 @@ export async function status(invocation: Invocation): Promise<number> {
     const membership = await client.cluster.members();
     const { settings } = invocation;
     const timeoutMs = settings.origins.timeout.from === 'default' ? memberTimeoutMs : settings.timeoutMs;
+    if (usesUrl(settings.endpoint)) {
+      const reports = await client.cluster.statusOfAll({ timeoutMs: settings.timeoutMs });
+      return { all: reports.members, hidden: [] as MemberStatus[], relayed: null };
+    }
     const asked = await Promise.all(membership.members.map((member) => statusOf(client, member, timeoutMs)));
     // Only the leader knows the backups, and this machine may not reach it.
     const isPartial = asked.some((each) => each.status === null && each.member.connected);

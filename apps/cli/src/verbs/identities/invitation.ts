@@ -1,4 +1,4 @@
-import { connectionPrefix, InvalidConnection, parseConnection } from '@env-cli/support';
+import { addressesOfConnection, connectionPrefix, InvalidConnection, parseConnection } from '@env-cli/support';
 
 import { certificatesIn } from '../../certificates/pem.ts';
 import { type CliError, refusedError } from '../../errors/cli-error.ts';
@@ -11,7 +11,7 @@ export interface Invitation {
   readonly issuer: string;
   readonly issuerUrl: string;
   readonly clientId: string;
-  /** Certificates (PEM). */
+  /** Certificates (PEM). Empty for an `https://` address that a CA of the system certifies. */
   readonly ca: string;
 }
 
@@ -21,7 +21,7 @@ const address = String.raw`(?:[\w.-]{1,253}|\[[\da-fA-F:.]{2,45}\])(?::\d{1,5})?
 
 /** A person reads these values before the decision, so they contain only visible ASCII, and no user name before a host. */
 const patterns = {
-  endpoint: new RegExp(`^${address}(?:,${address}){0,15}$`),
+  endpoint: new RegExp(`^(?:${address}(?:,${address}){0,15}|https://${address}(?:,https://${address}){0,15})$`),
   namespace: /^[\w.-]{1,128}$/,
   issuer: /^[\w.-]{1,128}$/,
   issuerUrl: new RegExp(`^https://${address}(?:/[!-~]{0,512})?$`),
@@ -56,9 +56,12 @@ export function parseInvitation(text: string, source: string): Invitation {
 
 function fieldsOfConnection(line: string, invalid: (what: string) => CliError): Record<string, unknown> {
   try {
-    const { endpoints, namespace, ca, login } = parseConnection(line, 'it');
+    const connection = parseConnection(line, 'it');
+    const { namespace, login, webSocket, systemCas } = connection;
+    // A context has one kind of trust. With both, the CA of the line is that of the members, which the proxy does not use.
+    const ca = webSocket && systemCas ? '' : connection.ca;
     if (login === undefined) throw invalid('it is a connection for programs, which read it from ENV_CLI_CONNECTION');
-    return { ...login, endpoint: endpoints.join(), namespace, ca };
+    return { ...login, endpoint: addressesOfConnection(connection).join(), namespace, ca };
   } catch (error) {
     throw error instanceof InvalidConnection ? invalid(error.message) : error;
   }
@@ -70,8 +73,9 @@ function checked(fields: Readonly<Record<string, unknown>>, invalid: (what: stri
     if (typeof value === 'string' && patterns[name].test(value)) return value;
     throw invalid(`the field ${name} is missing or invalid`);
   };
-  const certificates = certificatesIn(field('ca'));
-  if (certificates.length === 0 || certificates.length > certificatesMax)
+  const isPublic = fields['ca'] === '' && field('endpoint').startsWith('https://');
+  const certificates = isPublic ? [] : certificatesIn(field('ca'));
+  if ((certificates.length === 0 && !isPublic) || certificates.length > certificatesMax)
     throw invalid(`the field ca must contain 1 to ${certificatesMax} certificates`);
   return {
     endpoint: field('endpoint'),

@@ -1,8 +1,10 @@
+import { parseAddresses } from '@env-cli/client';
 import { formatConnection } from '@env-cli/support';
 
 import { usageError } from '../../errors/cli-error.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
 import { printData, printMessage } from '../../output/io.ts';
+import { usesUrl } from '../../settings/settings.ts';
 import { formatInvitation, summaryOf } from './invitation.ts';
 import { noteIfCertificateRequired } from './issuer-notes.ts';
 import { type LoginFlags, selectedIssuer } from './login.ts';
@@ -13,7 +15,7 @@ export type InviteFlags = Pick<LoginFlags, 'issuer'> & ConnectionFlags;
 /** `env-cli invite`. */
 export async function invite(invocation: Invocation, flags: InviteFlags): Promise<void> {
   const { io, settings, output } = invocation;
-  if (output !== 'connection' && !(settings.tls?.caFile ?? settings.tls?.ca))
+  if (output !== 'connection' && !(settings.tls?.caFile ?? settings.tls?.ca) && !usesUrl(settings.endpoint))
     throw usageError('an invitation needs TLS. Set --ca, or use a context with a CA');
   const options = await withClient(invocation, (client) => client.identities.loginOptions());
   const made = await newConnection(invocation, flags);
@@ -23,7 +25,12 @@ export async function invite(invocation: Invocation, flags: InviteFlags): Promis
   };
   if (made === null) {
     const { endpoint, namespace } = settings;
-    const invitation = { endpoint: endpoint.replaceAll(' ', ''), namespace, ...loginOf(), ca: await trustedCaOf(invocation) };
+    const invitation = {
+      endpoint: usesUrl(endpoint) ? parseAddresses(endpoint).join() : endpoint.replaceAll(' ', ''),
+      namespace,
+      ...loginOf(),
+      ca: await trustedCaOf(invocation),
+    };
     await printData(io, formatInvitation(invitation));
     for (const line of summaryOf(invitation)) await printMessage(io, line);
     await printMessage(io, "The invitation contains no secret and gives no rights. Each person runs 'env-cli join NAME FILE'.");

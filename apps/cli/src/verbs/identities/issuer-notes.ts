@@ -13,7 +13,11 @@ const privateHostPattern = /^[^.]+$|^kubernetes\.default$|\.(svc|local|internal)
 export async function noteIfCertificateRequired(invocation: Invocation): Promise<void> {
   // A caller without a certificate shows that members accept tokens.
   if (invocation.settings.tls?.certFile === undefined) return;
-  const isRequired = await withClient(invocation, (client) => client.identities.isCertificateRequired()).catch(() => false);
+  const isRequired = await withClient(
+    invocation,
+    // The port for a proxy never asks for a certificate.
+    async ({ identities }) => (await identities.isCertificateRequired()) && (await identities.httpPort()).proxyUrl === undefined,
+  ).catch(() => false);
   if (!isRequired) return;
   await printMessage(
     invocation.io,

@@ -109,7 +109,7 @@ test('join refuses a flag for the connection', async () => {
 test.each([
   ['format', 'env-cli-invitation/2', 'its format'],
   ['tokenFile', 'token', 'unknown field'],
-  ['endpoint', 'https://a', 'field endpoint'],
+  ['endpoint', 'http://a', 'field endpoint'],
   ['namespace', 1, 'field namespace'],
   ['issuerUrl', 'http://a.example', 'field issuerUrl'],
   ['issuerUrl', 'https://a.example@b.example', 'field issuerUrl'],

@@ -44,7 +44,7 @@ export async function join(
   await loginTo(invocation, invitation, flags);
   const { endpoint, namespace, ca } = invitation;
   const isDefault = Object.keys(readContexts(io.env).contexts).length === 0;
-  addContext(io.env, { name, options: { endpoint, namespace }, files: { ca }, isDefault });
+  addContext(io.env, { name, options: { endpoint, namespace }, files: ca === '' ? {} : { ca }, isDefault });
   const next = isDefault ? 'It is the default.' : `To select it, run 'env-cli context use ${shellWord(name)}'.`;
   await printMessage(io, `Context ${name} was created. ${next}`);
 }
@@ -58,6 +58,10 @@ async function takeNewAuthority(
   const { endpoint = '' } = findContext(readContexts(io.env), name);
   refuseOtherConnection(io, flags);
   const invitation = parseInvitation(await readText(io, file, inputLimits.invitation), inputName(file));
+  if (invitation.ca === '')
+    throw refusedError(
+      `the invitation has no CA, because its address has a public certificate. Nothing was changed. Run 'env-cli context delete ${shellWord(name)}', and join again`,
+    );
   const invited = invitation.endpoint.split(',');
   if (!endpoint.split(',').some((address) => invited.includes(address.trim())))
     throw refusedError(
@@ -79,7 +83,11 @@ async function loginTo(invocation: Invocation, invitation: Invitation, flags: Jo
     // Without variables, the settings contain nothing of another context.
     const invited = {
       ...invocation,
-      settings: { ...readOwnSettings({ endpoint, namespace, ca }, {}), timeoutMs, connectTimeoutMs },
+      settings: {
+        ...readOwnSettings({ endpoint, namespace, ...(invitation.ca !== '' && { ca }) }, {}),
+        timeoutMs,
+        connectTimeoutMs,
+      },
     };
     const options = await withClient(invited, (client) => client.identities.loginOptions(), { credentials: null });
     const option = options.find(({ issuer }) => issuer === invitation.issuer);
@@ -105,7 +113,7 @@ function refuseOtherConnection({ env }: Io, flags: Flags): void {
 /** Contexts with the same endpoint share a login. With another CA, its token could reach another server. */
 function refuseKnownEndpoint({ env }: Io, { endpoint, ca }: Invitation): void {
   for (const [name, context] of Object.entries(readContexts(env).contexts)) {
-    if (context.endpoint === endpoint && (context.ca === undefined || !containsAll(context.ca, ca))) {
+    if (context.endpoint === endpoint && (context.ca === undefined ? ca !== '' : ca === '' || !containsAll(context.ca, ca))) {
       throw refusedError(
         `the context ${name} has the address of the invitation, but not its CA. Nothing was changed. If your administrator confirms the new CA, run 'env-cli join ${shellWord(name)} FILE --new-ca'`,
       );

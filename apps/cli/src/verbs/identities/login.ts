@@ -11,7 +11,7 @@ import { CliError, refusedError, usageError } from '../../errors/cli-error.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
 import { type Io, printMessage } from '../../output/io.ts';
 import { formatTime, oneLine } from '../../output/text.ts';
-import { tokenVariableOf } from '../../settings/credentials.ts';
+import { acceptsToken, tokenVariableOf } from '../../settings/credentials.ts';
 import { discover, issuerErrorText, type IssuerTokens, loginOf, revokeLogin } from '../../settings/login-tokens.ts';
 import { changeLogin, type Login, readLogins, type StoreLogin } from '../../settings/logins.ts';
 import { openBrowser } from './open-browser.ts';
@@ -31,7 +31,7 @@ const callbackPath = '/callback';
 export async function login(invocation: Invocation, flags: LoginFlags): Promise<void> {
   const { settings } = invocation;
   if (settings.tls === null) throw usageError('a login needs TLS. Set --ca, or use a context with a CA');
-  if (settings.tls.certFile !== undefined) {
+  if (!acceptsToken(settings)) {
     throw usageError(
       `the client certificate of ${settings.origins.cert.from} counts more than a login. Select a context without a certificate, and omit --cert and ENV_CLI_CERT`,
     );

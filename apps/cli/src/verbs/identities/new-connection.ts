@@ -1,5 +1,12 @@
-import { parseAddresses } from '@env-cli/client';
-import { type Connection, formatConnection, httpAddressOf, InvalidConnection, isLoopbackHost } from '@env-cli/support';
+import { type Client, isUrl, parseAddresses } from '@env-cli/client';
+import {
+  type Connection,
+  formatConnection,
+  httpAddressOf,
+  InvalidConnection,
+  isLoopbackHost,
+  webSocketFieldsOf,
+} from '@env-cli/support';
 
 import { certificatesIn } from '../../certificates/pem.ts';
 import { usageError } from '../../errors/cli-error.ts';
@@ -7,8 +14,8 @@ import { inputLimits, readInput } from '../../formats/bounded-input.ts';
 import { type Invocation, lazyClient } from '../../invocation.ts';
 
 export interface ConnectionFlags {
-  readonly programEndpoint?: string;
-  readonly programUrl?: string;
+  readonly programEndpoint?: string | undefined;
+  readonly programUrl?: string | undefined;
 }
 
 interface NewConnection {
@@ -32,16 +39,13 @@ export async function newConnection(
     if ((programEndpoint ?? programUrl) === undefined) return null;
     throw usageError('--program-endpoint and --program-url require -o connection');
   }
-  const { endpoint, namespace, tls, connection: own } = invocation.settings;
-  const endpoints = parseAddresses(programEndpoint ?? endpoint);
-  const kept = programEndpoint === undefined && own?.urls.length ? own : null;
-  const given = programUrl?.split(',').map((url) => url.trim().replace(/\/$/, '')) ?? kept?.urls;
-  const { urls, isAssumed } = given ? { urls: given, isAssumed: false } : await httpAddressesOf(invocation, endpoints);
-  const systemCas = programUrl !== undefined || kept?.systemCas === true;
-  const connection = { endpoints, urls, namespace, tls: tls !== null, ca: await trustedCaOf(invocation), systemCas, token: '' };
+  const { namespace, tls } = invocation.settings;
+  const { isAssumed = false, ...addresses } = await addressesOf(invocation, { programEndpoint, programUrl });
+  const { endpoints, urls, webSocket } = addresses;
+  const connection = { ...addresses, namespace, tls: tls !== null, ca: await trustedCaOf(invocation), token: '' };
   requireValid(connection);
   const notes = [
-    `The connection has the addresses ${[...endpoints, ...urls].join(', ')}.`,
+    `The connection has the addresses ${[...(webSocket ? [] : endpoints), ...urls].join(', ')}.`,
     isAssumed && 'The members do not report their HTTP port, so it has the usual one. To name another, use --program-url.',
     urls.length === 0 &&
       'It has no HTTP address, which env-cli-run, Terraform, Python and Go need. Set http.listen on the members, or use --program-url.',
@@ -52,6 +56,28 @@ export async function newConnection(
   return { connection, notes: notes.filter((note) => note !== false) };
 }
 
+type Addresses = Pick<Connection, 'endpoints' | 'urls' | 'webSocket' | 'systemCas'> & { readonly isAssumed?: boolean };
+
+async function addressesOf(invocation: Invocation, { programEndpoint, programUrl }: ConnectionFlags): Promise<Addresses> {
+  const { endpoint, connection: own } = invocation.settings;
+  const endpoints = parseAddresses(programEndpoint ?? endpoint);
+  const kept = programEndpoint === undefined && own?.urls.length ? own : null;
+  const given = programUrl?.split(',').map((url) => url.trim().replace(/\/$/, '')) ?? kept?.urls;
+  const systemCas = programUrl !== undefined || kept?.systemCas === true;
+  if (endpoints.some(isUrl)) {
+    const urls = given ?? endpoints;
+    if (![...endpoints, ...urls].every(isUrl))
+      throw usageError('the addresses of a connection must all be URLs, or all be HOST:PORT. Name them with --program-endpoint');
+    return { ...webSocketFieldsOf(urls), systemCas: systemCas || programEndpoint !== undefined };
+  }
+  if (given === undefined) return { endpoints, ...(await httpAddressesOf(invocation, endpoints)) };
+  const proxied = given.every(isUrl) ? webSocketFieldsOf(given) : null;
+  if (proxied?.endpoints.join() !== endpoints.join()) return { endpoints, urls: given, systemCas };
+  // One port for both kinds of clients can also be that of an ingress with a route for gRPC, which need not pass WebSockets.
+  const { proxyUrl } = await portAt(invocation, endpoint);
+  return { ...(proxyUrl === undefined ? { endpoints, urls: given } : proxied), systemCas };
+}
+
 /** The certificates (PEM) with which this call verifies the members. Empty for those of the system. */
 export async function trustedCaOf({ io, settings: { tls } }: Invocation): Promise<string> {
   if (tls?.caFile === undefined) return tls?.ca ?? '';
@@ -60,22 +86,26 @@ export async function trustedCaOf({ io, settings: { tls } }: Invocation): Promis
   return certificates.map((each) => each.toString()).join('');
 }
 
-/** Asks each member for its port. An address that does not respond gets the port of another member. */
-async function httpAddressesOf(
+async function portAt(
   { settings }: Invocation,
-  endpoints: readonly string[],
-): Promise<{ readonly urls: readonly string[]; readonly isAssumed: boolean }> {
+  endpoint: string,
+  timeoutMs = settings.timeoutMs,
+): ReturnType<Client['identities']['httpPort']> {
+  const client = await lazyClient({ ...settings, endpoint, timeoutMs }, null, { followLeader: false });
+  return await client.identities.httpPort().finally(() => client.close());
+}
+
+/** Asks each member for its port. An address that does not respond gets the port of another member. */
+async function httpAddressesOf(invocation: Invocation, endpoints: readonly string[]): Promise<Omit<Addresses, 'endpoints'>> {
+  const { settings } = invocation;
   const asked = parseAddresses(settings.endpoint);
-  const portAt = async (endpoint: string, timeoutMs: number): Promise<Parameters<typeof httpAddressOf>[1]> => {
-    const client = await lazyClient({ ...settings, endpoint, timeoutMs }, null, { followLeader: false });
-    return await client.identities.httpPort().finally(() => client.close());
-  };
-  const any = await portAt(settings.endpoint, settings.timeoutMs);
+  const any = await portAt(invocation, settings.endpoint);
+  if (any.proxyUrl !== undefined) return { urls: [any.proxyUrl], systemCas: true };
   const ports = await Promise.all(
-    endpoints.map(async (each) => (asked.includes(each) ? await portAt(each, memberMsMax).catch(() => any) : any)),
+    endpoints.map(async (each) => (asked.includes(each) ? await portAt(invocation, each, memberMsMax).catch(() => any) : any)),
   );
   const urls = endpoints.flatMap((each, at) => httpAddressOf(each, ports[at]!, settings.tls !== null) ?? []);
-  return { urls: [...new Set(urls)], isAssumed: ports.some(({ port }) => port === null) };
+  return { urls: [...new Set(urls)], systemCas: false, isAssumed: ports.some(({ port }) => port === null) };
 }
 
 function requireValid(connection: Connection): void {

@@ -61,6 +61,8 @@ export const metricCatalogue: Readonly<Record<string, MetricEntry>> = {
     labels: { resource: '`time`, `connections`, `space`' },
   }),
   http_requests_open: gauge('Open HTTP requests, including streams and requests that wait for a change.'),
+  http_web_sockets: gauge('Open WebSockets at `http.listen`. Each carries one connection of gRPC.'),
+  http_unproven_evicted_total: counter('Requests and WebSockets without an identity that were ended because too many were open.'),
   http_connections: gauge('Open connections at `http.listen`.'),
   http_connections_refused_total: counter('Connections at `http.listen` that were closed because the member had too many.'),
   http_buffered_bytes: gauge('Size of the bodies of open HTTP requests and their responses.'),

@@ -154,19 +154,25 @@ export const optionTable = {
     'http-listen',
     optionalAddress,
     null,
-    'Address of the HTTP API and the console (docs/http.md). It has the TLS settings of the API. If the option is empty, the member opens no such port.',
+    'Address of the HTTP API and the console (docs/http.md). It has the TLS settings of the API, unless `http.plain_from_proxy` is set. If the option is empty, the member opens no such port.',
   ),
   'http.public_url': option(
     'http-public-url',
     optionalBaseUrl,
     '',
-    'Address at which browsers reach the console, without a path. With TLS, it turns on the login (docs/console-login.md).',
+    'Address at which clients and browsers reach the HTTP port, without a path. With TLS at the member or at its proxy, it turns on the login (docs/console-login.md).',
   ),
   'http.trusted_proxies': option(
     'http-trusted-proxies',
     ipRanges,
     [],
     'Proxies whose header `X-Forwarded-For` names the client. Their certificates never identify a caller.',
+  ),
+  'http.plain_from_proxy': option(
+    'http-plain-from-proxy',
+    flag,
+    false,
+    'The HTTP port has no TLS, because a proxy ends it (docs/reverse-proxy.md). The member then serves only requests that come from `http.trusted_proxies` with `X-Forwarded-Proto: https`, and each caller needs a token. `security.client_certificates` does not apply to this port.',
   ),
   'http.client_secret_file': option(
     'http-client-secret-file',

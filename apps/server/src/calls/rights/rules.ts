@@ -355,7 +355,7 @@ const access = {
     requires: 'identity',
     fields: { edits: 'checked', version: 'harmless', reason: 'harmless', dryRun: 'harmless', extendTokens: 'harmless' },
   },
-  denials: { requires: () => forCluster('audit'), fields: {} },
+  denials: { requires: () => forCluster('audit'), fields: { allMembers: 'harmless' } },
   audit: {
     requires: (request) =>
       request.readers

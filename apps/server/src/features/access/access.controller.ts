@@ -7,8 +7,6 @@ import {
   AccessCanIResponseSchema,
   type AccessChangeRequest,
   AccessChangeResponseSchema,
-  type AccessDenialsRequest,
-  AccessDenialsResponseSchema,
   type AccessShowRequest,
   AccessShowResponseSchema,
   type AccessWhoAmIRequest,
@@ -164,25 +162,6 @@ export class AccessController {
       });
     };
     return await (version === 0 ? whileRulesChange(attempt) : attempt());
-  }
-
-  @GrpcMethod(service, 'Denials')
-  denials(_request: AccessDenialsRequest, context: CallContext): Promise<Encoded> {
-    return this.#read(context, 'strong', ({ header }) => {
-      const { rules, mirrors, denials } = this.access;
-      return responseOf(AccessDenialsResponseSchema, header, {
-        denials: denials.newest().map(({ identity, demand, isDryRun, count, lastMs }) => ({
-          principal: identity.principal,
-          verb: demand.verb,
-          namespace: demand.namespace,
-          environment: demand.name,
-          dryRun: isDryRun,
-          count: BigInt(count),
-          lastTime: timestampFromMs(lastMs),
-          granted: new CallerRights(rules, mirrors, identity, () => undefined).meets(demand),
-        })),
-      });
-    });
   }
 
   /** Without a limit, one maintainer could use up the grants of the cluster. */

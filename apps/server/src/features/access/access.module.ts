@@ -9,6 +9,7 @@ import { AccessControl } from '../../calls/rights/access-control.ts';
 import { SECRETS } from '../../calls/secrets/secrets.ts';
 import { MEMBER } from '../../member/member.ts';
 import { AccessController } from './access.controller.ts';
+import { DenialsController } from './denials.controller.ts';
 import { grantEmergencyAccess } from './emergency-access.ts';
 import { EmergencySocket } from './emergency-socket.ts';
 import { ensureFirstAdmin } from './first-admin.ts';
@@ -19,7 +20,7 @@ const endCheckMs = 1_000;
 
 /** Grants, tokens and issuers, the first administrator, and emergency access. */
 @Module({
-  controllers: [AccessController, TokensController],
+  controllers: [AccessController, DenialsController, TokensController],
   providers: [
     background([AccessControl], (access) => ({
       start: () => every(endCheckMs, () => access.followClock()),

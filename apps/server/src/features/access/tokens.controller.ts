@@ -204,6 +204,7 @@ export class TokensController {
           })),
         certificateRequired: this.tls !== null && this.options['security.client_certificates'] === 'required',
         httpPort: this.options['http.listen']?.port ?? 0,
+        proxyUrl: this.options['http.plain_from_proxy'] ? new URL(this.options['http.public_url']).origin : '',
         httpLoopback: isLoopbackHost(this.options['http.listen']?.host ?? ''),
       }),
     );

@@ -13,7 +13,11 @@ export const waitingConnectionsMax = 16_384;
 
 /** grpc-js has no option for the length of the queue, so each bound server listens again. Call it before the first connection. */
 export async function lengthenAcceptQueue(server: Server): Promise<void> {
-  await Promise.all(http2ServersOf(server).map(listenAgain));
+  await Promise.all(
+    http2ServersOf(server)
+      .filter(({ listening }) => listening)
+      .map(listenAgain),
+  );
 }
 
 async function listenAgain(server: Http2Server): Promise<void> {

@@ -1,6 +1,6 @@
-import type { ServerHttp2Session } from 'node:http2';
+import type { ServerHttp2Session, ServerHttp2Stream } from 'node:http2';
 
-import type { CertificateIdentity } from '../../base/tls/certificate-identity.ts';
+import { type CertificateIdentity, noCertificate } from '../../base/tls/certificate-identity.ts';
 import type { TlsIdentity } from '../../base/tls/tls-identity.ts';
 import { GrpcConnection } from './grpc-connection.ts';
 
@@ -12,18 +12,21 @@ export abstract class ConnectionCall {
     this.#tls = tls;
   }
 
-  /** Undefined after the call has ended. */
-  protected abstract connection(): ServerHttp2Session | undefined;
+  /** It has no session after the call has ended. */
+  protected abstract stream(): ServerHttp2Stream;
 
+  /** A WebSocket is encrypted, also at a member without TLS. Its caller needs a token, and cannot claim to be a member. */
   certificate(): CertificateIdentity | null {
-    return this.#tls?.identityOf(this.connection()) ?? null;
+    const stream = this.stream();
+    if (GrpcConnection.isInWebSocket(stream)) return noCertificate;
+    return this.#tls?.identityOf(stream.session as ServerHttp2Session | undefined) ?? null;
   }
 
   clientAddress(): string {
-    return GrpcConnection.of(this.connection())?.address ?? 'unknown';
+    return GrpcConnection.of(this.stream())?.address ?? 'unknown';
   }
 
   noteCaller(name: string, isProven: boolean): void {
-    GrpcConnection.of(this.connection())?.noteCaller(name, isProven);
+    GrpcConnection.of(this.stream())?.noteCaller(name, isProven);
   }
 }

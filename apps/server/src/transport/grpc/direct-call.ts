@@ -1,4 +1,4 @@
-import type { IncomingHttpHeaders, ServerHttp2Session, ServerHttp2Stream } from 'node:http2';
+import type { IncomingHttpHeaders, ServerHttp2Stream } from 'node:http2';
 
 import type { Status } from '@env-cli/wire';
 import { status, type StatusObject } from '@grpc/grpc-js';
@@ -79,8 +79,8 @@ export class DirectCall extends ConnectionCall implements UnaryCall {
     stream.on('error', ignoreError);
   }
 
-  protected connection(): ServerHttp2Session | undefined {
-    return this.#stream.session as ServerHttp2Session | undefined;
+  protected stream(): ServerHttp2Stream {
+    return this.#stream;
   }
 
   get cancelled(): boolean {

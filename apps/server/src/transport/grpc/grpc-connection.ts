@@ -1,14 +1,15 @@
 import type { IncomingHttpHeaders, ServerHttp2Session, ServerHttp2Stream } from 'node:http2';
 import type { Socket } from 'node:net';
 
-import type { ConnectionProtocol, NoteCaller } from '@env-cli/http-api';
+import type { ConnectionProtocol, GrpcWebSocket, NoteCaller } from '@env-cli/http-api';
 import { http2ServersOf } from '@env-cli/peers-grpc';
+import { assert } from '@env-cli/support';
 import { bundlesKey, reconnectsKey } from '@env-cli/wire';
-import type { Server } from '@grpc/grpc-js';
+import type { ConnectionInjector, Server } from '@grpc/grpc-js';
 
 import type { IncomingCall } from '../../calls/admission/call-context.ts';
 import type { ClientConnections } from '../../calls/connections/client-connections.ts';
-import { keepAlive, pingIntervalMs } from './keepalive.ts';
+import { keepAlive, pingIntervalMs, pingTimeoutMs, webSocketPingTimeoutMs } from './keepalive.ts';
 
 const pipelinePath = '/envcli.v1.Environments/Pipeline';
 
@@ -27,16 +28,37 @@ interface RunningStream extends Pick<IncomingCall, 'metadata' | 'getPath'> {
 }
 
 const bySession = new WeakMap<ServerHttp2Session, GrpcConnection>();
+/** A stream forgets its session when it ends, while its call can still be on the way to the gate. It must not lose its origin. */
+const byWebSocketStream = new WeakMap<ServerHttp2Stream, GrpcConnection>();
 
-/** Adds all connections of a bound server to those of the member. */
-export function trackConnections(server: Server, connections: ClientConnections): void {
+/** Adds all connections of a bound server to those of the member. Returns a function that serves a WebSocket through `injector`. */
+export function trackConnections(
+  server: Server,
+  injector: ConnectionInjector,
+  connections: ClientConnections,
+): (webSocket: GrpcWebSocket) => void {
+  // Without TLS, the listener of Node.js creates the session at once.
+  let arriving: GrpcWebSocket | null = null;
   for (const http2Server of http2ServersOf(server)) {
-    // Without TLS, the listener of Node.js creates the session at once.
-    http2Server.prependListener('connection', (socket: Socket) =>
-      connections.accept(socket.setKeepAlive(true, pingIntervalMs), 'grpc'),
-    );
-    http2Server.on('session', (session) => bySession.set(session, new GrpcConnection(session, connections)));
+    const isInjected = !http2Server.listening;
+    // The HTTP port has already counted the connection of a WebSocket.
+    if (!isInjected)
+      http2Server.prependListener('connection', (socket: Socket) =>
+        connections.accept(socket.setKeepAlive(true, pingIntervalMs), 'grpc'),
+      );
+    http2Server.on('session', (session) => {
+      assert(isInjected === (arriving !== null), 'Node.js creates the session of an injected connection at once');
+      bySession.set(session, new GrpcConnection(session, connections, arriving));
+    });
   }
+  return (webSocket) => {
+    arriving = webSocket;
+    try {
+      injector.injectConnection(webSocket.stream);
+    } finally {
+      arriving = null;
+    }
+  };
 }
 
 /** One connection of a gRPC client. docs/decisions/0160-client-connections.md explains how each kind of client moves. */
@@ -52,17 +74,37 @@ export class GrpcConnection implements ConnectionProtocol {
   #administeredMs = -Infinity;
   #isGrpcJs: boolean | undefined;
 
-  static of(session: ServerHttp2Session | undefined): GrpcConnection | undefined {
-    return session && bySession.get(session);
+  static of(stream: ServerHttp2Stream): GrpcConnection | undefined {
+    const session = stream.session as ServerHttp2Session | undefined;
+    return session === undefined ? byWebSocketStream.get(stream) : bySession.get(session);
   }
 
-  constructor(session: ServerHttp2Session, connections: ClientConnections) {
-    const { remoteAddress, remotePort } = session.socket;
-    this.address = remoteAddress === undefined ? 'unknown' : `${remoteAddress}:${remotePort}`;
+  static isInWebSocket(stream: ServerHttp2Stream): boolean {
+    return byWebSocketStream.has(stream);
+  }
+
+  constructor(session: ServerHttp2Session, connections: ClientConnections, webSocket: GrpcWebSocket | null) {
+    const socket = webSocket?.socket ?? session.socket;
+    const { remoteAddress, remotePort } = socket;
+    this.address = webSocket?.address ?? (remoteAddress === undefined ? 'unknown' : `${remoteAddress}:${remotePort}`);
     this.#session = session;
-    this.noteCaller = connections.attach(session.socket, this);
+    const note = connections.attach(socket, this);
+    this.noteCaller = webSocket === null ? note : this.#follow(webSocket, note);
     session.on('stream', (stream, headers) => this.#onCall(stream, headers));
-    keepAlive(session);
+    keepAlive(session, webSocket === null ? pingTimeoutMs : webSocketPingTimeoutMs);
+  }
+
+  #follow(webSocket: GrpcWebSocket, note: NoteCaller): NoteCaller {
+    // This listener runs before the one that serves the call.
+    this.#session.prependListener('stream', (stream) => {
+      byWebSocketStream.set(stream, this);
+      if (!webSocket.admitsCall()) process.nextTick(() => this.#session.destroy());
+    });
+    return (name, isProven) => {
+      if (!isProven) return;
+      webSocket.onProven();
+      note(name, isProven);
+    };
   }
 
   isBusy(): boolean {

@@ -1,5 +1,5 @@
 import type { EventEmitter } from 'node:events';
-import type { ServerHttp2Session } from 'node:http2';
+import type { ServerHttp2Stream } from 'node:http2';
 
 import { assert } from '@env-cli/support';
 import { reconnectMessage, type Status } from '@env-cli/wire';
@@ -26,10 +26,10 @@ class GrpcJsCall<Call extends Omit<ServerUnaryCall<unknown, unknown>, 'request' 
   }
 
   /** This is not ideal because grpc-js keeps it in private fields. */
-  protected connection(): ServerHttp2Session | undefined {
-    const { call } = this.call as { readonly call?: { readonly stream?: { readonly session?: ServerHttp2Session } } };
+  protected stream(): ServerHttp2Stream {
+    const { call } = this.call as { readonly call?: { readonly stream?: ServerHttp2Stream } };
     assert(call?.stream !== undefined && 'session' in call.stream, 'grpc-js keeps the HTTP/2 stream of a call in call.stream');
-    return call.stream.session;
+    return call.stream;
   }
 
   get metadata(): CallMetadata {
@@ -79,7 +79,7 @@ export class GrpcJsUnaryCall extends GrpcJsCall<ServerUnaryCall<unknown, unknown
 /** A stream that grpc-js serves. */
 export class GrpcJsStreamingCall extends GrpcJsCall<WritableCall> implements StreamingCall {
   send(messages: AsyncIterable<Encoded>): Promise<void> {
-    const streams = GrpcConnection.of(this.connection())?.streams.add(this);
+    const streams = GrpcConnection.of(this.stream())?.streams.add(this);
     return pull(messages, this.call).finally(() => streams?.delete(this));
   }
 

@@ -1,4 +1,5 @@
 import type { DescMethod, DescMethodUnary, DescService } from '@bufbuild/protobuf';
+import type { GrpcWebSocket } from '@env-cli/http-api';
 import { widenReceiveWindow } from '@env-cli/peers-grpc';
 import {
   type sendUnaryData,
@@ -74,6 +75,7 @@ export class PulledServer extends ServerGrpc {
   readonly #direct: DirectMethod[] = [];
   #server: Server | null = null;
   #port = 0;
+  #serveWebSocket: ((webSocket: GrpcWebSocket) => void) | null = null;
 
   constructor(options: PulledServerOptions) {
     super({
@@ -94,6 +96,12 @@ export class PulledServer extends ServerGrpc {
     this.#direct.push(...methods);
   }
 
+  /** Serves a connection that the HTTP port has accepted, like one at the own port. */
+  serveWebSocket(webSocket: GrpcWebSocket): void {
+    if (this.#server === null || this.#serveWebSocket === null) webSocket.stream.destroy();
+    else this.#serveWebSocket(webSocket);
+  }
+
   /** The handler of a method with one request, for another transport. */
   handlerOf<Result>(method: DescMethod): (...args: unknown[]) => Promise<Result> {
     const direct = this.#direct.find((each) => each.method === method);
@@ -111,8 +119,9 @@ export class PulledServer extends ServerGrpc {
       this.#options.prepare(this.#server);
       this.#options.tls?.guard(this.#server);
       this.#port = await bind(this.#server, this.#options.address, this.#options.tls?.server ?? Credentials.createInsecure());
+      const injector = this.#server.createConnectionInjector(Credentials.createInsecure());
       widenReceiveWindow(this.#server);
-      trackConnections(this.#server, this.#options.connections);
+      this.#serveWebSocket = trackConnections(this.#server, injector, this.#options.connections);
       serveDirectly(this.#server, this.#directHandlers(), requestBytesMax, this.#options.tls);
       await lengthenAcceptQueue(this.#server).catch((error: Error) => Promise.reject(new BindFailed(error)));
       callback();

@@ -22,6 +22,7 @@ import { type Address, showAddress } from '../../base/options/kinds.ts';
 import { OPTIONS } from '../../base/options/table.ts';
 import { STOPPING, type Token } from '../../base/providers.ts';
 import type { Service } from '../../base/services.ts';
+import { noCertificate } from '../../base/tls/certificate-identity.ts';
 import { TLS } from '../../base/tls/tls-identity.ts';
 import { ForwardProofs } from '../../calls/admission/forward-proof.ts';
 import { CallPath } from '../../calls/call-path.ts';
@@ -50,7 +51,7 @@ export function httpApiService(address: Address, get: Providers, isReady: () => 
       await listener.listen(address).catch((error: unknown) => {
         throw bindRefused('http.listen', 'http-listen', address, error);
       });
-      get(TLS)?.guardConnections(() => listener.connections());
+      if (!get(OPTIONS)['http.plain_from_proxy']) get(TLS)?.guardConnections(() => listener.connections());
       return listener;
     },
     stop: (listener) => listener.close(get(OPTIONS)['server.drain_timeout']),
@@ -61,25 +62,30 @@ export function httpApiService(address: Address, get: Providers, isReady: () => 
 function listenerOf(get: Providers, isReady: () => boolean): ApiListener {
   const [options, tls, member] = [get(OPTIONS), get(TLS), get(MEMBER)];
   const http = httpOptionsOf(options);
-  const hasTls = tls !== null;
-  const backend = new MemberBackend(get(CallPath), get(PulledServer), tls);
-  const login = hasTls ? loginOf(get, backend, http) : noLogin('open');
+  const plainFromProxy = options['http.plain_from_proxy'];
+  const isEncrypted = tls !== null || plainFromProxy;
+  const grpc = get(PulledServer);
+  // A call from a proxy is encrypted, although it has no certificate. The gate then requires a token.
+  const backend = new MemberBackend(get(CallPath), grpc, plainFromProxy ? { identityOf: () => noCertificate } : tls);
+  const login = isEncrypted ? loginOf(get, backend, http) : noLogin('open');
   const historyId = (): string => `${hexOf(member.identity.clusterId)}.${member.identity.epoch}`;
   return new ApiListener({
     routes: [
       methodsRoute(backend, login),
-      valuesRoute({ backend, hasTls, historyId, stopping: get(STOPPING) }),
+      valuesRoute({ backend, isEncrypted, historyId, stopping: get(STOPPING) }),
       healthRoute(isReady),
-      vaultRoute(backend, hasTls),
+      vaultRoute(backend, isEncrypted),
       loginRoute(login, {
-        tls: hasTls,
-        endpoint: showAddress(options['server.advertise'] ?? options['server.listen']),
-        ca: () => tls?.memberAuthorities.join('') ?? '',
+        tls: isEncrypted,
+        endpoint: plainFromProxy ? http.publicUrl!.origin : showAddress(options['server.advertise'] ?? options['server.listen']),
+        ca: () => (plainFromProxy ? '' : (tls?.memberAuthorities.join('') ?? '')),
       }),
       consoleRoute(),
       documentRoute(openapiJson),
     ],
-    tls: tls && { options: tls.serverOptions, onReloaded: (listener) => tls.onServerReloaded(listener) },
+    tls: plainFromProxy ? null : tls && { options: tls.serverOptions, onReloaded: (listener) => tls.onServerReloaded(listener) },
+    plainFromProxy,
+    grpc: { backend, serve: (webSocket) => grpc.serveWebSocket(webSocket) },
     admission: get(ClientConnections),
     publicUrl: http.publicUrl,
     trustedProxies: options['http.trusted_proxies'],

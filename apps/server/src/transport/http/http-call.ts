@@ -8,16 +8,19 @@ import { ForwardedStatus } from '../../calls/errors/faults.ts';
 import type { Encoded } from '../../calls/requests/service-definition.ts';
 import type { StreamingCall, UnaryCall } from '../../calls/transport-calls.ts';
 
+/** Tells what the certificate of a connection proves. Null if requests are not encrypted. */
+export type Certificates = Pick<TlsIdentity, 'identityOf'> | null;
+
 /** Presents an HTTP request to the path of all calls. */
 export class HttpCall<Result> implements IncomingCall {
   readonly metadata: CallMetadata;
   readonly result = Promise.withResolvers<Result>();
   readonly #call: ApiCall;
-  readonly #tls: TlsIdentity | null;
+  readonly #tls: Certificates;
   readonly #listeners = new Set<() => void>();
   #isCancelled = false;
 
-  constructor(call: ApiCall, tls: TlsIdentity | null) {
+  constructor(call: ApiCall, tls: Certificates) {
     this.#call = call;
     this.#tls = tls;
     this.metadata = {
@@ -83,7 +86,7 @@ export class HttpUnaryCall extends HttpCall<Encoded> implements UnaryCall {
 export class HttpStreamingCall extends HttpCall<void> implements StreamingCall {
   readonly #send: (message: Encoded) => Promise<void>;
 
-  constructor(call: ApiCall, tls: TlsIdentity | null, send: (message: Encoded) => Promise<void>) {
+  constructor(call: ApiCall, tls: Certificates, send: (message: Encoded) => Promise<void>) {
     super(call, tls);
     this.#send = send;
   }

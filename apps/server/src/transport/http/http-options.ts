@@ -25,7 +25,17 @@ const fileBytesMax = 64 * 1024;
 export function httpOptionsOf(options: OptionValues): HttpOptions {
   const { 'http.listen': address, 'http.public_url': url, 'http.client_secret_file': file } = options;
   const publicUrl = url === '' ? null : new URL(url);
-  const hasTls = tlsPathsOf(options) !== null;
+  const hasTls = tlsPathsOf(options) !== null || options['http.plain_from_proxy'];
+  if (options['http.plain_from_proxy'] && publicUrl?.protocol !== 'https:')
+    throw new StartRefused(
+      'options',
+      'http.plain_from_proxy needs the address of the proxy. Set http.public_url to https://HOST',
+    );
+  if (options['http.plain_from_proxy'] && options['http.trusted_proxies'].length === 0)
+    throw new StartRefused(
+      'options',
+      'http.plain_from_proxy serves only trusted proxies. Set http.trusted_proxies, for example to 127.0.0.1 for one on this machine',
+    );
   if (publicUrl !== null && address === null) throw new StartRefused('options', 'http.public_url needs a port. Set http.listen');
   if (publicUrl !== null && publicUrl.pathname !== '/')
     throw new StartRefused('options', 'http.public_url has a path. Remove it, and give the console a host of its own');

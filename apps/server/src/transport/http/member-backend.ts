@@ -1,18 +1,17 @@
 import { type ApiCall, type Backend, Failure } from '@env-cli/http-api';
 
-import type { TlsIdentity } from '../../base/tls/tls-identity.ts';
 import type { CallPath } from '../../calls/call-path.ts';
 import { type Encoded, ReceivedRequest } from '../../calls/requests/service-definition.ts';
 import type { PulledServer } from '../grpc/pulled-server.ts';
-import { HttpCall, HttpStreamingCall, HttpUnaryCall } from './http-call.ts';
+import { type Certificates, HttpCall, HttpStreamingCall, HttpUnaryCall } from './http-call.ts';
 
 /** Executes HTTP requests with the gate, the audit log and the handlers of gRPC. */
 export class MemberBackend implements Backend {
   readonly #path: CallPath;
   readonly #server: Pick<PulledServer, 'handlerOf'>;
-  readonly #tls: TlsIdentity | null;
+  readonly #tls: Certificates;
 
-  constructor(path: CallPath, server: Pick<PulledServer, 'handlerOf'>, tls: TlsIdentity | null) {
+  constructor(path: CallPath, server: Pick<PulledServer, 'handlerOf'>, tls: Certificates) {
     this.#path = path;
     this.#server = server;
     this.#tls = tls;

@@ -1,7 +1,7 @@
+import { addressOfPeer } from '@env-cli/http-api/peer-address';
 import { describe, expect, test } from '@jest/globals';
 import { MemoryTables } from '@env-cli/keyspace';
 
-import { addressOfPeer } from '../../../calls/admission/client-address.ts';
 import { AddressSessions } from './address-sessions.ts';
 
 const max = 20;

@@ -1,4 +1,5 @@
 import { clientSessionsMaxOf, type CommandBody, limitsOf, unauthenticatedPrincipal } from '@env-cli/environments';
+import { addressOfPeer } from '@env-cli/http-api/peer-address';
 import {
   type SessionsCloseRequest,
   SessionsCloseResponseSchema,
@@ -11,7 +12,6 @@ import { Controller, Inject } from '@nestjs/common';
 import { GrpcMethod } from '@nestjs/microservices';
 
 import type { CallContext } from '../../../calls/admission/call-context.ts';
-import { addressOfPeer } from '../../../calls/admission/client-address.ts';
 import { invalid } from '../../../calls/errors/refusal.ts';
 import { Reads } from '../../../calls/reads/reads.ts';
 import { RegionWrites } from '../../../calls/regions/region-writes.ts';
