@@ -134,7 +134,9 @@ export class KubernetesServer {
       ...common,
       controllers: [...controllers, ...(options.controllers ?? [])].join(','),
     });
-    if (options.scheduler === true) run(join(server, 'kube-scheduler'), common);
+    // If the scheduler misses the event that makes a pod fit, it tries again after five minutes by default. No test waits that long.
+    const retry = { 'pod-max-in-unschedulable-pods-duration': '10s' };
+    if (options.scheduler === true) run(join(server, 'kube-scheduler'), { ...common, ...retry });
     return started;
   }
 
