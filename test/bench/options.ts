@@ -107,6 +107,7 @@ export function readBenchOptions(args: readonly string[]): BenchOptions {
   const { profile, help } = values;
   const durationMs =
     values.seconds === undefined ? null : within('--seconds', Number(values.seconds), values.regions ? 3600 : 60) * 1000;
+  if (Number(values.scale) <= 10_000) throw new TypeError('--scale must exceed 10000, which is the size that it compares with');
   if (values.against.length > 2) throw new TypeError('--against can be given at most twice');
   const [against = null, third = null] = values.against.map(otherBuild);
   const known = values.regions ? regionLineNames : values.isolation ? isolationNames : workloadNames;
