@@ -11,7 +11,7 @@ test.each([
   ['INVALID_FIELD', 'mirror.variables: must be all. Use --secrets-from', 'Variables: must be all. Use the option "Secrets from"'],
   ['OTHER', 'it has no TLS. Use --self-approval', 'it has no TLS. Use the option “Any writer can approve, also the author”'],
   ['OTHER', 'add you to --authors of `env-cli protect`', 'add you to “Authors” of the protection'],
-  ['OTHER', 'first protect the new name: `env-cli protect b --approvals 2`.', 'first protect the new name.'],
+  ['OTHER', 'first protect the new name: `env-cli protect b --approvals 2`', 'first protect the new name.'],
   ['OTHER', 'it is away. Use the consistency eventual (--consistency eventual)', 'it is away. Use the consistency eventual'],
   ['SCHEMA_VIOLATION', 'HOSTS must match a[0]', 'HOSTS must match a[0]'],
 ] as const)('the console shows the refusal %s "%s" without a path or an option', (reason, sent, shown) => {

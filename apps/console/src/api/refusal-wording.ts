@@ -6,7 +6,7 @@ import { capitalized } from '../base/wording.ts';
 const fieldReasons: ReadonlySet<Reason> = new Set(['INVALID_FIELD', 'TOO_LARGE']);
 const indexedPath = /\b(?:\w+\.)*\w+\[\d+\](?:\.\w+(?:\[\d+\])?)*/g;
 /** An option in brackets, and a command at the end for which the console has a dialog. Both only repeat the sentence. */
-const repetition = / \(--[a-z][^)]*\)|: `env-cli protect [^`]*`(?=\.?$)/g;
+const repetition = / \(--[a-z][^)]*\)|(: `env-cli protect [^`]*`\.?$)/g;
 
 /** The names in the path of a field, the innermost first. */
 export const namesOfPath = (path: string): string[] =>
@@ -18,7 +18,8 @@ export const namesOfPath = (path: string): string[] =>
 /** A user knows the label of a field, and not its place in the request. */
 const labelOf = (path: string): string => namesOfPath(path.replace(/s\[\d+\]$/, ''))[0]!.replaceAll('_', ' ');
 
-const shown = (text: string): string => withProtectionLabels(text.replaceAll(repetition, ''));
+const shown = (text: string): string =>
+  withProtectionLabels(text.replaceAll(repetition, (_, command?: string) => (command === undefined ? '' : '.')));
 
 /** `violation` names the wrong field of the request, and describes the problem without that name. */
 export function wordingOf(
