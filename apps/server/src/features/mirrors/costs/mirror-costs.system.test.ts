@@ -11,6 +11,7 @@ import { afterEach, beforeEach, expect, jest, test } from '@jest/globals';
 
 import { constant } from '../../../base/providers.ts';
 import { plainSecrets } from '../../../calls/secrets/secrets.ts';
+import { MemberUnavailable } from '../../../member/member.ts';
 import { grantOf, switchAccessOn } from '../../../testing/access-rules.ts';
 import { FakeMember } from '../../../testing/fake-member.ts';
 import { InProcessApi } from '../../../testing/in-process-calls.ts';
@@ -173,6 +174,16 @@ test('a removed variable costs nothing more without a new list, and a leftover w
   await write({ environment: 'shop', action: { case: 'unset', value: { names: ['B'] } } });
   await deliver('ssm');
   expect((await quantities())[0]).toBe(2);
+});
+
+test('a cost that counts as listed has the objects of that list, even if the member is too busy to count again', async () => {
+  await create('ssm');
+  expect((await quantities())[0]).toBe(2);
+  const read = member.read.bind(member);
+  const busy = new MemberUnavailable('deadline-exceeded', 'the member is busy');
+  jest.spyOn(member, 'read').mockImplementation((need, work) => (need.skipsStaged ? Promise.reject(busy) : read(need, work)));
+  listOf = async () => Object.fromEntries(['A', 'B', 'LEFT'].map((name) => [`/app/shop/${name}`, { isAdopted: false }]));
+  expect((await costsAs('root', true)).stores[0]).toMatchObject({ age: expect.anything(), objectCount: 3n });
 });
 
 test('after a change, the leader lists a free store again within minutes, and a store that charges for lists after an hour', async () => {

@@ -49,6 +49,8 @@ export class MirrorInventory {
   readonly #counting = new SerialJob(() => this.#attempt(() => this.#count()));
   readonly #listing = new SerialJob(() => this.#attempt(() => this.#list()));
   readonly #earlierKeys = new Set<string>();
+  /** The result of the last count; null before the first one. */
+  #delivered: readonly DeliveredObject[] | null = null;
   #changeCount = 0;
   #countedState = '';
   #listedState = '';
@@ -117,8 +119,8 @@ export class MirrorInventory {
     if (this.#stopSignal.stopped) return;
     for (const { key } of delivered) if (this.list?.objects.has(key)) this.#earlierKeys.add(key);
     if (this.objects === null && this.#listing.idleMs === Infinity) this.problem = null;
-    this.objects = mergedObjectsOf(mirror.definition, delivered, this.list, this.#earlierKeys);
-    this.objectsByEnvironment = Map.groupBy(this.objects, ({ environment }) => environment);
+    this.#delivered = delivered;
+    this.#merge();
     this.environmentCount = environmentCount;
     this.#countedState = state;
   }
@@ -135,7 +137,15 @@ export class MirrorInventory {
     this.problem = null;
     // The list can contain objects that the mirror has deleted meanwhile.
     if (this.#listedState === this.#state) this.#earlierKeys.clear();
+    // The cost now counts as listed, and the next count can be slow or fail.
+    this.#merge();
     await this.#counting.run();
+  }
+
+  #merge(): void {
+    if (this.#delivered === null) return;
+    this.objects = mergedObjectsOf(this.mirror.definition, this.#delivered, this.list, this.#earlierKeys);
+    this.objectsByEnvironment = Map.groupBy(this.objects, ({ environment }) => environment);
   }
 
   async #attempt(work: () => Promise<void>): Promise<void> {
