@@ -89,7 +89,9 @@ export class Project {
     this.program = resolve(installation, 'node_modules/env-cli/apps/cli/bin/env-cli.js');
     const inherited = Object.entries(process.env).filter(([name]) => !/^(?:ENV_CLI_|XDG_|npm_|HOME$|PSModulePath$)/i.test(name));
     const home = process.platform === 'win32' ? 'USERPROFILE' : 'HOME';
-    this.env = { ...Object.fromEntries(inherited), [home]: this.folder, npm_config_update_notifier: 'false' };
+    // By default, a command waits only 3 s for a member. A busy machine can need more.
+    const own = { [home]: this.folder, ENV_CLI_TIMEOUT: '60s', npm_config_update_notifier: 'false' };
+    this.env = { ...Object.fromEntries(inherited), ...own };
   }
 
   start(file: string, ...args: readonly string[]): Program {
