@@ -117,10 +117,12 @@ const ministack = emulatorOrSkip('ministack');
     await forEachConcurrently(keys, async (key) => void (await store.add(key, `value of ${key}`)));
 
     const place = `${store.flags} --target-prefix ${prefix}`;
+    // The kit's timeout would replace the longer default for reading a store.
+    const admin = clouds.admin.with({ env: { ENV_CLI_TIMEOUT: `${Math.ceil(testMsMax / 1_000)}s` } });
     const startMs = performance.now();
-    const { stderr: adopted } = await clouds.admin.run(`cloud adopt ${name} ${place} --into ${name}/ --yes`);
+    const { stderr: adopted } = await admin.run(`cloud adopt ${name} ${place} --into ${name}/ --yes`);
     const adoptedMs = performance.now();
-    const { stderr: released } = await clouds.admin.run(`mirror delete ${name} --release`);
+    const { stderr: released } = await admin.run(`mirror delete ${name} --release`);
     const calls = seen.filter((call) => call.service === service && call.atMs >= startMs);
     const quotaShare = Math.max(...quotas.map((quota) => peakShareOf(calls, quota)));
     const seconds = [adoptedMs - startMs, performance.now() - adoptedMs].map((ms) => Math.round(ms / 1_000));
