@@ -7,7 +7,15 @@ import { connect, type Client, type ClientOptions } from '../client.ts';
 import type { EnvCliError } from '../errors/error.ts';
 import { pipelineLimits } from './waiting-calls.ts';
 import { sessionWindowMax } from './session.ts';
-import { resultFor, refusal, serviceError, FakeMember, FakeClusterState, type FakeMemberScript } from '../testing/fake-member.ts';
+import {
+  resultFor,
+  refusal,
+  ScriptedRefusal,
+  serviceError,
+  FakeMember,
+  FakeClusterState,
+  type FakeMemberScript,
+} from '../testing/fake-member.ts';
 
 const quick: ClientOptions = { backoff: { initialMs: 1, maxMs: 5 } };
 const ended: (() => unknown)[] = [];
@@ -408,6 +416,23 @@ describe('if a stream breaks at any point, each acknowledged write was executed 
 });
 
 describe('the bounds of a call', () => {
+  test.each([
+    ['gives no response', () => new Promise<never>(() => undefined)],
+    ['has no leader', () => Promise.reject(new ScriptedRefusal(refusal('NO_LEADER')))],
+  ])('the first write has its own timeout, and not that of the client, while the member %s', async (_state, obstacle) => {
+    const state = new FakeClusterState();
+    state.environments.set('a', new Map());
+    let firstId: Buffer | undefined;
+    const open = async ({ sessionId }: { readonly sessionId: Uint8Array }) => {
+      firstId ??= Buffer.from(sessionId);
+      if (firstId.equals(sessionId)) await obstacle();
+      state.openSession(sessionId);
+      return {};
+    };
+    const client = await clientOf([await member(state, { unary: { 'Sessions.Open': open } })], { timeoutMs: 500 });
+    expect((await client.environments.set('a', { X: '1' }, { timeoutMs: 60_000 })).revision).toBe(1);
+  });
+
   const silent: FakeMemberScript = { pipeline: () => undefined };
 
   test('a read without a response in time fails with DEADLINE_EXCEEDED', async () => {

@@ -1,5 +1,5 @@
 import { unreachable } from '@env-cli/support';
-import type { ResponseHeader } from '@env-cli/wire';
+import type { Remedy, ResponseHeader } from '@env-cli/wire';
 
 import { backoffMs, type BackoffOptions } from '../connection/backoff.ts';
 import { boundsFrom, expiredError, type Bounds } from '../calls/bounds.ts';
@@ -15,6 +15,9 @@ import type { PipelineResponse, PipelineResult } from './pipeline-response.ts';
 import { PipelineStream } from './pipeline-stream.ts';
 import type { Session } from './session.ts';
 import { pipelineLimits, WaitingCalls } from './waiting-calls.ts';
+
+/** A call that ends with an error of these remedies was repeated until its time was over. */
+const temporaryRemedies: ReadonlySet<Remedy> = new Set(['again', 'elsewhere', 'same-session']);
 
 export interface PipelineOptions {
   readonly backoff: BackoffOptions;
@@ -226,14 +229,19 @@ export class Pipeline {
     });
   }
 
-  /** Opens a session for the queued writes. They fail if the session cannot be opened. */
+  /** Opens a session for the queued writes. They fail if it cannot be opened. One with a longer timeout waits for the next attempt. */
   async #createSession(): Promise<void> {
     const began = performance.now();
+    const bounds = boundsFrom(this.#options.timeoutMs, undefined);
     try {
-      this.#session = await this.#options.openSession(boundsFrom(this.#options.timeoutMs, undefined));
+      this.#session = await this.#options.openSession(bounds);
     } catch (error) {
+      const failure = error as EnvCliError;
+      const isTimeout = failure.reason === 'DEADLINE_EXCEEDED' || temporaryRemedies.has(remedyOf(failure));
       for (const call of this.#waiting.writes()) {
-        if (call.waitingSinceMs <= began) this.#fail(call, error as EnvCliError);
+        if (call.waitingSinceMs > began) continue;
+        if (!isTimeout || call.bounds.deadlineMs - call.waitMs <= bounds.deadlineMs) this.#fail(call, failure);
+        else if (failure.cause instanceof EnvCliError) call.lastError = failure.cause;
       }
     }
   }
