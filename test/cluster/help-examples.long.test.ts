@@ -101,6 +101,7 @@ test.each([
   ['diff', 'a dot'],
   ['get PORT', 'a dot'],
   ['set A=1 B=2', 'a dot'],
+  ['people show', 'not logged in'],
   ['export shop/base,shop/prod', "Only 'env-cli run'"],
   ["run payments/dev -- 'npm run build && npm start'", "'sh -c'"],
 ])('the error of env-cli %s mentions %s', async (line, advice) => {
@@ -111,6 +112,11 @@ test.each(examples)('the example env-cli %s works on a trial', async (example) =
   const revision = await newScene();
   let output = '';
   for (const [pattern, ...lines] of preparations) if (pattern.test(example)) for (const line of lines) output = await given(line);
+  if (example.startsWith('scan '))
+    execFileSync('sh', [
+      '-c',
+      'git init -q && git add .env && git -c user.name=test -c user.email=test@example.com commit -qm test',
+    ]);
   const line = example
     .replaceAll(/(?<=[ @])(?:9|12|14|1000)(?= |$)/g, /revision (\d+)/.exec(output)?.[1] ?? revision)
     .replace(/(?<= )17\b/, /request (\d+)/i.exec(output)?.[1] ?? '');

@@ -3,10 +3,11 @@
 /** The examples that need more than a trial, by what they need. All others run. */
 export const beyondTrial: Readonly<Record<string, RegExp>> = {
   'a cloud': /^cloud |--aws|--azure|aws:|s3:|^mirror update vault/,
-  'TLS and users': /^(?:join|login|logout|console|access|invite|token|issuer)\b|--approvers|--as /,
-  machines: /^(?:cluster (?:init|apply|upgrade|replace|restore|fetch|renew)|member (?!list)|deploy|backup drill|audit verify)/,
+  'TLS and users': /^(?:join|login|logout|console|access|invite|token|issuer|undo)\b|^people (?!list)|--approvers|--as /,
+  machines:
+    /^(?:cluster (?:init|add|apply|upgrade|replace|restore|fetch|renew)|member (?!list)|deploy|backup drill|audit verify)/,
   regions: /^(?:region|placement|conflicts|trial) |--region-contexts/,
-  'another service': /^(?:rotate|notify) |github-actions|--reload-/,
+  'another service': /^(?:rotate|notify) |github-actions|^mirror update ci |--reload-/,
   'other options of the members':
     /^cluster (?:keys (?:add|remove)|rotate-master-key|quota 12)|^backup (?:--now|list)|--strict --ignore/,
   'a fault': /^mirror (?:take-back|forget)|--clear /,
@@ -71,6 +72,7 @@ export const preparations: readonly (readonly [RegExp, ...string[]])[] = [
   [/^set pr/, 'create pr/412'],
   [/\{infra|^link revoke/, 'link grant infra/db payments/prod'],
   [/^link parents .*eu/, 'link grant payments/base payments/', 'link grant regions/eu payments/'],
+  [/^scan/, 'set shop/prod --create --secret API_KEY=a-key-that-is-in-no-file'],
   [/^mark/, 'import prod.json payments/prod'],
   [/^move payments\/test/, 'move payments/staging payments/test'],
   [/^undelete/, 'delete payments/old'],

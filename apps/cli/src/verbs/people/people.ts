@@ -68,11 +68,11 @@ export async function showPerson(invocation: Invocation, given: string | undefin
     const wanted = given ?? (await client.access.whoAmI()).principal ?? '';
     return { name: wanted, person: wanted === '' ? undefined : (await peopleOf(client, wanted))[0] };
   });
-  if (person === undefined)
-    throw new CliError(
-      exitCodes.notFound,
-      `the cluster has no person '${oneLine(name)}'. To list its people, run 'env-cli people list'`,
-    );
+  if (person === undefined) {
+    const isAnonymous = given === undefined && name === '';
+    const problem = isAnonymous ? 'you are not logged in, so name a person' : `the cluster has no person '${oneLine(name)}'`;
+    throw new CliError(exitCodes.notFound, `${problem}. To list the people, run 'env-cli people list'`);
+  }
   if (await printAsData(invocation, person)) return;
   const { createdBy, createTime, allowsCertificate, blocked, grants, credentials } = person;
   const facts = [
