@@ -16,7 +16,7 @@ import { PipelineStream } from './pipeline-stream.ts';
 import type { Session } from './session.ts';
 import { pipelineLimits, WaitingCalls } from './waiting-calls.ts';
 
-/** A call that ends with an error of these remedies was repeated until its time was over. */
+/** A call is repeated after errors with these remedies. If it ends with such an error, its timeout has expired. */
 const temporaryRemedies: ReadonlySet<Remedy> = new Set(['again', 'elsewhere', 'same-session']);
 
 export interface PipelineOptions {
@@ -229,7 +229,7 @@ export class Pipeline {
     });
   }
 
-  /** Opens a session for the queued writes. They fail if it cannot be opened. One with a longer timeout waits for the next attempt. */
+  /** Opens a session for the queued writes. They fail if it cannot be opened, unless their own timeout allows another attempt. */
   async #createSession(): Promise<void> {
     const began = performance.now();
     const bounds = boundsFrom(this.#options.timeoutMs, undefined);

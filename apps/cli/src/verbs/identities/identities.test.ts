@@ -201,7 +201,7 @@ describe('issuer test', () => {
     expect(await cli('issuer test', 'a.b.c\n')).toEqual({
       exitCode: 0,
       stdout: 'CLAIM  VALUE\nsub    "bob"\n',
-      stderr: 'The token identifies corp:bob with the groups corp/shop until 2026-12-23 08:02:00Z.\n',
+      stderr: 'The token proves corp:bob with the groups corp/shop until 2026-12-23 08:02:00Z.\n',
     });
     expect(member.calls[0]).toEqual({ method: 'Access.TestToken', request: { token: 'a.b.c' } });
   });

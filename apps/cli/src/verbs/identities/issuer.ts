@@ -235,10 +235,7 @@ export async function test(invocation: Invocation): Promise<void> {
   }
   if (accepted === null) throw refusedError(`the cluster refuses the token: ${problem}`);
   const groups = accepted.groups.length === 0 ? '' : ` with the groups ${accepted.groups.join(', ')}`;
-  await printMessage(
-    invocation.io,
-    `The token identifies ${accepted.principal}${groups} until ${formatTime(accepted.expireTime)}.`,
-  );
+  await printMessage(invocation.io, `The token proves ${accepted.principal}${groups} until ${formatTime(accepted.expireTime)}.`);
   if (missingGroups !== null) await printMessage(invocation.io, missingGroups);
 }
 
