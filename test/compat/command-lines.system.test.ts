@@ -6,16 +6,19 @@ import { commandsOf, parseLine } from '../../apps/cli/src/testing/command-tree.t
 
 const commands = commandsOf();
 
-test.each(['0.4.0', '0.5.0', '0.6.0', '0.7.0'])('each verb, flag and choice of version %s still parses', (version) => {
+function refusalOf(line: string, program = commandsOf()): string | null {
+  try {
+    parseLine(line, program);
+    return null;
+  } catch (error) {
+    return `${line}: ${String(error)}`;
+  }
+}
+
+test.each(['0.4.0', '0.5.0', '0.6.0', '0.7.0', '0.8.0'])('each verb, flag and choice of version %s still parses', (version) => {
   const lines = readFileSync(new URL(`./command-lines-${version}.txt`, import.meta.url), 'utf8').match(/^[^#\s].*/gm)!;
-  const refusals = lines.flatMap((line) => {
-    try {
-      parseLine(line, commands);
-      return [];
-    } catch (error) {
-      return [`${line}: ${String(error)}`];
-    }
-  });
+  // Reused commands are fast, but take an option of an earlier line for a repetition.
+  const refusals = lines.filter((line) => refusalOf(line, commands) !== null).flatMap((line) => refusalOf(line) ?? []);
   expect(refusals).toEqual([]);
 });
 
