@@ -22,7 +22,7 @@ spec:
             seccompProfile: { type: RuntimeDefault }
           containers:
             - name: rotate
-              image: registry.example.com/env-cli/operator:0.8.0
+              image: registry.example.com/env-cli/operator:0.9.0
               # A core file would contain passwords.
               command: [sh, -ec, 'ulimit -c 0; exec env-cli "$@"', env-cli]
               args: [rotate, --file=/rotation/rotation.yaml]

@@ -8,7 +8,7 @@ members = {
 # The HTTP API of each member. Without this line, the port stays closed.
 http_port = 7391
 
-image = "registry.example.com/env-cli:0.8.0"
+image = "registry.example.com/env-cli:0.9.0"
 
 # After the first start: the id that 'env-cli cluster status' prints. Members then never bootstrap another, empty cluster.
 cluster_id = ""

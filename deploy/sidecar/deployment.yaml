@@ -22,7 +22,7 @@ spec:
         seccompProfile: { type: RuntimeDefault }
       initContainers:
         - name: env-cli
-          image: registry.example.com/env-cli/operator:0.8.0
+          image: registry.example.com/env-cli/operator:0.9.0
           restartPolicy: Always
           # A core file would contain secrets. The key of the cache lasts as long as the pod.
           command:
@@ -69,7 +69,7 @@ spec:
       containers:
         # Replace it with your application.
         - name: api
-          image: registry.example.com/env-cli/operator:0.8.0
+          image: registry.example.com/env-cli/operator:0.9.0
           command: [sh, -c, 'while . /run/env-cli/payments.sh; do echo "LOG_LEVEL is $LOG_LEVEL"; sleep 2; done']
           securityContext: *restricted
           volumeMounts:

@@ -44,7 +44,7 @@ describe('the feature level of a command', () => {
       );
     expect(levels.slice(0, kindsOfLevel1)).toEqual(Array.from({ length: kindsOfLevel1 }, () => 1));
     for (const level of levels.slice(kindsOfLevel1)) expect(level).toBeGreaterThan(1);
-    expect([Math.max(...levels), featureLevelMax]).toEqual([5, 8]);
+    expect([Math.max(...levels), featureLevelMax]).toEqual([5, 9]);
   });
 
   test('a mirror that writes env files needs feature level 3', () => {

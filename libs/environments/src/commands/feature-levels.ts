@@ -40,6 +40,7 @@ const kindsOfLevel = {
   6: [],
   7: [],
   8: [],
+  9: [],
 } as const satisfies Readonly<Record<number, readonly Kind[]>>;
 
 const levelOfKind: ReadonlyMap<Kind, number> = new Map(

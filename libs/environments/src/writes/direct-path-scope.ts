@@ -52,7 +52,7 @@ knows<keyof EnvironmentHead, 'createRevision' | 'createTimeMs' | 'modifyRevision
 knows<keyof Variable, 'name' | 'value' | 'secret' | 'hash' | 'type' | 'comment' | 'changedRevision' | 'details'>();
 
 // The state of the cluster. A new level or kind of command can bring a rule or rows without a new name.
-knows<FeatureLevel, 1 | 2 | 3 | 4 | 5 | 6 | 7 | 8>();
+knows<FeatureLevel, 1 | 2 | 3 | 4 | 5 | 6 | 7 | 8 | 9>();
 knows<(typeof bodyKinds)['length'], 52>();
 knows<keyof WriteSettings, 'limits' | 'seals' | 'hashKey' | 'featureLevel' | 'federation' | 'policies' | 'missingChecks'>();
 knows<
