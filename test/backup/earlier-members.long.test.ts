@@ -30,7 +30,7 @@ test(
     program = bundledMember;
     cluster.startMember(1);
     // The key of the earlier backup is unknown, so the leader stores one.
-    await until(() => readdirSync(folder).some((name) => name.includes('.key-')), waitMs);
+    await until(() => readdirSync(folder).some((name) => /\.backup\.e\d/.test(name)), waitMs);
     await cluster.ready();
     expect(await now()).toMatchObject({ exitCode: 0 });
     const list = [...cliOf(build), 'backup', 'list', folder, '-o', 'json'];

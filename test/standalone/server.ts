@@ -1,4 +1,4 @@
-import { existsSync, readdirSync } from 'node:fs';
+import { cpSync, existsSync, lstatSync, readdirSync, rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 
 import { until } from '@env-cli/support/testing';
@@ -11,7 +11,17 @@ import { newMachine } from '../people/team.ts';
 import { FakeProxy } from '../proxy/fake-proxy.ts';
 import { bundledMember } from '../support/cluster.ts';
 
-const serverCommand = [process.execPath, resolve(bundledMember)];
+/** The result of a start that is refused. Rejects if the member listens. */
+export function refusalOf(member: Program): Promise<Result> {
+  return member.waitFor('the member listens').then(
+    () => Promise.reject(new Error('the member has started')),
+    () => member.result(),
+  );
+}
+
+export function proposedRestores(refusal: string): string[] {
+  return refusal.match(/(?<=^ {2})env-cli-server restore .*$/gm) ?? [];
+}
 
 /** A standalone member behind a {@link FakeProxy}. It ends with the running test, block or file. */
 export class Server {
@@ -22,6 +32,8 @@ export class Server {
   env: Readonly<Record<string, string>> = {};
   /** The words before the command of a start. */
   launcher: readonly string[] = [];
+  /** The program of `env-cli-server`. */
+  main = bundledMember;
   /** The latest start. */
   program!: Program;
   readonly proxy: FakeProxy;
@@ -37,11 +49,15 @@ export class Server {
     return new Server(proxy);
   }
 
+  get #serverCommand(): string[] {
+    return [process.execPath, resolve(this.main)];
+  }
+
   /** The command of a start. */
   command(...flags: readonly string[]): string[] {
     const { url, upstreamPort } = this.proxy;
     const own = [`--data-dir=${this.dataDir}`, `--http-public-url=${url}`, `--http-listen=127.0.0.1:${upstreamPort}`];
-    return [...this.launcher, ...serverCommand, '--standalone', ...own, ...flags];
+    return [...this.launcher, ...this.#serverCommand, '--standalone', ...own, ...flags];
   }
 
   /** Does not wait for the member. */
@@ -57,19 +73,23 @@ export class Server {
   /** Runs `env-cli-server` with a subcommand, for the data directory. */
   attempt(args: readonly string[], options: ProgramOptions = {}): Promise<Result> {
     const env = { PATH: process.env['PATH'], ...this.env };
-    return attemptProgram([...serverCommand, ...args, '--data-dir', this.dataDir], { env, ...options });
+    return attemptProgram([...this.#serverCommand, ...args, '--data-dir', this.dataDir], { env, ...options });
   }
 
   async run(...args: readonly string[]): Promise<Result> {
     return (await this.attempt(args)).expecting(0, args.join(' '));
   }
 
-  /** Runs the restore command of a refused start in a shell, in {@link folder}. */
-  runProposedRestore({ stderr }: Result): Promise<Result> {
-    const [, line] = /^ {2}(env-cli-server restore .*)$/m.exec(stderr)!;
-    const script = line!.replace('env-cli-server', '"$@"');
+  /** Runs a restore command of a refused start: the first one, or that at `place`. */
+  runProposedRestore({ stderr }: Result, place = 0): Promise<Result> {
+    return this.runInShell(proposedRestores(stderr)[place]!);
+  }
+
+  /** Runs a command line of `env-cli-server` in a shell, in {@link folder}. */
+  runInShell(line: string): Promise<Result> {
+    const script = line.replace('env-cli-server', '"$@"');
     const env = { PATH: process.env['PATH'], ...this.env };
-    return attemptProgram(['sh', '-c', script, 'sh', ...serverCommand], { cwd: this.folder, env });
+    return attemptProgram(['sh', '-c', script, 'sh', ...this.#serverCommand], { cwd: this.folder, env });
   }
 
   machine(): User {
@@ -88,6 +108,17 @@ export class Server {
     const alice = this.machine();
     await alice.run(['login', stdout.trim(), '--yes']);
     return alice;
+  }
+
+  /** Copies a folder of the stopped member. Returns the function that puts the copy back, as the rollback of a machine does. */
+  copyData(path = this.dataDir): () => void {
+    const copy = join(useFolder(), 'copy');
+    // A kill leaves the socket.
+    cpSync(path, copy, { recursive: true, filter: (file) => !lstatSync(file).isSocket() });
+    return () => {
+      rmSync(path, { recursive: true, force: true });
+      cpSync(copy, path, { recursive: true });
+    };
   }
 
   /** The names of the backups in the folder, oldest first. */

@@ -60,6 +60,8 @@ export class Seaweed extends StoreServer {
   override env = { AWS_ACCESS_KEY_ID: 'writer', AWS_SECRET_ACCESS_KEY: 'secret-of-writer', AWS_EC2_METADATA_DISABLED: 'true' };
   /** Credentials that can only list and read. */
   readonly readerEnv = { ...this.env, AWS_ACCESS_KEY_ID: 'reader', AWS_SECRET_ACCESS_KEY: 'secret-of-reader' };
+  /** The bucket as a folder that needs no credentials. */
+  filesUrl = '';
   #host = '';
 
   static missing(): string | null {
@@ -76,6 +78,7 @@ export class Seaweed extends StoreServer {
     const ports = await freePorts(8);
     server.#host = host;
     server.port = ports[0]!;
+    server.filesUrl = `http://127.0.0.1:${ports[1]}/buckets/backups`;
     const identities = Object.entries({ writer: ['Read', 'List', 'Write'], reader: ['Read', 'List'] }).map(([name, actions]) => ({
       name,
       actions,
@@ -94,7 +97,7 @@ export class Seaweed extends StoreServer {
     ].flat();
     // A file creates the bucket and its volumes.
     await server.run(join(found.bin, 'weed'), args, {
-      url: `http://127.0.0.1:${ports[1]}/buckets/backups/ready`,
+      url: `${server.filesUrl}/ready`,
       method: 'PUT',
       body: 'ready',
     });

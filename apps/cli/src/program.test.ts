@@ -1278,7 +1278,7 @@ describe('errors', () => {
     ['mirror create m --file x --delete-brake 101', 'Write a whole number from 0 to 100.'],
     [
       'cluster alarms --clear state-rotten:x',
-      'Kinds are state-diverged, state-disagreed, state-rotten, space-low, emergency-access, audit-deleted-early, emergency-write, protection-changed, protected-mirror-changed, protected-person-invited, frozen.',
+      'Kinds are state-diverged, state-disagreed, state-rotten, space-low, emergency-access, audit-deleted-early, emergency-write, protection-changed, protected-mirror-changed, protected-person-invited, backup-newer, backups-lost, frozen.',
     ],
     ['cluster alarms --clear broken', 'Write an alarm as KIND'],
     ['cluster quota 12GB', 'Write a size with its unit: 512MiB, 8GiB.'],

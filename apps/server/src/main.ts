@@ -165,14 +165,20 @@ function exitWith(log: Log, reason: ExitReason, message: string | null, cause?: 
 
 async function restore(args: readonly string[]): Promise<void> {
   await isAccepted(async () => {
-    const { from, access, isDrill, key, rest } = readRestoreArgs(args);
+    const { from, fromDataDir, key, rest, ...stated } = readRestoreArgs(args);
     const given = optionsOf(rest);
     if (given === null) return;
     if (given.action !== 'run') return runAction(given);
-    if (from === null) throw new StartRefused('options', 'restore needs --from FILE, a file that env-cli backup created');
-    const { runRestore } = await import('./subcommands/restore/restore-program.ts');
+    if ((from === null) === (fromDataDir === null))
+      throw new StartRefused(
+        'options',
+        'restore needs --from FILE, a file that env-cli backup created, or else --from-data-dir DIR',
+      );
+    const { runRestore, runRestoreOfDirectory } = await import('./subcommands/restore/restore-program.ts');
     const { readSavedKey } = await import('./subcommands/restore/saved-key.ts');
-    await runRestore(from, given.values, process.stdout, { access, isDrill, savedKey: await readSavedKey(key, given.values) });
+    const choices = { ...stated, savedKey: await readSavedKey(key, given.values) };
+    if (from !== null) await runRestore(from, given.values, process.stdout, choices);
+    else await runRestoreOfDirectory(fromDataDir!, given.values, process.stdout, choices);
   });
 }
 
@@ -276,6 +282,11 @@ async function runAction(options: Options | null): Promise<void> {
 }
 
 const [subcommand, ...subcommandArgs] = process.argv.slice(2);
+// A reader such as `head` can end first. A subcommand must still finish its work.
+if (subcommand?.startsWith('-') === false || subcommand === '--help' || process.argv.includes('--print-config'))
+  process.stdout.on('error', (error: NodeJS.ErrnoException) => {
+    if (error.code !== 'EPIPE') throw error;
+  });
 if (subcommand === restoreCommand) await restore(subcommandArgs);
 else if (subcommand === 'internal-drill') await drill(subcommandArgs);
 else if (subcommand === recoverCommand) await recover(subcommandArgs);

@@ -1,6 +1,7 @@
 import { expect, test } from '@jest/globals';
 
 import { quota } from './cluster.ts';
+import { clusterChecks } from './cluster-checks.ts';
 import type { Facts, MemberReport } from './facts.ts';
 import { disks } from './machines.ts';
 import { members, quorum } from './members.ts';
@@ -46,6 +47,14 @@ test.each([
   ['busy', false],
 ])('with a leader, doctor proposes to replace a member that is %s: %s', (word, isProposed) => {
   expect(JSON.stringify([...members(factsOf(`up:leader up ${word}`, true))]).includes('replace')).toBe(isProposed);
+});
+
+test('doctor proposes no command with a folder to a standalone member', () => {
+  const facts = factsOf('up:leader', true);
+  const commands = (): string[] => Array.from(clusterChecks['disks']!(facts), ({ next }) => next);
+  expect(commands()).toEqual([expect.stringContaining('cluster replace FOLDER')]);
+  Object.assign(facts.members.value!.reports[0]!.status!, { health: { ...health, details: { standalone: true } } });
+  expect(commands()).toEqual(['env-cli cluster status']);
 });
 
 test('doctor proposes no higher quota while a disk is full', () => {

@@ -9,6 +9,7 @@ import { replaceFile, temporaryPrefix } from './durable-file.ts';
 import { type DirectoryIdentity, identityFileName, writeIdentity } from './directory-identity.ts';
 import { DirectoryLock } from './directory-lock.ts';
 import { DataDirectoryRefused } from './data-directory-refused.ts';
+import { spoolPrefix } from './spool.ts';
 import { buildState, type Fill, switchState } from './state-directory.ts';
 
 export interface RestoreOptions {
@@ -23,6 +24,20 @@ export interface RestoreOptions {
 
 /** The files in an unused directory. A refused start leaves the lock and the reserve. A standalone member has its key there. */
 const unused = ['lock', 'lost+found', 'reserve', 'master.key', 'saved-keys'];
+
+/** The folder in which `replaceDirectory` builds the new state, and the start of those that keep an old one. */
+export const stagingName = 'replacement';
+export const replacedPrefix = 'replaced-';
+
+/** Whether a file in a data directory is no part of its state. */
+export function isUnused(name: string): boolean {
+  // A crash can happen before the rename of the marker file.
+  return (
+    unused.includes(name) ||
+    name === stagingName ||
+    [replacedPrefix, temporaryPrefix, spoolPrefix].some((prefix) => name.startsWith(prefix))
+  );
+}
 
 /** The files that a restore creates. */
 const made = new RegExp(`^(state-\\d+|CURRENT|reserve|${restoredFileName}|${identityFileName}|\\${temporaryPrefix}.*)$`);
@@ -66,8 +81,7 @@ export async function restoreDirectory(path: string, options: RestoreOptions): P
 }
 
 function begin(path: string): void {
-  // A crash can happen before the rename of the marker file.
-  const there = readdirSync(path).filter((name) => !unused.includes(name) && !name.startsWith(temporaryPrefix));
+  const there = readdirSync(path).filter((name) => !isUnused(name));
   if (there.includes(restoringFileName)) clear(path);
   else if (there.length > 0) {
     const what = `it contains ${there.slice(0, 5).join(', ')}${there.length > 5 ? ', …' : ''}, but a restore needs an empty directory`;
@@ -75,7 +89,7 @@ function begin(path: string): void {
       'directory-used',
       path,
       what,
-      'Nothing was changed. Use an empty directory, or a path that does not exist.',
+      'Nothing was changed. Use an empty directory, or a path that does not exist. To replace the state in it, add --replace.',
     );
   }
   replaceFile(join(path, restoringFileName), new Uint8Array());

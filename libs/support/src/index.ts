@@ -36,7 +36,7 @@ export {
 } from './released-sentences.ts';
 export { repeatedFlagWarning, repeatedFlagWarnings } from './repeated-flags.ts';
 export { platformIdentityIn } from './platform-identity.ts';
-export { listedAccessMax, notesAboutAccess, readRestoredAccess, type RestoredAccess } from './restored-access.ts';
+export { notesAboutAccess, readRestoredAccess, type RestoredAccess } from './restored-access.ts';
 export { fileContentProblem, isFileContent, shownPath } from './secret-as-path.ts';
 export { hmacSha256, sha256 } from './sha256.ts';
 export { shellWord } from './shell-word.ts';

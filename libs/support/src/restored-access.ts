@@ -20,7 +20,7 @@ export interface RestoredAccess {
   readonly isEnforced: boolean;
   /** Those that have not ended. */
   readonly grants: readonly RestoredGrant[];
-  /** The first {@link listedAccessMax} + 1 that have not expired, or more. */
+  /** Those that have not expired: all, or at least one more than are listed. */
   readonly tokens: readonly RestoredToken[];
   readonly blocked: readonly string[];
   /** The cluster's own people who can log in. */
@@ -33,8 +33,8 @@ interface RestoredPerson {
   readonly credentials: readonly { readonly kind: string }[];
 }
 
-/** The listed subjects, and the listed tokens. */
-export const listedAccessMax = 25;
+/** The subjects, the people and the tokens that a message lists. */
+const listedAccessMax = 25;
 const listedRolesMax = 3;
 /** The clock of a member's audit log can differ from that of the leader. */
 const clockSkewMs = 60_000;
@@ -46,7 +46,11 @@ const withdrawals = 'revoke|remove|reset|end|block|limit|delete token|delete iss
  * Says that a restore undoes withdrawals, and how to repeat them. `access` is null if the rules could not be read, and `replaced` if an
  * administrator has replaced them. `dataMs` is the time of the restored data, if it is known.
  */
-export function notesAboutAccess(access: RestoredAccess | 'replaced' | null, dataMs: number | null): string[] {
+export function notesAboutAccess(
+  access: RestoredAccess | 'replaced' | null,
+  dataMs: number | null,
+  listedMax = listedAccessMax,
+): string[] {
   const ofValues = ['  env-cli link revoke SOURCE SCOPE', '  env-cli redact ENVIRONMENT VARIABLE --yes'];
   const since = dataMs === null ? '' : `$4 >= "${new Date(dataMs - clockSkewMs).toISOString()}" && `;
   const search = [
@@ -63,7 +67,7 @@ export function notesAboutAccess(access: RestoredAccess | 'replaced' | null, dat
   return [
     'Tokens that were deleted after the restored data work again. So do blocked or removed people and revoked grants, and redacted values are readable. The restore cannot know which.',
     ...(hasPeople ? ['Logins and passkeys that ended later work again too. All open login links have ended.'] : []),
-    ...(access === null ? [] : holderLines(access)),
+    ...(access === null ? [] : holderLines(access, listedMax)),
     "As soon as the cluster serves, check 'env-cli access status' and 'env-cli token list', and repeat each later withdrawal:",
     '  env-cli token delete ID',
     '  env-cli access remove NAME --yes',
@@ -75,7 +79,7 @@ export function notesAboutAccess(access: RestoredAccess | 'replaced' | null, dat
   ];
 }
 
-function holderLines({ isEnforced, grants, tokens, blocked, people = [] }: RestoredAccess): string[] {
+function holderLines({ isEnforced, grants, tokens, blocked, people = [] }: RestoredAccess, listedMax: number): string[] {
   const isBlocked = new Set(blocked);
   const bySubject = new Map<string, string[]>();
   for (const { subject, role, namespace, environments } of grants) {
@@ -92,20 +96,20 @@ function holderLines({ isEnforced, grants, tokens, blocked, people = [] }: Resto
       return `${subject}: ${roles.slice(0, listedRolesMax).join(', ')}${more}`;
     });
   const lines = [
-    ...subjects.slice(0, listedAccessMax),
-    ...(subjects.length > listedAccessMax ? [`and ${subjects.length - listedAccessMax} more subjects`] : []),
-    ...people.slice(0, listedAccessMax).map(({ name, credentials }) => {
+    ...subjects.slice(0, listedMax),
+    ...(subjects.length > listedMax ? [`and ${subjects.length - listedMax} more subjects`] : []),
+    ...people.slice(0, listedMax).map(({ name, credentials }) => {
       const counts = ['login', 'passkey'].map((wanted) =>
         formatCount(credentials.filter(({ kind }) => kind === wanted).length, wanted),
       );
       return `the person ${name}, with ${counts.join(' and ')}`;
     }),
-    ...(people.length > listedAccessMax ? [`and ${people.length - listedAccessMax} more people`] : []),
-    ...tokens.slice(0, listedAccessMax).flatMap(({ id, namespace, service, createdBy }) => {
+    ...(people.length > listedMax ? [`and ${people.length - listedMax} more people`] : []),
+    ...tokens.slice(0, listedMax).flatMap(({ id, namespace, service, createdBy }) => {
       const principal = `service:${namespace}/${service}`;
       return isBlocked.has(principal) ? [] : `token ${id} of ${principal}, created by ${createdBy}`;
     }),
-    ...(tokens.length > listedAccessMax ? ['and more tokens'] : []),
+    ...(tokens.length > listedMax ? ['and more tokens'] : []),
   ];
   return [
     ...(isEnforced ? [] : ["Access control is not on in the restored data. If it was on later, run 'env-cli access on'."]),

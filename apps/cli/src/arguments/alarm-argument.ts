@@ -19,6 +19,8 @@ const kinds = [
   'protection-changed',
   'protected-mirror-changed',
   'protected-person-invited',
+  'backup-newer',
+  'backups-lost',
   'frozen',
 ] as const;
 

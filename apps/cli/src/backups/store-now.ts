@@ -7,9 +7,12 @@ import { printMessage } from '../output/io.ts';
 import { formatSize, oneLine } from '../output/text.ts';
 
 /** `env-cli backup --now`. */
-export async function storeNow(invocation: Invocation, { timeout }: { readonly timeout?: string }): Promise<void> {
+export async function storeNow(
+  invocation: Invocation,
+  { timeout, overrule = false }: { readonly timeout?: string; readonly overrule?: boolean },
+): Promise<void> {
   const limit = timeout === undefined ? {} : { timeoutMs: invocation.settings.timeoutMs };
-  const backups = await withClient(invocation, (client) => storeBackups(client, limit));
+  const backups = await withClient(invocation, (client) => storeBackups(client, { ...limit, overrule }));
   if (!(await printAsData(invocation, backups))) await printStored(invocation, backups);
   refuseFailures(backups);
 }
@@ -17,15 +20,15 @@ export async function storeNow(invocation: Invocation, { timeout }: { readonly t
 /** Returns the result at each destination. Throws an error with the next step if the leader has tried none. */
 export async function storeBackups(
   { cluster }: Client,
-  limit: { readonly timeoutMs?: number } = {},
+  options: { readonly timeoutMs?: number; readonly overrule?: boolean } = {},
 ): Promise<readonly StoredBackup[]> {
   // Otherwise the call would wait for a leader as long as for a large upload.
   if ((await cluster.status()).leaderId === null)
     throw new CliError(exitCodes.unavailable, "there is no leader, so no backup was stored. Run 'env-cli doctor'");
   try {
-    return (await cluster.storeBackup(limit)).backups;
+    return (await cluster.storeBackup(options)).backups;
   } catch (error) {
-    if (!(error instanceof EnvCliError) || error.reason !== 'EARLIER_VERSION') throw error;
+    if (!(error instanceof EnvCliError) || error.reason !== 'EARLIER_VERSION' || options.overrule === true) throw error;
     throw refusedError(
       "members before version 0.6.0 store backups only on their schedule. Upgrade them, or run 'env-cli backup FILE'",
     );

@@ -36,6 +36,7 @@ import { ensureHomeDirectory } from './home-directory.ts';
 import { apiListenerService, httpService } from './listeners.ts';
 import { memberService } from './member-service.ts';
 import { ServerModule } from './server.module.ts';
+import { checkAgainstBackups } from './backup-checks.ts';
 import { prepareStandalone } from './standalone-start.ts';
 import { startWarnings } from './start-warnings.ts';
 import { checkMapSize, checkRunsAlone, recommendClusterId } from './state-checks.ts';
@@ -104,6 +105,7 @@ export class MemberServer {
     const services = this.#services;
     const { 'server.data_dir': dataDir } = options;
     if (options['server.standalone']) await prepareStandalone(options, services.stopping, log);
+    else await checkAgainstBackups(options, services.stopping);
     const isFirstStart = !existsSync(join(dataDir, 'identity'));
     const isBootstrapping = options['server.bootstrap'] && isFirstStart;
 

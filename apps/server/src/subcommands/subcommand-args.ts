@@ -17,15 +17,18 @@ export const pathFlags: readonly string[] = ['--from', '--from-data-dir', '--to'
 /** Separates the backup file from the flags of the member. Throws {@link StartRefused}. */
 export function readRestoreArgs(args: readonly string[]): {
   readonly from: string | null;
+  readonly fromDataDir: string | null;
+  readonly replaces: boolean;
   readonly access: RestoredAccess | null;
   readonly isDrill: boolean;
   readonly key: string | null;
   readonly rest: readonly string[];
 } {
   const { values, rest } = takeFlags(
-    args.filter((arg) => arg !== '--drill'),
+    args.filter((arg) => arg !== '--drill' && arg !== '--replace'),
     {
       '--from': 'the backup file that env-cli backup created',
+      '--from-data-dir': 'the data directory of a stopped standalone member',
       '--key': 'the file with the saved key, or - for the standard input',
       '--access': 'keep',
       '--access-admin': 'the name in the client certificate of the only administrator',
@@ -33,6 +36,8 @@ export function readRestoreArgs(args: readonly string[]): {
   );
   return {
     from: values['--from'] ?? null,
+    fromDataDir: values['--from-data-dir'] ?? null,
+    replaces: args.includes('--replace'),
     access: accessOf(values['--access'], values['--access-admin']),
     key: values['--key'] ?? null,
     isDrill: args.includes('--drill'),

@@ -113,9 +113,8 @@ export class FakeMember implements Member {
   }
 
   /** Creates the cluster that replaces this one. `backup` is an earlier clone of its tables. */
-  restoredFrom(backup: MemoryTables): FakeMember {
+  restoredFrom(backup: MemoryTables, epoch = this.identity.epoch + 1): FakeMember {
     const { clusterId } = this.identity;
-    const epoch = this.identity.epoch + 1;
     const member = new FakeMember(1, new FakeLog(), null, clusterId, epoch);
     const state = new RestoredState();
     for (const table of tableNames)
@@ -133,6 +132,16 @@ export class FakeMember implements Member {
     const common = { level: 1, group: 1, namespace: 'default', principal: 'test', authorisationRevision: 0, session: null };
     this.#append([{ ...common, reason: new Uint8Array(), body }]);
     this.catchUp();
+  }
+
+  /** Creates the member that starts with a copy of this one's disk. */
+  copy(): FakeMember {
+    const log = new FakeLog();
+    log.entries.push(...this.#log.entries);
+    const member = new FakeMember(this.identity.memberId, log, null, this.identity.clusterId, this.identity.epoch);
+    member.replaceStateWith(this);
+    [member.nowMs, member.#counter] = [this.nowMs, this.#counter];
+    return member;
   }
 
   /** Creates a follower that has applied all entries. */

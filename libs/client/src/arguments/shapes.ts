@@ -509,6 +509,8 @@ const newKeyHolderShape: Shape = { properties: { name: 'string', 'recoveryPublic
 const alarmKindShape: Shape = {
   values: [
     'audit-deleted-early',
+    'backup-newer',
+    'backups-lost',
     'emergency-access',
     'emergency-write',
     'frozen',
@@ -1376,7 +1378,14 @@ export const methodSignatures = {
         },
       },
     },
-    storeBackup: { rejects: true, parameters: { 'options?': callOptionsShape } },
+    storeBackup: {
+      rejects: true,
+      parameters: {
+        'options?': {
+          properties: { 'namespace?': 'string', 'timeoutMs?': 'limit', 'signal?': 'signal', 'overrule?': 'boolean' },
+        },
+      },
+    },
     keys: { rejects: true, parameters: { 'options?': callOptionsShape } },
     rotateDataKey: { rejects: true, parameters: { 'options?': callOptionsShape } },
     rotateMasterKey: {

@@ -128,6 +128,8 @@ export interface ClusterStatus {
  * - `protection-changed`: an administrator changed or removed a protection.
  * - `protected-mirror-changed`: an administrator deleted, paused or changed a mirror of a protected environment.
  * - `protected-person-invited`: an administrator created a login link for a person whom a protection lists.
+ * - `backup-newer`: this member found a backup with a newer state than the cluster. Mirrors and backups wait.
+ * - `backups-lost`: the last backup that this member stored is gone, and no later one exists.
  * - `mirror-abandoned`, `mirror-fenced`: a mirror no longer updates its target. These end with their causes, and cannot be cleared.
  * - `unknown`: an alarm that this client does not know.
  */
@@ -143,6 +145,8 @@ export type AlarmKind =
   | 'protection-changed'
   | 'protected-mirror-changed'
   | 'protected-person-invited'
+  | 'backup-newer'
+  | 'backups-lost'
   | 'mirror-abandoned'
   | 'mirror-fenced'
   | 'unknown';
@@ -172,6 +176,8 @@ const alarmNames: Readonly<Record<number, AlarmKind>> = {
   [WireAlarmKind.PROTECTION_CHANGED]: 'protection-changed',
   [WireAlarmKind.PROTECTED_MIRROR_CHANGED]: 'protected-mirror-changed',
   [WireAlarmKind.PROTECTED_PERSON_INVITED]: 'protected-person-invited',
+  [WireAlarmKind.BACKUP_NEWER]: 'backup-newer',
+  [WireAlarmKind.BACKUPS_LOST]: 'backups-lost',
   [WireAlarmKind.MIRROR_ABANDONED]: 'mirror-abandoned',
   [WireAlarmKind.MIRROR_FENCED]: 'mirror-fenced',
 };
@@ -521,10 +527,13 @@ export class Cluster {
   /**
    * Lets the leader store a backup at each destination of its scheduled backups. **Check the `outcome` of each**, because one can
    * fail alone. Rejects with `NO_BACKUP_DESTINATION` if there is none. The timeout defaults to one hour, and cancels no backup.
+   * With `overrule`, an administrator continues from the present state although a backup has a newer one.
    */
-  async storeBackup(options: CallOptions = {}): Promise<{ readonly header: Header; readonly backups: readonly StoredBackup[] }> {
+  async storeBackup(
+    options: CallOptions & { readonly overrule?: boolean } = {},
+  ): Promise<{ readonly header: Header; readonly backups: readonly StoredBackup[] }> {
     const bounds = this.#calls.bounds({ ...options, timeoutMs: options.timeoutMs ?? storeBackupTimeoutMs });
-    const request = create(ClusterStoreBackupRequestSchema);
+    const request = create(ClusterStoreBackupRequestSchema, { overrule: options.overrule ?? false });
     const response = await this.#calls.unary(Service.method.storeBackup, request, bounds, repeatableChange);
     return { header: headerOf(response.header), backups: response.backups.map(storedBackupOf) };
   }

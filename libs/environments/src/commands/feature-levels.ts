@@ -104,6 +104,9 @@ export const protectedMirrorLevel = 6;
 /** From this level on, a protection can list persons for emergencies and pipelines, and the home records its changes. */
 export const protectionListsLevel = 6;
 
+/** From this level on, a leader raises alarms about its place for backups. */
+const backupAlarmsLevel = 9;
+
 /** Members below feature level 3 cannot decode commands with these alarms. */
 const alarmsOfLevel3: ReadonlySet<AlarmKind> = new Set(['emergency-access', 'audit-deleted-early']);
 
@@ -122,6 +125,7 @@ export function commandLevel(body: CommandBody): number {
   if (body.kind === 'change-access' && body.edits.some(isEditOfLevel4)) return 4;
   if ((body.kind === 'raise-alarm' || body.kind === 'clear-alarm') && alarmsOfLevel3.has(body.alarm)) return 3;
   if ('alarm' in body && body.alarm === 'protected-mirror-changed') return protectedMirrorLevel;
+  if ('alarm' in body && (body.alarm === 'backup-newer' || body.alarm === 'backups-lost')) return backupAlarmsLevel;
   if ('alarm' in body && body.alarm === 'frozen') return linksLevel;
   if ('alarm' in body && (body.alarm === 'emergency-write' || body.alarm === 'protection-changed')) return requestsLevel;
   if (body.kind === 'take-policies' && body.policies.some(({ kind }) => kind === 'protection'))

@@ -24,6 +24,10 @@ export const alarmKinds = [
   'protected-mirror-changed',
   /** An administrator created a login link for a person whom a protection lists. This alarm belongs to no member. Feature level 8. */
   'protected-person-invited',
+  /** This leader found a backup with a newer state than its own. Mirrors and backups wait. Feature level 9. */
+  'backup-newer',
+  /** The last backup that this member stored is gone, and no later one exists. Feature level 9. */
+  'backups-lost',
 ] as const;
 
 export type AlarmKind = (typeof alarmKinds)[number];

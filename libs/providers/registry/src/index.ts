@@ -12,6 +12,7 @@ export { optionsTables, providersIn, withOptionsTables } from './options-table.t
 export { mirrorProviders, type MirrorProviders } from './providers.ts';
 export { type ProviderSettings, type RequestedTarget, TargetAdapters } from './target-adapters.ts';
 export { unencryptedServers } from '@env-cli/provider-hashicorp';
+export { backupOfMark, comparePositions, highestMarked, markName, newestState } from './backups/backup-marks.ts';
 export { backupName, backupsIn, isFromFuture, type NamedBackup, nameStartOf } from './backups/backup-name.ts';
 export {
   backupsOf,
@@ -26,4 +27,4 @@ export { DirectoryStore } from './backups/directory-store.ts';
 export { ObjectStore } from './backups/object-store.ts';
 export { bucketVariablePrefix, type StoreSettings } from './backups/open-bucket.ts';
 export { expiredBackups, type Retention } from './backups/retention.ts';
-export { isUrl, parseStoreUrl, storeUrlForms } from './backups/store-url.ts';
+export { formatStoreUrl, isUrl, parseStoreUrl, storeUrlForms } from './backups/store-url.ts';

@@ -11,6 +11,7 @@ export function addBackupVerbs(program: Command, state: ProgramState): void {
   const backup = program.command('backup').argument('[file]', fileArgumentHelp);
   backup.description('Write the whole state of the cluster, with its history, to a file or to its object store');
   backup.option('--now', 'instead of a file: let the leader store a backup in backup.url and backup.directory');
+  backup.option('--overrule', 'with --now: keep the present state although a backup has a newer one, and let mirrors deliver it');
   setBackupAction(backup, state);
 
   const list = backup.command('list <location>').description('List the scheduled backups in a directory or an object store');

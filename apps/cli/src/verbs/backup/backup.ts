@@ -16,12 +16,14 @@ import { byteProgress } from './byte-progress.ts';
 export interface BackupFlags {
   readonly force?: boolean;
   readonly now?: boolean;
+  readonly overrule?: boolean;
   readonly timeout?: string;
 }
 
 /** `env-cli backup FILE|--now`. */
 export async function backup(invocation: Invocation, file: string | undefined, flags: BackupFlags): Promise<void> {
   if (flags.now !== true) {
+    if (flags.overrule === true) throw usageError("--overrule needs --now. Run 'env-cli backup --now --overrule'");
     if (file === undefined) throw usageError("name a file, or run 'env-cli backup --now' for the destinations of the members");
     return writeFile(invocation, file, flags);
   }

@@ -25,12 +25,13 @@ export class Autoscaler {
   async run(turn: Turn, ready: boolean): Promise<Finding | null> {
     const { kube, store, seen } = turn;
     const { metadata, spec } = store;
-    // The links, mirrors and protections of one team must not stop the scaling.
+    // The links, mirrors and protections of one team, and the place for backups, must not stop the scaling.
     const hasAlarm = seen.cluster?.members.some(({ alarms }) =>
       alarms.some(
         (kind) =>
           !['frozen', 'emergency-write', 'protection-changed', 'protected-person-invited'].includes(kind) &&
-          !kind.includes('mirror-'),
+          !kind.includes('mirror-') &&
+          !kind.startsWith('backup'),
       ),
     );
     if (!spec.autoscaling.enabled || !ready || hasAlarm) {

@@ -33,6 +33,8 @@ export function helpText(): string {
     '                        FILE can also be the URL of an object. A directory or the URL of a prefix selects its newest backup.',
     '                        For a test, add --drill: the cluster never calls a mirror target, region, backup directory or audit receiver.',
     '                        With --standalone, --key FILE names the saved master key, and --key - reads it from the standard input.',
+    '                        --replace restores into a data directory that has a state, and keeps that state in a folder inside it.',
+    '                        --from-data-dir DIR restores the state of a stopped standalone member instead of a backup.',
     '  repair                Replaces a damaged or lost state with the state of another member, then exits. Log, vote and member id stay.',
     '                        Use the configuration of the member. See docs/operating.md.',
     '  recover --from-data-dir DIR --to FILE',

@@ -80,7 +80,7 @@ export const optionTable = {
     'start-empty',
     optionalString(/^[0-9a-f]{8}$/, 'the first 8 digits of a cluster id'),
     '',
-    'A `standalone` member with an empty data directory does not start while backups exist. This option names the cluster whose backups it ignores, so it has no effect after a later loss.',
+    'A lone member with an empty data directory and without `cluster_id` does not start while backups exist. This option names the cluster whose backups it ignores, so it has no effect after a later loss.',
   ),
   'server.listen': option('listen', address, loopback(7371), 'Address of the API for clients.'),
   'server.advertise': option(

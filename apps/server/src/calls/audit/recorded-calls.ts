@@ -68,7 +68,7 @@ const cluster: Recordings<typeof Cluster> = {
   setQuota: { ...operate, about: ({ quotaBytes }) => ({ object: `quota ${quotaBytes}` }) },
   alarms: { ...operate, about: () => ({ object: 'clear alarms' }), applies: ({ clear }) => clear.length > 0 },
   backup: { verb: 'backup' },
-  storeBackup: { verb: 'backup', about: () => ({ object: 'store a backup' }) },
+  storeBackup: { verb: 'backup', about: ({ overrule }) => ({ object: overrule ? 'overrule newer backups' : 'store a backup' }) },
   keys: null,
   rotateDataKey: { ...operate, about: () => ({ object: 'rotate data key' }) },
   rotateMasterKey: {

@@ -338,7 +338,8 @@ const cluster = {
   setQuota: { requires: operate, fields: { quotaBytes: 'harmless' } },
   alarms: { requires: ({ clear }) => forCluster(clear.length === 0 ? 'inspect' : 'operate'), fields: { clear: 'checked' } },
   backup: { requires: () => forCluster('backup'), fields: { options: 'harmless', acceptsCompression: 'harmless' } },
-  storeBackup: { requires: () => forCluster('backup'), fields: {} },
+  // To overrule a newer backup brings back removed rights and old secrets.
+  storeBackup: { requires: ({ overrule }) => forCluster(overrule ? 'administer' : 'backup'), fields: { overrule: 'checked' } },
   keys: { requires: inspect, fields: {} },
   rotateDataKey: { requires: operate, fields: {} },
   // With a holder of its own, a caller could decrypt every secret in a backup.

@@ -89,6 +89,8 @@ export class ClusterController {
   @GrpcMethod(service, 'Status')
   async status({ allMembers }: ClusterStatusRequest, context: CallContext): Promise<Encoded> {
     const { member, storageBytes } = this;
+    // The leader can get the call of `doctor` from another member. The list can raise an alarm, so it comes before the read.
+    if (allMembers || context.forwardedBy !== null) await this.health.checkBackups(context.deadline);
     const { snapshot, position, quotaBytes, hashes, integrity, ofMirrors } = await this.#readLocal(context, (state) => ({
       snapshot: state,
       position: positionOf(state.tables),
@@ -303,6 +305,8 @@ const wireAlarmKinds: Readonly<Record<Alarm['kind'], WireAlarmKind>> = {
   'protection-changed': WireAlarmKind.PROTECTION_CHANGED,
   'protected-mirror-changed': WireAlarmKind.PROTECTED_MIRROR_CHANGED,
   'protected-person-invited': WireAlarmKind.PROTECTED_PERSON_INVITED,
+  'backup-newer': WireAlarmKind.BACKUP_NEWER,
+  'backups-lost': WireAlarmKind.BACKUPS_LOST,
 };
 
 function wireAlarm(alarm: Alarm) {

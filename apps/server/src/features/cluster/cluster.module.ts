@@ -15,7 +15,7 @@ import { diskSampleMs, stallProblem } from '../../member/disk/member-disk.ts';
 import { MEMBER, type Member } from '../../member/member.ts';
 import { Readiness } from '../../member/readiness.ts';
 import { Backups } from './backup/backups.ts';
-import { BackupSchedules } from './backup/backup-schedules.ts';
+import { BackupModule } from './backup/backup.module.ts';
 import { StoreBackupController } from './backup/store-backup.controller.ts';
 import { CallersController } from './callers/callers.controller.ts';
 import { MemberCallers } from './callers/member-callers.ts';
@@ -37,6 +37,7 @@ import { ReaderAdvice, sampleIntervalMs } from './scaling/reader-advice.ts';
 
 /** The operation of the cluster: status, members, keys, feature levels, integrity and backups. */
 @Module({
+  imports: [BackupModule],
   controllers: [ClusterController, MembersController, LevelsController, StoreBackupController, CallersController],
   providers: [
     Membership,
@@ -71,11 +72,6 @@ import { ReaderAdvice, sampleIntervalMs } from './scaling/reader-advice.ts';
     background([ReaderAdvice], samplingService),
     background([MEMBER, OPTIONS, LOG], missingVotersWarning),
     background([MEMBER, LOG], replacedMembersService),
-    service(BackupSchedules, [MEMBER, OPTIONS, STORAGE_BYTES, LOG], (member, options, storageBytes, log) => ({
-      start: () => new BackupSchedules(member, options, storageBytes, log),
-      stop: (schedules) => schedules.stop(),
-      figures: (schedules) => schedules.figures(),
-    })),
   ],
 })
 export class ClusterModule {}

@@ -1,4 +1,5 @@
 import { peopleLevel } from '@env-cli/access';
+import { positionOf } from '@env-cli/environments';
 import { readProgress } from '@env-cli/keyspace';
 
 import type { Log } from '../../base/observability/log.ts';
@@ -31,11 +32,6 @@ export async function ensureFirstAdmin(member: Member, name: string, log: Log, s
       if (name !== '') log.info({ admin: name }, 'access control is on, with one administrator');
       return;
     } catch (error) {
-      if (error instanceof Refused && error.refusal.code === 'last-admin')
-        throw new StartRefused(
-          'options',
-          `--standalone needs feature level ${peopleLevel}. Start the member without it once, and run 'env-cli cluster level --raise'`,
-        );
       if (error instanceof Refused && error.refusal.code === 'level-too-low') {
         throw new StartRefused(
           'options',
@@ -44,6 +40,22 @@ export async function ensureFirstAdmin(member: Member, name: string, log: Log, s
       }
       if (!(error instanceof MemberUnavailable) && !(error instanceof Refused)) throw error;
       // There is no leader yet, the cluster is not bootstrapped, or the result is unknown. All members propose the same rules.
+      await new Promise((done) => setTimeout(done, waitMs));
+    }
+  }
+}
+
+/** A standalone member admits people only by invitations. It has no peers to wait for, so it raises the level of older data at once. */
+export async function ensurePeopleLevel(member: Member, stopping: AbortSignal): Promise<void> {
+  const proposal = internalProposal({ kind: 'raise-level', featureLevel: peopleLevel }, { principal: 'feature levels' });
+  while (!stopping.aborted && member.view().featureLevel < peopleLevel) {
+    const deadline = performance.now() + attemptMs;
+    try {
+      const need = { freshness: { kind: 'strong' }, appliedIndex: 0, deadline } as const;
+      if ((await member.read(need, positionOf)).featureLevel >= peopleLevel) return;
+      await member.propose(proposal, deadline);
+    } catch (error) {
+      if (!(error instanceof MemberUnavailable)) throw error;
       await new Promise((done) => setTimeout(done, waitMs));
     }
   }

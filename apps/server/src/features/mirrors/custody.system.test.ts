@@ -30,6 +30,7 @@ import { childOperations, grantOperation, revokeOperation } from '../../testing/
 import { setOperation } from '../../testing/operations.ts';
 import { type TestRegion, TestRegions } from '../../testing/test-regions.ts';
 import { DueWorker } from '../environments/due-worker.ts';
+import { DELIVERY_GATE } from './delivery-gate.ts';
 import { MemberOutbox } from './outbox.ts';
 
 const scope = { namespace: 'default', prefix: 'p/' };
@@ -73,6 +74,7 @@ async function start(level = 5): Promise<void> {
   const providerSettings = eu.server.modules.get(PROVIDER_SETTINGS);
   const options = {
     slots: { count: 8, shortage: null },
+    gate: eu.server.modules.get(DELIVERY_GATE),
     scanIntervalMs: 100,
     providerSettings,
     secrets: plainSecrets,
@@ -80,6 +82,7 @@ async function start(level = 5): Promise<void> {
     tracer: null,
   };
   outbox = await MemberOutbox.on(eu.member, options, log, (error) => faults.push(error));
+  eu.member.reportLeadership({ term: 1 });
   await setPlacement(eu.operation, { ...scope, force: false });
   await holds(us, 'copy');
 }

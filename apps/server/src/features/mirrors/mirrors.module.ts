@@ -15,6 +15,7 @@ import { TRACER } from '../../calls/tracing/tracer.ts';
 import { MEMBER, type Member } from '../../member/member.ts';
 import { IS_BOOTSTRAPPING } from '../../member/start-member.ts';
 import { createDefaultMirror } from './default-mirror.ts';
+import { DELIVERY_GATE } from './delivery-gate.ts';
 import { MirrorsController } from './mirrors.controller.ts';
 import { OtherRegions } from './other-regions.ts';
 import { outboxService } from './outbox-service.ts';
@@ -29,9 +30,9 @@ import { MIRROR_WAITS } from './wait.ts';
     factory(PROVIDER_SETTINGS, [OPTIONS], providerSettingsOf),
     service(
       OUTBOX,
-      [MEMBER, OPTIONS, PROVIDER_SETTINGS, SECRETS, AUDIT, TRACER, LOG, FAIL, ClientConnections],
-      (member, options, providerSettings, secrets, audit, tracer, log, fail, connections) =>
-        outboxService(member, { options, providerSettings, secrets, audit, tracer, log, fail, connections }),
+      [MEMBER, OPTIONS, PROVIDER_SETTINGS, SECRETS, AUDIT, TRACER, LOG, FAIL, ClientConnections, DELIVERY_GATE],
+      (member, options, providerSettings, secrets, audit, tracer, log, fail, connections, gate) =>
+        outboxService(member, { options, providerSettings, secrets, audit, tracer, log, fail, connections, gate }),
     ),
     background([OPTIONS], ({ 'cloud.monthly_budget_usd': usd }) =>
       usd === null ? null : { start: () => null, figures: () => ({ mirror_monthly_budget_usd: usd }) },

@@ -14,6 +14,7 @@ import { framesOf } from '../../calls/errors/faults.ts';
 import type { Secrets } from '../../calls/secrets/secrets.ts';
 import type { Tracer } from '../../calls/tracing/tracer.ts';
 import type { Member } from '../../member/member.ts';
+import type { DeliveryGate } from './delivery-gate.ts';
 import { deliverySlotsOf } from './delivery-slots.ts';
 import { MemberOutbox } from './outbox.ts';
 import type { OutboxView } from './outbox-view.ts';
@@ -60,6 +61,7 @@ export interface OutboxParts {
   readonly tracer: Tracer | null;
   readonly log: Log;
   readonly connections: ClientConnections;
+  readonly gate: DeliveryGate;
   /** Stops the member after a fault. */
   readonly fail: (reason: string) => void;
 }
@@ -67,10 +69,10 @@ export interface OutboxParts {
 /** Delivers to mirrors while the member is the leader. */
 export function outboxService(member: Member, parts: OutboxParts): Service<Outbox> {
   if (member.isDrill) return { start: () => drillOutbox };
-  const { options, providerSettings, secrets, audit, tracer, log, fail, connections } = parts;
+  const { options, providerSettings, secrets, audit, tracer, log, fail, connections, gate } = parts;
   const { 'mirrors.deliveries_max': deliveriesMax, 'mirrors.scan_interval': scanIntervalMs } = options;
   const slots = deliverySlotsOf({ deliveriesMax, openFilesMax: openFilesMax(), hasHttpApi: options['http.listen'] !== null });
-  const outboxOptions = { slots, scanIntervalMs, providerSettings, secrets, audit, tracer };
+  const outboxOptions = { slots, scanIntervalMs, providerSettings, secrets, audit, tracer, gate };
   const reportFault = (error: unknown): void =>
     fail(error instanceof BrokenInvariant ? error.message : `a fault in the mirror worker: ${framesOf(error)}`);
   return {

@@ -24,6 +24,7 @@ import type { Member } from '../../member/member.ts';
 import { readAtStart } from '../../member/read-at-start.ts';
 import { secretDeliveriesOf } from '../audit/mirror-deliveries.ts';
 import { MirrorCosts } from './costs/mirror-costs.ts';
+import type { DeliveryGate } from './delivery-gate.ts';
 import type { DeliverySlots } from './delivery-slots.ts';
 import { DriftReporter } from './drift-reporter.ts';
 import { environmentsOf } from './forecast.ts';
@@ -37,6 +38,7 @@ import { storedFigures } from './stored-figures.ts';
 
 export interface OutboxOptions {
   readonly slots: DeliverySlots;
+  readonly gate: DeliveryGate;
   readonly scanIntervalMs: number;
   readonly providerSettings: ProviderSettings;
   readonly secrets: Secrets;
@@ -59,6 +61,7 @@ export class MemberOutbox implements OutboxView {
   readonly #secrets: Secrets;
   readonly #unsubscribe: readonly (() => void)[];
   readonly #slots: DeliverySlots;
+  readonly #gate: DeliveryGate;
   #hasLoggedShortage = false;
 
   /** Creates the worker, which runs while the member is the leader. `broken` receives errors after which the member must stop. */
@@ -70,6 +73,7 @@ export class MemberOutbox implements OutboxView {
   private constructor(member: Member, options: OutboxOptions, hashKey: Uint8Array, log: Log, broken: (error: unknown) => void) {
     this.#member = member;
     this.#slots = options.slots;
+    this.#gate = options.gate;
     this.#secrets = options.secrets;
     this.#drift = new DriftReporter(log, options.audit);
     // Others can read the stamps at targets. Their key therefore differs from the key of the hashes in API responses.
@@ -98,23 +102,23 @@ export class MemberOutbox implements OutboxView {
       writeLoad.stop,
       () => this.costs.stop(),
       member.onLeadership(() => this.costs.clear()),
-      member.onLeadership((leading) => this.#worker.leadership(leading)),
+      options.gate.onOpen((leading) => this.#worker.leadership(leading)),
       member.onLeadership(() => this.#drift.history.clear()),
       member.onApplied(() => this.#worker.changed()),
       member.onStateReplaced(() => this.#worker.changed()),
     ];
-    const view = member.view();
-    if (view.role === 'leader') this.#worker.leadership({ term: view.term });
   }
 
   status(mirror: number, environment: string, due: 'deliver' | 'withdraw' | null): LiveStatus | null {
+    const { hold } = this.#gate;
+    if (hold !== null) return { status: statusOfAll('BLOCKED_BY_POLICY', hold), attempts: 0, nextAttemptInMs: null };
     const live = this.#worker.status(mirror, environment, due);
     const shortage = live === null && due !== null ? this.#shortage() : null;
     return shortage === null ? live : { status: statusOfAll('PENDING', shortage), attempts: 0, nextAttemptInMs: null };
   }
 
   plan(mirror: number, environments: readonly string[]): Promise<readonly PlannedEnvironment[]> {
-    return this.#worker.plan(mirror, environments);
+    return this.#unlessHeld(() => this.#worker.plan(mirror, environments));
   }
 
   readonly forecast: OutboxView['forecast'] = async (proposed, forecast, progress) => {
@@ -126,7 +130,8 @@ export class MemberOutbox implements OutboxView {
     if (environments.size > 0) await this.#worker.forecast({ mirror, source, environments, forecast }, progress);
   };
 
-  readonly repair: OutboxWorker['repair'] = (mirror, request, progress) => this.#worker.repair(mirror, request, progress);
+  readonly repair: OutboxWorker['repair'] = (mirror, request, progress) =>
+    this.#unlessHeld(() => this.#worker.repair(mirror, request, progress));
 
   readonly scanStatus: OutboxWorker['scanStatus'] = (mirror) => this.#worker.scanStatus(mirror);
 
@@ -175,6 +180,11 @@ export class MemberOutbox implements OutboxView {
     await Promise.race([this.#worker.drain(), timeout.promise]);
     clearTimeout(timer);
     await this.#worker.stop(drainMs);
+  }
+
+  #unlessHeld<T>(work: () => Promise<T>): Promise<T> {
+    const { hold } = this.#gate;
+    return hold === null ? work() : Promise.reject(new TargetError('refused', hold));
   }
 
   /** The metrics from the replicated state. */

@@ -10,7 +10,3 @@ export function droppedRequestLines(requests: RestoredState['droppedRequests']):
   });
   return ['The restore drops these open requests, which will not run. Submit again those that are still needed:', ...lines];
 }
-
-export function aboutRequests(requests: RestoredState['droppedRequests']): string {
-  return `${[...droppedRequestLines(requests), 'Requests and schedules from after the backup are lost.'].join('\n')}\n`;
-}

@@ -23,21 +23,23 @@ export async function runRecover(dataDir: string, to: string, options: OptionVal
     );
   } catch (error) {
     printJobResult(output, { lacksCluster: error instanceof NothingToRecover });
-    if (error instanceof StoreFailed)
-      throw new StartRefused(
-        'data',
-        `${dataDir}: the recovery failed: ${error.path}: ${reasons[error.code]}. No backup was made`,
-      );
-    if (
-      error instanceof RecoveryRefused ||
-      error instanceof DataDirectoryRefused ||
-      error instanceof LogFileError ||
-      error instanceof BackupRefused ||
-      error instanceof UnsupportedVersion
-    )
-      throw new StartRefused('data', `${error.message.replace(/\.$/, '')}. No backup was made`);
-    throw error;
+    throw recoveryRefusalOf(error, dataDir);
   }
+}
+
+/** Returns an error of `recoverBackup` as a {@link StartRefused}, unless it is a bug. */
+export function recoveryRefusalOf(error: unknown, dataDir: string): unknown {
+  if (error instanceof StoreFailed)
+    return new StartRefused('data', `${dataDir}: the recovery failed: ${error.path}: ${reasons[error.code]}. No backup was made`);
+  if (
+    error instanceof RecoveryRefused ||
+    error instanceof DataDirectoryRefused ||
+    error instanceof LogFileError ||
+    error instanceof BackupRefused ||
+    error instanceof UnsupportedVersion
+  )
+    return new StartRefused('data', `${error.message.replace(/\.$/, '')}. No backup was made`);
+  return error;
 }
 
 /** Problems of the disk and their remedies during a recovery. The messages of `StoreFailed` are for running members. */

@@ -14,7 +14,7 @@ import { readHeldKeyring } from '../../calls/secrets/keyring-proposals.ts';
 import type { KnownCluster } from '../../member/bootstrap/known-cluster.ts';
 import { encodeRestoredMark, restoreBootstrapIdOf } from '../../member/bootstrap/restored-mark.ts';
 import { storePositionOf } from '../../member/snapshots/store-position.ts';
-import { accessIn } from './restored-access.ts';
+import { accessIn, filedAccessMax } from './restored-access.ts';
 import { checkRestoredRegion } from './restored-region.ts';
 import { rotationIn } from './restored-rotations.ts';
 
@@ -121,6 +121,7 @@ export async function restoreMember(options: RestoreMemberOptions): Promise<Rest
               access?.kind === 'admin' ? 'replaced' : reader.decodeRows(() => accessIn(tables, Date.now())),
               // The time of a recovered backup is that of its recovery. That of its last entry can be ahead.
               Math.min(backup.takenAtMs, found.progress.peopleTimeMs),
+              filedAccessMax,
             ),
           };
           keyring = reader.decodeRows(() => readHeldKeyring(tables));

@@ -1,21 +1,31 @@
-import type { MirrorRow } from '@env-cli/mirroring';
-import { BackupStoreError, targetKinds, withStoredBackup } from '@env-cli/provider-registry';
-import { notesAfterRestore } from '@env-cli/rotation';
+import { existsSync, rmSync, writeFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+
+import { BackupStoreError, withStoredBackup } from '@env-cli/provider-registry';
 import { BackupRefused } from '@env-cli/snapshot-file';
-import { DataDirectoryRefused, StoreFailed } from '@env-cli/store-lmdb';
+import { DataDirectoryRefused, newSpoolPath, replaceDirectory, StoreFailed } from '@env-cli/store-lmdb';
 
 import { StartRefused } from '../../base/options/exit-codes.ts';
 import { showAddress } from '../../base/options/kinds.ts';
 import { providerSettingsOf } from '../../base/options/provider-settings.ts';
+import { ownKeyFileOf } from '../../base/options/standalone.ts';
 import type { OptionValues } from '../../base/options/table.ts';
 import { regionCertificateOf } from '../../base/tls/region-certificate.ts';
+import { createOwnKey, hasOwnKey, savedKeyName } from '../../calls/secrets/own-key.ts';
+import { BackupRecord } from '../../features/cluster/backup/backup-record.ts';
+import { epochOfRestore } from '../../member/bootstrap/first-entry.ts';
 import { knownClusterOf } from '../../member/bootstrap/known-cluster.ts';
 import { MemberRefused } from '../../member/member-refused.ts';
-import { aboutRequests, droppedRequestLines } from './dropped-requests.ts';
+import { droppedRequestLines } from './dropped-requests.ts';
 import { printJobResult } from './job-result.ts';
-import { restoreMember, type RestoreMemberOptions } from './restore-member.ts';
+import { recoverBackup } from './recover-backup.ts';
+import { recoveryRefusalOf } from './recover-program.ts';
+import { restoreMember, type RestoreMemberOptions, type RestoreResult } from './restore-member.ts';
+import { tasksAfterRestore } from './restore-tasks.ts';
 import { checkRestoredKeys } from './restored-keys.ts';
 import { giveToOwner, type SavedKey } from './saved-key.ts';
+
+const accessFileName = 'restored-access.txt';
 
 /** Width of the progress bar in characters. */
 const barWidth = 30;
@@ -27,7 +37,11 @@ export interface ProgramOutput {
   write(text: string): unknown;
 }
 
-type RestoreChoices = Pick<RestoreMemberOptions, 'access' | 'isDrill'> & { readonly savedKey?: SavedKey | null };
+type RestoreChoices = Pick<RestoreMemberOptions, 'access' | 'isDrill'> & {
+  readonly savedKey?: SavedKey | null;
+  /** Whether the data directory may have a state. */
+  readonly replaces?: boolean;
+};
 
 /** `env-cli-server restore --from FILE|DIRECTORY|URL`. Throws {@link StartRefused}, and then leaves no files. */
 export async function runRestore(
@@ -50,30 +64,51 @@ export async function runRestore(
   }
 }
 
-async function restoreFile(
-  from: string,
+/** `env-cli-server restore --from-data-dir DIR`. Throws as {@link runRestore} does. */
+export async function runRestoreOfDirectory(
+  dataDir: string,
   options: OptionValues,
   output: ProgramOutput,
-  { access = null, isDrill = false, savedKey = null }: RestoreChoices,
+  choices: RestoreChoices,
 ): Promise<void> {
-  const memberId = options['server.member_id'];
-  const dataDir = options['server.data_dir'];
+  // All members of a cluster need the same file.
+  if (!options['server.standalone'])
+    throw new StartRefused('options', "restore --from-data-dir needs --standalone. For a cluster, use 'env-cli-server recover'");
+  // The start of a member deletes spool files.
+  const file = newSpoolPath(resolve(dataDir));
+  try {
+    await recoverBackup({ dataDir, to: file, mapBytes: options['storage.map_size'] }).catch((error: unknown) => {
+      throw recoveryRefusalOf(error, dataDir);
+    });
+    await restoreFile(file, options, output, choices);
+  } finally {
+    rmSync(file, { force: true });
+  }
+}
+
+async function restoreFile(from: string, options: OptionValues, output: ProgramOutput, choices: RestoreChoices): Promise<void> {
+  const { access = null, isDrill = false, savedKey = null, replaces = false } = choices;
+  const { 'server.member_id': memberId, 'server.data_dir': dataDir, 'server.standalone': isStandalone } = options;
   const members = membersOf(options);
+  const lacksKey = (): boolean => savedKey === null && hasOwnKey(options) && !existsSync(ownKeyFileOf(dataDir));
   let percent = -1;
   let aboutKeys = '';
-  try {
-    const { backup, revision, region, mirrors, rotations, droppedRequests, accessNotes } = await restoreMember({
+  let result!: RestoreResult;
+  const restoreInto = async (path: string): Promise<void> => {
+    result = await restoreMember({
       from,
-      dataDir,
+      dataDir: path,
       memberId,
       members,
       access,
       isDrill,
       checkKeys: async (keyring, clusterId) => {
+        if (lacksKey())
+          throw new StartRefused('keys', `the backup needs the key that 'env-cli-server key' printed. Add --key ${savedKeyName}`);
         aboutKeys = `${await checkRestoredKeys(from, keyring, clusterId, options, savedKey?.source)}\n`;
       },
-      // The key is durable before the state is complete.
-      checkState: () => savedKey?.install(),
+      // The key is durable before the state is complete. The backup of a cluster without encryption gets a new one.
+      checkState: () => (lacksKey() ? createOwnKey(dataDir) : savedKey?.install()),
       region: regionCertificateOf(options)?.identity ?? null,
       knownCluster: knownClusterOf(options['server.cluster_id']),
       mapBytes: options['storage.map_size'],
@@ -85,63 +120,36 @@ async function restoreFile(
         output.write(`\r\u001B[2K${'█'.repeat(filled)}${'░'.repeat(barWidth - filled)} ${percent} %  of ${from}`);
       },
     });
-    if (options['server.standalone']) giveToOwner(dataDir);
-    if (percent >= 0) output.write('\r\u001B[2K');
-    const others = members.filter((member) => member.memberId !== memberId).map((member) => member.memberId);
-    const rest =
-      others.length === 0
-        ? 'Read the notes below, and then start it.'
-        : `Restore member${others.length === 1 ? '' : 's'} ${others.join(', ')} from the same file with the same --members${isDrill ? ' and --drill' : ''}, and start all members.`;
-    output.write(
-      `member ${memberId} is restored in ${dataDir}: cluster ${backup.clusterId} at revision ${backup.revision}, ` +
-        `${backup.environments} environment${backup.environments === 1 ? '' : 's'}. It continues at revision ${revision} with a new epoch. ${rest}\n`,
-    );
-    output.write(aboutKeys + (isDrill ? aboutDrill : aboutOldCluster + aboutTargets(mirrors)));
-    const rejoin = isDrill ? "'env-cli region rejoin --alone' in this drill of" : "'env-cli region rejoin' in";
-    if (region !== null) output.write(`Then run ${rejoin} the region ${region}. Until then, it is the home of no placement.\n`);
-    if (!isDrill)
-      output.write(`${aboutRequests(droppedRequests)}${[...accessNotes, ...notesAfterRestore(rotations)].join('\n')}\n`);
-    printJobResult(output, { droppedRequests: droppedRequestLines(droppedRequests) });
+    if (!isDrill) writeFileSync(join(path, accessFileName), `${result.accessNotes.join('\n')}\n`, { mode: 0o600 });
+    // The epoch of the first start would let a copy of this directory outrank all that happened since.
+    if (isStandalone) await new BackupRecord(path, []).raiseRank(epochOfRestore(result.backup.epoch, Date.now(), 0));
+  };
+  let replaced: string | null = null;
+  try {
+    if (replaces) replaced = await replaceDirectory(dataDir, restoreInto);
+    else await restoreInto(dataDir);
   } catch (error) {
-    if (percent >= 0) output.write('\r\u001B[2K');
     if (error instanceof StoreFailed)
       throw new StartRefused('data', `${dataDir}: the backup could not be restored: ${reasonOf(error)}. No files remain there`);
     if (refusals.some((refusal) => error instanceof refusal)) throw new StartRefused('data', (error as Error).message);
     throw error;
+  } finally {
+    if (percent >= 0) output.write('\r\u001B[2K');
   }
+  if (isStandalone) giveToOwner(dataDir);
+  const { backup, revision, droppedRequests } = result;
+  const others = members.map((member) => member.memberId).filter((id) => id !== memberId);
+  output.write(
+    `member ${memberId} is restored in ${dataDir}: cluster ${backup.clusterId} at revision ${backup.revision}, ` +
+      `${backup.environments} environment${backup.environments === 1 ? '' : 's'}. It continues at revision ${revision} with a new epoch.\n`,
+  );
+  const tasks = tasksAfterRestore(result, { others, isDrill, accessFile: resolve(dataDir, accessFileName), replaced });
+  output.write(`${aboutKeys}${isDrill ? aboutDrill : ''}Next steps:\n${tasks}`);
+  printJobResult(output, { droppedRequests: droppedRequestLines(droppedRequests) });
 }
 
-const aboutOldCluster = 'Before the start, stop all members of the old cluster. Otherwise clients can continue to write to it.\n';
 const aboutDrill =
   'This is a drill: the cluster never calls a mirror target, a region, a backup directory or an audit receiver.\n';
-
-function aboutTargets(mirrors: readonly MirrorRow[]): string {
-  if (mirrors.length === 0) return '';
-  return [
-    'After its start, the cluster takes these targets from the old cluster:',
-    ...mirrors.map(({ namespace, deleting, definition: { name, provider, targetKey, paused } }) => {
-      const state = `${paused ? ', paused' : ''}${deleting ? ', being deleted' : ''}`;
-      // A key starts with its provider. For files, the slash after it belongs to the path.
-      const place = targetKey.slice(provider.length + (provider === 'file' ? 0 : 1));
-      return `  ${provider} ${JSON.stringify(place)} (mirror ${name} of the namespace ${namespace}${state})`;
-    }),
-    'The mirrors keep values that are newer than the backup, and report them as unsynced. To bring them back after the start, run:',
-    ...Array.from(
-      Map.groupBy(mirrors, ({ namespace }) => namespace),
-      ([namespace, own]) => {
-        const names = own.map(({ definition }) => definition.name).join(',');
-        return `  env-cli cloud sync pull --mirrors ${names}${namespace === 'default' ? '' : ` -n ${namespace}`} --overwrite --yes --lost`;
-      },
-    ),
-    "Without --yes, it lists the changes. 'env-cli doctor' names the environments, and the command that discards their newer values.",
-    ...(mirrors.some(({ definition }) => targetKinds.some(({ name, list }) => list && name === definition.provider))
-      ? ['A CI or hosting platform can hide its secrets. The pull names those that you must set again.']
-      : []),
-    'Variables that were removed after the backup exist again in the cluster. If a target shows the removal, its mirror keeps it, and the command names it.',
-    'Remove the others again yourself. For example, an empty target gets all variables of the backup, and --withdrawal leave hides a deleted environment.',
-    'For a test, do not start it. Delete the data directory, and restore with --drill.\n',
-  ].join('\n');
-}
 
 /** The messages of these errors name the problem and the next step. */
 const refusals = [BackupRefused, DataDirectoryRefused, MemberRefused] as const;

@@ -1,8 +1,11 @@
 import { isEnded, listTokens, readAccessRules, readPeople, type ServiceToken } from '@env-cli/access';
 import type { ReadTables } from '@env-cli/keyspace';
-import { listedAccessMax, type RestoredAccess } from '@env-cli/support';
+import type { RestoredAccess } from '@env-cli/support';
 
 import { placeOfService } from '../../features/access/token-rights.ts';
+
+/** The subjects, the people and the tokens that the file of a restore lists. */
+export const filedAccessMax = 10_000;
 
 /** Tokens that are read at once. */
 const pageRows = 1_000;
@@ -11,7 +14,7 @@ const pageRows = 1_000;
 export function accessIn(tables: ReadTables, nowMs: number): RestoredAccess {
   const rules = readAccessRules(tables, 0);
   const tokens: ServiceToken[] = [];
-  for (let after: ServiceToken | null = null; tokens.length <= listedAccessMax;) {
+  for (let after: ServiceToken | null = null; tokens.length <= filedAccessMax;) {
     const page = listTokens(tables, [{ names: '', isPrefix: true }], { after, limit: pageRows });
     tokens.push(...page.filter((token) => !isEnded(token, nowMs)));
     if (page.length < pageRows) break;

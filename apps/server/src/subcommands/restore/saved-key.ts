@@ -9,7 +9,7 @@ import { StartRefused } from '../../base/options/exit-codes.ts';
 import { ownKeyFileOf } from '../../base/options/standalone.ts';
 import type { OptionValues } from '../../base/options/table.ts';
 import { keysRefused } from '../../calls/secrets/master-key-options.ts';
-import { hasOwnKey, markOwnKeySaved, readOwnKey, savedKeyName } from '../../calls/secrets/own-key.ts';
+import { hasOwnKey, markOwnKeySaved, readOwnKey } from '../../calls/secrets/own-key.ts';
 
 /** The copy of a standalone member's key that `restore --key` names. */
 export interface SavedKey {
@@ -20,14 +20,11 @@ export interface SavedKey {
 
 const fileBytesMax = 8_192;
 
-/** `location` is a path, `-` for the standard input, or null. Null if the options have the key. Throws {@link StartRefused}. */
+/** `location` is a path, `-` for the standard input, or null. Throws {@link StartRefused}. */
 export async function readSavedKey(location: string | null, options: OptionValues): Promise<SavedKey | null> {
   const dataDir = options['server.data_dir'];
   const file = ownKeyFileOf(dataDir);
-  if (location === null) {
-    if (!hasOwnKey(options) || existsSync(file)) return null;
-    throw new StartRefused('keys', `the backup needs the key that 'env-cli-server key' printed. Add --key ${savedKeyName}`);
-  }
+  if (location === null) return null;
   if (!hasOwnKey(options)) throw new StartRefused('options', '--key needs --standalone, and no other source of the master key');
   const where = location === '-' ? 'the standard input' : `the key file ${shownFile(location)}`;
   const lines = linesOf(await bytesOf(location, where));

@@ -4,7 +4,8 @@ import { join } from 'node:path';
 
 import { shellWord } from '@env-cli/support';
 
-import { backupsIn, isFromFuture, type NamedBackup, nameStartOf } from './backup-name.ts';
+import { type MarkedBackup, marksIn, newestState } from './backup-marks.ts';
+import { backupsIn, isFromFuture, nameStartOf } from './backup-name.ts';
 import { type BackupStore, BackupStoreError, type StoredFile } from './backup-store.ts';
 import { DirectoryStore } from './directory-store.ts';
 import { ObjectStore } from './object-store.ts';
@@ -24,7 +25,7 @@ export interface BackupSource {
   readonly warn?: (message: string) => unknown;
 }
 
-export interface StoredBackup extends NamedBackup, StoredFile {
+export interface StoredBackup extends MarkedBackup, StoredFile {
   /** The URL or the path. */
   readonly url: string;
 }
@@ -123,18 +124,21 @@ export async function backupsOf(
 ): Promise<StoredBackup[]> {
   const listed = await store[which === 'visible' ? 'list' : 'listHidden'](nameStartOf(clusterId), signal);
   const files = new Map(listed.map((file) => [file.name, file]));
+  // A mark is stored before its backup, so this order finds the mark of each listed backup.
+  const dotFiles = which === 'visible' && files.size > 0 ? await store.list(`.${nameStartOf(clusterId)}`, signal) : [];
+  const marks = marksIn(dotFiles.map(({ name }) => name));
   return backupsIn([...files.keys()], clusterId).map((backup) =>
-    Object.assign(backup, files.get(backup.name)!, { url: store.locationOf(backup.name) }),
+    Object.assign(backup, files.get(backup.name)!, { url: store.locationOf(backup.name), mark: marks.get(backup.name) ?? null }),
   );
 }
 
 function newestOf(backups: readonly StoredBackup[], { location, clusterId }: BackupSource): StoredBackup {
-  const [newest] = backups;
+  const newest = newestState(backups);
   if (newest === undefined) {
     const problem = `${location} contains no scheduled backup${clusterId && ` of the cluster ${clusterId}`}`;
     throw new BackupStoreError('not-found', `${problem}. Check the path, or name a file that ends in .backup`);
   }
-  if (isFromFuture(newest, Date.now())) {
+  if (newest.mark === null && isFromFuture(newest, Date.now())) {
     const problem = `${newest.url} has a time in the future, so the newest backup is unknown`;
     throw new BackupStoreError('refused', `${problem}. Check the clocks, or name one backup from 'env-cli backup list'`);
   }

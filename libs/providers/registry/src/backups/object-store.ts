@@ -5,7 +5,7 @@ import { type Bucket, objectPartBytes, type Removal, type Upload } from '@env-cl
 
 import { type BackupStore, BackupStoreError, type StoredFile } from './backup-store.ts';
 import { openBucket, type StoreSettings } from './open-bucket.ts';
-import { attempt, type CallLimits, callLimits, callStore } from './store-call.ts';
+import { attempt, type CallLimits, callLimits, callStore, smallCallShare } from './store-call.ts';
 import { formatStoreUrl, type StoreUrl } from './store-url.ts';
 
 /** A page has up to 1,000 objects, so this is twice the largest `backup.keep_count`. */
@@ -13,7 +13,7 @@ const pagesMax = 200;
 /** The limit of S3. Backups above 78 GiB get larger parts. */
 const partsMax = 10_000;
 /** Some compatible stores have no versions, and return 501 for these calls. */
-const optionalRetriesMax = 1;
+const optionalCall = { retriesMax: 1 };
 /** Time to discard the parts of a failed upload. A shutdown waits for it. */
 const cancelMsMax = 1_000;
 
@@ -53,7 +53,7 @@ export class ObjectStore implements BackupStore {
     const prefix = this.#prefix + start;
     const none = { versions: [], markedKeys: [], nextPageToken: '' };
     const pages = await this.#pages((token) =>
-      this.#call(signal, async (limit, { versions }) => versions?.list(prefix, token, limit) ?? none, optionalRetriesMax),
+      this.#call(signal, async (limit, { versions }) => versions?.list(prefix, token, limit) ?? none, optionalCall),
     );
     const marked = new Set(pages.flatMap(({ markedKeys }) => markedKeys));
     // Only the first version of a key is taken, which is its newest.
@@ -67,7 +67,7 @@ export class ObjectStore implements BackupStore {
     return this.#call(
       signal,
       async (limit, { versions }) => versions?.expire(this.#prefix + start, limit) ?? false,
-      optionalRetriesMax,
+      optionalCall,
     );
   }
 
@@ -97,8 +97,10 @@ export class ObjectStore implements BackupStore {
     try {
       for (let offset = 0; offset < bytes; offset += objectPartBytes) {
         const length = Math.min(objectPartBytes, bytes - offset);
-        const part = await this.#call(signal, (limit, bucket) =>
-          bucket.read(this.#prefix + name, offset, length, limit, version),
+        const part = await this.#call(
+          signal,
+          (limit, bucket) => bucket.read(this.#prefix + name, offset, length, limit, version),
+          { bytes: length },
         );
         if (part.length !== length)
           throw new BackupStoreError(
@@ -132,9 +134,9 @@ export class ObjectStore implements BackupStore {
         if (bytesRead !== content.length) throw new Error('the local copy of the backup is truncated');
         // At Google, the last part creates the object.
         mayExist = offset + content.length === size;
-        await this.#call(signal, (limit) => upload.send({ index, offset, content }, limit));
+        await this.#call(signal, (limit) => upload.send({ index, offset, content }, limit), { bytes: content.length });
       }
-      await this.#call(signal, (limit) => upload.complete(limit));
+      await this.#call(signal, (limit) => upload.complete(limit), { bytes: size });
     } catch (error) {
       // If the response to the last call is lost, the store refuses its repetition. No two backups have the same name.
       if (mayExist && (await this.find(name, signal).catch(() => undefined))?.bytes === size) return;
@@ -161,13 +163,14 @@ export class ObjectStore implements BackupStore {
   async #call<T>(
     signal: AbortSignal,
     call: (limit: AbortSignal, bucket: Bucket) => Promise<T>,
-    retriesMax = Infinity,
+    { retriesMax = Infinity, bytes = 0 } = {},
   ): Promise<T> {
     try {
       const bucket = (this.#bucket ??= await openBucket(this.#url, this.#settings));
       // A wrong address must fail quickly. Only a store that has responded gets all retries.
       const retryDelaysMs = this.#limits.retryDelaysMs.slice(0, this.#hasResponded ? retriesMax : 1);
-      const result = await callStore((limit) => call(limit, bucket), { ...this.#limits, retryDelaysMs }, signal);
+      const timeoutMs = Math.round(this.#limits.timeoutMs * Math.min(1, smallCallShare + bytes / objectPartBytes));
+      const result = await callStore((limit) => call(limit, bucket), { timeoutMs, retryDelaysMs }, signal);
       this.#hasResponded = true;
       return result;
     } catch (error) {

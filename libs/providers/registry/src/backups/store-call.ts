@@ -3,7 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { TargetError } from '@env-cli/outbox';
 
 export interface CallLimits {
-  /** Time for one attempt. */
+  /** Time for one attempt that transfers a whole part. */
   readonly timeoutMs: number;
   /** The delay before each further attempt. */
   readonly retryDelaysMs: readonly number[];
@@ -11,6 +11,9 @@ export interface CallLimits {
 
 /** Two minutes for a part of 8 MiB allow links down to 70 KB/s. */
 export const callLimits: CallLimits = { timeoutMs: 120_000, retryDelaysMs: [200, 1_000, 3_000, 10_000] };
+
+/** The share of that time for a call without data, so that a store that hangs is noticed after 15 seconds. */
+export const smallCallShare = 1 / 8;
 
 type Call<T> = (signal: AbortSignal) => Promise<T>;
 

@@ -18,8 +18,12 @@ export interface ScheduleState {
   readonly shortProblem?: string;
   /** Why an expired backup remains; empty if none does. */
   readonly retentionProblem?: string;
-  /** Whether another cluster with the same id stores its backups in the same place. */
-  readonly hasRival?: boolean;
+  /** The location of a backup in the last list that has a newer state than this cluster. */
+  readonly newerBackup?: string | undefined;
+  /** Whether backups were lost while the feature level had no alarm for that. */
+  readonly hasLostBackups?: boolean;
+  /** For how long the running list has had no result. */
+  readonly silentMs?: number;
   /** Null on a follower, whose other fields are stale. */
   readonly leadingSinceMs: number | null;
 }

@@ -2,13 +2,15 @@ import { existsSync, mkdirSync, readdirSync, statSync, writeFileSync } from 'nod
 import { join } from 'node:path';
 
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
-import { backupName, backupsIn, DirectoryStore, expiredBackups } from '@env-cli/provider-registry';
+import { backupName, backupOfMark, backupsIn, DirectoryStore, expiredBackups } from '@env-cli/provider-registry';
 import { checkBackup } from '@env-cli/snapshot-file';
 
 import { useFolder } from '../../../../../../test/kit/folder.ts';
 import { proposeKeyringCommand } from '../../../calls/secrets/keyring-proposals.ts';
 import { FakeMember } from '../../../testing/fake-member.ts';
+import { BackupRecord } from './backup-record.ts';
 import { directoryDestination } from './backup-schedules.ts';
+import { HistoryGuard } from './history-guard.ts';
 import { ScheduledBackups, type ScheduleOptions } from './scheduled-backups.ts';
 
 const hour = 3_600_000;
@@ -32,24 +34,30 @@ beforeEach(() => {
   errors = [];
 });
 afterEach(async () => {
-  for (const schedule of schedules) await schedule.stop();
+  member.reportLeadership(null);
+  await Promise.allSettled(schedules.map((schedule) => schedule.stop()));
 });
 
 /** Creates a schedule with a simulated clock. `waits` returns the delay until the next check and advances the clock by it. */
 function scheduled(options: Partial<ScheduleOptions> = {}, of: FakeMember = member) {
   let waiting: { readonly milliseconds: number; readonly run: () => void } | null = null;
   let notifyWaiting: (() => void) | undefined;
+  const log = {
+    error: (facts: { problem?: string }, message: string) => errors.push(facts.problem ?? message),
+    warn: () => errors.push('warning'),
+    info: () => undefined,
+  } as never;
+  const record = new BackupRecord(useFolder(), [options.folder ?? folder]);
+  const guard = new HistoryGuard(of, { record, isStandalone: 'changePauseMs' in options, log, nowMs: () => nowMs });
   const made = new ScheduledBackups(of, {
     ...directoryDestination(of, options.folder ?? folder),
+    guard,
+    onLook: () => undefined,
     intervalMs: hour,
     keepCount: 0,
     keepMs: 0,
     storageBytes: () => 0,
-    log: {
-      error: (facts: { problem: string }) => errors.push(facts.problem),
-      warn: () => errors.push('warning'),
-      info: () => undefined,
-    } as never,
+    log,
     nowMs: () => nowMs,
     after: (milliseconds, run) => {
       waiting = { milliseconds, run };
@@ -61,6 +69,12 @@ function scheduled(options: Partial<ScheduleOptions> = {}, of: FakeMember = memb
     ...options,
   });
   schedules.push(made);
+  of.onLeadership((leading) => {
+    // The first entry of a leader.
+    if (leading !== null) of.passTime(1);
+    guard.lead(leading !== null);
+    made.lead(leading && nowMs);
+  });
   const waits = async (): Promise<number> => {
     if (waiting === null) await new Promise<void>((resolve) => (notifyWaiting = resolve));
     return waiting!.milliseconds;
@@ -74,7 +88,8 @@ function scheduled(options: Partial<ScheduleOptions> = {}, of: FakeMember = memb
   return { made, waits, pass, idle: () => waiting === null };
 }
 
-const names = (): string[] => (existsSync(folder) ? readdirSync(folder).toSorted() : []);
+const files = (): string[] => (existsSync(folder) ? readdirSync(folder).toSorted() : []);
+const names = (): string[] => files().filter((name) => backupOfMark(name) === undefined);
 const nameAt = (minute: number): string => backupName(cluster, begin + minute * 60_000, 7);
 
 describe('scheduled backups', () => {
@@ -143,7 +158,8 @@ describe('scheduled backups', () => {
     const full = scheduled({ storageBytes: () => 2 ** 60 });
     member.reportLeadership({ term: 2 });
     await full.waits();
-    expect(errors.at(-1)).toMatch(/bytes free, but a backup may need/);
+    await blocked.waits();
+    expect(errors).toContainEqual(expect.stringContaining('bytes free, but a backup may need'));
     expect(names()).toEqual([]);
   });
 
@@ -236,23 +252,6 @@ describe('the store of scheduled backups', () => {
     },
   );
 
-  test('a restored cluster that writes to the same store causes no extra backup and no deletion, until it has stopped', async () => {
-    const { made, pass, waits } = scheduled({ intervalMs: 2 * hour, keepCount: 2 });
-    member.reportLeadership({ term: 1 });
-    await waits();
-    const ofRival = backupName(cluster, begin + hour / 2, 2 ** 32);
-    writeFileSync(join(folder, ofRival), '');
-    const afterChecks = async (count: number): Promise<unknown> => {
-      for (let at = 0; at < count; at++) await pass();
-      await waits();
-      return [made.state().hasRival, names()];
-    };
-    const own = (hours: number): string => backupName(cluster, begin + hours * hour, 0);
-    expect(await afterChecks(1)).toEqual([true, [old, fresh, ofRival]]);
-    expect(await afterChecks(3)).toEqual([true, [old, fresh, ofRival, own(2), own(4)]]);
-    expect(await afterChecks(2)).toEqual([false, [own(4), own(6)]]);
-  });
-
   test('an obstacle is logged once, and also stops a backup if it appears during the copy', async () => {
     const obstacles = ['no key', 'no key', null, 'must stay'];
     const { pass, waits } = scheduled({ obstacle: async () => obstacles.shift() ?? null });
@@ -299,7 +298,6 @@ describe('backups on request', () => {
   });
 });
 
-const backupNames = (): string[] => names().filter((name) => name.endsWith('.backup'));
 /** As with a key command, the id of the master key does not change. */
 async function wrapKeys(byte: number): Promise<void> {
   const key = { wrapped: Uint8Array.of(byte), check: new Uint8Array(16) };
@@ -323,9 +321,9 @@ describe('backups after a change of the master key', () => {
     for (const byte of [1, 1, 2, 2]) {
       await wrapKeys(byte);
       await newLeader();
-      counts.push(backupNames().length);
+      counts.push(names().length);
     }
-    expect([counts, names().length]).toEqual([[1, 1, 2, 2], 4]);
+    expect(counts).toEqual([1, 1, 2, 2]);
   });
 
   test('a change of the keys during a copy causes a further backup', async () => {
@@ -338,18 +336,7 @@ describe('backups after a change of the master key', () => {
     const { made, waits } = await newLeader();
     await made.watchState();
     await waits();
-    expect([backupNames().length, made.state().hasEarlierKey]).toEqual([2, false]);
-  });
-
-  test('a store that refuses the mark of the key causes no further backups', async () => {
-    await wrapKeys(1);
-    const store = new DirectoryStore(folder);
-    store.add = (name, path) =>
-      name.startsWith('.') ? Promise.reject(new Error('denied')) : DirectoryStore.prototype.add.call(store, name, path);
-    const { pass, waits } = await newLeader({ store, intervalMs: 2 * hour });
-    await pass();
-    await waits();
-    expect([names().length, errors]).toEqual([1, ['warning', 'warning']]);
+    expect([names().length, made.state().hasEarlierKey]).toEqual([2, false]);
   });
 });
 
@@ -421,6 +408,7 @@ describe('backups after changes', () => {
     const { change } = await following({ keepCount: 3 });
     for (let at = 0; at < 45; at++) await change(5 * minute);
     expect(names()).toEqual([60, 120, 180, 215, 220, 225].map((at) => backupName(cluster, begin + at * minute, 0)));
+    expect(files().flatMap((name) => backupOfMark(name) ?? [])).toEqual(names());
   });
 
   test('backups after changes keep those from before a restore for one interval', async () => {

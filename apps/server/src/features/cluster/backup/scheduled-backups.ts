@@ -1,4 +1,4 @@
-import { rm } from 'node:fs/promises';
+import { rm, writeFile } from 'node:fs/promises';
 
 import { restoreRevisionStep } from '@env-cli/environments';
 import { readProgress, type ReadTables } from '@env-cli/keyspace';
@@ -8,8 +8,9 @@ import {
   backupsOf,
   BackupStoreError,
   isFromFuture,
-  type NamedBackup,
+  markName,
   type Retention,
+  type StoredBackup,
 } from '@env-cli/provider-registry';
 import { hexOf } from '@env-cli/support';
 
@@ -18,13 +19,17 @@ import { localReadNeed } from '../../../calls/secrets/keyring-proposals.ts';
 import { missingSpace } from '../../../member/backup/disk-space.ts';
 import type { Member } from '../../../member/member.ts';
 import { type Destination, newTemporaryPath, prepareFolder } from './destination.ts';
-import { KeyMarks, keyTagOf } from './key-marks.ts';
+import { heldProblem, type HistoryGuard } from './history-guard.ts';
+import { keyTagOf } from './key-tag.ts';
 import type { ScheduleState } from './schedule-state.ts';
 import { type HiddenBackups, StoreUpkeep } from './store-upkeep.ts';
 
 export interface ScheduleOptions extends Retention, Destination {
   /** The least time in milliseconds between two backups that follow changes. Absent: changes cause none. Only for a lone member. */
   readonly changePauseMs?: number;
+  readonly guard: HistoryGuard;
+  /** Called when a check has listed the store, or has failed to. */
+  readonly onLook: () => void;
   readonly storageBytes: () => number;
   readonly log: Pick<Log, 'error' | 'warn' | 'info'>;
   /** Wall clock and timer. Tests replace them. */
@@ -37,14 +42,23 @@ export type BackupOutcome = { readonly destination: string } & (
   { readonly location: string; readonly revision: number; readonly bytes: number } | { readonly problem: string }
 );
 
+/** What a check stores although no backup is due: one in any case, or the changes that wait for their pause. */
+type Demand = 'backup' | 'changes';
+
 /** Maximum delay in milliseconds before a failed backup is retried. */
 const retryMsMax = 300_000;
 
 /** Interval in milliseconds at which the local state is checked until it allows a backup. */
 const stateWaitMs = 1_000;
 
-/** Maximum delay in milliseconds between two checks. Clocks may change, and members may share the folder. */
-const checkIntervalMsMax = 3_600_000;
+/** Maximum delay of a timer in milliseconds. The clock may change. */
+const timerMsMax = 3_600_000;
+
+/** Maximum time in milliseconds between two lists of the store. It can lose backups, or get those of another history. */
+const lookIntervalMs = 300_000;
+
+/** Number of status calls in a row that each get a new list. */
+const lookBurst = 10;
 
 /** Minimum time between two backups in milliseconds, so that their names differ and sort by time. */
 const spacingMs = 1_000;
@@ -54,6 +68,8 @@ const pauseBytesPerMs = 2 ** 20 / 1_000;
 
 /** The time in milliseconds that a stop waits for the backup of the last changes. */
 const lastBackupMsMax = 30_000;
+
+const markContent = 'env-cli: this name says which state the backup has. Copy it together with the backup.\n';
 
 /**
  * Writes backups to a store while this member is the leader: periodically, on request, after a change of the master key, and
@@ -66,33 +82,40 @@ export class ScheduledBackups {
   readonly #member: Member;
   readonly #options: ScheduleOptions;
   readonly #clusterId: string;
-  readonly #marks: KeyMarks;
   readonly #upkeep: StoreUpkeep;
-  readonly #unsubscribe: () => void;
   readonly #stop = new AbortController();
   #leadingSinceMs: number | null = null;
   /** The newest backup in the last list. Undefined before the first list of this leadership. */
-  #newest: NamedBackup | null | undefined;
+  #newest: Pick<StoredBackup, 'takenAtMs' | 'revision'> | null | undefined;
   #futureName: string | undefined;
   #problem = '';
   #shortProblem = '';
   #retentionProblem = '';
   #hidden: HiddenBackups | null = null;
-  /** The newest known backup of this cluster's own history. Its key is unknown if version 0.5.0 wrote it. */
-  #own: (NamedBackup & { readonly keyTag: string | null }) | null = null;
+  /** The newest known backup of this cluster's own history. Its key is unknown if it has no mark. */
+  #own: { readonly takenAtMs: number; readonly keyTag: string | null } | null = null;
   /** The key of the cluster when it was last read. */
   #keyTag = '';
-  /** Time of the last list in which another cluster had the newest backup. */
-  #rivalSeenMs = -Infinity;
+  /** The part of the running check that lists the store. */
+  #look: { readonly sinceMs: number; readonly ended: Promise<unknown> } | null = null;
+  #hasLooked = false;
+  /** Each list for a status call moves this time by one `lookPauseMs` towards the present. */
+  #looksPaidUntilMs = -Infinity;
+  /** Whether the store has responded since the stop began. */
+  #isConfirmed = false;
   #cancel: (() => void) | null = null;
   #running: Promise<void> | null = null;
   /** All requests that wait for the next check share its backup. */
-  #requested: PromiseWithResolvers<BackupOutcome | null> | null = null;
+  #requested: (PromiseWithResolvers<BackupOutcome | null> & { demand: Demand }) | null = null;
+  /** True from the loss of the last backup until the next one. */
+  #needsBackup = false;
   /** True from a stored backup until the expired ones are deleted. */
   #isRetentionDue = false;
   /** The state at the start of the last backup. Empty after a start, because a name shows only the revision. */
   #savedMark = '';
   #checkedAtMs = -Infinity;
+  /** The start of the last check that stored a backup or could not. The pause counts from there. */
+  #attemptedAtMs = -Infinity;
   #taken = 0;
   #failed = 0;
   #last = { startedAtMs: 0, location: '', revision: 0, bytes: 0 };
@@ -101,13 +124,16 @@ export class ScheduledBackups {
     this.#member = member;
     this.#options = options;
     this.#clusterId = hexOf(member.identity.clusterId);
-    this.#marks = new KeyMarks(options.store, this.#clusterId);
     this.#upkeep = new StoreUpkeep(options, this.#clusterId, this.#stop.signal);
-    this.#unsubscribe = member.onLeadership((leading) => this.#lead(leading === null ? null : options.nowMs()));
+  }
+
+  /** Whether a check of this leadership has listed the store, or has failed to. */
+  get hasLooked(): boolean {
+    return this.#hasLooked;
   }
 
   state(): ScheduleState {
-    const { store, intervalMs } = this.#options;
+    const { store, intervalMs, guard, nowMs } = this.#options;
     return {
       destination: store.location,
       intervalMs,
@@ -119,7 +145,8 @@ export class ScheduledBackups {
       problem: this.#problem,
       shortProblem: this.#shortProblem,
       retentionProblem: this.#retentionProblem,
-      hasRival: this.#hasRival(),
+      ...guard.findingsAt(store.location),
+      silentMs: this.#look === null ? 0 : nowMs() - this.#look.sinceMs,
       leadingSinceMs: this.#leadingSinceMs,
     };
   }
@@ -136,24 +163,46 @@ export class ScheduledBackups {
 
   /** Stores a backup that begins after this call. Null if this member is not the leader by then. */
   takeNow(): Promise<BackupOutcome | null> {
-    if (this.#leadingSinceMs === null) return Promise.resolve(null);
-    const { promise } = (this.#requested ??= Promise.withResolvers());
-    this.#check();
-    return promise;
+    return this.#request('backup');
   }
 
-  /** Starts a check if the master key has changed since the last one, or if a change is due for its backup. Call it periodically. */
-  async watchState(): Promise<void> {
+  /** Resolves when the state shows what the store has now. After a failure, the next attempt keeps its time. */
+  async look(): Promise<void> {
+    const { lookPauseMs, nowMs } = this.#options;
+    const paidUntilMs = Math.max(this.#looksPaidUntilMs, nowMs() - lookBurst * lookPauseMs) + lookPauseMs;
+    if (this.#problem === '' && (lookPauseMs === 0 || paidUntilMs <= nowMs())) {
+      this.#looksPaidUntilMs = paidUntilMs;
+      this.#check();
+    }
+    await this.#look?.ended;
+  }
+
+  /** Starts a check after a change of the master key, for a change that is due, or for a new list. Call it periodically. */
+  async watchState(isCheckDue = false): Promise<void> {
     if (this.#leadingSinceMs === null || this.#running !== null) return;
     // The next call repeats a failed read.
     const keyTag = await this.#read('any', keyTagOf).catch(() => this.#keyTag);
-    if (keyTag !== this.#keyTag || (this.#isPauseOver() && (await this.#hasUnsavedChange()))) this.#check();
+    const isListOld = isCheckDue || this.#hasPassed(lookIntervalMs, this.#checkedAtMs);
+    if (keyTag !== this.#keyTag || isListOld || (this.#isPauseOver() && (await this.#hasUnsavedChange()))) this.#check();
+  }
+
+  #request(demand: Demand): Promise<BackupOutcome | null> {
+    if (this.#leadingSinceMs === null) return Promise.resolve(null);
+    const requested = (this.#requested ??= { ...Promise.withResolvers(), demand });
+    if (demand === 'backup') requested.demand = demand;
+    this.#check();
+    return requested.promise;
   }
 
   #isPauseOver(): boolean {
-    const { changePauseMs = Infinity, nowMs } = this.#options;
-    const passedMs = nowMs() - this.#checkedAtMs;
-    return passedMs < 0 || passedMs >= Math.max(changePauseMs, this.#last.bytes / pauseBytesPerMs);
+    const { changePauseMs = Infinity } = this.#options;
+    return this.#hasPassed(Math.max(changePauseMs, this.#last.bytes / pauseBytesPerMs), this.#attemptedAtMs);
+  }
+
+  /** True too if the clock was set back. */
+  #hasPassed(milliseconds: number, sinceMs: number): boolean {
+    const passedMs = this.#options.nowMs() - sinceMs;
+    return passedMs < 0 || passedMs >= milliseconds;
   }
 
   async #hasUnsavedChange(): Promise<boolean> {
@@ -165,26 +214,32 @@ export class ScheduledBackups {
     return this.#read('any', (tables) => `${readProgress(tables).revision} ${settingChanges}`);
   }
 
-  /** Stores the changes that no backup has yet, so that the stopped member can move to another machine. Rejects if it cannot. */
-  async saveLastChanges(): Promise<void> {
-    if (!(await this.#hasUnsavedChange())) return;
-    const { after, store } = this.#options;
-    const late = Promise.withResolvers<null>();
-    const cancel = after(lastBackupMsMax, () => late.resolve(null));
-    const outcome = await Promise.race([this.takeNow(), late.promise]);
-    cancel();
-    if (outcome === null || 'problem' in outcome) throw new Error(`the last changes are in no backup at ${store.location}`);
-  }
-
-  /** Stops the schedule and cancels a running backup. */
+  /**
+   * Stops the schedule and cancels a running backup. With `changePauseMs`, it first makes sure that the store has the last changes, so
+   * that the stopped member can move to another machine, and rejects if it cannot.
+   */
   async stop(): Promise<void> {
-    this.#unsubscribe();
-    this.#lead(null);
+    const { after, store, changePauseMs } = this.#options;
+    const followsChanges = changePauseMs !== undefined && !this.#stop.signal.aborted;
+    if (followsChanges) {
+      this.#isConfirmed = false;
+      const late = Promise.withResolvers<void>();
+      const cancel = after(lastBackupMsMax, late.resolve);
+      await Promise.race([this.#request('changes'), late.promise]);
+      cancel();
+    }
     this.#stop.abort();
+    this.lead(null);
+    // A backup can still get its name here.
     await this.#running;
+    if (!followsChanges) return;
+    if (await this.#hasUnsavedChange()) throw new Error(`the last changes are in no backup at ${store.location}`);
+    if (!this.#isConfirmed) throw new Error(`the backups at ${store.location} cannot be listed`);
   }
 
-  #lead(sinceMs: number | null): void {
+  /** `sinceMs` is the time at which this member became the leader. Null if it is none. */
+  lead(sinceMs: number | null): void {
+    this.#hasLooked = false;
     this.#leadingSinceMs = sinceMs;
     this.#newest = undefined;
     this.#setProblem('');
@@ -197,24 +252,24 @@ export class ScheduledBackups {
   #check(): void {
     this.#cancel?.();
     this.#cancel = null;
-    if (this.#leadingSinceMs === null || this.#running !== null) return;
+    if (this.#leadingSinceMs === null || this.#running !== null || this.#stop.signal.aborted) return;
     const sinceLastMs = this.#options.nowMs() - this.#last.startedAtMs;
     if (this.#requested === null || sinceLastMs < 0 || sinceLastMs >= spacingMs) this.#running = this.#runCheck();
     else this.#cancel = this.#options.after(spacingMs - sinceLastMs, () => this.#check());
   }
 
   async #runCheck(): Promise<void> {
-    const [requested, before] = [this.#requested, this.#last];
+    const [requested, before, leadingSinceMs] = [this.#requested, this.#last, this.#leadingSinceMs];
     this.#requested = null;
     this.#checkedAtMs = this.#options.nowMs();
-    const waitMs = await this.#takeIfDue(requested !== null);
+    const waitMs = await this.#takeIfDue(requested?.demand ?? null);
     this.#running = null;
+    if (this.#last !== before || this.#problem !== '') this.#attemptedAtMs = this.#checkedAtMs;
     const destination = this.#options.store.location;
     if (this.#last !== before) requested?.resolve({ destination, ...this.#last });
     else requested?.resolve(this.#problem === '' ? null : { destination, problem: this.#problem });
-    if (this.#requested !== null) this.#check();
-    else if (this.#leadingSinceMs !== null)
-      this.#cancel = this.#options.after(Math.min(waitMs, checkIntervalMsMax), () => this.#check());
+    if (this.#requested !== null || this.#leadingSinceMs !== leadingSinceMs) this.#check();
+    else this.#cancel = this.#options.after(Math.min(waitMs, timerMsMax), () => this.#check());
   }
 
   #setProblem(problem: string, error?: unknown): void {
@@ -223,31 +278,35 @@ export class ScheduledBackups {
   }
 
   /** Writes a backup if one is due. Returns the delay until the next check. */
-  async #takeIfDue(isRequested: boolean): Promise<number> {
-    const { store, intervalMs, nowMs, log } = this.#options;
+  async #takeIfDue(demand: Demand | null): Promise<number> {
+    const { store, intervalMs, guard, nowMs, log } = this.#options;
     // The first entry of a new cluster is not applied yet.
     if (this.#member.view().appliedIndex === 0) return stateWaitMs;
     try {
-      // Read before the copy, so that a change during the copy causes a further backup.
-      this.#keyTag = await this.#read('any', keyTagOf);
-      if (await this.#isBlocked()) return stateWaitMs;
-      await prepareFolder(this.#options);
-      const isForeign = await this.#findOwn();
-      const isDue = isRequested || (await this.#hasUnsavedChange());
+      const backups = await this.#timedLook();
+      if (backups === null) return stateWaitMs;
+      if (guard.isHeld) {
+        this.#setProblem(heldProblem);
+        return Math.min(intervalMs, retryMsMax);
+      }
+      const isForeign = await this.#findOwn(backups);
+      const isDue =
+        demand === 'backup' ||
+        this.#needsBackup ||
+        ((demand !== null || this.#isPauseOver()) && (await this.#hasUnsavedChange()));
       const waitMs = isDue || this.#own === null || (await this.#lacksKey()) ? 0 : this.#own.takenAtMs + intervalMs - nowMs();
       if (waitMs <= 0) await this.#take();
       this.#setProblem('');
-      await this.#markKey();
       // The first backup after a restore deletes none, because the operator may need another attempt.
-      this.#isRetentionDue = (this.#isRetentionDue || waitMs <= 0) && !isForeign && !this.#hasRival();
-      this.#retentionProblem = this.#isRetentionDue ? await this.#upkeep.removeExpired(await this.#removable()) : '';
+      this.#isRetentionDue = (this.#isRetentionDue || waitMs <= 0) && !isForeign;
+      this.#retentionProblem = this.#isRetentionDue ? await this.#removeExpired() : '';
       this.#isRetentionDue = this.#retentionProblem !== '';
       this.#hidden = await this.#upkeep.hidden();
       return Math.min(waitMs <= 0 ? intervalMs : waitMs, this.#isRetentionDue ? retryMsMax : Infinity);
     } catch (error) {
       if (this.#stop.signal.aborted) return intervalMs;
       this.#failed++;
-      this.#setProblem(error instanceof Error ? error.message : String(error), error);
+      this.#setProblem(messageOf(error), error);
       log.error(
         { folder: store.location, problem: this.#problem },
         'the scheduled backup failed and will be retried; older backups are kept',
@@ -259,28 +318,52 @@ export class ScheduledBackups {
     }
   }
 
-  /** The backups that the retention sees. Frequent ones would soon displace those that another attempt to restore needs. */
-  async #removable(): Promise<NamedBackup[]> {
-    const { changePauseMs, intervalMs, nowMs } = this.#options;
+  /** Runs {@link #lookAtStore}, and shows its start and its end to other callers. */
+  async #timedLook(): Promise<StoredBackup[] | null> {
+    const { nowMs, onLook } = this.#options;
+    const leadingSinceMs = this.#leadingSinceMs;
+    const listed = this.#lookAtStore();
+    const ended = Promise.withResolvers<void>();
+    this.#look = { sinceMs: nowMs(), ended: ended.promise };
+    try {
+      return await listed;
+    } catch (error) {
+      this.#setProblem(messageOf(error), error);
+      throw error;
+    } finally {
+      this.#look = null;
+      this.#hasLooked = this.#leadingSinceMs === leadingSinceMs;
+      onLook();
+      ended.resolve();
+    }
+  }
+
+  /** Null if the state must not go to the store. */
+  async #lookAtStore(): Promise<StoredBackup[] | null> {
+    await this.#options.guard.refresh();
+    // Read before the copy, so that a change during the copy causes a further backup.
+    this.#keyTag = await this.#read('any', keyTagOf);
+    if (await this.#isBlocked()) return null;
+    await prepareFolder(this.#options);
+    return this.#list();
+  }
+
+  async #removeExpired(): Promise<string> {
+    const { changePauseMs, intervalMs, guard, nowMs } = this.#options;
     const all = await this.#list();
-    if (changePauseMs === undefined) return all;
+    if (guard.isHeld) return '';
+    if (changePauseMs === undefined) return this.#upkeep.removeExpired(all, all);
+    // Frequent backups would soon displace those that another attempt to restore needs.
     const isOther = await Promise.all(all.map((backup) => this.#isOfOtherHistory(backup)));
     const own = all.slice(0, isOther.includes(true) ? isOther.indexOf(true) : all.length);
     // The retention keeps the oldest of these as a regular backup.
-    return nowMs() - (own.at(-1)?.takenAtMs ?? Infinity) < intervalMs ? own : all;
+    return this.#upkeep.removeExpired(nowMs() - (own.at(-1)?.takenAtMs ?? Infinity) < intervalMs ? own : all, all);
   }
 
-  /** Updates the own backup from the store. Returns whether the newest backup is of another history. */
-  async #findOwn(): Promise<boolean> {
-    const [newest] = await this.#list();
-    if (newest !== undefined && (await this.#isOfOtherHistory(newest))) {
-      // Before the first own backup, another history is that of the cluster before its restore.
-      if (this.#own !== null) this.#rivalSeenMs = this.#options.nowMs();
-      return true;
-    }
-    if (newest === undefined) this.#own = null;
-    else if (newest.name !== this.#own?.name)
-      this.#own = { ...newest, keyTag: await this.#marks.tagOf(newest, this.#stop.signal) };
+  /** Updates the own backup from a list. Returns whether the newest backup is of another history. */
+  async #findOwn([newest]: readonly StoredBackup[]): Promise<boolean> {
+    if (newest !== undefined && (await this.#isOfOtherHistory(newest))) return true;
+    this.#own = newest === undefined ? null : { takenAtMs: newest.takenAtMs, keyTag: newest.mark?.keyTag ?? null };
     return false;
   }
 
@@ -291,25 +374,9 @@ export class ScheduledBackups {
     return isOther();
   }
 
-  /** A missing mark only causes a further backup at the next leader, so its failure is not that of the backup. */
-  async #markKey(): Promise<void> {
-    const [own, { signal }, { store, log }] = [this.#own, this.#stop, this.#options];
-    try {
-      if (own?.keyTag && (await this.#marks.tagOf(own, signal)) !== own.keyTag)
-        await this.#marks.add(own, own.keyTag, newTemporaryPath(this.#options), signal);
-    } catch (error) {
-      signal.throwIfAborted();
-      log.warn({ folder: store.location, problem: (error as Error).message }, 'the mark of the master key was not stored');
-    }
-  }
-
-  /** The two clusters take turns, so a single list proves no end. */
-  #hasRival(): boolean {
-    return this.#options.nowMs() - this.#rivalSeenMs < 2 * this.#options.intervalMs;
-  }
-
-  /** A restore raises the revision by a large step. A further restore of an earlier backup lowers it. */
-  async #isOfOtherHistory(backup: NamedBackup): Promise<boolean> {
+  async #isOfOtherHistory(backup: StoredBackup): Promise<boolean> {
+    if (backup.mark !== null) return backup.mark.rank !== this.#options.guard.rank;
+    // A restore raises the revision by a large step. A further restore of an earlier backup lowers it.
     const growth = (tables: ReadTables): number => readProgress(tables).revision - backup.revision;
     const local = await this.#read('any', growth);
     // A new leader may still be applying its log.
@@ -329,9 +396,12 @@ export class ScheduledBackups {
     return true;
   }
 
-  async #list(): Promise<NamedBackup[]> {
-    const { store, nowMs } = this.#options;
-    const all = await backupsOf(store, { clusterId: this.#clusterId, signal: this.#stop.signal });
+  async #list(): Promise<StoredBackup[]> {
+    const { store, guard, nowMs } = this.#options;
+    const list = (): Promise<StoredBackup[]> => backupsOf(store, { clusterId: this.#clusterId, signal: this.#stop.signal });
+    const { backups: all, isLost } = await guard.compare(store.location, list);
+    if (isLost) [this.#savedMark, this.#needsBackup] = ['', true];
+    this.#isConfirmed = true;
     // A backup from a wrong clock neither delays the schedule nor displaces other backups.
     const backups = all.filter((backup) => !isFromFuture(backup, nowMs()));
     this.#newest = backups[0] ?? null;
@@ -340,30 +410,41 @@ export class ScheduledBackups {
   }
 
   async #take(): Promise<void> {
-    const { store, folder, copy, storageBytes, nowMs, log } = this.#options;
-    const { signal } = this.#stop;
+    const { store, folder, copy, guard, storageBytes, nowMs, log } = this.#options;
+    const [{ signal }, { leadership }] = [this.#stop, guard];
     const missing = missingSpace(folder, storageBytes());
     if (missing !== null)
       throw new Error(`the disk of the folder has ${missing.freeBytes} bytes free, but a backup may need ${missing.neededBytes}`);
-    const temporary = newTemporaryPath(this.#options);
+    const [temporary, markFile] = [newTemporaryPath(this.#options), newTemporaryPath(this.#options)];
     try {
       const startedAtMs = nowMs();
       const mark = await this.#mark();
       // The clock of the earlier leader can be ahead, but a restore must select this backup.
       const takenAtMs = Math.max(startedAtMs, (this.#newest?.takenAtMs ?? -Infinity) + spacingMs);
-      const { revision, bytes } = await this.#member.backUp(temporary, { checked: true, ...copy, signal });
+      const copied = await this.#member.backUp(temporary, { checked: true, ...copy, signal });
       // The copy can be newer than the state of the first check.
       if (await this.#isBlocked()) throw new Error(this.#problem);
+      const { epoch, revision, appliedIndex: index, bytes } = copied;
       const name = backupName(this.#clusterId, takenAtMs, revision);
-      await store.add(name, temporary, signal);
-      this.#own = { ...backupsIn([name], this.#clusterId)[0]!, keyTag: this.#keyTag };
-      this.#newest = this.#own;
+      await guard.store(store.location, { name, index }, leadership, async (rank) => {
+        await writeFile(markFile, markContent, { mode: 0o600 });
+        await store.add(markName(name, { epoch, rank, index, keyTag: this.#keyTag }), markFile, signal);
+        await store.add(name, temporary, signal);
+      });
+      this.#newest = backupsIn([name], this.#clusterId)[0]!;
+      this.#own = { takenAtMs: this.#newest.takenAtMs, keyTag: this.#keyTag };
+      this.#needsBackup = false;
+      this.#isConfirmed = true;
       this.#savedMark = mark;
       this.#taken++;
       this.#last = { startedAtMs, location: store.locationOf(name), revision, bytes };
       log.info({ file: this.#last.location, revision, bytes }, 'the scheduled backup is complete and verified');
     } finally {
-      await rm(temporary, { force: true });
+      for (const path of [temporary, markFile]) await rm(path, { force: true });
     }
   }
+}
+
+function messageOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
 }

@@ -33,7 +33,7 @@ export class StoreBackupController {
     const call = forwardedRead(`/${service}/StoreBackup`, ClusterStoreBackupRequestSchema, request);
     if (leader !== null) return this.leader.forward(leader, call, context);
     const { memberId, leaderId } = this.member.view();
-    const outcomes = leaderId === memberId ? await this.schedules.takeNow() : null;
+    const outcomes = leaderId === memberId ? await this.schedules.takeNow(request.overrule) : null;
     if (outcomes === null)
       throw new MemberUnavailable('no-leader', 'the leader changed during the request for a backup. Try again.');
     if (outcomes.length === 0) throw new Refused({ code: 'no-backup-destination', memberId, isDrill: this.member.isDrill });

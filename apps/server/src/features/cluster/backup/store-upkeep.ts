@@ -1,4 +1,5 @@
 import {
+  backupOfMark,
   backupsOf,
   type BackupStore,
   BackupStoreError,
@@ -41,8 +42,8 @@ export class StoreUpkeep {
     this.#signal = signal;
   }
 
-  /** Returns why an expired backup remains, or an empty string. */
-  async removeExpired(backups: readonly NamedBackup[]): Promise<string> {
+  /** Applies the retention to `backups`, which are the newest of `all`. Returns why an expired backup remains, or an empty string. */
+  async removeExpired(backups: readonly NamedBackup[], all: readonly NamedBackup[]): Promise<string> {
     const { store, nowMs, log } = this.#options;
     const files = { deleted: [] as string[], hidden: [] as string[] };
     const failures: { readonly name: string; readonly error: Error }[] = [];
@@ -56,6 +57,8 @@ export class StoreUpkeep {
         if (failures.length === failedDeletionsMax) break;
       }
     }
+    const removed = new Set([...files.deleted, ...files.hidden]);
+    await this.#removeMarks(all.filter(({ name }) => !removed.has(name)));
     const folder = store.location;
     this.#markersAdded += files.hidden.length;
     if (files.deleted.length > 0) log.info({ folder, files: files.deleted }, 'old backups were deleted');
@@ -64,6 +67,21 @@ export class StoreUpkeep {
     const { name, error } = failures[0]!;
     log.warn({ folder, problem: `${name} cannot be deleted: ${error.message}` }, 'expired backups remain');
     return `${name} cannot be deleted: ${error instanceof BackupStoreError ? error.problem : error.message}`;
+  }
+
+  /** Deletes the marks without a backup. One that is later than the newest backup can belong to a running upload. */
+  async #removeMarks(kept: readonly NamedBackup[]): Promise<void> {
+    const { store, log } = this.#options;
+    const names = new Set(kept.map(({ name }) => name));
+    try {
+      for (const { name } of await store.list(`.${nameStartOf(this.#clusterId)}`, this.#signal)) {
+        const backup = backupOfMark(name);
+        if (backup !== undefined && !names.has(backup) && backup < (kept[0]?.name ?? '')) await store.remove(name, this.#signal);
+      }
+    } catch (error) {
+      this.#signal.throwIfAborted();
+      log.warn({ folder: store.location, problem: (error as Error).message }, 'the marks of deleted backups remain');
+    }
   }
 
   /** Null if there are none. Both rights are optional, because the policies for version 0.5.0 lack them. */

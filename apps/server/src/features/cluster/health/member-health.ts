@@ -28,11 +28,14 @@ import {
   historyWarnings,
   masterKeyWarnings,
   ownAuthorityNames,
+  silentPlaceMs,
   singleDiskWarnings,
 } from './warnings.ts';
 
 /** A slower issuer is reported as pending. */
 const issuerWaitMsMax = 2_000;
+/** A slower place is reported as silent. */
+const backupsWaitMsMax = silentPlaceMs + 100;
 
 /** Collects the part of the status that is not in the replicated state. */
 @Injectable()
@@ -98,15 +101,14 @@ export class MemberHealth {
     };
   }
 
-  /** Loads the keys of the issuers, so that the next report is current. Leaves half of the time until `deadline` to the caller. */
+  /** Loads the keys of the issuers, so that the next report is current. */
   checkIssuers(deadline: number): Promise<void> {
-    return new Promise((resolve) => {
-      const timer = setTimeout(resolve, Math.min(issuerWaitMsMax, Math.max(0, deadline - performance.now()) / 2));
-      void this.proofs.issuers.checkIssuers().finally(() => {
-        clearTimeout(timer);
-        resolve();
-      });
-    });
+    return waitBriefly(this.proofs.issuers.checkIssuers(), issuerWaitMsMax, deadline);
+  }
+
+  /** Lists the places for backups, so that the alarms and the next report are current. */
+  checkBackups(deadline: number): Promise<void> {
+    return waitBriefly(this.schedules.look(), backupsWaitMsMax, deadline);
   }
 
   #details(nowMs: number): MessageInitShape<typeof MemberDetailsSchema> {
@@ -131,6 +133,17 @@ export class MemberHealth {
     this.#endsMs.set(pem, endMs);
     return Number.isFinite(endMs) ? [{ use, endMs }] : [];
   }
+}
+
+/** Leaves half of the time until `deadline` to the caller. */
+function waitBriefly(work: Promise<unknown>, waitMsMax: number, deadline: number): Promise<void> {
+  return new Promise((resolve) => {
+    const timer = setTimeout(resolve, Math.min(waitMsMax, Math.max(0, deadline - performance.now()) / 2));
+    void work.finally(() => {
+      clearTimeout(timer);
+      resolve();
+    });
+  });
 }
 
 function diskOf(folder: string): { readonly diskFreeBytes: bigint; readonly diskBytes: bigint } {

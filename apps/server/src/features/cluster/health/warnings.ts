@@ -14,7 +14,7 @@ interface Warning {
     | 'history-ahead'
     | `backups-${'earlier-key' | 'hidden' | 'local'}`
     | `certificate-${'ends' | 'ended'}`
-    | `backup-${'overdue' | 'failed' | 'conflict' | 'in-future' | 'not-deleted'}`;
+    | `backup-${'overdue' | 'failed' | 'conflict' | 'in-future' | 'not-deleted' | 'lost'}`;
   readonly description: string;
   readonly command: string;
 }
@@ -27,6 +27,8 @@ export interface CertificateEnd {
 export const certificateNoticeMs = 30 * 86_400_000;
 /** As in the alert EnvCliBackupOld. */
 const overdueIntervals = 2;
+/** A list of backups that takes this many milliseconds is reported. */
+export const silentPlaceMs = 4_000;
 /** The time that a new leader gets for its first backup. */
 const firstBackupMsMax = 3_600_000;
 
@@ -103,6 +105,10 @@ export function backupWarnings(schedule: ScheduleState, nowMs: number): Warning[
   if (schedule.leadingSinceMs === null) return [];
   const { destination, hasEarlierKey, hidden } = schedule;
   const warnings = scheduleWarnings(schedule, nowMs);
+  if (schedule.hasLostBackups === true) {
+    const description = `${destination} has lost the last backup. Check that its disk is mounted, and that no program deletes files there.`;
+    warnings.push({ kind: 'backup-lost', description, command: storeNow });
+  }
   if (hasEarlierKey === true) {
     const description = `The newest backup in ${destination} is from before the last change of the master key.`;
     warnings.push({ kind: 'backups-earlier-key', description, command: storeNow });
@@ -116,8 +122,16 @@ export function backupWarnings(schedule: ScheduleState, nowMs: number): Warning[
 }
 
 function scheduleWarnings(schedule: ScheduleState, nowMs: number): Warning[] {
-  const { destination, intervalMs, newestMs, problem, leadingSinceMs, futureName, hasRival, retentionProblem = '' } = schedule;
+  const { destination, intervalMs, newestMs, problem, leadingSinceMs, futureName, newerBackup } = schedule;
+  const { retentionProblem = '', silentMs = 0 } = schedule;
   if (leadingSinceMs === null) return [];
+  if (newerBackup !== undefined) {
+    const description =
+      `${newerBackup} has a newer state than this cluster, so mirrors and backups wait. This cluster runs on an old copy of its data, ` +
+      'or a restore has replaced it. Stop it, and use the restored cluster or restore that backup. ' +
+      "To keep this state instead, with its old secrets and rights, run 'env-cli backup --now --overrule'.";
+    return [{ kind: 'backup-conflict', description, command: 'env-cli cluster alarms' }];
+  }
   const isShared = destination.includes('://');
   const overdueMs = overdueIntervals * intervalMs;
   // The directory of a new leader lacks the backups of the earlier leader.
@@ -125,7 +139,7 @@ function scheduleWarnings(schedule: ScheduleState, nowMs: number): Warning[] {
   const isOverdue = isAgeKnown && newestMs !== null && nowMs - newestMs > overdueMs;
   // A listing that fails says nothing about the age. One that never ends is a schedule that hangs.
   const isStuck = isAgeKnown && newestMs === null && problem === '';
-  const command = isShared ? 'env-cli backup list FOLDER' : 'env-cli backup FILE';
+  const command = isShared ? `env-cli backup list ${shellWord(destination)}` : 'env-cli backup FILE';
   if (isOverdue || isStuck) {
     const newest = newestMs ? `the newest is from ${timeOf(newestMs)}` : 'none is known';
     const description = `The backup to ${destination} is overdue: ${newest}.${problem && ` The last attempt failed: ${causeOf(schedule.shortProblem ?? problem)}`}`;
@@ -140,11 +154,10 @@ function scheduleWarnings(schedule: ScheduleState, nowMs: number): Warning[] {
         command: storeNow,
       },
     ];
-  if (hasRival === true)
-    return warn(
-      'backup-conflict',
-      `This cluster and a restored copy of it both write to ${destination}. Stop the one that your programs do not use, and move its backups away.`,
-    );
+  if (silentMs >= silentPlaceMs) {
+    const description = `${destination} has not responded for ${Math.floor(silentMs / 1_000)} seconds, so its backups are unknown.`;
+    return [{ kind: 'backup-failed', description, command: storeNow }];
+  }
   if (futureName !== undefined)
     return warn(
       'backup-in-future',

@@ -42,6 +42,14 @@ const explanations: Readonly<Record<AlarmKind, (alarm: Alarm) => readonly [fault
     'an administrator created a login link for a person whom a protection lists',
     'find both with env-cli audit search --verb grant, and ask the person to check the new login in env-cli people show',
   ],
+  'backup-newer': ({ member }) => [
+    `member ${member} found a backup with a newer state than this cluster, so mirrors and backups wait`,
+    'stop this cluster, and use the restored one or restore that backup. To keep this state instead, run env-cli backup --now --overrule',
+  ],
+  'backups-lost': ({ member }) => [
+    `the place for backups has lost the last backup of member ${member}`,
+    `check that its disk is mounted, and that no program deletes files there. Then run env-cli cluster alarms --clear backups-lost:${member}`,
+  ],
   'audit-deleted-early': ({ member }) => [
     `member ${member} deleted audit records before audit.keep_time, because they exceed audit.keep_size`,
     'raise audit.keep_size, or export the records',

@@ -1,0 +1,104 @@
+/** The messages of a start that backups prevent. Each contains the commands that end the refusal. */
+import { existsSync } from 'node:fs';
+import { isAbsolute } from 'node:path';
+
+import type { StoredBackup } from '@env-cli/provider-registry';
+import { formatTime, shellWord } from '@env-cli/support';
+
+import { StartRefused } from '../base/options/exit-codes.ts';
+import { showAddress } from '../base/options/kinds.ts';
+import { imageVariable, masterKeyVariable, ownKeyFileOf } from '../base/options/standalone.ts';
+import { optionOf, type OptionValues, variableOf } from '../base/options/table.ts';
+import { serverCommand } from '../base/server-command.ts';
+import { hasOwnKey, savedKeyName } from '../calls/secrets/own-key.ts';
+
+/** `newest` has one backup of each cluster, the latest first. `last` is the cluster that wrote to the place last. */
+export function emptyDirectoryRefusal(
+  dataDir: string,
+  newest: readonly StoredBackup[],
+  last: string,
+  options: OptionValues,
+): StartRefused {
+  const lacksKey = hasOwnKey(options) && !existsSync(ownKeyFileOf(dataDir));
+  const restoreOf = ({ url, mark }: StoredBackup): string =>
+    restoreLine(dataDir, `--from ${shellWord(url)}`, options) +
+    (lacksKey && mark?.keyTag !== '' ? ` --key - < ${savedKeyName}` : '');
+  // A member that started while the disk of the backups was missing has left an empty cluster.
+  const backups = newest.toSorted((a, b) => Number(a.revision === 0) - Number(b.revision === 0));
+  const [first] = backups as [StoredBackup];
+  const isAlone = backups.length === 1;
+  const which = isAlone ? 'the backup' : 'the backup of the right cluster';
+  return refusal([
+    `${dataDir} is empty, but ${isAlone ? `a backup of ${timeOf(first)} exists` : `backups of ${backups.length} clusters exist`}. The member does not start as an empty server.`,
+    `If the volume is only missing, attach it. If it is lost, restore ${which}${lacksKey ? ' with your saved key' : ''}, and start the member again:`,
+    ...backups.flatMap((backup) => {
+      const content = backup.revision === 0 ? 'which never had an environment' : `at revision ${backup.revision}`;
+      return [
+        ...(isAlone ? [] : [`Cluster ${backup.cluster}, ${content}, with a backup of ${timeOf(backup)}:`]),
+        restoreOf(backup),
+      ];
+    }),
+    ...(lacksKey && first.mark === null ? ['If that cluster had no master key, omit --key and the rest of the line.'] : []),
+    ...aboutVariables(first.url, options),
+    `To give up the old data, start the member with --start-empty ${last}, or with the variable ${variableOf('server.start_empty')}=${last}`,
+  ]);
+}
+
+/** `isReplaced`: the backup is of a later restore. `hasStarted`: the directory has more than a restored backup. */
+export function olderDirectoryRefusal(
+  dataDir: string,
+  newest: StoredBackup,
+  { isReplaced, hasStarted }: { readonly isReplaced: boolean; readonly hasStarted: boolean },
+  options: OptionValues,
+): StartRefused {
+  return refusal([
+    `${dataDir} has an older state than the backup of ${timeOf(newest)}. The member does not start with old secrets and rights.`,
+    isReplaced
+      ? 'A restore has replaced this server. If the restored server still runs, leave this one stopped.'
+      : 'The directory is an old copy, as after the rollback of a virtual machine.',
+    'To restore the newest backup, run this command, and start the member again:',
+    `${restoreLine(dataDir, `--from ${shellWord(newest.url)}`, options)} --replace`,
+    ...(hasStarted
+      ? [
+          'To give up the later changes, and continue from the older state, run this one instead:',
+          `${restoreLine(dataDir, `--from-data-dir ${shellWord(dataDir)}`, options)} --replace`,
+        ]
+      : ['To give up the later changes, name an earlier backup in it.']),
+    ...aboutVariables(newest.url, options),
+  ]);
+}
+
+function refusal(lines: readonly string[]): StartRefused {
+  return new StartRefused('data', lines.join('\n'));
+}
+
+function timeOf({ takenAtMs }: StoredBackup): string {
+  return formatTime(new Date(takenAtMs));
+}
+
+function restoreLine(dataDir: string, source: string, options: OptionValues): string {
+  const flags = [`--data-dir ${shellWord(dataDir)} ${source} --access keep`, ...keyFlagsOf(options)].join(' ');
+  if (options['server.standalone']) return `  ${serverCommand('restore', 'new')} --standalone ${flags}`;
+  const memberId = options['server.member_id'];
+  const address = showAddress(options['server.members'][0]?.peerAddress ?? options['server.peer_listen']);
+  return `  env-cli-server restore --member-id ${memberId} --members ${shellWord(`${memberId}=${address}`)} ${flags}`;
+}
+
+/** Compose passes the member's variables to the restore. A shell does not have those of a systemd unit. */
+function aboutVariables(backup: string, options: OptionValues): string[] {
+  const needed = [
+    ...(isAbsolute(backup) ? [] : ['the credentials of the bucket']),
+    ...(options['server.standalone'] && !hasOwnKey(options) && keyFlagsOf(options).length === 0 ? [masterKeyVariable] : []),
+  ];
+  if (needed.length === 0 || process.env[imageVariable]) return [];
+  return [`The restore needs the same variables as the member: ${needed.join(', and ')}.`];
+}
+
+/** The options with which the restore finds a key that the data directory does not contain. */
+function keyFlagsOf(options: OptionValues): string[] {
+  if (hasOwnKey(options)) return [];
+  return (['security.master_key_file', 'security.master_key_command', 'security.master_key_kms'] as const).flatMap((key) => {
+    const value = String(options[key]);
+    return value === '' ? [] : `--${optionOf(key).flag} ${shellWord(value)}`;
+  });
+}
