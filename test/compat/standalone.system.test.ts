@@ -5,7 +5,7 @@ import { expect, jest, test } from '@jest/globals';
 
 import { useCluster } from '../kit/cluster.ts';
 import { writeIn } from '../kit/folder.ts';
-import { refusalOf, Server } from '../standalone/server.ts';
+import { expectNoAlarm, refusalOf, Server } from '../standalone/server.ts';
 import { describeWhere } from '../support/capability.ts';
 import { bundledMember } from '../support/cluster.ts';
 import { serverOf } from './packed-build.ts';
@@ -25,7 +25,8 @@ describeWhere('a standalone member with earlier data', process.platform === 'win
     const expectWhole = async (): Promise<void> => {
       await server.start();
       expect(await alice.output('get shop/prod TOKEN --reveal')).toContain('sesame');
-      await alice.runAll('backup --now', 'cluster alarms');
+      await alice.run('backup --now');
+      await expectNoAlarm(alice);
       expect(await server.program.stop()).toBe(0);
     };
     await expectWhole();

@@ -13,7 +13,7 @@ import { Program } from '../kit/program.ts';
 import { userAt } from '../kit/user.ts';
 import { describeWhere } from '../support/capability.ts';
 import { bundledMember } from '../support/cluster.ts';
-import { proposedRestores, refusalOf, Server, useServer } from './server.ts';
+import { expectNoAlarm, proposedRestores, refusalOf, Server, useServer } from './server.ts';
 
 jest.setTimeout(300_000);
 
@@ -40,7 +40,7 @@ describeWhere('the place for backups of a lone member', process.platform === 'wi
     await until(() => server.backups().length === 1);
     await server.program.stop();
     await server.start(...flags);
-    const [, clear] = /env-cli (cluster alarms --clear [\w:-]+)/.exec((await alice.attempt('cluster alarms -o json')).output)!;
+    const [, clear] = /env-cli (cluster alarms --clear [\w:-]+)/.exec((await alice.attempt('cluster alarms')).output)!;
     await alice.runAll(clear!, 'backup --now', 'doctor');
   });
 
@@ -85,7 +85,7 @@ describeWhere('the place for backups of a lone member', process.platform === 'wi
   test('a member that was set up with --bootstrap does not start empty beside its backups, and the printed command restores it', async () => {
     const server = await Server.prepare();
     const [api, peers] = await freePorts(2);
-    const own = [`--data-dir=${server.dataDir}`, `--backup-dir=${server.backupDir}`, '--bootstrap', '--no-observability'];
+    const own = [`--data-dir=${server.dataDir}`, `--backup-dir=${server.backupDir}`, '--bootstrap', '--observability=false'];
     const start = (): Program =>
       new Program([process.execPath, bundledMember, ...own, `--listen=127.0.0.1:${api}`, `--peer-listen=127.0.0.1:${peers}`]);
     const user = userAt(`127.0.0.1:${api}`);
@@ -100,6 +100,7 @@ describeWhere('the place for backups of a lone member', process.platform === 'wi
     (await server.runProposedRestore(refusal)).expecting(0, 'restore');
     await start().waitFor('the member listens');
     expect(await user.output('get shop/prod LEVEL')).toContain('info');
-    await user.runAll('backup --now', 'cluster alarms');
+    await user.run('backup --now');
+    await expectNoAlarm(user);
   });
 });

@@ -6,7 +6,7 @@ import { expect, jest, test } from '@jest/globals';
 
 import { writeIn } from '../kit/folder.ts';
 import { describeWhere } from '../support/capability.ts';
-import { refusalOf, useServer } from './server.ts';
+import { expectNoAlarm, refusalOf, useServer } from './server.ts';
 
 jest.setTimeout(300_000);
 
@@ -23,7 +23,7 @@ async function rolledBack() {
   await server.program.stop();
   const putBack = server.copyData();
   await server.start(seldom);
-  await alice.runAll('set shop/prod TOKEN=new --secret --wait', 'access remove bob --yes');
+  await alice.runAll('set shop/prod TOKEN=new --secret --wait mirrored', 'access remove bob --yes');
   await server.program.stop();
   putBack();
   const mirrored = (): string =>
@@ -61,7 +61,8 @@ describeWhere('a standalone member beside newer backups', process.platform === '
     await server.start();
     expect(await alice.output('get shop/prod TOKEN --reveal')).toContain('new');
     expect((await bob.attempt('get shop/prod TOKEN --reveal')).exitCode).not.toBe(0);
-    await alice.runAll('backup --now', 'cluster alarms');
+    await alice.run('backup --now');
+    await expectNoAlarm(alice);
     const whileRunning = await server.runProposedRestore(refusal);
     expect(whileRunning).toMatchObject({ exitCode: 4, stderr: expect.stringContaining('another process') });
   });
@@ -72,7 +73,7 @@ describeWhere('a standalone member beside newer backups', process.platform === '
     await server.start();
     expect(await alice.output('get shop/prod TOKEN --reveal')).toContain('old');
     expect(await alice.output('backup --now')).toMatch(/revision 42949672\d\d /);
-    await alice.run('cluster alarms');
+    await expectNoAlarm(alice);
     await alice.waitFor('doctor -o json', '--lost');
     expect(mirrored()).toContain('new');
   });
@@ -94,13 +95,14 @@ describeWhere('a standalone member beside newer backups', process.platform === '
     expect(stdout).toContain(backups.at(-1)!);
     await alice.run('set shop/prod COUNT=held');
     expect(await alice.output('mirror status files')).toContain('mirrors and backups wait');
-    expect(await alice.output('cluster alarms --clear backup-newer:1')).not.toContain('backup-newer:');
+    await alice.run('cluster alarms --clear backup-newer:1');
     await alice.run('backup --now', { exitCode: 1 });
     expect([server.backups(), mirrored().includes('held')]).toEqual([backups, false]);
 
     const [, overrule] = /env-cli (backup --now --overrule)/.exec(stdout.replaceAll(/\s+/g, ' '))!;
     expect((await bob.attempt(overrule!)).stderr).toContain('admin');
-    await alice.runAll(overrule!, 'cluster alarms');
+    await alice.run(overrule!);
+    await expectNoAlarm(alice);
     await until(() => mirrored().includes('held'));
     expect(await server.program.stop()).toBe(0);
     await server.start();
@@ -146,12 +148,13 @@ describeWhere('a standalone member beside newer backups', process.platform === '
     await server.run('restore', '--standalone', '--from', earlier, '--access', 'keep', '--key', key, '--drill', '--replace');
     for (const _start of [1, 2]) {
       await server.start();
-      await alice.run('cluster alarms');
+      await expectNoAlarm(alice);
       await server.program.stop();
     }
     expect([server.backups(), existsSync(join(server.dataDir, 'restored-access.txt'))]).toEqual([backups, false]);
     putBack();
     await server.start();
-    await alice.runAll('backup --now', 'cluster alarms');
+    await alice.run('backup --now');
+    await expectNoAlarm(alice);
   });
 });

@@ -2,6 +2,7 @@ import { cpSync, existsSync, lstatSync, readdirSync, rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 
 import { until } from '@env-cli/support/testing';
+import { expect } from '@jest/globals';
 
 import { freePorts } from '../../apps/server/src/testing/free-ports.ts';
 import { useFolder } from '../kit/folder.ts';
@@ -17,6 +18,12 @@ export function refusalOf(member: Program): Promise<Result> {
     () => Promise.reject(new Error('the member has started')),
     () => member.result(),
   );
+}
+
+/** Lets the member compare its state with its backups, and rejects if an alarm is active then. */
+export async function expectNoAlarm(admin: User): Promise<void> {
+  await admin.attempt('doctor');
+  expect(await admin.output('cluster alarms')).toBe('No alarm is active.\n');
 }
 
 export function proposedRestores(refusal: string): string[] {

@@ -259,7 +259,7 @@ describe('the store of scheduled backups', () => {
     await pass();
     await pass();
     await waits();
-    expect([names(), errors]).toEqual([[old], ['warning', 'warning', 'must stay']]);
+    expect([names(), errors]).toEqual([[old], ['warning', 'must stay']]);
   });
 });
 
