@@ -55,6 +55,11 @@ describe.each([
   });
 });
 
+test('the question of cluster compact says that it erases the records of writes, and how to keep them', async () => {
+  const { stderr } = await cli('cluster compact 9', { ...terminal, stdin: 'n\n' });
+  expect(stderr).toMatch(/erases the audit records of the writes .* first run 'env-cli audit export'/);
+});
+
 test.each<[string, boolean, RunOptions]>([
   ['the answer y', true, { stdin: 'y\n' }],
   ['the answer YES on Windows', true, { stdin: 'YES\r\n' }],

@@ -13,7 +13,11 @@ export async function compact(invocation: Invocation, limit: Limit, flags: Confi
   const keptMs = 'ageMs' in limit ? limit.ageMs : null;
   await printWarnings(invocation.io, await withClient(invocation, (client) => compactionWarnings(invocation, client, keptMs)));
   if (flags.dryRun === true) return await preview(invocation, limit);
-  await confirmDeletion(invocation, flags, `${lossOf(invocation, limit)}. You cannot undo it`);
+  await confirmDeletion(
+    invocation,
+    flags,
+    `${lossOf(invocation, limit)}. You cannot undo it. To keep these records, first run 'env-cli audit export'`,
+  );
   const response = await withClient(invocation, ({ cluster }) =>
     'revision' in limit ? cluster.compact(limit.revision) : cluster.compactOlderThan(Math.ceil(limit.ageMs)),
   );
@@ -38,7 +42,7 @@ async function preview(invocation: Invocation, limit: Limit): Promise<void> {
 
 function lossOf(invocation: Invocation, limit: Limit): string {
   const end = 'revision' in limit ? `revision ${limit.revision}` : timeBefore(invocation, limit.ageMs);
-  return `the history of all namespaces before ${end}, with the writes that 'env-cli audit search' finds in it`;
+  return `the history of all namespaces before ${end}. That erases the audit records of the writes in it`;
 }
 
 function timeBefore({ io }: Invocation, ageMs: number): string {
