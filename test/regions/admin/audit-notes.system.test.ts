@@ -45,7 +45,10 @@ const setups = {
   busy: { audit: largeLog },
   restored: {
     member: lost.restoredFrom(lost.tables),
-    audit: { ...noAudit, coverage: () => Promise.resolve({ startMs, hasDeleted: false, hasUnwritten: false }) },
+    audit: {
+      ...noAudit,
+      coverage: () => Promise.resolve({ startMs, earlierStartMs: null, hasDeleted: false, hasUnwritten: false }),
+    },
   },
 };
 const regions = await TestRegions.separate(['eu', 'us', 'busy', 'restored'], (name) => setups[name as keyof typeof setups] ?? {});

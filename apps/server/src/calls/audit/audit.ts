@@ -10,6 +10,8 @@ export type AuditedEvent = Pick<AuditEvent, 'verb' | 'outcome'> & Partial<Omit<A
 export interface AuditCoverage {
   /** The creation of the oldest file, or the present time without a file. */
   readonly startMs: number;
+  /** The creation of the oldest file from before a restore. Null if there is none. */
+  readonly earlierStartMs: number | null;
   readonly hasDeleted: boolean;
   /** Whether records wait for a failed disk, or were lost since the start of the process. */
   readonly hasUnwritten: boolean;
@@ -23,6 +25,8 @@ export interface Audit {
   require(): void;
   /** The matching records of this member, oldest first. */
   records(filter: RecordFilter): AsyncIterable<readonly AuditRecord[]>;
+  /** The matching records from before a restore. */
+  earlierRecords(filter: RecordFilter): AsyncIterable<readonly AuditRecord[]>;
   coverage(): Promise<AuditCoverage>;
 }
 
@@ -33,7 +37,8 @@ export const noAudit: Audit = {
   record: () => undefined,
   require: () => undefined,
   records: noRecords,
-  coverage: () => Promise.resolve({ startMs: 0, hasDeleted: false, hasUnwritten: false }),
+  earlierRecords: noRecords,
+  coverage: () => Promise.resolve({ startMs: 0, earlierStartMs: null, hasDeleted: false, hasUnwritten: false }),
 };
 
 export const AUDIT = token<Audit>('audit');

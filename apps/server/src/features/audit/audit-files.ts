@@ -17,11 +17,30 @@ import { syncDirectory, syncDirectoryAsync } from '@env-cli/system';
 
 import { RetentionClock, systemClocks } from '../../base/clocks/retention-clock.ts';
 import type { Log } from '../../base/observability/log.ts';
+import type { FileIdentity } from './audit-copy.ts';
+import { earlierFilesIn, type IdentifiedFile } from './earlier-files.ts';
 
 /** Size in bytes after which the next batch starts a new file. */
 const fileBytesMax = 16 * 2 ** 20;
 /** Age in milliseconds after which the next batch starts a new file, so that old records can be deleted in time. */
 const fileAgeMsMax = 86_400_000;
+
+/** The latest time at which a member can have written to a file. */
+export function latestWriteMsOf({ createdMs }: FileIdentity): number {
+  return createdMs + fileAgeMsMax;
+}
+
+export function auditFolderOf(dataDir: string): string {
+  return join(dataDir, 'audit');
+}
+
+/** The numbers of the files of the chain in a folder, oldest first. */
+export function fileNumbersIn(folder: string): number[] {
+  return readdirSync(folder)
+    .map((name) => Number(/^([1-9]\d{0,14})\.jsonl$/.exec(name)?.[1] ?? 0))
+    .filter((number) => number > 0)
+    .toSorted((a, b) => a - b);
+}
 
 export interface AuditRetention {
   /** Maximum age of a file in milliseconds. */
@@ -79,7 +98,8 @@ export class AuditFiles {
     const { nowMs: wallMs, monotonicMs = systemClocks.monotonicMs } = options;
     const newest = this.numbers().at(-1);
     // The recovery can change the time of the file.
-    const startMs = newest === undefined ? wallMs() : sizeAndTimeOf(this.pathOf(newest)).lastMs;
+    const startMs =
+      newest === undefined ? (this.earlier().at(-1)?.createdMs ?? wallMs()) : sizeAndTimeOf(this.pathOf(newest)).lastMs;
     this.#clock = new RetentionClock({ wallMs, monotonicMs }, startMs);
     const { end, current } = this.#recover();
     this.#end = end;
@@ -105,10 +125,17 @@ export class AuditFiles {
 
   /** The numbers of all files, oldest first. */
   numbers(): number[] {
-    return readdirSync(this.#options.folder)
-      .map((name) => Number(/^([1-9]\d{0,14})\.jsonl$/.exec(name)?.[1] ?? 0))
-      .filter((number) => number > 0)
-      .toSorted((a, b) => a - b);
+    return fileNumbersIn(this.#options.folder);
+  }
+
+  /** The files from before a restore, oldest first. */
+  earlier(): IdentifiedFile[] {
+    return earlierFilesIn(this.#options.folder);
+  }
+
+  /** Whether records of this time are older than the retention allows. A jump of the clock does not make them so. */
+  isExpired(timeMs: number): boolean {
+    return this.#clock.advance() - timeMs > this.#options.keepMs;
   }
 
   /** Hands a batch to the operating system. After an error, append all batches since the last {@link sync} again. */
@@ -184,25 +211,33 @@ export class AuditFiles {
 
   /** The files to delete, oldest first. */
   *#expiredPaths(): Iterable<string> {
-    const { keepMs, keepBytes, log } = this.#options;
-    const nowMs = this.#clock.advance();
-    const files = this.numbers()
+    const { keepBytes, log } = this.#options;
+    // The clock limits a jump only if it is read regularly.
+    this.#clock.advance();
+    const earlier = this.earlier().map((file) => ({
+      path: file.path,
+      bytes: sizeAndTimeOf(file.path).bytes,
+      lastMs: latestWriteMsOf(file),
+    }));
+    const own = this.numbers()
       .filter((number) => number < this.#current.number)
-      .map((number) => ({ number, ...sizeAndTimeOf(this.pathOf(number)) }));
-    let bytes = files.reduce((sum, file) => sum + file.bytes, this.#current.bytes);
-    for (const file of files) {
-      const isOld = nowMs - file.lastMs > keepMs;
-      if (!isOld && bytes <= keepBytes) return;
-      if (!isOld) {
-        this.#deletedEarly++;
-        log.warn(
-          { file: file.number, keepBytes },
-          'audit records were deleted before audit.keep_time, because they exceed audit.keep_size',
-        );
+      .map((number) => this.pathOf(number))
+      .map((path) => Object.assign(sizeAndTimeOf(path), { path }));
+    let bytes = [...earlier, ...own].reduce((sum, file) => sum + file.bytes, this.#current.bytes);
+    for (const files of [earlier, own])
+      for (const file of files) {
+        const isOld = this.isExpired(file.lastMs);
+        if (!isOld && bytes <= keepBytes) break;
+        if (!isOld) {
+          this.#deletedEarly++;
+          log.warn(
+            { file: file.path, keepBytes },
+            'audit records were deleted before audit.keep_time, because they exceed audit.keep_size',
+          );
+        }
+        yield file.path;
+        bytes -= file.bytes;
       }
-      yield this.pathOf(file.number);
-      bytes -= file.bytes;
-    }
   }
 
   async close(): Promise<void> {

@@ -4,7 +4,8 @@ import type { Audit, AuditCoverage, AuditedEvent } from '../../calls/audit/audit
 import type { RecordFilter } from '../../calls/audit/record-filter.ts';
 import { Refused } from '../../calls/errors/refusal.ts';
 import { AuditFiles, type AuditFilesOptions, sha256Of } from './audit-files.ts';
-import { createdMsOf, readFiles } from './read-files.ts';
+import type { IdentifiedFile } from './earlier-files.ts';
+import { chainFilesIn, createdMsOf, readEarlierFiles, readFiles } from './read-files.ts';
 
 /** Interval in milliseconds at which records are synced. A power loss can lose the records of this time. */
 const writeIntervalMs = 1_000;
@@ -74,9 +75,14 @@ export class AuditLog implements Audit {
     return this.#files.end;
   }
 
-  /** The files of this member, for the export. */
-  get files(): Pick<AuditFiles, 'end' | 'numbers' | 'pathOf'> {
+  /** The files of this member, for the export and the copies. */
+  get files(): Pick<AuditFiles, 'end' | 'numbers' | 'pathOf' | 'isExpired'> {
     return this.#files;
+  }
+
+  /** The earlier files and those of the chain, oldest first. */
+  async allFiles(): Promise<IdentifiedFile[]> {
+    return [...this.#files.earlier(), ...(await chainFilesIn(this.#options.folder))];
   }
 
   /** Number of files that were deleted before their time since the start. */
@@ -108,10 +114,15 @@ export class AuditLog implements Audit {
     );
   }
 
+  earlierRecords(filter: RecordFilter): AsyncGenerator<readonly AuditRecord[]> {
+    return readEarlierFiles(this.#files.earlier(), filter);
+  }
+
   async coverage(): Promise<AuditCoverage> {
     const [oldest] = this.#files.numbers();
     return {
       startMs: oldest === undefined ? this.#options.nowMs() : await createdMsOf(this.#files.pathOf(oldest)),
+      earlierStartMs: this.#files.earlier()[0]?.createdMs ?? null,
       hasDeleted: (oldest ?? this.#files.end.sequence + 1) > 1,
       hasUnwritten: this.#problem !== null || this.#lost > 0,
     };
@@ -121,6 +132,13 @@ export class AuditLog implements Audit {
   write(): Promise<void> {
     this.#writing ??= this.#enqueue(() => this.#write('synced')).finally(() => (this.#writing = null));
     return this.#writing;
+  }
+
+  /** As {@link write}, but also ends the counting of equal events, and includes the records after a running write. */
+  async flush(): Promise<void> {
+    await this.#writing;
+    this.#merged.end();
+    await this.write();
   }
 
   figures(): Promise<Record<string, number>> {
@@ -136,9 +154,7 @@ export class AuditLog implements Audit {
   async stop(): Promise<void> {
     this.#isStopped = true;
     for (const stopTimer of this.#stopTimers) stopTimer();
-    await this.#writing;
-    this.#merged.end();
-    await this.write();
+    await this.flush();
     await this.#files.close();
   }
 

@@ -1,5 +1,3 @@
-import { join } from 'node:path';
-
 import { hexOf } from '@env-cli/support';
 
 import type { Log } from '../../base/observability/log.ts';
@@ -12,17 +10,15 @@ import { every, type Service } from '../../base/services.ts';
 import { softwareVersion } from '../../base/version.ts';
 import type { Member } from '../../member/member.ts';
 import { anchorIntervalMs, AuditAnchors } from './audit-anchors.ts';
+import { auditFolderOf } from './audit-files.ts';
 import { AuditLog } from './audit-log.ts';
 import { EarlyDeletions } from './early-deletions.ts';
 import { AuditExport } from './export/audit-export.ts';
 import { ExportedPosition } from './export/exported-position.ts';
 
-/** The folder of the audit files in the data directory. */
-const folderName = 'audit';
-
 /** Writes the audit log of the member. It starts before the API and stops after it. */
 export function auditService(member: Member, options: OptionValues, log: Log): Service<AuditLog> {
-  const folder = join(options['server.data_dir'], folderName);
+  const folder = auditFolderOf(options['server.data_dir']);
   return {
     start: () => {
       try {
@@ -90,7 +86,7 @@ export function auditExportService(
       return new AuditExport({
         source: { clusterId: hexOf(clusterId), memberId, version: softwareVersion },
         files: audit.files,
-        position: new ExportedPosition(join(options['server.data_dir'], folderName)),
+        position: new ExportedPosition(auditFolderOf(options['server.data_dir'])),
         receiver,
         log,
         nowMs: () => Date.now(),

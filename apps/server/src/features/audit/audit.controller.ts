@@ -127,7 +127,7 @@ export class AuditController {
   ): AsyncIterable<readonly AuditRecord[]> {
     const { member, auditLog: audit } = this;
     const filter = new RecordFilter(request.readers ? { ...request, namespace: namespaceOf(request), verb: 'reveal' } : request);
-    const sources: AsyncIterable<readonly AuditRecord[]>[] = [audit.records(filter)];
+    const sources: AsyncIterable<readonly AuditRecord[]>[] = [audit.earlierRecords(filter), audit.records(filter)];
     if (!request.onlyMember) {
       if (!request.readers && historyVerbs.includes(request.verb)) sources.push(readHistory(member, filter, changesMax));
       const { members, memberId } = member.view();

@@ -23,6 +23,6 @@ import { AuditController } from './audit.controller.ts';
     background([MEMBER, AuditLog], auditAnchorService),
     background([MEMBER, AuditLog, OPTIONS, LOG], auditExportService),
   ],
-  exports: [AUDIT],
+  exports: [AUDIT, AuditLog],
 })
 export class AuditModule {}

@@ -17,6 +17,7 @@ class FakeAudit implements Audit {
   readonly coverage = () => noAudit.coverage();
   readonly events: AuditedEvent[] = [];
   readonly records: Audit['records'] = (filter) => noAudit.records(filter);
+  readonly earlierRecords = this.records;
   isWritable = true;
 
   record(event: AuditedEvent): void {

@@ -15,13 +15,23 @@ const timeOf = (ms: number): string => formatTime(new Date(ms));
 /** The records since `sinceMs` that the files of this member lack, as sentences. */
 export function logGaps(tables: ReadTables, memberId: number, coverage: AuditCoverage, sinceMs: number): string[] {
   const isRestored = (readClusterIdentity(tables)?.epoch ?? 1) > 1;
-  const cause = coverage.hasDeleted ? 'it has deleted older ones' : isRestored ? 'the cluster was restored from a backup' : null;
+  const start = sinceMs < coverage.startMs ? aboutStart(memberId, coverage, isRestored) : null;
   return [
-    ...(cause !== null && sinceMs < coverage.startMs
-      ? [`Member ${memberId} has no records from before ${timeOf(coverage.startMs)}, because ${cause}.`]
-      : []),
+    ...(start === null ? [] : [start]),
     ...(coverage.hasUnwritten ? [`Records of member ${memberId} are missing, because it could not write its audit log.`] : []),
   ];
+}
+
+function aboutStart(
+  memberId: number,
+  { startMs, earlierStartMs, hasDeleted }: AuditCoverage,
+  isRestored: boolean,
+): string | null {
+  const none = `Member ${memberId} has no records from before ${timeOf(startMs)}, because`;
+  if (hasDeleted) return `${none} it has deleted older ones.`;
+  const copied = `The records of member ${memberId} from before its restore come from copies`;
+  if (earlierStartMs !== null) return `${copied}, which start at ${timeOf(earlierStartMs)} and can lack the last records.`;
+  return isRestored ? `${none} the cluster was restored from a backup.` : null;
 }
 
 export function historyGaps(tables: ReadTables, verb: string, sinceMs: number): string[] {
