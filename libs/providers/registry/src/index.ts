@@ -22,8 +22,9 @@ export {
   type Visibility,
   withStoredBackup,
 } from './backups/backup-source.ts';
-export { type BackupStore, BackupStoreError } from './backups/backup-store.ts';
+export { type BackupStore, BackupStoreError, type StoredFile } from './backups/backup-store.ts';
 export { DirectoryStore } from './backups/directory-store.ts';
+export { withFilesBeside } from './backups/files-beside.ts';
 export { ObjectStore } from './backups/object-store.ts';
 export { bucketVariablePrefix, type StoreSettings } from './backups/open-bucket.ts';
 export { expiredBackups, type Retention } from './backups/retention.ts';
