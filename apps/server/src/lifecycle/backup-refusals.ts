@@ -1,6 +1,6 @@
 /** The messages of a start that backups prevent. Each contains the commands that end the refusal. */
 import { existsSync } from 'node:fs';
-import { isAbsolute } from 'node:path';
+import { isAbsolute, resolve } from 'node:path';
 
 import type { StoredBackup } from '@env-cli/provider-registry';
 import { formatTime, shellWord } from '@env-cli/support';
@@ -61,7 +61,7 @@ export function olderDirectoryRefusal(
     ...(hasStarted
       ? [
           'To give up the later changes, and continue from the older state, run this one instead:',
-          `${restoreLine(dataDir, `--from-data-dir ${shellWord(dataDir)}`, options)} --replace`,
+          `${restoreLine(dataDir, `--from-data-dir ${shellWord(dataDir)}${placeFlagOf(dataDir, options)}`, options)} --replace`,
         ]
       : ['To give up the later changes, name an earlier backup in it.']),
     ...aboutVariables(newest.url, options),
@@ -82,6 +82,12 @@ function restoreLine(dataDir: string, source: string, options: OptionValues): st
   const memberId = options['server.member_id'];
   const address = showAddress(options['server.members'][0]?.peerAddress ?? options['server.peer_listen']);
   return `  env-cli-server restore --member-id ${memberId} --members ${shellWord(`${memberId}=${address}`)} ${flags}`;
+}
+
+/** The option with which a restore finds the copies of the audit log. */
+function placeFlagOf(dataDir: string, { 'backup.url': url, 'backup.directory': folder }: OptionValues): string {
+  if (url !== '') return ` --backup-url ${shellWord(url)}`;
+  return resolve(folder) === `${dataDir}-backups` ? '' : ` --backup-dir ${shellWord(resolve(folder))}`;
 }
 
 /** Compose passes the member's variables to the restore. A shell does not have those of a systemd unit. */

@@ -14,6 +14,9 @@ import { SpaceReserve } from '../../calls/writes/space-reserve.ts';
 import { diskSampleMs, stallProblem } from '../../member/disk/member-disk.ts';
 import { MEMBER, type Member } from '../../member/member.ts';
 import { Readiness } from '../../member/readiness.ts';
+import { AuditLog } from '../audit/audit-log.ts';
+import { auditCopyService } from './backup/audit-copy-schedule.ts';
+import { BackupSchedules, destinationsOf } from './backup/backup-schedules.ts';
 import { Backups } from './backup/backups.ts';
 import { BackupModule } from './backup/backup.module.ts';
 import { StoreBackupController } from './backup/store-backup.controller.ts';
@@ -72,6 +75,13 @@ import { ReaderAdvice, sampleIntervalMs } from './scaling/reader-advice.ts';
     background([ReaderAdvice], samplingService),
     background([MEMBER, OPTIONS, LOG], missingVotersWarning),
     background([MEMBER, LOG], replacedMembersService),
+    background([MEMBER, AuditLog, OPTIONS, LOG, BackupSchedules], (member, audit, options, log, schedules) =>
+      auditCopyService(member, audit, options, log, {
+        destinations: destinationsOf(member, options),
+        takenCount: () => schedules.figures()['backup_scheduled_total{outcome="taken"}'] ?? 0,
+        isHeld: () => !schedules.isOpen,
+      }),
+    ),
   ],
 })
 export class ClusterModule {}

@@ -1,7 +1,7 @@
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 
-import { BackupStoreError, withStoredBackup } from '@env-cli/provider-registry';
+import { BackupStoreError, listStoredBackups, withStoredBackup } from '@env-cli/provider-registry';
 import { BackupRefused } from '@env-cli/snapshot-file';
 import { DataDirectoryRefused, newSpoolPath, replaceDirectory, StoreFailed } from '@env-cli/store-lmdb';
 
@@ -17,6 +17,7 @@ import { epochOfRestore } from '../../member/bootstrap/first-entry.ts';
 import { knownClusterOf } from '../../member/bootstrap/known-cluster.ts';
 import { MemberRefused } from '../../member/member-refused.ts';
 import { droppedRequestLines } from './dropped-requests.ts';
+import { earlierAuditLines, importEarlierAudit } from './earlier-audit.ts';
 import { printJobResult } from './job-result.ts';
 import { recoverBackup } from './recover-backup.ts';
 import { recoveryRefusalOf } from './recover-program.ts';
@@ -56,7 +57,7 @@ export async function runRestore(
   try {
     await withStoredBackup(source, (file, origin) => {
       if (origin !== location) output.write(`Restoring ${origin}\n`);
-      return restoreFile(file, options, output, choices);
+      return restoreFile(file, origin, options, output, choices);
     });
   } catch (error) {
     if (!(error instanceof BackupStoreError)) throw error;
@@ -80,19 +81,31 @@ export async function runRestoreOfDirectory(
     await recoverBackup({ dataDir, to: file, mapBytes: options['storage.map_size'] }).catch((error: unknown) => {
       throw recoveryRefusalOf(error, dataDir);
     });
-    await restoreFile(file, options, output, choices);
+    // The place also has the audit records of the changes that are given up.
+    const location = options['backup.url'] || options['backup.directory'];
+    const source = { location, clusterId: '', settings: providerSettingsOf(options), signal: new AbortController().signal };
+    const [stored] = await listStoredBackups(source).catch(() => []);
+    await restoreFile(file, stored?.url ?? file, options, output, choices);
   } finally {
     rmSync(file, { force: true });
   }
 }
 
-async function restoreFile(from: string, options: OptionValues, output: ProgramOutput, choices: RestoreChoices): Promise<void> {
+/** `origin` is the path or the URL of a backup with the audit copies beside it. */
+async function restoreFile(
+  from: string,
+  origin: string,
+  options: OptionValues,
+  output: ProgramOutput,
+  choices: RestoreChoices,
+): Promise<void> {
   const { access = null, isDrill = false, savedKey = null, replaces = false } = choices;
   const { 'server.member_id': memberId, 'server.data_dir': dataDir, 'server.standalone': isStandalone } = options;
   const members = membersOf(options);
   const lacksKey = (): boolean => savedKey === null && hasOwnKey(options) && !existsSync(ownKeyFileOf(dataDir));
   let percent = -1;
   let aboutKeys = '';
+  let aboutAudit: readonly string[] = [];
   let result!: RestoreResult;
   const restoreInto = async (path: string): Promise<void> => {
     result = await restoreMember({
@@ -120,9 +133,15 @@ async function restoreFile(from: string, options: OptionValues, output: ProgramO
         output.write(`\r\u001B[2K${'█'.repeat(filled)}${'░'.repeat(barWidth - filled)} ${percent} %  of ${from}`);
       },
     });
-    if (!isDrill) writeFileSync(join(path, accessFileName), `${result.accessNotes.join('\n')}\n`, { mode: 0o600 });
     // The epoch of the first start would let a copy of this directory outrank all that happened since.
     if (isStandalone) await new BackupRecord(path, []).raiseRank(epochOfRestore(result.backup.epoch, Date.now(), 0));
+    if (!isDrill) writeFileSync(join(path, accessFileName), `${result.accessNotes.join('\n')}\n`, { mode: 0o600 });
+    if (isStandalone && !isDrill) {
+      const source = { clusterId: result.backup.clusterId, backup: origin, settings: providerSettingsOf(options) };
+      aboutAudit = earlierAuditLines(
+        await importEarlierAudit({ ...source, dataDir: path, ...(replaces && { oldDataDir: dataDir }) }),
+      );
+    }
   };
   let replaced: string | null = null;
   try {
@@ -144,7 +163,7 @@ async function restoreFile(from: string, options: OptionValues, output: ProgramO
       `${backup.environments} environment${backup.environments === 1 ? '' : 's'}. It continues at revision ${revision} with a new epoch.\n`,
   );
   const tasks = tasksAfterRestore(result, { others, isDrill, accessFile: resolve(dataDir, accessFileName), replaced });
-  output.write(`${aboutKeys}${isDrill ? aboutDrill : ''}Next steps:\n${tasks}`);
+  output.write(`${aboutKeys}${aboutAudit.map((line) => `${line}\n`).join('')}${isDrill ? aboutDrill : ''}Next steps:\n${tasks}`);
   printJobResult(output, { droppedRequests: droppedRequestLines(droppedRequests) });
 }
 

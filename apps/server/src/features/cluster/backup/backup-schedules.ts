@@ -58,6 +58,11 @@ export class BackupSchedules implements DeliveryGate {
     return this.#leading !== null && this.#guard.isHeld ? heldProblem : null;
   }
 
+  /** Whether this leader has compared its state with the backups, as far as it can, and has found no newer one. */
+  get isOpen(): boolean {
+    return this.#open !== null;
+  }
+
   onOpen(listener: (leading: Leading) => void): () => void {
     if (this.#open !== null) listener(this.#open);
     this.#gateListeners.add(listener);
@@ -163,7 +168,7 @@ export function directoryDestination({ identity }: Member, folder: string): Dest
   };
 }
 
-function destinationsOf(member: Member, options: OptionValues): Destination[] {
+export function destinationsOf(member: Member, options: OptionValues): Destination[] {
   if (member.isDrill) return [];
   const local = options['backup.directory'] === '' ? [] : [directoryDestination(member, options['backup.directory'])];
   const url = parseStoreUrl(options['backup.url']);
