@@ -75,7 +75,7 @@ describeWhere('a standalone member beside newer backups', process.platform === '
     expect(await alice.output('backup --now')).toMatch(/revision 42949672\d\d /);
     await expectNoAlarm(alice);
     expect(await alice.output('audit search --verb grant')).toContain('remove bob');
-    await alice.waitFor('doctor -o json', '--lost');
+    await alice.waitFor('doctor -o json', 'mirror-newer');
     expect(mirrored()).toContain('new');
   });
 

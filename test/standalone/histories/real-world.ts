@@ -70,7 +70,7 @@ export class RealWorld implements World {
     const admin = this.#adminAt(machine);
     const grants = await admin.output('access status -o json');
     const values = (await admin.output('get shop/prod')).match(/value\d+/g) ?? [];
-    return [...values, ...this.#removals.filter((_, at) => !grants.includes(`"subject": "${people[at]}"`))];
+    return [...values, ...this.#removals.filter((_, at) => !grants.includes(people[at]!))];
   }
 
   async backUp(machine: number): Promise<void> {
