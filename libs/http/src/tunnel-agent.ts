@@ -11,7 +11,7 @@ import { destinationOf, type Proxy, type ProxyEnvironment, proxyFor } from './pr
 /** Time for a proxy to connect to the server. It is shorter than the limits of most calls, so that the error names the proxy. */
 const tunnelMsMax = 8_000;
 
-/** Time for the TLS handshake in a tunnel. A request that gives up cannot close a socket that it has not received yet. */
+/** Time for a TLS handshake on an open connection. A request that gives up cannot close a socket that it has not received yet. */
 const handshakeMsMax = 30_000;
 
 /**
@@ -40,8 +40,11 @@ export class TunnelAgent extends Agent {
     // Node.js also calls this method for queued requests, where an exception would end the process.
     try {
       const proxy = options.socketPath === undefined ? proxyFor(`https://${authority}`, this.#env) : null;
-      if (proxy === null) return super.createConnection(options) ?? undefined;
-      const secured = this.#tunnel(proxy, host, authority).then((socket) => this.#secured(socket, options));
+      const { socket: given } = this.options;
+      if (proxy === null && given === undefined) return super.createConnection(options) ?? undefined;
+      const secure = (socket: Duplex): Promise<Duplex> =>
+        this.#secured(socket, () => super.createConnection({ ...options, socket } as RequestOptions)!);
+      const secured = proxy === null ? secure(given!) : this.#tunnel(proxy, host, authority).then(secure);
       secured.then((socket) => connected(null, socket), fail);
     } catch (error) {
       fail(error);
@@ -54,7 +57,7 @@ export class TunnelAgent extends Agent {
     super.destroy();
   }
 
-  #tunnel(proxy: Proxy, host: string, authority: string): Promise<Duplex> {
+  async #tunnel(proxy: Proxy, host: string, authority: string): Promise<Duplex> {
     const { url, credentials } = proxy;
     const { host: proxyHost, port } = destinationOf(url);
     const headers = {
@@ -65,15 +68,15 @@ export class TunnelAgent extends Agent {
     // Without a server name, Node.js would expect the name in the header `host` in the certificate of the proxy.
     const servername = /^[\d.]+$|:/.test(proxyHost) ? '' : proxyHost;
     const { socket: given } = this.options;
-    const way =
-      given === undefined
-        ? { agent: false }
-        : {
-            createConnection: () =>
-              url.protocol === 'https:' ? connectTls({ socket: given, host: proxyHost, servername }) : given,
-          };
+    const toProxy =
+      given !== undefined && url.protocol === 'https:'
+        ? await this.#secured(given, () => connectTls({ socket: given, host: proxyHost, servername })).catch((error: Error) => {
+            throw proxyFailureOf(error, host, proxy);
+          })
+        : given;
+    const way = toProxy === undefined ? { agent: false } : { createConnection: () => toProxy };
     const options = { host: proxyHost, port, servername, method: 'CONNECT', path: authority, headers, ...way };
-    return new Promise((resolve, reject) => {
+    return await new Promise((resolve, reject) => {
       const request = (url.protocol === 'https:' ? requestSecure : requestPlain)(options);
       const timer = setTimeout(() => request.destroy(Object.assign(new Error(), { code: 'ETIMEDOUT' })), tunnelMsMax);
       this.#opening.add(request);
@@ -94,17 +97,23 @@ export class TunnelAgent extends Agent {
     });
   }
 
-  /** Resolves after the handshake. Node.js 24.24 resets a request whose socket has unread bytes, which a fast server's hello would be. */
-  async #secured(tunnel: Duplex, options: RequestOptions): Promise<Duplex> {
-    let socket = tunnel;
+  /**
+   * Starts TLS on an open connection, and resolves after the handshake. Node.js 24.24 resets a request that gets a connected socket
+   * with unread bytes, which a fast server's hello would be.
+   *
+   * This is not ideal, because a session ticket that arrives during the last step of the handshake has the same effect. Node.js has
+   * no public way to detect it. The request has not been sent then.
+   */
+  async #secured(plain: Duplex, startTls: () => Duplex): Promise<Duplex> {
+    let socket = plain;
     const timer = setTimeout(() => socket.destroy(Object.assign(new Error(), { code: 'ETIMEDOUT' })), handshakeMsMax);
     try {
-      socket = super.createConnection({ ...options, socket } as RequestOptions)!;
+      socket = startTls();
       this.#opening.add(socket);
       await once(socket, 'secureConnect');
       return socket;
     } catch (error) {
-      tunnel.destroy();
+      plain.destroy();
       throw error;
     } finally {
       clearTimeout(timer);
