@@ -4,6 +4,7 @@ import { join } from 'node:path';
 
 import { describe, expect, jest, test } from '@jest/globals';
 
+import { freePorts } from '../../apps/server/src/testing/free-ports.ts';
 import { userAt } from '../kit/user.ts';
 import { secretOf } from '../people/team.ts';
 import { describeWhere } from '../support/capability.ts';
@@ -101,10 +102,40 @@ describeWhere('a standalone member', process.platform === 'linux' ? null : 'it n
   });
 });
 
+describe('a standalone member with certificates', () => {
+  async function tlsFlagsFor(server: Server): Promise<string[]> {
+    const certs = join(server.folder, 'certs');
+    await server.machine().run(['certs', 'create', certs, '--members', '1']);
+    return [`--tls-ca=${certs}/ca.pem`, `--tls-cert=${certs}/member-1.pem`, `--tls-key=${certs}/member-1-key.pem`];
+  }
+
+  test('a standalone member with certificates has three ports, and still serves its proxy', async () => {
+    const server = await Server.prepare();
+    const [api, peers] = await freePorts(2);
+    await server.start(...(await tlsFlagsFor(server)), `--listen=127.0.0.1:${api}`, `--peer-listen=127.0.0.1:${peers}`);
+    const alice = await server.firstAdmin();
+    await alice.run('set shop/prod LEVEL=info --create');
+    expect((await (await server.service(alice)).run('get shop/prod LEVEL')).stdout).toBe('info\n');
+    expect(server.program.output).toContain(`127.0.0.1:${api}`);
+  });
+
+  test('a standalone member with certificates asks whether an HTTP port that is open to other machines has TLS', async () => {
+    const server = await Server.prepare();
+    const flags = [...(await tlsFlagsFor(server)), '--http-listen=0.0.0.0:7391', '--print-config'];
+    const resultWith = (...more: string[]) => server.spawn(...flags, ...more).result();
+    expect(await resultWith()).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('Add --http-plain-from-proxy if') });
+    expect((await resultWith('--http-plain-from-proxy')).stdout).toMatch(/trusted_proxies = \["127.*plain_from_proxy = true/s);
+    expect((await resultWith('--http-plain-from-proxy=false')).stdout).toMatch(
+      /trusted_proxies = \[\].*plain_from_proxy = false/s,
+    );
+  });
+});
+
 describe('options that would break a promise of --standalone', () => {
   test.each([
     ['--http-public-url=', '--http-public-url https://HOST'],
     ['--listen=127.0.0.1:1', 'Use --http-listen'],
+    ['--http-plain-from-proxy=false', 'Remove this option, or set --tls-ca'],
     ['--plain-secrets', 'excludes security.plain_secrets'],
     ['--backup-dir=', 'excludes an empty backup.directory'],
     ['--backup-dir=DATA/backups', 'both would be lost together'],

@@ -1,5 +1,7 @@
 import { join, resolve, sep } from 'node:path';
 
+import { isLoopbackHost } from '@env-cli/support';
+
 import { StartRefused } from './exit-codes.ts';
 import type { OptionKey, OptionValues } from './table.ts';
 
@@ -44,6 +46,7 @@ export function standaloneDefaults(
       `${portOption} has no effect, because a standalone member without certificates has only its HTTP port. Use --http-listen`,
     );
   const needsKey = !hasKeyOption && !hasKeyVariable && options['security.master_key_kms'].length === 0;
+  const isPlain = isPlainFromProxy(options, isSet, isInImage);
   const url = URL.parse(options['http.public_url']);
   return {
     'server.bootstrap': true,
@@ -52,14 +55,22 @@ export function standaloneDefaults(
     'observability.enabled': isSet('observability.metrics_port'),
     // A small disk must not fill up with the audit log.
     'audit.keep_size': '1GiB',
-    ...(isHttpOnly(options) && {
-      'http.plain_from_proxy': true,
-      'http.trusted_proxies': isInImage ? privateRanges : loopbackRanges,
-      ...(url !== null && { 'server.advertise': `${url.hostname}:${url.port || 443}` }),
-    }),
+    ...(isPlain && { 'http.plain_from_proxy': true, 'http.trusted_proxies': isInImage ? privateRanges : loopbackRanges }),
+    ...(isHttpOnly(options) && url !== null && { 'server.advertise': `${url.hostname}:${url.port || 443}` }),
     ...(needsKey && { 'security.master_key_file': ownKeyFileOf(dataDir) }),
     ...(options['backup.url'] === '' && { 'backup.directory': `${dataDir}-backups` }),
   };
+}
+
+/** Whether the proxy connects without TLS. Certificates alone do not change that, because the proxy would then reach no member. */
+function isPlainFromProxy(options: OptionValues, isSet: (key: OptionKey) => boolean, isInImage: boolean): boolean {
+  if (isSet('http.plain_from_proxy')) return options['http.plain_from_proxy'];
+  const host = options['http.listen']?.host;
+  if (isHttpOnly(options) || host === undefined || isLoopbackHost(host) || isInImage) return true;
+  throw new StartRefused(
+    'options',
+    'http.listen is open to other machines, and the member has certificates. Add --http-plain-from-proxy if the proxy connects without TLS, or --http-plain-from-proxy=false if it connects with TLS',
+  );
 }
 
 /** Refuses options that take away a promise of `server.standalone`. */
@@ -70,6 +81,11 @@ export function checkStandalone(options: OptionValues): void {
     throw new StartRefused(
       'options',
       '--standalone needs the HTTPS address of its reverse proxy. Add --http-public-url https://HOST (docs/one-server.md)',
+    );
+  if (isHttpOnly(options) && !options['http.plain_from_proxy'])
+    throw new StartRefused(
+      'options',
+      'http.plain_from_proxy is off, but the member has no certificate for its proxy. Remove this option, or set --tls-ca, --tls-cert and --tls-key',
     );
   const folder = options['backup.directory'];
   const excluded = {

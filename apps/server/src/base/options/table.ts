@@ -74,7 +74,7 @@ export const optionTable = {
     'standalone',
     flag,
     false,
-    'Runs one server behind a reverse proxy, with access control, encryption and backups (docs/one-server.md). It needs only `http.public_url`. It changes the defaults of other options, which `--print-config` shows.',
+    'Runs one server behind a reverse proxy, with access control, encryption and backups (docs/one-server.md). It needs only `http.public_url`. It changes the defaults of other options, which `--print-config` shows. Certificates add the ports for gRPC and for peers. The HTTP port uses them only with `--http-plain-from-proxy=false`. If it is open to other machines, a member with certificates requires a value for that option.',
   ),
   'server.start_empty': option(
     'start-empty',
