@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process';
 import { existsSync, globSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
@@ -23,7 +24,10 @@ function headingsOf(page: string): string[] {
 }
 
 test('every link between the pages of the repository leads to an existing page and heading', () => {
-  const pages = globSync(['*.md', '{docs,libs,apps,test,deploy}/**/*.md'], { exclude });
+  const listed = execFileSync('git', ['ls-files', '-z', '--cached', '--others', '--exclude-standard', '*.md'], {
+    encoding: 'utf8',
+  });
+  const pages = listed.split('\0').filter((page) => existsSync(page));
   const links = pages.flatMap((page) =>
     [...readFileSync(page, 'utf8').matchAll(/\]\((?!\w+:)([^)#\s]*)(?:#([^)\s]+))?\)/g)].map((match) => {
       const path = match[1] === '' ? page : join(dirname(page), match[1]!);
