@@ -3,6 +3,8 @@ import { expect, test } from '@jest/globals';
 import { freePorts } from '../../apps/server/src/testing/free-ports.ts';
 import { useCluster } from '../kit/cluster.ts';
 import { useFolder } from '../kit/folder.ts';
+import { atEnd, closedAtEnd } from '../kit/lifetime.ts';
+import { HoldingProxy } from '../support/holding-proxy.ts';
 import { useProxiedCluster } from './proxied-cluster.ts';
 
 const { cluster, proxy, addService } = await useProxiedCluster();
@@ -47,6 +49,30 @@ test('a proxy that cannot reach its member leads to the option for plain HTTP', 
   proxy.gateway = () => 'HTTP/1.1 502 -\r\ncontent-length: 0\r\n\r\n';
   const stderr = await failureOf('list').finally(() => (proxy.gateway = () => null));
   expect(stderr).toContain('If the proxy connects without TLS, set http.plain_from_proxy');
+});
+
+test('a proxy that waits for its member is not taken for a stopped one, also before the attempt has ended', async () => {
+  const network = closedAtEnd(await HoldingProxy.to(proxy.upstreamPort));
+  network.hold('server');
+  const { upstreamPort } = proxy;
+  proxy.upstreamPort = network.port;
+  atEnd(() => (proxy.upstreamPort = upstreamPort));
+  const cause = 'the proxy has accepted the connection, but no member has responded: check that one runs';
+  expect(await failureOf('list')).toContain(cause);
+  await expect(ops.client({ lazy: false, attemptMs: 1_000, connectTimeoutMs: 2_500 })).rejects.toMatchObject({
+    failedConnections: [{ problem: 'proxy', message: expect.stringContaining(cause) }],
+  });
+});
+
+test.each([
+  ['the proxy', 'Bad Gateway', 'check that one runs'],
+  ['a member', '{"reason":"OVERLOADED","message":"too many connections"}', 'too many connections'],
+])('the status 503 from %s shows that the proxy is running', async (_, body, cause) => {
+  proxy.gateway = () => `HTTP/1.1 503 -\r\ncontent-length: ${body.length}\r\n\r\n${body}`;
+  atEnd(() => (proxy.gateway = () => null));
+  const stderr = await failureOf('list');
+  expect(stderr).toContain(cause);
+  expect(stderr).not.toContain('reverse proxy is running');
 });
 
 test('a context stores no address that each later command would refuse', async () => {

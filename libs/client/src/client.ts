@@ -55,7 +55,8 @@ export interface ClientOptions {
   /**
    * Maximum time that a call waits for a connection to any member, in milliseconds. Defaults to 5,000, or to 10,000 with the
    * identity of a platform or an `https://` address. Without this option, `connect` and `ready` wait up to a minute for a member that has accepted the
-   * connection, but is busy with those of other clients.
+   * connection, but is busy with those of other clients. A call that a member has received then also waits until its `timeoutMs`.
+   * A write that may have been executed always does.
    */
   readonly connectTimeoutMs?: number;
   /**
@@ -208,7 +209,8 @@ export class Client {
     const attemptMs = Math.min(attemptMsRange.max, Math.max(attemptMsRange.min, givenMs));
     const staggerMs = attemptMs * staggerShare;
     const connecting = { attemptMs, staggerMs, connectTimeoutMs, followLeader, tls, tokens, keepaliveIntervalMs, headers };
-    this.#members = new Members(addresses, { ...connecting, randomStart, backoff, random });
+    const isConnectTimeoutDefault = this.#waitsInQueue;
+    this.#members = new Members(addresses, { ...connecting, isConnectTimeoutDefault, randomStart, backoff, random });
     this.#unary = new UnaryCalls(this.#members, { backoff, random, tokens });
     this.#pipeline = new Pipeline(this.#members, {
       backoff,

@@ -24,6 +24,8 @@ export interface WebSocketRequest {
   readonly socket?: Socket;
   /** Ends the handshake. An open WebSocket stays. */
   readonly signal: AbortSignal;
+  /** Is called when TLS is established and the request has been sent. */
+  readonly onSent?: () => void;
 }
 
 export type WebSocketResponse =
@@ -32,7 +34,7 @@ export type WebSocketResponse =
 
 /** Follows no redirect. Rejects with an `HttpError` if there is no response. */
 export async function openWebSocket(request: WebSocketRequest): Promise<WebSocketResponse> {
-  const { url, headers, env, secureContext, hasClientCertificate, names, socket, signal } = request;
+  const { url, headers, env, secureContext, hasClientCertificate, names, socket, signal, onSent } = request;
   // A program that has no such address never loads the package.
   const { WebSocket } = await import('ws');
   const agent = new TunnelAgent(env, { secureContext, ...(socket && { socket }) });
@@ -47,7 +49,7 @@ export async function openWebSocket(request: WebSocketRequest): Promise<WebSocke
   try {
     return await new Promise<WebSocketResponse>((resolve, reject) => {
       signal.throwIfAborted();
-      const webSocket = new WebSocket(url, { ...webSocketOptions, agent, headers });
+      const webSocket = new WebSocket(url, { ...webSocketOptions, agent, headers, finishRequest: (sent) => sent.end(onSent) });
       opening = webSocket;
       webSocket.on('error', reject);
       webSocket.once('upgrade', (response) =>

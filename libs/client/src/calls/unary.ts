@@ -70,12 +70,15 @@ export class UnaryCalls {
   }
 
   async #channel(bounds: Bounds, lastError: EnvCliError | null): Promise<Channel> {
-    try {
-      return await this.#members.channel(bounds);
-    } catch (error) {
-      // The error of a member is more helpful than UNREACHABLE.
-      if (lastError !== null && (error as EnvCliError).reason === 'UNREACHABLE') throw expiredError(bounds, lastError, false);
-      throw error;
+    for (;;) {
+      try {
+        return await this.#members.channel(bounds);
+      } catch (error) {
+        if (lastError === null) throw error;
+        if (!isExpired(bounds) && this.#members.isWorthWaiting(error as EnvCliError, false)) continue;
+        // The error of a member is more helpful than UNREACHABLE.
+        throw (error as EnvCliError).reason === 'UNREACHABLE' ? expiredError(bounds, lastError, false) : error;
+      }
     }
   }
 

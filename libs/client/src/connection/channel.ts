@@ -1,4 +1,5 @@
 import { X509Certificate } from 'node:crypto';
+import { channel as diagnosticsChannel } from 'node:diagnostics_channel';
 import { readFileSync } from 'node:fs';
 
 import type {
@@ -27,7 +28,7 @@ import { errorOfCall } from '../errors/grpc-errors.ts';
 import type { AccessTokens } from '../credentials/access-tokens.ts';
 import { AcceptedConnections } from './accepted-connections.ts';
 import { isUrl } from './address.ts';
-import type { ConnectFailure } from './connect-failure.ts';
+import { type ConnectFailure, failedAttemptsChannel } from './connect-failure.ts';
 import { memberCertificateCause, tlsRequiredCause } from './member-certificate.ts';
 import { isLoopback, securityOf, type TlsOptions } from './tls.ts';
 import { WebSocketWay } from './web-socket-way.ts';
@@ -142,7 +143,7 @@ export class Channel {
       if (outcome === 'late') {
         const lookup = pendingLookupOf(this.#way?.firstHop ?? this.address);
         const why = lookup ?? `no connection within ${timeoutMs / 1000} s`;
-        throw this.#connectError({ problem: lookup === null ? 'other' : 'dns', why });
+        throw this.delayError ?? this.#connectError({ problem: lookup === null ? 'other' : 'dns', why });
       }
     } finally {
       accepted?.end();
@@ -150,7 +151,14 @@ export class Channel {
     if (this.#retired) throw this.#connectError({ problem: 'other', why: 'no response to the handshake' });
     const cause = await this.#findCause();
     this.#hasLastingFailure = cause.isLasting === true;
-    throw this.#connectError(cause);
+    const error = this.#connectError(cause);
+    diagnosticsChannel(failedAttemptsChannel).publish(error.message);
+    throw error;
+  }
+
+  /** Why {@link connect} has not ended yet. Null if that is not known. */
+  get delayError(): EnvCliError | null {
+    return this.#way?.delay ? this.#connectError(this.#way.delay) : null;
   }
 
   /** Whether {@link connect} has failed because of a setting of a proxy or a member. */

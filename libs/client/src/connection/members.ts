@@ -19,6 +19,8 @@ export interface MembersOptions extends ChannelSettings {
   readonly staggerMs: number;
   /** Maximum time that a call waits for a connection to any member, in milliseconds. */
   readonly connectTimeoutMs: number;
+  /** Whether `connectTimeoutMs` is only the default. It then does not end a call that a member has received. */
+  readonly isConnectTimeoutDefault?: boolean;
   readonly followLeader: boolean;
   readonly randomStart?: boolean;
   readonly backoff: BackoffOptions;
@@ -84,6 +86,8 @@ export class Members {
   #misconfigured: Set<string> | null = new Set();
   /** The error of the last attempt for each address. */
   readonly #lastErrors = new Map<string, EnvCliError>();
+  /** The channels whose attempts have not ended. */
+  readonly #attempts = new Set<Channel>();
 
   constructor(configured: readonly string[], options: MembersOptions) {
     this.#configured = configured;
@@ -125,6 +129,12 @@ export class Members {
     } finally {
       this.#waiters--;
     }
+  }
+
+  /** Whether a call that a member has received waits for another connection after this error of {@link channel}. */
+  isWorthWaiting({ reason }: EnvCliError, isOutcomeUnknown: boolean): boolean {
+    const isOutage = reason === 'UNREACHABLE' || reason === 'TOKEN_UNAVAILABLE';
+    return isOutage && (isOutcomeUnknown || this.#options.isConnectTimeoutDefault === true);
   }
 
   /** Connects to one specific member. The caller closes the channel. */
@@ -343,6 +353,7 @@ export class Members {
   async #tryConnect(channel: Channel, isAbandoned = (): boolean => false): Promise<boolean> {
     const giveUp = (): void => channel.close();
     this.#onClose.add(giveUp);
+    this.#attempts.add(channel);
     try {
       await channel.connect(this.#options.attemptMs);
       this.#lastErrors.delete(channel.address);
@@ -354,6 +365,7 @@ export class Members {
       return false;
     } finally {
       this.#onClose.delete(giveUp);
+      this.#attempts.delete(channel);
     }
   }
 
@@ -413,6 +425,9 @@ export class Members {
     // An invalid address makes grpc-js throw its own error.
     for (const [address, { message, failedConnections }] of this.#lastErrors)
       failed.set(address, failedConnections?.[0] ?? { address, problem: 'other', message });
+    // A proxy that has just accepted a connection runs, whatever an earlier attempt has found. Its own response explains more.
+    for (const { address, delayError } of this.#attempts)
+      if (delayError !== null && failed.get(address)?.problem !== 'proxy') failed.set(address, delayError.failedConnections[0]!);
     const lookingUp = this.#configured.filter((address) => pendingLookupOf(address) !== null);
     for (const address of lookingUp)
       failed.set(address, { address, problem: 'dns', message: `${address}: ${pendingLookupOf(address)}` });

@@ -19,7 +19,7 @@ export function causeOfRefusedUpgrade({
     return lasting(
       'the member is of version 0.7 or earlier, which serves no gRPC at its HTTP port: upgrade it, or use HOST:7371',
     );
-  if (reason !== '') return status === 503 || status === 429 ? { problem: 'other', why: message } : lasting(message);
+  if (reason !== '') return status === 503 || status === 429 ? { problem: 'proxy', why: message } : lasting(message);
   // Node.js responds in this way at a port that serves only HTTP/2.
   if (status === 403 && body.includes('ALPN Protocol')) return lasting('this is a gRPC port: write the address without https://');
   const gateway = 'set ENV_CLI_HEADERS to the headers with which it admits programs';

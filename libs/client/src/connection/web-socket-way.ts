@@ -17,6 +17,12 @@ import { causeOfRefusedUpgrade } from './upgrade-refusal.ts';
 
 const names = { ca: 'caFile (--ca)', clientCertificate: 'certFile and keyFile (--cert, --key)' } as const;
 
+/** A proxy can wait for its members longer than a client waits for the proxy. */
+const noResponse: ConnectFailure = {
+  problem: 'proxy',
+  why: 'the proxy has accepted the connection, but no member has responded: check that one runs, and its port in the proxy',
+};
+
 /** The addresses whose certificates have needed the second attempt, with all CAs of the system. */
 const ofSystemCa = new Set<string>();
 
@@ -30,6 +36,8 @@ export class WebSocketWay extends ChannelCredentials {
   readonly proxy: Proxy | null;
   /** Why the last handshake failed. Null if none has. */
   failure: ConnectFailure | null = null;
+  /** Why the present handshake has not ended. Null if that is not known. */
+  delay: ConnectFailure | null = null;
   readonly #url: URL;
   readonly #files: TlsFiles;
   readonly #headers: () => Readonly<Record<string, string>>;
@@ -103,7 +111,9 @@ export class WebSocketWay extends ChannelCredentials {
   async #open(socket: Socket, signal: AbortSignal): Promise<WebSocketResponse> {
     const { openWebSocket } = await import('@env-cli/http/web-socket');
     const [url, files] = [this.#url, this.#files];
-    const request = { url, headers: this.#headers(), env: process.env, hasClientCertificate: Boolean(files.cert), names, signal };
+    const onSent = (): void => void (this.delay = noResponse);
+    const hasClientCertificate = Boolean(files.cert);
+    const request = { url, headers: this.#headers(), env: process.env, hasClientCertificate, names, signal, onSent };
     const canRetry = this.#lacksSystemCas;
     try {
       return await openWebSocket({ ...request, secureContext: this.#context, socket });

@@ -24,7 +24,7 @@ export const noDetails: ErrorDetails = { metadata: {}, violations: [], precondit
  * - `client-certificate`: the member has rejected the certificate of the client.
  * - `member-certificate-expired`: the certificate of the member, or that of its CA, has expired.
  * - `tls`: another problem of the handshake.
- * - `proxy`: a proxy does not pass the WebSocket of an `https://` address on, or the member refuses what it passes.
+ * - `proxy`: a proxy does not pass the WebSocket of an `https://` address on, or the member refuses it or does not respond.
  * - `other`: for example a closed port, or no response.
  */
 export type ConnectionProblem =

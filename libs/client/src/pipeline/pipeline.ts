@@ -198,7 +198,7 @@ export class Pipeline {
     return { sessionId: session.id, sequence, firstIncomplete: session.firstIncomplete };
   }
 
-  /** Connects for the queued calls, with a valid access token. Calls that waited longer than the connect timeout fail. */
+  /** Connects for the queued calls, with a valid access token. Calls that waited longer than the connect timeout can fail. */
   async #connect(): Promise<void> {
     if (this.#connecting) return;
     this.#connecting = true;
@@ -212,6 +212,7 @@ export class Pipeline {
       const refused = failure.reason === 'CERTIFICATE_REFUSED';
       const waitingSinceMaxMs = performance.now() - (refused ? 0 : connectTimeoutMs);
       for (const call of this.#waiting.all()) {
+        if (call.failures > 0 && this.#members.isWorthWaiting(failure, call.outcomeUnknown)) continue;
         if (call.waitingSinceMs <= waitingSinceMaxMs) this.#fail(call, refused ? failure : (call.lastError ?? failure));
       }
     } finally {
