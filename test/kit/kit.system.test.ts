@@ -3,12 +3,13 @@ import { join, resolve } from 'node:path';
 import { until } from '@env-cli/support/testing';
 import { expect, test } from '@jest/globals';
 
+import { freePorts } from '../../apps/server/src/testing/free-ports.ts';
 import { SampleProject } from '../repository/sample-project.ts';
 import { isAlive } from '../support/descendants.ts';
 import { useCluster } from './cluster.ts';
 import { atEnd, beginScope, describeParts, endScope } from './lifetime.ts';
 import { attemptProgram, Program } from './program.ts';
-import { User, wordsOf } from './user.ts';
+import { cliCommand, User, wordsOf } from './user.ts';
 
 test('each user of a cluster with access control has exactly the given rights', async () => {
   const cluster = await useCluster({ access: true, users: { lea: ['developer shop/'] } });
@@ -77,6 +78,24 @@ test('a clean-up that throws fails its test, block or file', () => {
   };
   const project = new SampleProject(suites, { setupFilesAfterEnv: [resolve('test/kit/setup.ts')] });
   expect(project.run().output).toContain('Test Suites: 3 failed, 3 total');
+});
+
+test('a failed attempt to connect fails its test, in this process and in a program, unless the test allows it', async () => {
+  const [port] = await freePorts(1);
+  const kit = resolve('test/kit');
+  const project = new SampleProject(
+    {
+      attempts: `const [attempts, { userAt }] = await Promise.all(['failed-attempts', 'user'].map((name) => import('${kit}/' + name + '.ts')));
+        attempts.forbidFailedAttempts();
+        const user = userAt('127.0.0.1:${port}', { ENV_CLI_TIMEOUT: '1s' });
+        test('here', async () => void (await user.attempt('list')));
+        test('allowed', async () => void (attempts.allowFailedAttempts(), await user.attempt('list')));
+        test('program', async () => void (await user.start(${JSON.stringify([...cliCommand, 'list'])}).result()));
+        test('none', () => {});`,
+    },
+    { setupFilesAfterEnv: [join(kit, 'setup.ts')] },
+  );
+  expect(project.run().output).toMatch(/● here.*connection refused.*● program.*connection refused.*2 failed, 2 passed/s);
 });
 
 test('a failed test shows the output of its programs, and leaves no process and no folder behind', async () => {

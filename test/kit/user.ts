@@ -5,6 +5,7 @@ import { type Client, connect, type ClientOptions } from '@env-cli/client';
 import { until } from '@env-cli/support/testing';
 
 import { run, type RunOptions } from '../../apps/cli/src/testing/run-program.ts';
+import { countingVariables } from './failed-attempts.ts';
 import { closedAtEnd } from './lifetime.ts';
 import { Program, type ProgramOptions, Result } from './program.ts';
 
@@ -79,7 +80,10 @@ export class User {
   /** Starts any program with this user's variables. `env` adds more. */
   readonly start = (command: readonly string[], options: ProgramOptions = {}): Program => {
     const { PATH, NODE_COMPILE_CACHE } = process.env;
-    return new Program(command, { ...options, env: { PATH, NODE_COMPILE_CACHE, ...this.env, ...options.env } });
+    return new Program(command, {
+      ...options,
+      env: { PATH, NODE_COMPILE_CACHE, ...countingVariables(), ...this.env, ...options.env },
+    });
   };
 
   /** A client of the SDK, which is closed at the end of the running test, block or file. It connects at its first call. */

@@ -5,6 +5,7 @@ import { parseConnection } from '@env-cli/support';
 import { until } from '@env-cli/support/testing';
 import { afterEach, beforeAll, expect, jest, test } from '@jest/globals';
 
+import { forbidFailedAttempts } from '../kit/failed-attempts.ts';
 import { writeIn } from '../kit/folder.ts';
 import { runProgram } from '../kit/program.ts';
 import { type Env, keyHash } from '../sdks/driver.ts';
@@ -16,6 +17,8 @@ import { useProviderHome } from '../terraform/machine.ts';
 import { requirements } from '../terraform/provider-suite.ts';
 import { type ProxiedCluster, useProxiedCluster } from './proxied-cluster.ts';
 import { gatewayResponse, usePublicConnection } from './public-connection.ts';
+
+forbidFailedAttempts();
 
 jest.setTimeout(900_000);
 

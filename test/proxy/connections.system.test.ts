@@ -6,9 +6,12 @@ import { expect, test } from '@jest/globals';
 import { Page } from '../http/page.ts';
 import { HttpUser } from '../http/requests.ts';
 import { useCluster } from '../kit/cluster.ts';
+import { forbidFailedAttempts } from '../kit/failed-attempts.ts';
 import { User } from '../kit/user.ts';
 import { useProxiedCluster } from './proxied-cluster.ts';
 import { forwardedFor } from './raw-callers.ts';
+
+forbidFailedAttempts();
 
 const { cluster, proxy, addService } = await useProxiedCluster();
 const { host } = new URL(proxy.url);

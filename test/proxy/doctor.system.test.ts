@@ -2,10 +2,13 @@ import { afterEach, expect, test } from '@jest/globals';
 
 import { serverOf } from '../compat/packed-build.ts';
 import { useCluster } from '../kit/cluster.ts';
+import { allowFailedAttempts, forbidFailedAttempts } from '../kit/failed-attempts.ts';
 import { type User, userAt } from '../kit/user.ts';
 import { FakeProxy } from './fake-proxy.ts';
 import { useProxiedCluster } from './proxied-cluster.ts';
 import { forwardedFor, sendPlain } from './raw-callers.ts';
+
+forbidFailedAttempts();
 
 const { cluster, proxy, addService } = await useProxiedCluster();
 const ops = await addService('ops', 'admin');
@@ -26,6 +29,7 @@ async function proxyCheckOf(user: User): Promise<string> {
 }
 
 test('doctor tries the public URL, also for an administrator at the gRPC port', async () => {
+  allowFailedAttempts();
   for (const user of [ops, cluster.admin]) expect(await proxyCheckOf(user)).toBe(`${proxy.url} passes WebSockets to a member.`);
   proxy.headers = { upgrade: undefined, connection: 'close' };
   expect(await proxyCheckOf(ops)).toMatch(/^problem proxy-failed: .*does not pass WebSockets/);
@@ -65,6 +69,7 @@ test.each([
   ['with', { tls: true }],
   ['without', {}],
 ])('a client names the version of an earlier member %s TLS as the cause', async (_, options) => {
+  allowFailedAttempts();
   const [earlier, own] = [
     await useCluster({ ...options, http: true, program: () => serverOf('level-7-7b047ee') }),
     await FakeProxy.start(),

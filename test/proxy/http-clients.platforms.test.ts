@@ -7,6 +7,7 @@ import { selfSigned, TestProxy } from '@env-cli/http/testing';
 import { formatConnection, parseConnection } from '@env-cli/support';
 import { afterEach, beforeAll, describe, expect, jest, test } from '@jest/globals';
 
+import { allowFailedAttempts, forbidFailedAttempts } from '../kit/failed-attempts.ts';
 import { useFolder, writeIn } from '../kit/folder.ts';
 import { closedAtEnd } from '../kit/lifetime.ts';
 import { Program, type Result } from '../kit/program.ts';
@@ -17,6 +18,8 @@ import { buildEnvCliRun } from '../support/env-cli-run.ts';
 import type { FakeProxy } from './fake-proxy.ts';
 import { type ProxiedCluster, useProxiedCluster } from './proxied-cluster.ts';
 import { gatewayResponse, usePublicConnection } from './public-connection.ts';
+
+forbidFailedAttempts();
 
 jest.setTimeout(120_000);
 
@@ -117,6 +120,7 @@ describeWhere('env-cli-run and the SDKs for Python and Go behind a proxy', sdksM
 
   describe('mistakes on the way', () => {
     test.each(lastingMistakes)('a first load and a call name %s without a wait for the timeout', async (_, mistake, cause) => {
+      allowFailedAttempts();
       Object.assign(proxy, mistake);
       const [more, message] = [{ ENV_CLI_HEADERS: 'X-Gate=planted' }, expect.stringContaining(cause)];
       await expectResults(more, { reason: 'UNREACHABLE', message });
@@ -125,6 +129,7 @@ describeWhere('env-cli-run and the SDKs for Python and Go behind a proxy', sdksM
     });
 
     test('a load goes on to the next address after a login page, and a call does not', async () => {
+      allowFailedAttempts();
       const { port } = new URL(proxy.url);
       proxy.gateway = ({ headers }) => (headers.host === `127.0.0.1:${port}` ? gatewayResponse(403) : null);
       const more = connectionWith({ urls: [`https://127.0.0.1:${port}`, proxy.url] });
@@ -141,6 +146,7 @@ describeWhere('env-cli-run and the SDKs for Python and Go behind a proxy', sdksM
     });
 
     test('a program that follows keeps its values during each mistake, and reports no revocation', async () => {
+      allowFailedAttempts();
       const drivers = sdks.map((sdk) => closedAtEnd(new Driver(sdk, { args: ['live', 'shop/prod'], env })));
       const all = (fits: (line: Line) => boolean) => Promise.all(drivers.map((driver) => driver.next('status', fits)));
       await all(({ state }) => state === 'following');
@@ -203,6 +209,7 @@ describeWhere('env-cli-run and the SDKs for Python and Go behind a proxy', sdksM
     });
 
     test('a client names an outgoing proxy that refuses it or is no HTTP proxy, without its password', async () => {
+      allowFailedAttempts();
       const outgoing = closedAtEnd(await TestProxy.start());
       outgoing.refusal = 407;
       const refused = { reason: 'UNREACHABLE', message: expect.stringMatching(/HTTPS_PROXY.*407/) };

@@ -1,9 +1,12 @@
 import { expect, test } from '@jest/globals';
 
 import { oldestNode } from '../client/oldest-node.ts';
+import { forbidFailedAttempts } from '../kit/failed-attempts.ts';
 import type { Result } from '../kit/program.ts';
 import { cliCommand, type User, wordsOf } from '../kit/user.ts';
 import { useProxiedCluster } from './proxied-cluster.ts';
+
+forbidFailedAttempts();
 
 const { cluster, proxy, addService } = await useProxiedCluster();
 const ops = await addService('ops', 'admin');

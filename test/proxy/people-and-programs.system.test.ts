@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { until } from '@env-cli/support/testing';
 import { expect, jest, test } from '@jest/globals';
 
+import { allowFailedAttempts, forbidFailedAttempts } from '../kit/failed-attempts.ts';
 import { useFolder, writeIn } from '../kit/folder.ts';
 import { closedAtEnd } from '../kit/lifetime.ts';
 import type { Program } from '../kit/program.ts';
@@ -11,6 +12,8 @@ import { User } from '../kit/user.ts';
 import { OidcIssuer } from '../support/oidc-issuer.ts';
 import { blocksOf } from '../support/page-blocks.ts';
 import { useProxiedCluster } from './proxied-cluster.ts';
+
+forbidFailedAttempts();
 
 const { cluster, proxy, addService } = await useProxiedCluster();
 const { admin, pem } = cluster;
@@ -70,6 +73,7 @@ test('a person joins with an invitation that names the URL, and logs in there ag
 });
 
 test('the agent keeps a file current across a restart of the proxy and a time with a wrong setting', async () => {
+  allowFailedAttempts();
   const file = join(useFolder(), 'values.json');
   const agent = ops.spawn(`agent shop/prod --file ${file}`);
   const comesTo = (level: string): Promise<unknown> => until(() => readFileSync(file, 'utf8').includes(level));

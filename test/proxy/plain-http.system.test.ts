@@ -8,9 +8,12 @@ import { expect, test } from '@jest/globals';
 
 import { limits } from '../../libs/http-api/src/limits.ts';
 import { useCluster } from '../kit/cluster.ts';
+import { forbidFailedAttempts } from '../kit/failed-attempts.ts';
 import { atEnd } from '../kit/lifetime.ts';
 import { useProxiedCluster } from './proxied-cluster.ts';
 import { callRaw, forwardedFor, openRawSession, sendPlain } from './raw-callers.ts';
+
+forbidFailedAttempts();
 
 const proxied = forwardedFor('203.0.113.7');
 

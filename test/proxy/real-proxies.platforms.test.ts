@@ -5,13 +5,17 @@ import type { Client } from '@env-cli/client';
 import { until } from '@env-cli/support/testing';
 import { beforeAll, describe, expect, test } from '@jest/globals';
 
+import { freePorts } from '../../apps/server/src/testing/free-ports.ts';
 import { type Cluster, useCluster } from '../kit/cluster.ts';
+import { allowFailedAttempts, forbidFailedAttempts } from '../kit/failed-attempts.ts';
 import { closedAtEnd } from '../kit/lifetime.ts';
 import { type User, userAt } from '../kit/user.ts';
 import { describeWhere, missingOf } from '../support/capability.ts';
 import { HoldingProxy } from '../support/holding-proxy.ts';
 import { plainProxyFlags } from './proxied-cluster.ts';
 import { proxyNames, type RealProxy, useRealProxy } from './real-proxies.ts';
+
+forbidFailedAttempts();
 
 async function restartLeader({ processes, client }: Cluster): Promise<void> {
   await processes.end((await client.cluster.status()).leaderId);
@@ -56,6 +60,7 @@ for (const members of [1, 3])
       });
 
       test('a write whose response is lost in a restart of the proxy is executed once', async () => {
+        allowFailedAttempts();
         const network = closedAtEnd(await HoldingProxy.to(proxy.port));
         const writer = await user.with({ env: { ENV_CLI_ENDPOINT: `https://localhost:${network.port}` } }).client();
         await writer.environments.create(`${folder}/first`);
@@ -69,6 +74,7 @@ for (const members of [1, 3])
       });
 
       test('a watch loses no event across a restart of the proxy and of the leader', async () => {
+        allowFailedAttempts();
         const environment = `${folder}/watched`;
         const { revision } = await client.environments.create(environment);
         const faults = [proxy.restart, () => restartLeader(cluster)];
@@ -113,3 +119,14 @@ for (const members of [1, 3])
       });
     });
   });
+
+describeWhere('the examples of the manual before three stopped members', missingOf('micromamba', 'dpkg'), () => {
+  test.each(proxyNames)('a command names the members as the cause, and not %s', async (name) => {
+    allowFailedAttempts();
+    const proxy = await useRealProxy(name, await freePorts(3));
+    // Caddy tries the members for a longer time before it responds.
+    const user = userAt(`https://localhost:${proxy.port}`, { ENV_CLI_CA: proxy.caFile, ENV_CLI_TIMEOUT: '2s' });
+    const { stderr } = await user.waitFor('list', 'check that one runs');
+    expect(stderr).not.toContain('reverse proxy is running');
+  });
+});

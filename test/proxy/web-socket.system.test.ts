@@ -5,11 +5,14 @@ import { selfSigned, TestProxy } from '@env-cli/http/testing';
 import { until } from '@env-cli/support/testing';
 import { afterEach, describe, expect, test } from '@jest/globals';
 
+import { allowFailedAttempts, forbidFailedAttempts } from '../kit/failed-attempts.ts';
 import { writeIn } from '../kit/folder.ts';
 import { closedAtEnd } from '../kit/lifetime.ts';
 import type { Program } from '../kit/program.ts';
 import type { User } from '../kit/user.ts';
 import { useProxiedCluster } from './proxied-cluster.ts';
+
+forbidFailedAttempts();
 
 const { cluster, proxy, anonymous, addService } = await useProxiedCluster();
 const service = await addService('web', 'developer shop/');
@@ -63,6 +66,7 @@ test('a watch loses no event when the proxy ends its connections', async () => {
 });
 
 test('a client that was connected waits for a proxy that shows another certificate while it starts', async () => {
+  allowFailedAttempts();
   await client.environments.get('shop/dev');
   const restarted = proxy.restartWithOtherCertificate();
   expect((await valuesOf('shop/dev'))['LEVEL']).toBe('info');
@@ -100,6 +104,7 @@ test.each(['http', 'https'])('a client reaches an https:// address through the %
 });
 
 test('without a given CA, a client trusts those of the system', async () => {
+  allowFailedAttempts();
   const user = service.with({ env: { ENV_CLI_CA: '' } });
   await outputOf(user.spawn('get shop/dev LEVEL', { env: { SSL_CERT_FILE: proxy.caFile } }));
   const { stderr } = await user.spawn('get shop/dev LEVEL', { env: { SSL_CERT_FILE: join(cluster.folder, 'none') } }).result();
@@ -124,6 +129,7 @@ describe('each mistake on the way names its cause, without a wait for the timeou
     ['a redirect to a login page', { gateway: () => redirect }, 'redirects to https://login.example.com (HTTP 302)'],
     ['a login page', { gateway: () => 'HTTP/1.1 200 -\r\ncontent-length: 6\r\n\r\n<html>' }, 'a login page or another program'],
   ])('a client learns of %s', async (_, mistake, cause) => {
+    allowFailedAttempts();
     Object.assign(proxy, mistake);
     const options = { tls: { caFile: proxy.caFile }, connectTimeoutMs: 3_600_000 };
     const { reason, message, failedConnections } = await failureOf(connect(proxy.url, options));

@@ -1,10 +1,13 @@
 import { expect, test } from '@jest/globals';
 
 import { useCluster } from '../kit/cluster.ts';
+import { allowFailedAttempts, forbidFailedAttempts } from '../kit/failed-attempts.ts';
 import { userAt } from '../kit/user.ts';
 import { FakeProxy } from './fake-proxy.ts';
 import { useProxiedCluster } from './proxied-cluster.ts';
 import { callRaw, forwardedFor, openRawSession, sendPlain } from './raw-callers.ts';
+
+forbidFailedAttempts();
 
 const proxied = forwardedFor('203.0.113.7');
 
@@ -41,6 +44,7 @@ test('a caller in a WebSocket cannot claim that a member has forwarded its call'
 });
 
 test('a member without TLS and without the option refuses a WebSocket, and names the option', async () => {
+  allowFailedAttempts();
   const proxy = await FakeProxy.start();
   proxy.upstreamPort = Number(new URL(trial.origins[0]!).port);
   const { stderr } = await userAt(proxy.url, { ENV_CLI_CA: proxy.caFile }).attempt('list');

@@ -5,9 +5,12 @@ import { connect } from '@env-cli/client';
 import { parseConnection } from '@env-cli/support';
 import { expect, test } from '@jest/globals';
 
+import { allowFailedAttempts, forbidFailedAttempts } from '../kit/failed-attempts.ts';
 import { User } from '../kit/user.ts';
 import type { Env } from './driver.ts';
 import { useSdkCluster } from './sdk-cluster.ts';
+
+forbidFailedAttempts();
 
 const cluster = await useSdkCluster({ members: 3 });
 const { folder } = cluster;
@@ -61,6 +64,7 @@ test('token create changes nothing if the token, a grant or an address is refuse
 });
 
 test('a caller that lacks the CA gets no connection without TLS, also with --program-url', async () => {
+  allowFailedAttempts();
   const words = 'token create shop/x -o connection --program-url http://localhost:1 --timeout 1s';
   const { exitCode, stdout } = await cli(words, { ENV_CLI_ENDPOINT: cluster.addresses });
   expect([exitCode > 0, stdout]).toEqual([true, '']);

@@ -4,6 +4,7 @@ import { createHash } from 'node:crypto';
 import { EventEmitter, once } from 'node:events';
 import { createInterface } from 'node:readline';
 
+import { noteFailedAttempt } from '../kit/failed-attempts.ts';
 import { pythonEnv, type Sdk } from './tools.ts';
 
 export const secret = 'planted first line\r\n"planted" ünï 🔑\nplanted last line\n';
@@ -28,6 +29,12 @@ export interface Line {
   readonly message?: string;
   readonly response?: unknown;
   readonly pid?: number;
+}
+
+/** An attempt without a response. Go reports only a load or a call that has failed at all addresses. */
+interface Failure {
+  readonly event: 'failure';
+  readonly message: string;
 }
 
 export interface DriverOptions {
@@ -55,7 +62,9 @@ export class Driver {
     this.#closed = once(this.#process, 'close').finally(() => this.#ended.abort());
     this.#process.stderr.on('data', (chunk: Buffer) => (this.#log += chunk.toString()));
     createInterface(this.#process.stdout).on('line', (text) => {
-      this.#lines.push(JSON.parse(text) as Line);
+      const line = JSON.parse(text) as Line | Failure;
+      if (line.event === 'failure') return noteFailedAttempt(`${sdk.name}: ${line.message}`);
+      this.#lines.push(line);
       this.#arrivals.emit('line');
     });
   }

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { type Connection, connectionIn, formatConnection, parseConnection } from '@env-cli/support';
 import { beforeAll, expect, test } from '@jest/globals';
 
+import { forbidFailedAttempts } from '../kit/failed-attempts.ts';
 import { useFolder, writeIn } from '../kit/folder.ts';
 import { describeWhere, linuxMissing } from '../support/capability.ts';
 import { buildEnvCliRun } from '../support/env-cli-run.ts';
@@ -10,6 +11,8 @@ import { Driver, type Env, secret } from './driver.ts';
 import { type SdkCluster, useSdkCluster } from './sdk-cluster.ts';
 import { type Outcome, printVariables, Start } from './starters.ts';
 import { buildDrivers, type Sdk, sdksMissing } from './tools.ts';
+
+forbidFailedAttempts();
 
 const vectors = JSON.parse(readFileSync('sdk/connection-vectors.json', 'utf8')) as {
   readonly valid: readonly { readonly connection: Connection }[];

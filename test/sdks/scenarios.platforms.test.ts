@@ -6,12 +6,15 @@ import { eventually } from '@env-cli/support/testing';
 import { beforeAll, expect, test } from '@jest/globals';
 
 import { HttpUser } from '../http/requests.ts';
+import { allowFailedAttempts, forbidFailedAttempts } from '../kit/failed-attempts.ts';
 import { useFolder } from '../kit/folder.ts';
 import { describeWhere } from '../support/capability.ts';
 import { type Env, keyHash } from './driver.ts';
 import { Scene } from './scene.ts';
 import { type SdkCluster, useSdkCluster } from './sdk-cluster.ts';
 import { buildDrivers, type Sdk, sdksMissing } from './tools.ts';
+
+forbidFailedAttempts();
 
 let cluster: SdkCluster;
 
@@ -147,6 +150,7 @@ const scenarios: Readonly<Record<string, (scene: Scene, tokenId: string) => Prom
     freezeAndResume(scene, await scene.startAgent()),
 
   'programs are away while their agent has no cluster': async (scene) => {
+    allowFailedAttempts();
     await scene.follow({ env: await scene.startAgent(), timeoutSeconds: 2 });
     await cluster.kill(1, 2, 3);
     await scene.reports({ state: 'away', reason: 'UNREACHABLE', isAged: true, level: '0' });
@@ -156,6 +160,7 @@ const scenarios: Readonly<Record<string, (scene: Scene, tokenId: string) => Prom
   },
 
   'programs leave a member that hangs': async (scene) => {
+    allowFailedAttempts();
     const leaderId = (await cluster.client.cluster.status()).leaderId!;
     const id = (leaderId % 3) + 1;
     await scene.follow({ env: cluster.env(scene.name, id), timeoutSeconds: 2 });
@@ -172,6 +177,7 @@ const scenarios: Readonly<Record<string, (scene: Scene, tokenId: string) => Prom
   },
 
   'programs leave a killed member': async (scene) => {
+    allowFailedAttempts();
     await scene.follow();
     await cluster.kill(1);
     await scene.delivers('1');
@@ -179,6 +185,7 @@ const scenarios: Readonly<Record<string, (scene: Scene, tokenId: string) => Prom
   },
 
   'programs keep their values in an outage, and take no earlier ones from a member that is behind': async (scene) => {
+    allowFailedAttempts();
     await scene.follow();
     // A graceful shutdown stores the applied state.
     await cluster.processes.end(1, 'SIGTERM');
@@ -197,6 +204,7 @@ const scenarios: Readonly<Record<string, (scene: Scene, tokenId: string) => Prom
   },
 
   'after a restore, programs get the restored values despite their later ETag': async (scene) => {
+    allowFailedAttempts();
     await scene.follow();
     const backup = join(cluster.folder, 'backup');
     await cluster.admin.run(['backup', backup]);

@@ -10,6 +10,8 @@ import threading
 import traceback
 
 import env_cli
+from env_cli._connection import Connection, Request
+from env_cli._response import Response
 
 
 def report(event: str, values: env_cli.Values | None = None, **fields: object) -> None:
@@ -17,6 +19,18 @@ def report(event: str, values: env_cli.Values | None = None, **fields: object) -
         logging.info("%r %r", values, values.items())
         fields |= {"level": values.get("LEVEL", ""), "keyHash": hashlib.sha256(values.get("KEY", "").encode()).hexdigest()}
     os.write(1, json.dumps({"event": event, "pid": os.getpid(), **fields}).encode() + b"\n")
+
+
+def report_failures() -> None:
+    send = Connection.send
+
+    def reporting(self: Connection, address: str, request: Request, deadline: float) -> Response | env_cli.EnvCliError:
+        result = send(self, address, request, deadline)
+        if isinstance(result, env_cli.EnvCliError) and result.reason == "UNREACHABLE" and not self.ended.is_set():
+            report("failure", message=str(result))
+        return result
+
+    Connection.send = reporting  # type: ignore[method-assign]
 
 
 def follow(live: env_cli.Live) -> None:
@@ -48,6 +62,7 @@ def follow(live: env_cli.Live) -> None:
 
 def main(seconds: str, verb: str, name: str, request: str = "") -> None:
     logging.basicConfig(level=logging.DEBUG)
+    report_failures()
     try:
         client = env_cli.Client(timeout=float(seconds))
         if verb == "load":

@@ -152,7 +152,7 @@ export class Channel {
     const cause = await this.#findCause();
     this.#hasLastingFailure = cause.isLasting === true;
     const error = this.#connectError(cause);
-    diagnosticsChannel(failedAttemptsChannel).publish(error.message);
+    if (!this.#retired) diagnosticsChannel(failedAttemptsChannel).publish(error.message);
     throw error;
   }
 

@@ -29,6 +29,12 @@ func reportValues(event string, values envcli.Values, line fields) {
 	report(event, line)
 }
 
+func reportFailure(err error) {
+	if envcli.Reason(err) == "UNREACHABLE" {
+		report("failure", fields{"message": err.Error()})
+	}
+}
+
 func reportStatuses(live *envcli.Live) {
 	for last := ""; ; time.Sleep(20 * time.Millisecond) {
 		s := live.Status()
@@ -62,7 +68,7 @@ func run(ctx context.Context, seconds, verb, name string) error {
 	if err != nil {
 		return err
 	}
-	client, err := envcli.New(envcli.Config{Timeout: timeout})
+	client, err := envcli.New(envcli.Config{Timeout: timeout, OnRetry: reportFailure})
 	if err != nil {
 		return err
 	}
