@@ -102,13 +102,13 @@ describeWhere('a standalone member', process.platform === 'linux' ? null : 'it n
   });
 });
 
-describe('a standalone member with certificates', () => {
-  async function tlsFlagsFor(server: Server): Promise<string[]> {
-    const certs = join(server.folder, 'certs');
-    await server.machine().run(['certs', 'create', certs, '--members', '1']);
-    return [`--tls-ca=${certs}/ca.pem`, `--tls-cert=${certs}/member-1.pem`, `--tls-key=${certs}/member-1-key.pem`];
-  }
+async function tlsFlagsFor(server: Server): Promise<string[]> {
+  const certs = join(server.folder, 'certs');
+  await server.machine().run(['certs', 'create', certs, '--members', '1']);
+  return [`--tls-ca=${certs}/ca.pem`, `--tls-cert=${certs}/member-1.pem`, `--tls-key=${certs}/member-1-key.pem`];
+}
 
+describe('a standalone member with certificates', () => {
   test('a standalone member with certificates has three ports, and still serves its proxy', async () => {
     const server = await Server.prepare();
     const [api, peers] = await freePorts(2);

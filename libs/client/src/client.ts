@@ -194,7 +194,8 @@ export class Client {
     void (hasUrl ? new WebSocketWay(urls[0]!, tls, () => ({})) : securityOf(tls, addresses[0] ?? ''));
     const headers = hasUrl ? extraHeadersOf(options.headers) : {};
     this.#connectTimeoutMs = connectTimeoutMs;
-    this.#waitsInQueue = options.connectTimeoutMs === undefined;
+    const isConnectTimeoutDefault = options.connectTimeoutMs === undefined;
+    this.#waitsInQueue = isConnectTimeoutDefault;
     this.#addresses = addresses;
     this.#backoff = backoff;
     this.#tokens = new TokenStore(token);
@@ -209,7 +210,6 @@ export class Client {
     const attemptMs = Math.min(attemptMsRange.max, Math.max(attemptMsRange.min, givenMs));
     const staggerMs = attemptMs * staggerShare;
     const connecting = { attemptMs, staggerMs, connectTimeoutMs, followLeader, tls, tokens, keepaliveIntervalMs, headers };
-    const isConnectTimeoutDefault = this.#waitsInQueue;
     this.#members = new Members(addresses, { ...connecting, isConnectTimeoutDefault, randomStart, backoff, random });
     this.#unary = new UnaryCalls(this.#members, { backoff, random, tokens });
     this.#pipeline = new Pipeline(this.#members, {

@@ -133,7 +133,7 @@ export class Members {
 
   /** Whether a call that a member has received waits for another connection after this error of {@link channel}. */
   isWorthWaiting({ reason }: EnvCliError, isOutcomeUnknown: boolean): boolean {
-    const isOutage = reason === 'UNREACHABLE' || reason === 'TOKEN_UNAVAILABLE';
+    const isOutage = (reason === 'UNREACHABLE' || reason === 'TOKEN_UNAVAILABLE') && !this.#certificateRefused;
     return isOutage && (isOutcomeUnknown || this.#options.isConnectTimeoutDefault === true);
   }
 

@@ -69,7 +69,8 @@ function isPlainFromProxy(options: OptionValues, isSet: (key: OptionKey) => bool
   if (isHttpOnly(options) || host === undefined || isLoopbackHost(host) || isInImage) return true;
   throw new StartRefused(
     'options',
-    'http.listen is open to other machines, and the member has certificates. Add --http-plain-from-proxy if the proxy connects without TLS, or --http-plain-from-proxy=false if it connects with TLS',
+    'http.listen is open to other machines, and the member has certificates. ' +
+      'Add --http-plain-from-proxy if the proxy connects without TLS, or --http-plain-from-proxy=false if it connects with TLS',
   );
 }
 
