@@ -76,7 +76,7 @@ export {
   trackedNames,
 } from './protected-scopes.ts';
 export { plan, type Plan, type PlanAction, type PlanItem, type PlanRequest, type Step } from './plan.ts';
-export { defaultRetryPolicy, type Failure, type FailureClass, isRetried, type RetryPolicy } from './retry.ts';
+export { defaultRetryPolicy, type Failure, type FailureClass, isOutage, isRetried, type RetryPolicy } from './retry.ts';
 export { formatLabelSelector, type LabelRequirement, type LabelSelector, matchesLabels } from './selector.ts';
 export { parseLabelSelector, type ParsedSelector, selectorLengthMax } from './selector-parser.ts';
 export { isOwn, isOwnFor, type Stamp, type StampOwner } from './stamp.ts';
@@ -92,5 +92,6 @@ export {
   synced,
   type VariableStatus,
   namelessVariable,
+  isError,
 } from './status.ts';
 export type { Source, VariableRefusal, WantedContent, WantedKey } from './wanted.ts';

@@ -132,7 +132,7 @@ describe('the retry policy', () => {
     [1, 0, 0],
     [1, 0.5, 250],
     [4, 0.5, 2_000],
-    [30, 0.999_999, 299_999],
+    [30, 0.999_999, 29_999],
   ])('the delay after %d attempts with the random number %d is %d ms', (attempts, random, waitMs) => {
     expect(waitBeforeRetry(defaultRetryPolicy, attempts, [failure('throttled')], random)).toBe(waitMs);
   });

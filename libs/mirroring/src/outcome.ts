@@ -1,7 +1,7 @@
 import { unreachable } from '@env-cli/support';
 
 import type { Plan, PlanItem } from './plan.ts';
-import { type Failure, isRetried, type RetryPolicy, waitBeforeRetry } from './retry.ts';
+import { type Failure, isOutage, isRetried, type RetryPolicy, waitBeforeRetry } from './retry.ts';
 import { type DeliveryStatus, type StateWithReason, statusOfAll, synced, type VariableStatus, worse } from './status.ts';
 
 /** The result of one step. */
@@ -18,14 +18,14 @@ export interface StepResult {
  *
  * - `done`: the target holds the revision, or nothing of an environment that left. The mirror worker reports this, with the
  *   variables that the policy skips.
- * - `retry`: the mirror worker makes another attempt after a delay.
- * - `failed`: another attempt would not help. The environment becomes a dead letter.
+ * - `retry`: the mirror worker makes another attempt after a delay. `isThrottled`: the target has asked for a delay.
+ * - `failed`: another attempt would not help now. The environment becomes a dead letter. `isOutage`: it will help when the target is back.
  * - `stop`: this cluster may no longer write to the target. The mirror stops with an alarm.
  */
 export type Outcome =
   | { readonly kind: 'done'; readonly status: DeliveryStatus }
-  | { readonly kind: 'retry'; readonly afterMs: number; readonly status: DeliveryStatus }
-  | { readonly kind: 'failed'; readonly status: DeliveryStatus }
+  | { readonly kind: 'retry'; readonly afterMs: number; readonly status: DeliveryStatus; readonly isThrottled?: true }
+  | { readonly kind: 'failed'; readonly status: DeliveryStatus; readonly isOutage?: true }
   | { readonly kind: 'stop'; readonly epoch: number; readonly status: DeliveryStatus };
 
 /** The reason why a delivery has no plan. */
@@ -175,8 +175,11 @@ function stateOf(failure: Failure): 'PENDING' | 'TARGET_ERROR' | 'INTERNAL_ERROR
 function next(failures: readonly Failure[], status: DeliveryStatus, attempt: Attempt): Outcome {
   const retriable = failures.filter(isRetried);
   const isLast = attempt.number >= attempt.policy.attemptsMax && !retriable.every(endsByItself);
-  if (retriable.length === 0 || isLast) return { kind: 'failed', status };
-  return { kind: 'retry', afterMs: waitBeforeRetry(attempt.policy, attempt.number, retriable, attempt.random), status };
+  if (retriable.length === 0 || isLast)
+    return { kind: 'failed', status, ...(status.state !== 'SOURCE_ERROR' && retriable.some(isOutage) && { isOutage: true }) };
+  const afterMs = waitBeforeRetry(attempt.policy, attempt.number, retriable, attempt.random);
+  const isThrottled = retriable.some((failure) => failure.class === 'throttled' || (failure.retryAfterMs ?? 0) > 0);
+  return { kind: 'retry', afterMs, status, ...(isThrottled && { isThrottled }) };
 }
 
 /** A limit for an hour or a day can outlast all attempts. */

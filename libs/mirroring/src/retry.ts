@@ -40,24 +40,29 @@ export function isRetried(failure: Failure): boolean {
   return retried[failure.class];
 }
 
+/** Whether the target could not be reached, or had a fault of its own. The call can have succeeded. */
+export function isOutage({ class: failureClass }: Pick<Failure, 'class'>): boolean {
+  return failureClass === 'unavailable' || failureClass === 'timed-out' || failureClass === 'connection-lost';
+}
+
 /** The rules for repeated attempts. */
 export interface RetryPolicy {
   /**
-   * Maximum number of attempts at one revision of one environment. Then the environment becomes a dead letter. Defaults to 12.
+   * Maximum number of attempts without progress at one revision of one environment. Then the environment becomes a dead letter. Defaults to 32.
    */
   readonly attemptsMax: number;
   /** Maximum delay before the second attempt. It doubles with each further attempt. Defaults to 500 ms. */
   readonly waitBaseMs: number;
-  /** Maximum delay between two attempts. Defaults to 300,000 (5 minutes), so 12 attempts take about 7 minutes on average. */
+  /** Maximum delay between two attempts. Defaults to 30,000, so 32 attempts take about 7 minutes on average. */
   readonly waitMaxMs: number;
   /** Maximum delay that a target can request. Longer requests are shortened. Defaults to 3,600,000 (1 hour). */
   readonly retryAfterMaxMs: number;
 }
 
 export const defaultRetryPolicy: RetryPolicy = {
-  attemptsMax: 12,
+  attemptsMax: 32,
   waitBaseMs: 500,
-  waitMaxMs: 300_000,
+  waitMaxMs: 30_000,
   retryAfterMaxMs: 3_600_000,
 };
 

@@ -157,3 +157,8 @@ function readState(reader: ByteReader, format: 1 | 2): StateWithReason {
   const cause = format === 1 ? releasedHoldCauseIn(reason) : causes[reader.u8()];
   return { state, reason, ...(cause && { cause }) };
 }
+
+/** Whether a status reports a fault, and not a policy or a wait. */
+export function isError({ state }: Pick<DeliveryStatus, 'state'>): boolean {
+  return state === 'SOURCE_ERROR' || state === 'TARGET_ERROR' || state === 'INTERNAL_ERROR';
+}

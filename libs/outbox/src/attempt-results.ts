@@ -20,9 +20,6 @@ const retryWaitMs = 1_000;
 /** Delay before withdrawals are checked again after the delete brake stopped them, in milliseconds. */
 const brakeHoldMs = 60_000;
 
-/** Maximum number of environments whose last failure is kept for the status. */
-const failuresMax = 1_000;
-
 export interface FinishedAttempt {
   readonly job: JobSummary;
   readonly attempted: AttemptResult;
@@ -43,6 +40,8 @@ interface WorkerParts {
   readonly stopSignal: StopSignal;
   /** Whether deliveries can start. */
   readonly isOpen: () => boolean;
+  /** Requests one attempt for an environment without an outbox row. */
+  readonly compare: (environment: string) => void;
   /** Sets a timer that ends with the worker. */
   readonly after: (delayMs: number, callback: () => void) => void;
 }
@@ -51,13 +50,14 @@ interface WorkerParts {
 export class AttemptResults {
   readonly #options: MirrorWorkerOptions;
   readonly #worker: WorkerParts;
-  readonly #failures = new Map<string, DeliveryStatus>();
   #stopped: DeliveryStatus | null = null;
   #lastAlarm = '';
+  #awaitsRecovery = false;
 
   constructor(options: MirrorWorkerOptions, worker: WorkerParts) {
     this.#options = options;
     this.#worker = worker;
+    this.#awaitRecovery();
   }
 
   /** The reason why the mirror must make no further call; null if it can go on. */
@@ -65,15 +65,13 @@ export class AttemptResults {
     return this.#stopped;
   }
 
-  /** The permanent failure of the last attempt, if it had one. */
-  failureOf(environment: string): DeliveryStatus | undefined {
-    return this.#failures.get(environment);
-  }
-
-  async handle(environment: string, done: FinishedAttempt): Promise<void> {
-    const earlier = this.#failures.get(environment);
+  /** `waited` is the entry of the retry queue that the attempt has followed. */
+  async handle(environment: string, waited: PendingRetry | null, done: FinishedAttempt): Promise<void> {
+    const { mirror, observer, reports, hash, failures } = this.#options;
+    const lastFailure = failures.of(environment);
+    const earlier = lastFailure?.kind === 'retry' ? undefined : lastFailure?.status;
+    this.#remember(environment, done.attempted);
     this.#observe(environment, done);
-    const { mirror, observer, reports, hash } = this.#options;
     const { job, attempted, attempts } = done;
     const { outcome } = attempted;
     const { revision } = job;
@@ -83,13 +81,14 @@ export class AttemptResults {
         // The cluster already has this result.
         if (job.cause !== 'due' && !job.failedBefore) return;
         break;
-      case 'retry':
+      case 'retry': {
+        const { status, afterMs, isThrottled } = outcome;
         // A delay because of the write rate or a rollout is not a failed attempt.
-        if (attempted.isDelayed) {
-          const waiting: PendingRetry = { revision, attempts: attempts - 1, status: outcome.status, delayed: true };
-          return this.#retryLater(environment, waiting, outcome.afterMs);
-        }
-        return this.#retryLater(environment, { revision, attempts, status: outcome.status }, outcome.afterMs);
+        if (attempted.isDelayed)
+          return this.#retryLater(environment, { revision, attempts: attempts - 1, status, endsWithWrite: true }, afterMs);
+        const progress = progressOf(waited?.revision === revision ? waited.plannedSteps : undefined, done);
+        return this.#retryLater(environment, { revision, status, endsWithWrite: !isThrottled, ...progress }, afterMs);
+      }
       case 'failed':
         // The outbox row stays and counts as a pending withdrawal. If the operator allows the deletions, all withdrawals
         // continue.
@@ -129,7 +128,39 @@ export class AttemptResults {
     // A fault in env-cli does not cause a dead letter, because a later version can fix it, and the delivery must then succeed
     // without an operator.
     const status = statusOfAll('INTERNAL_ERROR', `the delivery failed: ${nameOf(error)}`);
+    this.#options.failures.add(environment, status, 'retry');
     this.#retryLater(environment, { revision, attempts, status }, limits.retry.waitMaxMs);
+  }
+
+  /** Lets the delete brake check the withdrawals that it holds again. */
+  resumeWithdrawals(): void {
+    this.#worker.brake.holding = null;
+    this.#worker.due.changed();
+    this.#options.schedule();
+  }
+
+  #remember(environment: string, { outcome, isDelayed }: AttemptResult): void {
+    const { failures } = this.#options;
+    const wasDown = failures.of(environment)?.kind === 'outage';
+    if (outcome.kind === 'failed') failures.add(environment, outcome.status, outcome.isOutage ? 'outage' : 'final');
+    else if (outcome.kind === 'retry' && !isDelayed && outcome.status.state !== 'PENDING')
+      failures.add(environment, outcome.status, 'retry');
+    else failures.delete(environment);
+    if (outcome.kind === 'failed' && outcome.isOutage) this.#awaitRecovery();
+    else if (wasDown) for (const other of failures.environments('outage')) this.#worker.compare(other);
+  }
+
+  /** Tries one dead letter of an outage after each delay. When the target responds to it, the others follow. */
+  #awaitRecovery(): void {
+    const { failures, limits } = this.#options;
+    if (this.#awaitsRecovery || this.#worker.stopSignal.stopped || failures.environments('outage').length === 0) return;
+    this.#awaitsRecovery = true;
+    this.#worker.after(limits.retry.waitMaxMs, () => {
+      this.#awaitsRecovery = false;
+      const [environment] = failures.environments('outage');
+      if (environment !== undefined) this.#worker.compare(environment);
+      this.#awaitRecovery();
+    });
   }
 
   async #recordFence(epoch: number): Promise<void> {
@@ -140,11 +171,6 @@ export class AttemptResults {
   #observe(environment: string, { job, attempted, attempts, calls, elapsedMs }: FinishedAttempt): void {
     const { mirror, observer } = this.#options;
     const { outcome, steps, drift } = attempted;
-    this.#failures.delete(environment);
-    if (outcome.kind === 'failed') {
-      this.#failures.set(environment, outcome.status);
-      if (this.#failures.size > failuresMax) this.#failures.delete(this.#failures.keys().next().value!);
-    }
     // A comparison without differences is not reported.
     if (job.cause !== 'due' && outcome.kind === 'done' && steps === 0 && !job.failedBefore) return;
     const { status } = outcome;
@@ -158,18 +184,23 @@ export class AttemptResults {
   }
 
   #pauseWithdrawals(status: DeliveryStatus): void {
-    const { mirror, observer, schedule } = this.#options;
+    const { mirror, observer } = this.#options;
     if (this.#worker.brake.holding !== null) return;
     this.#worker.brake.holding = status;
     // The brake is checked every minute. An unchanged reason raises no second alarm.
     if (status.reason !== this.#lastAlarm) observer.alarm({ mirror, reason: status.reason });
     this.#lastAlarm = status.reason;
-    this.#worker.after(brakeHoldMs, () => {
-      this.#worker.brake.holding = null;
-      this.#worker.due.changed();
-      schedule();
-    });
+    this.#worker.after(brakeHoldMs, () => this.resumeWithdrawals());
   }
+}
+
+/** An attempt that finds less to do than all earlier ones shows that they have worked in part. The attempts then count from the start. */
+function progressOf(
+  fewestSteps: number | undefined,
+  { attempts, attempted: { plannedSteps = fewestSteps } }: FinishedAttempt,
+): Pick<PendingRetry, 'attempts' | 'plannedSteps'> {
+  if (fewestSteps === undefined || plannedSteps === undefined) return { attempts, plannedSteps };
+  return plannedSteps < fewestSteps ? { attempts: 0, plannedSteps } : { attempts, plannedSteps: fewestSteps };
 }
 
 function namesOf(status: DeliveryStatus | undefined): string | undefined {

@@ -60,6 +60,8 @@ export interface AttemptResult {
   readonly needsPerson?: boolean;
   /** Number of steps that succeeded at the target. */
   readonly steps: number;
+  /** Number of steps in the plan. Absent if the attempt has executed none. */
+  readonly plannedSteps?: number;
   /** The keys that the attempt has deleted. */
   readonly deletedKeys?: readonly string[];
   /** See `AttemptEvent`. */
@@ -164,6 +166,7 @@ export async function attemptDelivery(
     isDelayed,
     needsPerson: items.some(({ hold }) => hold?.needsPerson),
     steps,
+    plannedSteps: items.filter(({ step }) => step !== null).length,
     deletedKeys: results.flatMap(({ key, failure }) => (failure === null && deleting.has(key) ? key : [])),
     drift: driftAfter(drift, results),
     renewedValidityMs: items.reduce((least, { found }) => Math.min(least, found?.renewedValidityMs ?? Infinity), Infinity),

@@ -1,6 +1,6 @@
 export type { Billing, BillingRequest } from './billing.ts';
 export { type Forecast, newForecast } from './forecast.ts';
-export type { LiveStatus, ScanStatus } from './live-status.ts';
+export { type LiveStatus, pendingAfter, type ScanStatus } from './live-status.ts';
 export type { RunProgress } from './run-progress.ts';
 export { defaultOutboxLimits, type OutboxLimits } from './outbox-limits.ts';
 export type { OutboxWorkerOptions } from './worker-options.ts';
@@ -50,7 +50,7 @@ export type { ProbeRequest } from './probe/probe.ts';
 export { isProbeEnvironment } from './probe/probe-object.ts';
 export type { ProbeReport, ProbeStep } from './probe/probe-report.ts';
 export { StopSignal } from './stop-signal.ts';
-export { DeliveryAborted } from './target-calls.ts';
+export { DeliveryAborted, isLostCall } from './target-calls.ts';
 export { jsonString, withFields } from './stored-form.ts';
 export { fieldTypesOf } from './field-types.ts';
 export { omitsEnvironments } from './sole-environment.ts';

@@ -3,6 +3,7 @@ import type { BrokenInvariant } from '@env-cli/support';
 
 import { Budget } from './budget.ts';
 import { openDeliveryContext } from './delivery-context.ts';
+import { FailedAttempts } from './failed-attempts.ts';
 import { MirrorWorker } from './mirror-worker.ts';
 import type { OutboxWorkerOptions } from './worker-options.ts';
 import type { MirrorRecord, OutboxObserver } from './ports.ts';
@@ -29,6 +30,7 @@ export class MirrorLeadership {
   readonly #priority: WritePriority;
   readonly #rateLimiters: RateLimiters;
   readonly #workers = new Map<number, MirrorWorker>();
+  readonly #failures = new Map<number, FailedAttempts>();
   /** The mirrors whose target an operator took back, until their next worker starts. */
   readonly #takenBack = new Set<number>();
   /** Mirrors without a worker: their target could not be opened, or their owner lacks a right. */
@@ -186,6 +188,7 @@ export class MirrorLeadership {
     const ids = new Set(mirrors.map(({ id }) => id));
     for (const id of this.#workers.keys()) if (!ids.has(id)) this.#stopWorker(id);
     for (const id of this.#openFailures.keys()) if (!ids.has(id)) this.#openFailures.delete(id);
+    for (const id of this.#failures.keys()) if (!ids.has(id)) this.#failures.delete(id);
     this.#rateLimiters.retainMirrors(ids);
     for (const mirror of mirrors) {
       const worker = this.#workers.get(mirror.id);
@@ -222,7 +225,10 @@ export class MirrorLeadership {
     try {
       const context = openDeliveryContext(this.#options, mirror);
       const schedule = () => this.#startDeliveries();
+      const failures = this.#failures.get(id) ?? new FailedAttempts();
+      this.#failures.set(id, failures);
       const shared = {
+        failures,
         budget: this.#budget,
         priority: this.#priority,
         rateLimiters: this.#rateLimiters,

@@ -2,6 +2,7 @@ import type { CustodyChange } from '@env-cli/mirroring';
 import type { BrokenInvariant } from '@env-cli/support';
 
 import type { Budget } from './budget.ts';
+import type { FailedAttempts } from './failed-attempts.ts';
 import type { DeliveryContext } from './job.ts';
 import type { OutboxLimits } from './outbox-limits.ts';
 import type { Host, OutboxObserver } from './ports.ts';
@@ -12,6 +13,7 @@ import type { WritePriority } from './write-priority.ts';
 export interface MirrorWorkerOptions extends DeliveryContext {
   readonly host: Host;
   readonly limits: OutboxLimits;
+  readonly failures: FailedAttempts;
   readonly budget: Budget;
   readonly priority: WritePriority;
   readonly rateLimiters: RateLimiters;

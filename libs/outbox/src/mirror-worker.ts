@@ -1,4 +1,4 @@
-import { applyDeleteBrake, deletesOf, type Plan, renewingIntervalMsOf, scanIntervalMsOf } from '@env-cli/mirroring';
+import { applyDeleteBrake, deletesOf, isError, type Plan, renewingIntervalMsOf, scanIntervalMsOf, statusOfAll } from '@env-cli/mirroring';
 
 import { AttemptResults, type FinishedAttempt } from './attempt-results.ts';
 import { attemptDelivery } from './attempt.ts';
@@ -8,7 +8,7 @@ import { DeleteBrake } from './delete-brake.ts';
 import { DueRows } from './due-rows.ts';
 import { type DeliveryContext, type Job, jobOf, snapshotOf } from './job.ts';
 import type { KeyWriteLimiter } from './key-write-limiter.ts';
-import { givingWay, hangingStatus, type LiveStatus, type ScanStatus } from './live-status.ts';
+import { givingWay, hangingStatus, type LiveStatus, pendingAfter, type ScanStatus } from './live-status.ts';
 import type { MirrorWorkerOptions } from './mirror-worker-options.ts';
 import type { DueRow, MirrorRecord } from './ports.ts';
 import { type PendingRetry, RetryQueue } from './retry-queue.ts';
@@ -34,6 +34,8 @@ interface ActiveDelivery {
   seenIndex: number;
   /** Whether a scan or a user has requested it. */
   readonly isComparison: boolean;
+  /** Whether an operator has asked for a retry since the start. */
+  isRetried: boolean;
 }
 
 /** Delivers the environments of one mirror during one term. Each environment has at most one running delivery. */
@@ -52,7 +54,7 @@ export class MirrorWorker {
   readonly #ready = new Set<string>();
   readonly #comparisons = new ComparisonQueue();
   /** Comparisons and repairs with a failed attempt, until their last attempt has ended. They have no outbox row. */
-  readonly #repairing = new Map<string, LiveStatus>();
+  readonly #repairing = new Set<string>();
   readonly #deletionListeners = new Set<NonNullable<RepairRequest['onDeleted']>>();
   /** Environments whose drift a user wants overwritten, until their last attempt has ended. */
   readonly #overwrites = new Set<string>();
@@ -86,9 +88,7 @@ export class MirrorWorker {
     this.#scan = new Scan({
       held: (after) => source.held(mirror.id, after, limits.pageRows),
       owned: () => provider.ownedEnvironments(this.#calls),
-      compare: async (environment) => {
-        if (!this.#active.has(environment) && !this.#retries.has(environment)) await this.#compare(environment, false);
-      },
+      compare: (environment) => this.#compareIdle(environment),
       intervalMs: scanIntervalMsOf(mirror.definition, limits.scanIntervalMs),
       limits,
       target: provider.limits,
@@ -104,6 +104,7 @@ export class MirrorWorker {
       due: this.#due,
       stopSignal,
       isOpen: () => this.#open,
+      compare: (environment) => void this.#compareIdle(environment),
       after: (delayMs, callback) => this.#after(delayMs, callback),
     });
     this.#open = !takeover;
@@ -157,24 +158,28 @@ export class MirrorWorker {
     const earlier = this.#retries.take(environment);
     const comparison = this.#comparisons.take(environment);
     if (comparison?.overwrites) this.#overwrites.add(environment);
-    const active = { deliveredIndex: 0, seenIndex: 0, isComparison: comparison !== null };
+    const active = { deliveredIndex: 0, seenIndex: 0, isComparison: comparison !== null, isRetried: false };
     this.#active.set(environment, active);
     budget.begin();
     try {
       const done = await this.#attempt(environment, earlier, active);
-      if (done !== null && !this.#stopSignal.stopped) await this.#results.handle(environment, done);
+      if (done !== null && !this.#stopSignal.stopped)
+        await this.#results.handle(environment, earlier, active.isRetried ? withRetry(done) : done);
     } catch (error) {
       this.#results.handleError(environment, earlier, error);
     }
     budget.end();
     this.#brake.settled(environment);
-    const again = active.seenIndex > active.deliveredIndex && !this.#retries.has(environment);
+    const isOutdated = active.seenIndex > active.deliveredIndex;
+    const again = isOutdated && !this.#retries.has(environment);
+    // The next pass decides whether the newer row ends the delay.
+    if (isOutdated && !again) this.#due.changed();
     this.#active.delete(environment);
     const retry = this.#retries.find(environment)?.waiting;
     if (retry === undefined) this.#overwrites.delete(environment);
     if (retry === undefined || active.deliveredIndex > 0) this.#repairing.delete(environment);
-    else if (active.isComparison || this.#repairing.has(environment))
-      this.#repairing.set(environment, { status: retry.status, attempts: retry.attempts, nextAttemptInMs: 0 });
+    else if (active.isComparison) this.#repairing.add(environment);
+    if (active.isRetried) this.#retries.restart(environment);
     comparison?.end.resolve();
     if (again || this.#comparisons.has(environment)) this.#ready.add(environment);
     if (this.#active.size === 0) for (const onIdle of this.#onIdle.splice(0)) onIdle();
@@ -188,15 +193,33 @@ export class MirrorWorker {
   status(environment: string, due: DueRow['kind'] | null): LiveStatus | null {
     if (this.#results.stopped !== null) return { status: this.#results.stopped, attempts: 0, nextAttemptInMs: null };
     const hanging = this.#active.has(environment) ? this.#calls.hanging(environment) : null;
-    if (hanging !== null) return hangingStatus(this.#options, hanging);
+    const failure = this.#options.failures.of(environment);
+    const attempts = failure?.count ?? 0;
+    if (hanging !== null) return hangingStatus(this.#options, hanging, attempts);
     const retry = this.#retries.find(environment);
-    if (retry !== null) return { status: retry.waiting.status, attempts: retry.waiting.attempts, nextAttemptInMs: retry.leftMs };
-    if (due === null && this.#repairing.has(environment)) return this.#repairing.get(environment)!;
+    if (retry !== null) return { status: retry.waiting.status, attempts, nextAttemptInMs: retry.leftMs };
     const { holding } = this.#brake;
     if (due === 'withdraw' && holding !== null) return { status: holding, attempts: 1, nextAttemptInMs: null };
-    if (due !== null && this.#options.priority.givesWay) return givingWay;
-    const failure = this.#results.failureOf(environment);
-    return failure === undefined || due !== null ? null : { status: failure, attempts: 1, nextAttemptInMs: null };
+    if (due === null) {
+      if (this.#repairing.has(environment)) return { status: failure?.status ?? comparing, attempts, nextAttemptInMs: 0 };
+      return failure === undefined || failure.kind === 'retry' ? null : { status: failure.status, attempts, nextAttemptInMs: null };
+    }
+    if (failure?.kind === 'retry' || (failure !== undefined && isError(failure.status)))
+      return pendingAfter(failure.status, attempts, this.mirror.definition);
+    return this.#options.priority.givesWay ? givingWay : null;
+  }
+
+  /** Ends all waits of one environment or of all (null), because an operator has asked for it. Returns whether any had failed or was running. */
+  retry(environment: string | null): boolean {
+    const isMeant = (name: string): boolean => environment === null || name === environment;
+    const running = [...this.#active].filter(([name]) => isMeant(name));
+    const waiting = this.#retries.environments().filter(isMeant);
+    this.#calls.retry(environment);
+    for (const [, active] of running) active.isRetried = true;
+    for (const name of waiting) this.#retries.restart(name);
+    const isBraked = this.#brake.holding !== null;
+    if (isBraked) this.#results.resumeWithdrawals();
+    return isBraked || running.length + waiting.length > 0;
   }
 
   /** Delivers an environment before the others, because a client waits for it. A retry delay stays. */
@@ -238,7 +261,8 @@ export class MirrorWorker {
   get scanStatus(): ScanStatus {
     const isComparing = this.#repairing.size === 0 && this.#results.stopped === null;
     const { failure, observedMs } = this.#scan;
-    return { repairingCount: this.#repairing.size, failure, observedMs: isComparing ? observedMs : null };
+    const retryingCount = this.#options.failures.environments('retry').filter((name) => this.#isBusy(name)).length;
+    return { repairingCount: this.#repairing.size, retryingCount, failure, observedMs: isComparing ? observedMs : null };
   }
 
   /** Releases the keys of environments without a row, which a restore or the policy `leave` has left. The scan reports its failure. */
@@ -295,13 +319,13 @@ export class MirrorWorker {
       return false;
     }
     const waiting = this.#retries.find(row.environment)?.waiting ?? null;
-    if (waiting !== null && (waiting.delayed !== true || row.revision <= waiting.revision)) return false;
+    if (waiting !== null && (waiting.endsWithWrite !== true || row.revision <= waiting.revision)) return false;
     return row.kind !== 'withdraw' || this.#brake.holding === null;
   }
 
   /** Null if nothing was pending. The result contains no values. */
   async #attempt(environment: string, earlier: PendingRetry | null, active: ActiveDelivery): Promise<FinishedAttempt | null> {
-    const { budget, host, limits, schedule } = this.#options;
+    const { budget, failures, host, limits, schedule } = this.#options;
     let job: Job | null = null;
     try {
       job = await jobOf(this.#options, environment);
@@ -313,6 +337,7 @@ export class MirrorWorker {
     // The row was seen while its report was in progress. It no longer exists, so nothing is pending.
     const isRequested = earlier !== null || active.isComparison;
     if (job === null) {
+      if (isRequested) failures.delete(environment);
       if (active.isComparison) await this.#recordIfAbandoned(environment);
       return null;
     }
@@ -323,7 +348,9 @@ export class MirrorWorker {
     const begunMs = host.nowMs();
     const { cause, kind, revision, enqueuedIndex, failedBefore } = job;
     active.deliveredIndex = enqueuedIndex;
-    const attempts = earlier?.revision === revision ? earlier.attempts + 1 : 1;
+    // A dead letter of an outage gets single attempts, which show when the target is back.
+    const first = cause === 'compare' && failures.of(environment)?.kind === 'outage' ? limits.retry.attemptsMax : 1;
+    const attempts = earlier?.revision === revision ? earlier.attempts + 1 : first;
     const attempt = { number: attempts, random: host.random(), policy: limits.retry };
     try {
       const calls = this.#calls.forAttempt(environment, attempts);
@@ -351,6 +378,14 @@ export class MirrorWorker {
     if (isUnrecorded) await this.#options.record({ kind: 'abandon', environment });
   }
 
+  async #compareIdle(environment: string): Promise<void> {
+    if (!this.#isBusy(environment)) await this.#compare(environment, false);
+  }
+
+  #isBusy(environment: string): boolean {
+    return this.#active.has(environment) || this.#retries.has(environment);
+  }
+
   async #compare(environment: string, overwrites: boolean): Promise<void> {
     if (this.#stopSignal.stopped || this.#results.stopped !== null) return;
     const end = this.#comparisons.request(environment, overwrites);
@@ -370,6 +405,15 @@ export class MirrorWorker {
     });
     this.#cancels.add(cancel);
   }
+}
+
+const comparing = statusOfAll('PENDING', 'the comparison with the target continues');
+
+/** The cause of a failure can have been fixed after the attempt began. */
+function withRetry(done: FinishedAttempt): FinishedAttempt {
+  const { outcome, isBraked } = done.attempted;
+  if (outcome.kind !== 'failed' || isBraked) return done;
+  return { ...done, attempted: { ...done.attempted, outcome: { kind: 'retry', afterMs: 0, status: outcome.status } } };
 }
 
 function overwriting(context: DeliveryContext): DeliveryContext {

@@ -162,7 +162,7 @@ describe('keys of other owners', () => {
     await harness.settled();
     expect(harness.cloud.calls).toEqual(before);
     expect(harness.cloud.values()).toEqual({ 'prod--A': '1', 'prod--B': '2' });
-    expect(events.at(-1)).toMatchObject({ outcome: 'failed', attempts: 12, status: { state: 'SOURCE_ERROR' } });
+    expect(events.at(-1)).toMatchObject({ outcome: 'failed', attempts: 32, status: { state: 'SOURCE_ERROR' } });
     harness.cluster.unreadable.clear();
     harness.cluster.write('prod', { A: '1' });
     await harness.settled();
@@ -241,7 +241,8 @@ describe('failures of the target', () => {
       { variable: 'V02', state: 'TARGET_ERROR', reason: 'try later' },
     ]);
     await harness.settled();
-    expect(events).toHaveLength(12);
+    // The second attempt has less to write than the first, so the 32 attempts count from the third.
+    expect(events).toHaveLength(34);
     expect(harness.cluster.heldOf(1)).toEqual([{ environment: 'prod', revision: 1, failed: true }]);
     harness.cloud.before = () => Promise.resolve();
     await harness.host.until(() => harness.cluster.heldOf(1).every(({ failed }) => !failed));
@@ -290,7 +291,7 @@ describe('failures of the target', () => {
         ),
       },
       attempts: 1,
-      nextAttemptInMs: null,
+      nextAttemptInMs: 0,
       hangsForMs: expect.any(Number),
     });
     deaf.reject(new Error('socket hang up'));

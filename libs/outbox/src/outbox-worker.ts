@@ -244,6 +244,14 @@ export class OutboxWorker {
     this.#leadership?.worker(mirror)?.expedite(environment);
   }
 
+  /**
+   * Starts the next attempt for one environment or for all (null) at once. Returns whether any was waiting or running. Dead letters need an
+   * outbox row instead.
+   */
+  retry(mirror: number, environment: string | null): boolean {
+    return this.#leadership?.worker(mirror)?.retry(environment) ?? false;
+  }
+
   /** The calls of a mirror to its target since this member leads. Null if this member does not deliver the mirror. */
   usage(mirror: number): CallUsage | null {
     return this.#leadership?.worker(mirror)?.usage ?? null;

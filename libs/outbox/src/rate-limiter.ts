@@ -31,6 +31,9 @@ export class RateLimiter {
   /** The earliest time of the next call at an even rate. */
   #nextMs = -Infinity;
   #throttledMs = -Infinity;
+  #pausedUntilMs = -Infinity;
+  /** Functions that end the waits of callers, in their order. */
+  readonly #waiting = new Set<(mustQueue: boolean) => void>();
   readonly #started: HourlyCount;
 
   constructor(limits: CallRate, host: Host) {
@@ -56,20 +59,39 @@ export class RateLimiter {
   /** Resolves when the caller can make its call, or when the signal stops. The caller must check the signal. */
   async acquire(stopSignal: StopSignal): Promise<void> {
     this.#started.add();
+    for (let waitMs = this.#reserve(); waitMs > 0 && !stopSignal.stopped; waitMs = this.#reserve())
+      if (!(await this.#wait(waitMs, stopSignal))) return;
+  }
+
+  /** Ends a pause that the target has requested. The rate stays as it is. */
+  resume(): void {
+    const now = this.#host.nowMs();
+    if (now >= this.#pausedUntilMs) return;
+    [this.#pausedUntilMs, this.#nextMs] = [now, now];
+    for (const end of this.#waiting) end(true);
+  }
+
+  /** Returns the time until the turn of the caller, in milliseconds. */
+  #reserve(): number {
     const now = this.#host.nowMs();
     const spacingMs = 1000 / this.#callsPerSecond;
     const startMs = Math.max(this.#nextMs, now - (this.#limits.callsBurst - 1) * spacingMs);
     this.#nextMs = startMs + spacingMs;
-    if (startMs <= now || stopSignal.stopped) return;
-    await new Promise<void>((resolve) => {
-      const cancel = this.#host.after(startMs - now, () => {
-        unsubscribe();
-        resolve();
-      });
-      const unsubscribe = stopSignal.onStop(() => {
+    return startMs - now;
+  }
+
+  /** Resolves with true if the caller needs a new turn. */
+  #wait(waitMs: number, stopSignal: StopSignal): Promise<boolean> {
+    return new Promise((resolve) => {
+      const end = (mustQueue: boolean): void => {
+        this.#waiting.delete(end);
         cancel();
-        resolve();
-      });
+        unsubscribe();
+        resolve(mustQueue);
+      };
+      const cancel = this.#host.after(waitMs, () => end(false));
+      const unsubscribe = stopSignal.onStop(() => end(false));
+      this.#waiting.add(end);
     });
   }
 
@@ -77,7 +99,8 @@ export class RateLimiter {
   throttled(retryAfterMs: number): void {
     const now = this.#host.nowMs();
     this.#throttledMs = now;
-    this.#nextMs = Math.max(this.#nextMs, now + Math.min(retryAfterMs, pauseMsMax));
+    this.#pausedUntilMs = Math.max(this.#pausedUntilMs, now + Math.min(retryAfterMs, pauseMsMax));
+    this.#nextMs = Math.max(this.#nextMs, this.#pausedUntilMs);
     this.#callsPerSecond = Math.max(this.#callsPerSecond / 2, this.#limits.callsPerSecond * slowestShare);
   }
 

@@ -8,8 +8,10 @@ export interface PendingRetry {
   readonly revision: number;
   readonly attempts: number;
   readonly status: DeliveryStatus;
-  /** Set if only the write rate of a key or a rollout delays the environment. A newer revision does not wait for them. */
-  readonly delayed?: true;
+  /** The fewest steps that an attempt at the revision had to make. Absent: none has read the target. */
+  readonly plannedSteps?: number | undefined;
+  /** Whether a newer revision ends the delay. Defaults to false. */
+  readonly endsWithWrite?: boolean;
 }
 
 /** The environments that wait for another attempt. */
@@ -29,6 +31,18 @@ export class RetryQueue {
 
   has(environment: string): boolean {
     return this.#waiting.has(environment);
+  }
+
+  environments(): string[] {
+    return [...this.#waiting.keys()];
+  }
+
+  /** Ends the delay of an environment, and gives it all attempts again. */
+  restart(environment: string): void {
+    const waiting = this.take(environment);
+    if (waiting === null) return;
+    this.#waiting.set(environment, { ...waiting, attempts: 0, retryAtMs: this.#host.nowMs(), cancel: () => undefined });
+    this.#onReady(environment);
   }
 
   add(environment: string, waiting: PendingRetry, delayMs: number): void {

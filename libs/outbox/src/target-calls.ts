@@ -1,3 +1,4 @@
+import { isOutage } from '@env-cli/mirroring';
 import { assert, BrokenInvariant } from '@env-cli/support';
 
 import { HourlyCount } from './hourly-count.ts';
@@ -40,6 +41,14 @@ interface CallInProgress {
   readonly environment: string | null;
   readonly attempt: number;
   readonly begunMs: number;
+  readonly interrupt: () => void;
+}
+
+type CallOrigin = Pick<CallInProgress, 'kind' | 'environment' | 'attempt'>;
+
+/** A read was ended in order to make it again. */
+class InterruptedRead extends Error {
+  override readonly name = 'InterruptedRead';
 }
 
 /** Makes all calls to one target. It applies rate limits and time limits, and makes no more calls after the end of the term. */
@@ -69,7 +78,7 @@ export class TargetCalls implements WriteCalls {
   }
 
   read<T>(call: (signal: AbortSignal) => Promise<T>, meter = ''): Promise<T> {
-    return this.#call(call, meter, { kind: 'read', environment: null, attempt: 0 });
+    return this.#read(() => this.#call(call, meter, { kind: 'read', environment: null, attempt: 0 }), false);
   }
 
   write<T>(call: (signal: AbortSignal) => Promise<T>, meter = ''): Promise<T> {
@@ -83,11 +92,28 @@ export class TargetCalls implements WriteCalls {
       counts.set(meter, (counts.get(meter) ?? 0) + 1);
       return meter;
     };
+    let hasResponded = false;
     return {
       counts,
-      read: (call, meter = '') => this.#call(call, counted(meter), { kind: 'read', environment, attempt }),
+      read: async (call, meter = '') => {
+        const once = () => this.#call(call, counted(meter), { kind: 'read', environment, attempt });
+        const result = await this.#read(once, hasResponded);
+        hasResponded = true;
+        return result;
+      },
       write: (call, meter = '') => this.#call(call, counted(meter), { kind: 'write', environment, attempt }),
     };
+  }
+
+  /**
+   * Ends the pauses that the target has requested, and starts the running reads of one environment or of all (null) again. A write keeps its time
+   * limit, because it could otherwise replace a later one.
+   */
+  retry(environment: string | null): void {
+    for (const rateLimiter of this.#rateLimiters.values()) rateLimiter.resume();
+    for (const call of this.#callsInProgress)
+      if (call.kind === 'read' && (environment === null || call.environment === null || call.environment === environment))
+        call.interrupt();
   }
 
   /**
@@ -131,7 +157,23 @@ export class TargetCalls implements WriteCalls {
     return count;
   }
 
-  async #call<T>(call: (signal: AbortSignal) => Promise<T>, meter: string, about: Omit<CallInProgress, 'begunMs'>): Promise<T> {
+  /**
+   * Repeats a lost read once. A delivery needs several reads in a row, so it would never end if each loss started it again. A target that has
+   * not responded to the attempt is probably down, and gets no second call unless the connection was lost.
+   */
+  async #read<T>(once: () => Promise<T>, hasResponded: boolean): Promise<T> {
+    for (let isRepeated = false; ; ) {
+      try {
+        return await once();
+      } catch (error) {
+        if (error instanceof InterruptedRead) continue;
+        if (isRepeated || !isLostCall(error) || !(hasResponded || error.class === 'connection-lost')) throw error;
+        isRepeated = true;
+      }
+    }
+  }
+
+  async #call<T>(call: (signal: AbortSignal) => Promise<T>, meter: string, about: CallOrigin): Promise<T> {
     const rateLimiter = this.#rateLimiters.get(meter);
     assert(rateLimiter !== undefined, 'the target has a rate limiter for the call');
     await rateLimiter.acquire(this.#stopSignal);
@@ -143,7 +185,12 @@ export class TargetCalls implements WriteCalls {
       late = true;
       limit.abort();
     });
-    const callInProgress: CallInProgress = { ...about, begunMs: this.#host.nowMs() };
+    let isInterrupted = false;
+    const interrupt = (): void => {
+      isInterrupted = true;
+      limit.abort();
+    };
+    const callInProgress: CallInProgress = { ...about, begunMs: this.#host.nowMs(), interrupt };
     this.#callsInProgress.add(callInProgress);
     this.#callCount++;
     try {
@@ -154,6 +201,7 @@ export class TargetCalls implements WriteCalls {
       for (const listener of this.#successListeners) listener();
       return result;
     } catch (error) {
+      if (isInterrupted && !(error instanceof BrokenInvariant)) throw new InterruptedRead();
       const failure = this.#failureOf(error, late, rateLimiter);
       if (isFailureOfTarget(failure)) this.#recentFailures.add();
       throw failure;
@@ -180,6 +228,11 @@ export class TargetCalls implements WriteCalls {
 /** Whether the target did not do what the call asked for. A conflict, or an operation in progress, is a normal result. */
 function isFailureOfTarget(error: unknown): boolean {
   return error instanceof TargetError && error.class !== 'conflict' && error.class !== 'in-progress';
+}
+
+/** Whether a call has no result, and the target has not asked for a pause. */
+export function isLostCall(error: unknown): error is TargetError {
+  return error instanceof TargetError && isOutage(error) && !error.retryAfterMs;
 }
 
 /** The message of a failed call, or the name of any other error. */

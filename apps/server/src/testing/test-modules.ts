@@ -42,6 +42,7 @@ export const idleWorker: OutboxView = {
   drift: () => [],
   lastDriftMs: () => null,
   expedite: () => undefined,
+  retry: () => false,
   monthlyCostUsd: () => null,
   costs: null,
   usage: () => null,

@@ -49,7 +49,7 @@ beforeEach(async () => {
     Promise.resolve(environments.map((environment) => ({ environment, items: [], refusedBecause: null })));
   const worker: OutboxView = {
     ...idleWorker,
-    scanStatus: () => ({ repairingCount, failure: null, observedMs: null }),
+    scanStatus: () => ({ repairingCount, retryingCount: 0, failure: null, observedMs: null }),
     status: (_mirror, environment) => live.get(environment) ?? null,
     plan: (id, environments) => planned(id, environments),
     expedite: (_mirror, environment) => void expedited.push(environment),

@@ -35,6 +35,7 @@ const disabledOutbox: Outbox = {
   drift: () => [],
   lastDriftMs: () => null,
   expedite: () => undefined,
+  retry: () => false,
   monthlyCostUsd: () => null,
   costs: null,
   usage: () => null,

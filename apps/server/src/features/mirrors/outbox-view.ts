@@ -28,6 +28,7 @@ export interface OutboxView {
   readonly probe: OutboxWorker['probe'];
   /** Delivers an environment before the others, because a client waits for it. Has no effect on a member that does not lead. */
   expedite(mirror: number, environment: string): void;
+  readonly retry: OutboxWorker['retry'];
   /** The calls of a mirror since this member leads; null if it does not. */
   readonly usage: OutboxWorker['usage'];
   /** The cost of a mirror in US dollars; null if it is not known. */

@@ -147,6 +147,8 @@ export class MemberOutbox implements OutboxView {
     this.#worker.expedite(mirror, environment);
   }
 
+  readonly retry: OutboxWorker['retry'] = (mirror, environment) => this.#worker.retry(mirror, environment);
+
   readonly usage: OutboxWorker['usage'] = (mirror) => this.#worker.usage(mirror);
 
   get deliveriesMax(): number {

@@ -1,5 +1,5 @@
 import { HttpClient, type HttpError, type HttpResponse, type ProxyEnvironment, retryAfterMsOf } from '@env-cli/http';
-import { type ReadCalls, TargetDenial, TargetError, type WriteCalls } from '@env-cli/outbox';
+import { isLostCall, type ReadCalls, TargetDenial, TargetError, type WriteCalls } from '@env-cli/outbox';
 import { unansweredCall } from '@env-cli/provider-common';
 
 import { readServerFile } from './server-file.ts';
@@ -63,8 +63,19 @@ export class PlatformApi {
     return calls.read((signal) => this.#send('GET', request, signal));
   }
 
-  write<Body>(method: 'POST' | 'PUT' | 'PATCH' | 'DELETE', request: ApiRequest, calls: WriteCalls): Promise<ApiResponse<Body>> {
-    return calls.write((signal) => this.#send(method, request, signal), writesMeter);
+  /**
+   * Repeats a lost call once, except a creation, whose conflict would not show who has created the variable. A secret with a record needs three
+   * confirmed writes in a row, because no read shows its value.
+   */
+  async write<Body>(method: 'POST' | 'PUT' | 'PATCH' | 'DELETE', request: ApiRequest, calls: WriteCalls): Promise<ApiResponse<Body>> {
+    const send = () => calls.write((signal) => this.#send(method, request, signal), writesMeter);
+    try {
+      return await send();
+    } catch (lost) {
+      if (method === 'POST' || !isLostCall(lost)) throw lost;
+      // A refusal of the second call does not mean that the first one has changed nothing.
+      return await send().catch((error: unknown) => Promise.reject(error instanceof TargetError ? lost : error));
+    }
   }
 
   /**
