@@ -10,7 +10,7 @@ export const beyondTrial: Readonly<Record<string, RegExp>> = {
   'another service': /^(?:rotate|notify) |github-actions|^mirror update ci |--reload-/,
   'other options of the members':
     /^cluster (?:keys (?:add|remove)|rotate-master-key|quota 12)|^backup (?:--now|list)|--strict --ignore/,
-  'a fault': /^mirror (?:take-back|forget)|--clear /,
+  'a fault': /^mirror (?:bind|take-back|forget)|--clear /,
   'a terminal': /--secret API_KEY$|^setup$/,
   'the default ports': /^start\b|127\.0\.0\.1:|^agent (?!.*--(?:file|once))/,
   'a change from another terminal': /^watch (?!--from)/,

@@ -41,6 +41,11 @@ function* ofMirror(facts: Facts, mirror: MirrorFacts): Generator<Finding> {
   const newer = lostChanges.flatMap(({ environment, isNewer }) => (isNewer ? environment : []));
   const words = `${shellWord(name)}${namespaceFlag(facts, namespace)}`;
   const status = `env-cli mirror status ${words}`;
+  const obstacle = failure || retryError || (mirror.fenced ? 'another cluster wrote to its target' : '');
+  if (mirror.deletionNote && (obstacle !== '' || failedCount > 0 || mirror.paused)) {
+    const message = `${mirror.deletionNote}${obstacle && ` The deletion is stuck: ${obstacle}`}`;
+    return yield (failedCount > 0 || mirror.fenced ? problem : warning)('mirror-deletion-stuck', message, status);
+  }
   if (mirror.fenced) yield problem('mirror-fenced', `Another cluster wrote to the target of ${name}.`, status);
   if (missingRight !== '') yield problem('mirror-without-right', `${name} delivers nothing, because ${missingRight}.`, status);
   const newerWords = `${newer.map(shellWord).join(' ')} --mirrors ${words} --overwrite`;
@@ -63,7 +68,8 @@ function* ofMirror(facts: Facts, mirror: MirrorFacts): Generator<Finding> {
       `${name} could not deliver ${formatCount(failedCount - lostChanges.length, 'environment')}.${failure && ` ${failure}`}`,
       status,
     );
-  if (retryError) yield warning('mirror-retrying', `${name} repeats a delivery: ${retryError}`, status);
+  const attempts = mirror.retryAttempts > 0 ? ` after ${formatCount(mirror.retryAttempts, 'failed attempt')}` : '';
+  if (retryError) yield warning('mirror-retrying', `${name} repeats a delivery${attempts}: ${retryError}`, status);
   // A target that refuses deliveries also refuses scans, with the same cause.
   if (scanError && !`${failure} ${retryError}`.includes(scanError))
     yield warning('mirror-scan-failed', `The last scan of ${name} failed: ${scanError}`, status);

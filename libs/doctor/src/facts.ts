@@ -106,6 +106,8 @@ export interface MirrorFacts extends Numbers<'pendingCount' | 'failedCount'>, Mi
   /** `secret` or `plain` if the mirror delivers only these. */
   readonly choice?: string | undefined;
   readonly fenced?: boolean;
+  /** Not empty while the mirror is being deleted. */
+  readonly deletionNote?: string;
   readonly behind?: boolean;
   /** The first environments whose target has changes that a restore has lost. */
   readonly lostChanges?: readonly LostChanges[];

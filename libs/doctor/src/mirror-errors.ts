@@ -3,6 +3,8 @@
 export interface MirrorErrors {
   /** The error of a pending delivery, or empty. Deliveries to a target that is down stay pending, and do not count as failed. */
   readonly retryError: string;
+  /** The number of failed attempts of that delivery. */
+  readonly retryAttempts: number;
   /** The first delivery that has failed permanently, as `ENVIRONMENT: ERROR`, or empty. */
   readonly failure: string;
   /** The error of the last scan, or empty. Only a scan shows that the token of an idle mirror has expired. */
@@ -28,6 +30,7 @@ export function mirrorErrorsIn(
   const retried = erring.find(({ nextAttemptTime }) => nextAttemptTime) ?? erring.find(({ attempts }) => attempts > 0);
   return {
     retryError: pendingCount > 0 && !paused ? (retried?.error ?? '') : '',
+    retryAttempts: retried?.attempts ?? 0,
     failure: failed === undefined ? '' : `${failed.environment}: ${failed.error}`,
     scanError,
   };

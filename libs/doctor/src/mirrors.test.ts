@@ -18,7 +18,18 @@ function findingsOf(fields: Partial<MirrorFacts>, deliveries: Parameters<typeof 
 test.each([
   ['mirror-scan-failed', {}, [], `The last scan of ci failed: ${expired}`],
   ['mirror-failed', { failedCount: 1 }, [failed], `ci could not deliver 1 environment. shop/ci: ${expired}`],
-  ['mirror-retrying', { pendingCount: 1 }, [{ ...failed, nextAttemptTime: {} }], `ci repeats a delivery: ${expired}`],
+  [
+    'mirror-retrying',
+    { pendingCount: 1 },
+    [{ ...failed, nextAttemptTime: {} }],
+    `ci repeats a delivery after 1 failed attempt: ${expired}`,
+  ],
+  [
+    'mirror-deletion-stuck',
+    { failedCount: 1, deletionNote: 'A note.' },
+    [failed],
+    `A note. The deletion is stuck: shop/ci: ${expired}`,
+  ],
 ])('the finding %s names a cause that scans also have, and is the only one', (id, fields, deliveries, message) => {
   expect(findingsOf(fields, deliveries, expired)).toMatchObject([{ id, message }]);
 });

@@ -35,12 +35,21 @@ export function deletesOf(items: readonly PlanItem[]): number {
 
 /**
  * Removes the deletions from a plan if they and the other recent and pending deletions exceed the limit of the mirror. Writes
- * remain in the plan.
+ * remain in the plan. `advice` is a further sentence for the reason.
  */
-export function applyDeleteBrake(items: readonly PlanItem[], counts: DeletionCounts): readonly PlanItem[] {
+export function applyDeleteBrake(
+  items: readonly PlanItem[],
+  counts: DeletionCounts,
+  advice: string | null = null,
+): readonly PlanItem[] {
   const reason = brakeReason(deletesOf(items), counts);
   if (reason === null) return items;
-  const hold = { state: 'BLOCKED_BY_POLICY', reason, refusals: [], skipped: false } as const;
+  const hold = {
+    state: 'BLOCKED_BY_POLICY',
+    reason: advice === null ? reason : `${reason}. ${advice}`,
+    refusals: [],
+    skipped: false,
+  } as const;
   return items.map((item) => (isBrakable(item) ? { ...item, step: null, hold } : item));
 }
 

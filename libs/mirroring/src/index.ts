@@ -21,7 +21,15 @@ export {
 } from './delivery-rows.ts';
 export { custodyOf, type MirrorPhase, mirrorPhases, type MirrorRow } from './mirror-row.ts';
 export { type MirrorCache, mirrorsCeiling, readMirror, readMirrors } from './mirror-rows.ts';
-export { type CustodyChange, custodyLevel, readCustodyChange, writeCustodyChange } from './custody-change.ts';
+export {
+  type Binding,
+  type StoredBinding,
+  bindingLevel,
+  type CustodyChange,
+  custodyLevel,
+  readCustodyChange,
+  writeCustodyChange,
+} from './custody-change.ts';
 export {
   type DeliveryFacts,
   type DeliveryVerdict,

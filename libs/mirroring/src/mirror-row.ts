@@ -1,6 +1,7 @@
 import type { Revision } from '@env-cli/keyspace';
 import { ByteReader, ByteWriter, MalformedBytes } from '@env-cli/support';
 
+import { readBinding, type StoredBinding, writeBinding } from './custody-change.ts';
 import { readDefinition, writeDefinition } from './definition-codec.ts';
 import type { MirrorDefinition } from './definition.ts';
 
@@ -56,7 +57,7 @@ export interface MirrorRow {
   readonly custody?: Custody;
 }
 
-/** What a mirror knows about objects at its target that it can no longer update. */
+/** What a mirror knows about objects at its target that it can no longer update, and about who may write there. */
 export interface Custody {
   /** Number of delivery rows that are abandoned. */
   readonly abandonedCount: number;
@@ -67,6 +68,8 @@ export interface Custody {
   /** The epoch for stamps since an operator took the target back, and the time of that command. Otherwise 0. */
   readonly takenEpoch: number;
   readonly takenMs: number;
+  /** Absent until an environment has left a place whose names contain none, or an operator has chosen one. Needs feature level 9. */
+  readonly binding?: StoredBinding;
 }
 
 const fullCustody: Custody = { abandonedCount: 0, hasForgotten: false, fencedEpoch: 0, takenEpoch: 0, takenMs: 0 };
@@ -82,13 +85,15 @@ export function withCustody(mirror: MirrorRow, change: Partial<Custody>): Mirror
 const plainFormat = 1;
 /** The fields of {@link Custody} follow the definition. */
 const custodyFormat = 2;
+/** The binding follows the other fields of the custody. */
+const bindingFormat = 3;
 
 /** Encodes a row of `mirrors`. Its key is namespace, a zero byte, name. */
 export function encodeMirror(mirror: MirrorRow): Uint8Array {
   let phases = 0;
   for (const phase of mirror.phases) phases |= 1 << mirrorPhases.indexOf(phase);
   const writer = new ByteWriter(256)
-    .u8(mirror.custody === undefined ? plainFormat : custodyFormat)
+    .u8(mirror.custody === undefined ? plainFormat : mirror.custody.binding === undefined ? custodyFormat : bindingFormat)
     .u32(mirror.id)
     .varint(mirror.createRevision)
     .varint(mirror.modifyRevision)
@@ -100,8 +105,9 @@ export function encodeMirror(mirror: MirrorRow): Uint8Array {
     .text(mirror.phaseAfter);
   writeDefinition(writer, mirror.definition);
   if (mirror.custody !== undefined) {
-    const { abandonedCount, hasForgotten, fencedEpoch, takenEpoch, takenMs } = mirror.custody;
+    const { abandonedCount, hasForgotten, fencedEpoch, takenEpoch, takenMs, binding } = mirror.custody;
     writer.varint(abandonedCount).u8(Number(hasForgotten)).varint(fencedEpoch).varint(takenEpoch).varint(takenMs);
+    if (binding !== undefined) writeBinding(writer.varint(binding.revision), binding);
   }
   return writer.take();
 }
@@ -109,7 +115,7 @@ export function encodeMirror(mirror: MirrorRow): Uint8Array {
 export function decodeMirror(namespace: string, bytes: Uint8Array): MirrorRow {
   const reader = new ByteReader(bytes);
   const format = reader.u8();
-  if (format !== plainFormat && format !== custodyFormat) throw new MalformedBytes('an unknown format of a mirror');
+  if (format < plainFormat || format > bindingFormat) throw new MalformedBytes('an unknown format of a mirror');
   const id = reader.u32();
   const createRevision = reader.varint() as Revision;
   const modifyRevision = reader.varint() as Revision;
@@ -120,12 +126,13 @@ export function decodeMirror(namespace: string, bytes: Uint8Array): MirrorRow {
   const phases = reader.varint();
   const phaseAfter = reader.text();
   const definition = readDefinition(reader);
-  const custody = format === custodyFormat && {
+  const custody = format !== plainFormat && {
     abandonedCount: reader.varint(),
     hasForgotten: reader.u8() === 1,
     fencedEpoch: reader.varint(),
     takenEpoch: reader.varint(),
     takenMs: reader.varint(),
+    ...(format === bindingFormat && { binding: { revision: reader.varint(), ...readBinding(reader) } }),
   };
   reader.end();
   return {

@@ -211,7 +211,7 @@ export class MirrorState {
     const mirror = this.#mirrors.get(namespace, name);
     if (mirror === null) return { kind: 'not-found' };
     if (isBeingDropped(mirror)) return { kind: 'unchanged' };
-    const { abandonedCount, fencedEpoch, takenEpoch } = custodyOf(mirror);
+    const { abandonedCount, fencedEpoch, takenEpoch, binding } = custodyOf(mirror);
     switch (change.kind) {
       case 'fence':
         if (change.epoch <= fencedEpoch) return { kind: 'unchanged' };
@@ -233,6 +233,16 @@ export class MirrorState {
           return { kind: 'unchanged' };
         this.#abandon(mirror, change.environment);
         return { kind: 'done' };
+      case 'bind': {
+        const { environment, isChosen, replaces } = change;
+        if (mirror.deleting || (replaces !== undefined && replaces !== (binding?.environment ?? '')))
+          return { kind: 'unchanged' };
+        const { revision } = this.#transaction.progress;
+        // The blocked environments get their new reason. A running attempt at the chosen one can still end as blocked.
+        const phases: MirrorPhase[] = replaces === undefined ? ['redeliver', 'retry'] : ['retry'];
+        this.#mirrors.put(withPhases(withCustody(mirror, { binding: { environment, isChosen, revision } }), phases));
+        return { kind: 'done' };
+      }
       default:
         return unreachable(change);
     }

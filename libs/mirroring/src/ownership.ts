@@ -17,7 +17,7 @@ export interface Claim {
   readonly unstampedKeys?: ReadonlyMap<string, 'ours' | 'changed'>;
   /** Keys whose stamp has no origin, but which the mirror has created according to the store. */
   readonly createdKeys?: ReadonlySet<string>;
-  /** Keys of this mirror for an environment that needs fewer approvals. The writer takes them over. */
+  /** Keys of this mirror for an environment that needs fewer approvals, or that the writer replaces. The writer takes them over. */
   readonly yieldedKeys?: ReadonlySet<string>;
 }
 

@@ -11,7 +11,7 @@ import { StoredNames } from './stored-names.ts';
 /** A change of a mirror that can change what its target has of an environment. The others only deliver what is committed. */
 export type MirrorChange =
   | { readonly kind: 'update'; readonly definition: MirrorDefinition }
-  | { readonly kind: 'delete' | 'pause' | 'take-back' | 'forget' };
+  | { readonly kind: 'delete' | 'pause' | 'take-back' | 'forget' | 'bind' };
 
 /** Protected environments that are examined for one change. With more, the change counts as affecting one. */
 const examinedMax = 1_000;
@@ -75,6 +75,7 @@ function affectedBy(tables: ReadTables, mirror: MirrorRow, change: MirrorChange)
       return (environment) => readDelivery(tables, mirror.id, environment)?.isAbandoned === true;
     case 'delete':
     case 'take-back':
+    case 'bind':
       return 'all';
     default:
       return unreachable(change);

@@ -102,6 +102,14 @@ describe('rows are unchanged after encoding and decoding', () => {
     expect(decodeMirror('default', bytes)).toEqual({ ...mirror, custody });
   });
 
+  test('a mirror with a binding has format 3, with its fields after the rest of the custody', () => {
+    const binding = { revision: 7, environment: 'a', isChosen: true };
+    const custody = { abandonedCount: 3, hasForgotten: true, fencedEpoch: 4, takenEpoch: 5, takenMs: 6, binding };
+    const bytes = encodeMirror({ ...mirror, custody });
+    expect(hexOf(bytes)).toBe(`03${hexOf(encodeMirror(mirror)).slice(2)}030104050607016101`);
+    expect(decodeMirror('default', bytes)).toEqual({ ...mirror, custody });
+  });
+
   test('an outbox row keeps the time of its first revision', () => {
     const row = { kind: 'withdraw', revision: 300, firstRevision: 299, sinceMs: 1_700_000_000_000, enqueuedIndex: 1000 };
     expect(readOutboxRow(tables, 70000, 'a/b')).toEqual(row);

@@ -75,6 +75,8 @@ export class AttemptResults {
     const { job, attempted, attempts } = done;
     const { outcome } = attempted;
     const { revision } = job;
+    // The withdrawal of the earlier environment has less to delete now.
+    if (attempted.isTakingOver && attempted.steps > 0) this.resumeWithdrawals();
     switch (outcome.kind) {
       case 'done':
         if (job.kind === 'deliver') this.#worker.scan.delivered(environment);

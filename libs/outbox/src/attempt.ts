@@ -1,6 +1,7 @@
 import {
   type Attempt,
   applyDeleteBrake,
+  type CustodyChange,
   type DeletionCounts,
   deletesOf,
   type Failure,
@@ -26,6 +27,7 @@ import { restampingSteps } from './lost-stamps.ts';
 import type { Drift } from './ports.ts';
 import { countWrites, rateLimitedOutcome, rateLimitedPlan } from './rate-limited-plan.ts';
 import { type CloudProvider, TargetError, type WriteCalls } from './provider.ts';
+import { bindBeforeWithdrawal, replacementAdviceOf } from './sole-environment.ts';
 import { stayingVariablesOf, withStaying } from './staying-keys.ts';
 
 const stampMissing = {
@@ -56,6 +58,8 @@ export interface AttemptResult {
   readonly isBraked: boolean;
   /** Whether only the write rate of keys or a rollout delays the delivery. */
   readonly isDelayed: boolean;
+  /** Whether the environment had keys of another one to take over. */
+  readonly isTakingOver?: boolean;
   /** Whether a key stays until a person decides. */
   readonly needsPerson?: boolean;
   /** Number of steps that succeeded at the target. */
@@ -86,6 +90,8 @@ export async function attemptDelivery(
     /** Null: the target has no limit on the write rate of a key. */
     readonly keyWriteLimiter: KeyWriteLimiter | null;
     readonly attempt: Attempt;
+    /** See `ReportSink.record`. */
+    readonly record: (change: CustodyChange) => Promise<boolean>;
     /** Set in the second pass, after lost stamps were written again. */
     readonly isRestamped?: true;
   },
@@ -93,7 +99,6 @@ export async function attemptDelivery(
   const { calls, attempt, keyWriteLimiter } = run;
   const { provider, mirror } = context;
   const nothing = { isBraked: false, isDelayed: false, steps: 0, held: [] };
-  if (leavesTargetAlone(context, job)) return { ...nothing, outcome: { kind: 'done', status: synced } };
 
   let source: Source;
   let items: readonly PlanItem[];
@@ -101,10 +106,14 @@ export async function attemptDelivery(
   let restamping: readonly Step[];
   let staying: readonly VariableStatus[];
   let isBraked = false;
+  let isTakingOver: boolean;
   try {
+    await bindBeforeWithdrawal(context, environment, job, run);
+    if (leavesTargetAlone(context, job)) return { ...nothing, outcome: { kind: 'done', status: synced } };
     const comparison = await compareWithTarget(context, environment, job, calls);
     let { planned } = comparison;
     ({ source } = comparison.request);
+    isTakingOver = (comparison.request.yieldedKeys?.size ?? 0) > 0;
     if (planned.kind === 'plan' && mirror.definition.onDrift === 'import') {
       const imported = await importDrift(context, {
         environment,
@@ -128,7 +137,8 @@ export async function attemptDelivery(
     );
     const deletes = deletesOf(items);
     if (deletes > 0) {
-      items = applyDeleteBrake(items, await run.brake.counts(deletes));
+      const advice = job.kind === 'withdraw' ? replacementAdviceOf(context) : null;
+      items = applyDeleteBrake(items, await run.brake.counts(deletes), advice);
       isBraked = deletesOf(items) === 0;
     }
     restamping = restampingSteps(items, comparison.request, job);
@@ -164,6 +174,7 @@ export async function attemptDelivery(
     outcome,
     isBraked,
     isDelayed,
+    isTakingOver,
     needsPerson: items.some(({ hold }) => hold?.needsPerson),
     steps,
     plannedSteps: items.filter(({ step }) => step !== null).length,

@@ -21,7 +21,7 @@ import { canLoseStamps, unstampedKeysOf } from './lost-stamps.ts';
 import { yieldedKeysOf } from './precedence.ts';
 import { contentHash, type ReadCalls } from './provider.ts';
 import { renamedKeysOf } from './renamed-keys.ts';
-import { intrusionOf } from './sole-environment.ts';
+import { intrusionOf, replacedKeysOf } from './sole-environment.ts';
 import { inStoredForm, withoutExposure } from './stored-form.ts';
 import { withoutWithheld } from './withheld-keys.ts';
 
@@ -79,7 +79,10 @@ async function planRequestOf(context: DeliveryContext, environment: string, job:
     writer,
     unstampedKeys: await unstampedKeysOf(context, environment, job, observed.keys),
     // A scan must not replace an object that programs may use. A change of the protected environment or a retry does.
-    ...(job.cause === 'due' && { yieldedKeys: yieldedKeysOf(observed.keys, writer, job.protections) }),
+    yieldedKeys: new Set([
+      ...(job.cause === 'due' ? yieldedKeysOf(observed.keys, writer, job.protections) : []),
+      ...(await replacedKeysOf(context, writer, observed)),
+    ]),
     ...(mirror.home
       ? { followsHome: true, isInherited: job.isInherited }
       : { ownerlessKeys: await ownerlessKeysOf(context, writer, observed.keys) }),
@@ -107,7 +110,7 @@ async function planRequestOf(context: DeliveryContext, environment: string, job:
       ({ key, content }) => (content.kind === 'value' && content.hash !== adopted.get(key)?.valueHash && adopted.get(key)) || [],
     ),
   );
-  const intrusion = await intrusionOf(context, writer, { job, keys: observed.keys }, calls);
+  const intrusion = await intrusionOf(context, writer, { job, observed }, calls);
   const forbidden =
     (await prohibitionOf(context, environment, job, observed)) ?? (intrusion === null ? null : { reason: intrusion });
   return {

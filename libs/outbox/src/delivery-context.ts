@@ -6,6 +6,7 @@ import type { DeliverySnapshot, MirrorRecord } from './ports.ts';
 import { Precedence } from './precedence.ts';
 import { type CloudProvider, type KeyedHash, type ProviderContext, TargetError } from './provider.ts';
 import { SnapshotQueue } from './snapshot-queue.ts';
+import { replaces } from './sole-environment.ts';
 import type { OutboxWorkerOptions } from './worker-options.ts';
 
 /** Opens the target of a mirror. The caller closes the provider. Throws {@link TargetError} if the options are not valid. */
@@ -29,8 +30,9 @@ export function openDeliveryContext(options: OutboxWorkerOptions, mirror: Mirror
   };
   // Each delivery begins with a snapshot, so the protections need no read of their own.
   let protections: readonly ProtectedScope[] = [];
-  const outranks: ProviderContext['outranks'] = (environment, other) =>
-    precedence.outranks(environment, other, protections).catch(unavailable);
+  const outranks: ProviderContext['outranks'] = async (environment, other) =>
+    (await precedence.outranks(environment, other, protections).catch(unavailable)) ||
+    (await replaces({ snapshots }, { ...owner, environment }, other).catch(unavailable));
   const provider = open(definition, { owner, hash, earlier, deliveredMs, definitionOf, deliveryOf, outranks });
   const openOther = (other: MirrorDefinition): CloudProvider | null => {
     try {

@@ -140,7 +140,7 @@ type JobHead = Pick<
   | 'restore'
 >;
 
-export async function snapshotOf(context: DeliveryContext, environment: string): Promise<DeliverySnapshot> {
+export async function snapshotOf(context: Pick<DeliveryContext, 'snapshots'>, environment: string): Promise<DeliverySnapshot> {
   try {
     return await context.snapshots.snapshot(environment);
   } catch (cause) {

@@ -33,15 +33,28 @@ export const givingWay: LiveStatus = {
 };
 
 /** A call that hangs can still succeed. No other delivery of the environment starts before it ends. */
-export function hangingStatus({ mirror, provider }: DeliveryContext, { kind, forMs, attempt }: HangingCall, failedCount: number): LiveStatus {
+export function hangingStatus(
+  { mirror, provider }: DeliveryContext,
+  { kind, forMs, attempt }: HangingCall,
+  failedCount: number,
+): LiveStatus {
   const reason =
     `a ${kind} call to ${mirror.definition.targetKey} hangs. Its time limit is ${provider.limits.callMsMax} ms, and it started ` +
     `${Math.round(forMs / 1_000)} s ago. The delivery continues when the call ends. Check whether the target responds`;
-  return { status: statusOfAll('TARGET_ERROR', reason), attempts: Math.max(attempt, failedCount), nextAttemptInMs: 0, hangsForMs: forMs };
+  return {
+    status: statusOfAll('TARGET_ERROR', reason),
+    attempts: Math.max(attempt, failedCount),
+    nextAttemptInMs: 0,
+    hangsForMs: forMs,
+  };
 }
 
 /** The status of a pending environment after a failure. Clients take an error without a next attempt for a dead letter. */
-export function pendingAfter(failure: DeliveryStatus, attempts: number, { paused }: Pick<MirrorDefinition, 'paused'>): LiveStatus {
+export function pendingAfter(
+  failure: DeliveryStatus,
+  attempts: number,
+  { paused }: Pick<MirrorDefinition, 'paused'>,
+): LiveStatus {
   if (paused) return { status: statusOfAll('PENDING', failure.reason), attempts, nextAttemptInMs: null };
   return { status: failure, attempts, nextAttemptInMs: 0 };
 }

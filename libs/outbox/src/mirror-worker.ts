@@ -1,4 +1,12 @@
-import { applyDeleteBrake, deletesOf, isError, type Plan, renewingIntervalMsOf, scanIntervalMsOf, statusOfAll } from '@env-cli/mirroring';
+import {
+  applyDeleteBrake,
+  deletesOf,
+  isError,
+  type Plan,
+  renewingIntervalMsOf,
+  scanIntervalMsOf,
+  statusOfAll,
+} from '@env-cli/mirroring';
 
 import { AttemptResults, type FinishedAttempt } from './attempt-results.ts';
 import { attemptDelivery } from './attempt.ts';
@@ -202,7 +210,9 @@ export class MirrorWorker {
     if (due === 'withdraw' && holding !== null) return { status: holding, attempts: 1, nextAttemptInMs: null };
     if (due === null) {
       if (this.#repairing.has(environment)) return { status: failure?.status ?? comparing, attempts, nextAttemptInMs: 0 };
-      return failure === undefined || failure.kind === 'retry' ? null : { status: failure.status, attempts, nextAttemptInMs: null };
+      return failure === undefined || failure.kind === 'retry'
+        ? null
+        : { status: failure.status, attempts, nextAttemptInMs: null };
     }
     if (failure?.kind === 'retry' || (failure !== undefined && isError(failure.status)))
       return pendingAfter(failure.status, attempts, this.mirror.definition);
@@ -325,7 +335,7 @@ export class MirrorWorker {
 
   /** Null if nothing was pending. The result contains no values. */
   async #attempt(environment: string, earlier: PendingRetry | null, active: ActiveDelivery): Promise<FinishedAttempt | null> {
-    const { budget, failures, host, limits, schedule } = this.#options;
+    const { budget, failures, host, limits, record, schedule } = this.#options;
     let job: Job | null = null;
     try {
       job = await jobOf(this.#options, environment);
@@ -354,7 +364,13 @@ export class MirrorWorker {
     const attempt = { number: attempts, random: host.random(), policy: limits.retry };
     try {
       const calls = this.#calls.forAttempt(environment, attempts);
-      const run = { calls, brake: this.#brake.portFor(environment, job), keyWriteLimiter: this.#keyWriteLimiter, attempt };
+      const run = {
+        calls,
+        brake: this.#brake.portFor(environment, job),
+        keyWriteLimiter: this.#keyWriteLimiter,
+        attempt,
+        record,
+      };
       const context = this.#overwrites.has(environment) ? overwriting(this.#options) : this.#options;
       const attempted = await attemptDelivery(context, environment, job, run);
       for (const listener of this.#deletionListeners) for (const key of attempted.deletedKeys ?? []) listener(environment, key);

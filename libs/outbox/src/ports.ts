@@ -7,6 +7,7 @@ import type {
   ProtectedScope,
   RestoreFacts,
   Stamp,
+  StoredBinding,
   VariableRefusal,
 } from '@env-cli/mirroring';
 
@@ -121,6 +122,8 @@ export interface DeliverySnapshot {
   readonly restore?: RestoreFacts;
   /** Set if objects at the target would be abandoned, and the cluster does not know of any. */
   readonly isUnrecorded?: boolean;
+  /** The environment that the place of the mirror is kept for. Null: there is none. Absent: the feature level is too low to store one. */
+  readonly binding?: StoredBinding | null;
   /** The definition in this snapshot. A worker with another one is about to be replaced, and must not deliver. */
   readonly definition?: MirrorDefinition;
   /** The protections of all namespaces. Absent: there are none. */
@@ -180,7 +183,7 @@ export interface ReportSink {
    * the next attempt finds the target up to date. The state machine ignores reports of earlier terms.
    */
   propose(term: number, reports: readonly DeliveryReport[]): Promise<void>;
-  /** Records that a mirror cannot update objects at its target. Resolves with false if that is not possible now. */
+  /** Records that a mirror cannot update objects at its target, or that its place is kept for an environment. Resolves with false if that is not possible now. */
   record(mirror: MirrorRecord, change: CustodyChange): Promise<boolean>;
 }
 

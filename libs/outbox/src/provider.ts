@@ -133,7 +133,7 @@ export interface ProviderContext {
   readonly definitionOf?: (mirror: string) => Promise<MirrorDefinition | null>;
   /** What another mirror of the namespace has done with the newest revision of an environment. */
   readonly deliveryOf?: (mirror: string, environment: string) => Promise<OtherDelivery>;
-  /** Whether an environment can take variables from another one in a shared workload, because that one needs fewer approvals. */
+  /** Whether an environment can take variables from another one in a shared workload, because it replaces that one or needs more approvals. */
   readonly outranks?: (environment: string, other: Stamp) => Promise<boolean>;
 }
 

@@ -162,7 +162,7 @@ export class TargetCalls implements WriteCalls {
    * not responded to the attempt is probably down, and gets no second call unless the connection was lost.
    */
   async #read<T>(once: () => Promise<T>, hasResponded: boolean): Promise<T> {
-    for (let isRepeated = false; ; ) {
+    for (let isRepeated = false; ;) {
       try {
         return await once();
       } catch (error) {

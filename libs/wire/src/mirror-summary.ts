@@ -50,7 +50,7 @@ export function siteOf(
 }
 
 /**
- * The most urgent fact about a mirror. `stopped`: its owner lacks a right, or another cluster wrote to its target. `retrying`: a delivery, a
+ * The most urgent fact about a mirror. `deleting` comes first, because a repair then removes objects. `stopped`: its owner lacks a right, or another cluster wrote to its target. `retrying`: a delivery, a
  * comparison or a repair needs another attempt. `blocked`: a policy holds a delivery back. `unknown`: the status could not be read.
  */
 export type MirrorState =
@@ -105,15 +105,15 @@ interface ListedFacts {
 /** `status` is a page with the failed deliveries of the mirror. Only it shows attempts, repairs and scans. */
 export function mirrorStateOf(mirror: ListedFacts, status: MirrorsStatusResponse | undefined): MirrorState {
   const has = (state: DeliveryState): boolean => status?.environments.some((each) => each.state === state) === true;
+  if (mirror.deleting) return 'deleting';
   if (mirror.missingRight !== '' || mirror.fenced) return 'stopped';
   if (mirror.abandonedCount) return 'abandoned';
-  // During the deletion of a mirror, the pending withdrawals include the failed environments.
-  if (mirror.failedCount > 0 && !(mirror.deleting && mirror.pendingCount > 0)) return 'failed';
+  if (mirror.failedCount > 0) return 'failed';
   if (mirror.paused) return 'paused';
   if (has(DeliveryState.BLOCKED_BY_POLICY)) return 'blocked';
-  if (mirror.deleting) return 'deleting';
   if (mirror.standby) return 'standby';
-  if (status?.repairingCount || has(DeliveryState.TARGET_ERROR) || has(DeliveryState.INTERNAL_ERROR)) return 'retrying';
+  if (status?.repairingCount || status?.retryingCount || has(DeliveryState.TARGET_ERROR) || has(DeliveryState.INTERNAL_ERROR))
+    return 'retrying';
   if (mirror.pendingCount > 0) return 'pending';
   if (mirror.behind) return 'behind';
   if (status === undefined) return 'unknown';

@@ -92,4 +92,44 @@ describeWhere('the form for a kind of target that the member describes', chromiu
     await field(visitor, 'Target').selectOption('github-actions');
     expect(await field(visitor, 'Existing variables').inputValue()).toBe('refuse');
   });
+
+  test('a failing delivery keeps its error during the next attempt, and a stuck deletion is shown as a deletion', async () => {
+    const { mirrors, environments } = stage.admin;
+    await environments.create('blog/ci', { variables: { PORT: '80' } });
+    const repository = github.place('repos/acme/blog');
+    await mirrors.create({
+      name: 'blog',
+      prefix: 'blog/ci',
+      target: { provider: 'generic', kind: 'github-actions', options: { repository: 'acme/blog' } },
+    });
+    await mirrors.wait({ names: ['blog'], timeoutMs: 60_000 });
+    const released = Promise.withResolvers<undefined>();
+    let count = 0;
+    github.intercept = () => (++count <= 2 ? { status: 502 } : released.promise);
+    await environments.set('blog/ci', { PORT: '81' });
+    const visitor = await stage.person('/mirrors/blog');
+    await visitor.sees('1 retrying');
+    await visitor.page.getByText(/failed attempts, next at \d\d:/).waitFor();
+    await visitor.inspect('mirror-retrying');
+    github.intercept = null;
+    await visitor.push('Retry');
+    await visitor.page.getByRole('row', { name: /blog\/ci Delivered/ }).waitFor();
+    released.resolve(undefined);
+
+    github.token = 'another-token';
+    await mirrors.delete('blog');
+    await visitor.sees('As soon as the target allows it, it deletes the objects that it created for blog/ci.');
+    await visitor.page.getByRole('row', { name: /blog\/ci Deletion stuck/ }).waitFor();
+    await visitor.page.getByRole('button', { name: 'Retry deletion' }).waitFor();
+    await visitor.inspect('mirror-deletion-stuck');
+    await visitor.visit('/mirrors');
+    await visitor.sees('The mirror blog is being deleted.');
+    await visitor.inspect('mirrors-deletion-stuck');
+    await visitor.visit('/mirrors/blog');
+    await visitor.push('Leave objects');
+    await visitor.inspect('mirror-leave-objects');
+    await visitor.push('Delete mirror');
+    await visitor.sees('The mirror blog was deleted.');
+    expect(repository.entries()).toContainEqual(expect.objectContaining({ name: 'PORT', value: '81' }));
+  });
 });

@@ -164,7 +164,7 @@ const ministack = emulatorOrSkip('ministack');
     await command('create shop/other A=1 --wait mirrored');
   });
 
-  test('a created mirror without {environment} keeps its store for the first environment, until that one leaves', async () => {
+  test('a created mirror without {environment} keeps its store for the first environment, until its owner chooses another', async () => {
     const { command, values } = await storeWith('Key Vault', {});
     await command('mirror create m STORE --prefix shop/ --name-template {variable:kebab} --delete-brake 100');
     await command('create shop/prod A=1 --wait mirrored');
@@ -172,7 +172,9 @@ const ministack = emulatorOrSkip('ministack');
     expect(await command('set shop/dev B=2 --wait mirrored', 1)).toContain('delivers only shop/prod');
     expect(await values()).toEqual(['1']);
     await command('delete shop/prod --wait mirrored');
-    await command('set shop/dev B=3 --wait mirrored');
+    expect(await command('set shop/dev B=3 --wait mirrored', 1)).toContain('the target is bound to shop/prod');
+    await command('mirror bind m shop/dev');
+    await command('mirror wait m');
     expect(await values()).toEqual(['3']);
   });
 

@@ -9,7 +9,7 @@ export const hiddenMirror = '(hidden)';
 
 /** Describes why mirrors need an operator, and what to do. */
 export function formatStuckMirrors(stuck: readonly StuckMirror[]): string {
-  return stuck.map(formatStuckMirror).join(' ');
+  return stuck.flatMap((each) => [...(each.deletionNote ? [oneLine(each.deletionNote)] : []), formatStuckMirror(each)]).join(' ');
 }
 
 /** The warning of a planned move. */
@@ -20,13 +20,15 @@ export function formatStoppedMirrors(names: readonly string[]): string {
   );
 }
 
-function formatStuckMirror({ mirror, reason, environment, state, error, kept }: StuckMirror): string {
+function formatStuckMirror({ mirror, reason, environment, state, error, kept, deletionNote }: StuckMirror): string {
   if (mirror === hiddenMirror) return `A mirror that you cannot see needs an operator (${reason}). Ask an administrator.`;
   switch (reason) {
     case 'paused':
       return `Mirror ${mirror} is paused. To continue, run 'env-cli mirror resume ${shellWord(mirror)}'.`;
     case 'dead-letter': {
       const retry = `'env-cli mirror retry ${shellWord(mirror)}${environment === '' ? '' : ` ${shellWord(environment)}`}'`;
+      if (deletionNote && environment !== '')
+        return `It could not withdraw ${environment} (${state}): ${cell(error)}. To continue the deletion, fix the error, then run ${retry}.`;
       if (environment === '') {
         return `Mirror ${mirror} could not deliver an environment. Run 'env-cli mirror status ${shellWord(mirror)} --state dead-letter', fix the error, then run ${retry}.`;
       }

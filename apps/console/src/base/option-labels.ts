@@ -31,6 +31,7 @@ const adoptionTerms: Readonly<Record<string, string>> = {
 const commandTerms = [
   ['edit', '--request', 'a change request'],
   ['mirror update', '--prefix', '“Change” on the page of the mirror'],
+  ['mirror delete', '--abandon', '“Leave objects” on the page of the mirror'],
 ] as const;
 
 /** The labels of the options of targets, by the names of their flags. Only the member knows them. */

@@ -1,5 +1,5 @@
 import { type Mirror, WithdrawalPolicy } from '@env-cli/wire/messages';
-import { Pencil, Trash2 } from 'lucide-react';
+import { Pencil, Trash2, Unlink } from 'lucide-react';
 import { type ReactNode, useState } from 'react';
 import { useLocation } from 'wouter';
 
@@ -24,12 +24,20 @@ export function DefinitionButtons({ mirror }: { readonly mirror: Mirror }): Reac
   const blocked = useMissingRight()('mirror', `${mirror.prefix}*`);
   return (
     <>
-      <AdoptButton mirror={mirror} />
-      <Button icon={Pencil} blocked={blocked} onClick={() => openDialog(<MirrorDialog current={mirror} />)}>
-        Change
-      </Button>
-      <Button icon={Trash2} blocked={blocked} onClick={() => openDialog(<DeleteDialog mirror={mirror} />)}>
-        Delete
+      {!mirror.deleting && (
+        <>
+          <AdoptButton mirror={mirror} />
+          <Button icon={Pencil} blocked={blocked} onClick={() => openDialog(<MirrorDialog current={mirror} />)}>
+            Change
+          </Button>
+        </>
+      )}
+      <Button
+        icon={mirror.deleting ? Unlink : Trash2}
+        blocked={blocked}
+        onClick={() => openDialog(<DeleteDialog mirror={mirror} />)}
+      >
+        {mirror.deleting ? 'Leave objects' : 'Delete'}
       </Button>
     </>
   );
@@ -41,7 +49,7 @@ function DeleteDialog({ mirror }: { readonly mirror: Mirror }): ReactNode {
   const leaves = mirror.withdrawal === WithdrawalPolicy.LEAVE;
   // The programs of an adopted store also read the objects that the mirror has added.
   const hasAdopted = mirror.selector.split(/[,= ]/).includes(`mirror/${name}`);
-  const [way, setWay] = useState(hasAdopted ? 'release' : leaves ? 'abandon' : 'withdraw');
+  const [way, setWay] = useState(mirror.deleting ? 'abandon' : hasAdopted ? 'release' : leaves ? 'abandon' : 'withdraw');
   const request = { namespace, name, abandon: way === 'abandon', release: way === 'release' };
   return (
     <Dialog
@@ -63,7 +71,7 @@ function DeleteDialog({ mirror }: { readonly mirror: Mirror }): ReactNode {
         value={way}
         onChange={({ target }) => setWay(target.value)}
         choices={[
-          ...(leaves ? [] : [['withdraw', 'Delete those that it created'] as const]),
+          ...(leaves || mirror.deleting ? [] : [['withdraw', 'Delete those that it created'] as const]),
           ['release', 'Keep all, and remove the tags of env-cli'],
           ['abandon', 'Keep all, and do not call the target'],
         ]}

@@ -10,6 +10,7 @@ import { counted, formatNumber } from '../base/wording.ts';
 import { Age, Light, Tag } from '../controls/labels.tsx';
 import { Table } from '../controls/page.tsx';
 import { Empty, Loaded } from '../controls/states.tsx';
+import { Attempts } from './attempts.tsx';
 import { NewMirrorButton } from './mirror-dialog.tsx';
 import { useDeliveries, useMirrors } from './mirror-queries.ts';
 import { byUrgency, deliveryHealth, providerOf } from './mirror-state.ts';
@@ -83,7 +84,7 @@ export function DeliveryDetails({ delivery }: { readonly delivery: EnvironmentDe
       {drift.length > variablesShownMax && (
         <p className="note">Drift in {counted(drift.length - variablesShownMax, 'more variable')}</p>
       )}
-      {delivery.error !== '' && delivery.attempts > 0 && <small>{counted(delivery.attempts, 'attempt')}</small>}
+      <Attempts delivery={delivery} />
     </div>
   );
 }

@@ -1,4 +1,4 @@
-import { type Mirror, PlanAction } from '@env-cli/wire/messages';
+import { type Mirror, type MirrorsStatusResponse, PlanAction } from '@env-cli/wire/messages';
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { Ellipsis, FlaskConical, ListChecks, Pause, Play, RefreshCw, Wrench } from 'lucide-react';
 import type { ReactNode } from 'react';
@@ -30,12 +30,15 @@ const tones: Readonly<Record<number, Tone>> = {
 
 export function MirrorButtons({
   mirror,
+  status,
   look,
 }: {
   readonly mirror: Mirror;
+  readonly status: MirrorsStatusResponse | undefined;
   readonly look: 'small' | 'plain' | 'menu';
 }): ReactNode {
-  const { name, prefix, paused, failedCount } = mirror;
+  const { name, prefix, paused, failedCount, deleting } = mirror;
+  const retry = { title: deleting ? 'Retry deletion' : 'Retry', icon: RefreshCw, run: () => mutate('retry') };
   const blocked = useMissingRight()('mirror', `${prefix}*`);
   const { mutate } = useMutation({
     mutationFn: async (method: keyof typeof results) => {
@@ -46,7 +49,7 @@ export function MirrorButtons({
     onError: (error, method) => showFailure(`Cannot ${method} ${name}`, error),
   });
   const actions = [
-    ...(failedCount > 0n ? [{ title: 'Retry', icon: RefreshCw, run: () => mutate('retry') }] : []),
+    ...(failedCount > 0n || status?.retryingCount ? [retry] : []),
     { title: 'Test', icon: FlaskConical, run: () => openDialog(<TestDialog name={name} />) },
     { title: 'Plan', icon: ListChecks, run: () => openDialog(<PlanDialog name={name} />) },
     { title: 'Repair', icon: Wrench, run: () => openDialog(<RepairDialog mirror={mirror} />) },

@@ -16,7 +16,7 @@ import { DefinitionButtons } from './definition-buttons.tsx';
 import { DeliveryDetails } from './deliveries.tsx';
 import { Notes } from './forecast.tsx';
 import { MirrorButtons } from './mirror-buttons.tsx';
-import { LastDrift, ScanFailure } from './mirror-problems.tsx';
+import { DeletionNote, LastDrift, ScanFailure } from './mirror-problems.tsx';
 import { useChecked, useMirrors } from './mirror-queries.ts';
 import { TargetFacts } from './mirror-review.tsx';
 import { byUrgency, deliveryHealth, failedStates, providerOf, selectionOf } from './mirror-state.ts';
@@ -37,7 +37,7 @@ export function MirrorPage({ name }: { readonly name: string }): ReactNode {
   );
   const mirror = useMirrors(pollMs).data?.find((each) => each.name === name) ?? query.pages[0]?.mirror;
   const [status] = query.pages;
-  const [checked] = useChecked(mirror ? [mirror] : []);
+  const [checked] = useChecked(mirror ? [mirror] : [], status?.retryingCount);
   const cost = useCosts().data?.stores.find((store) => store.mirror === name);
   const rows = query.pages
     .flatMap((page) => page.environments)
@@ -50,6 +50,7 @@ export function MirrorPage({ name }: { readonly name: string }): ReactNode {
           facts={{
             State: <Light {...checked!.health} />,
             Pending: formatNumber(mirror.pendingCount),
+            Retrying: status !== undefined && status.retryingCount > 0n && formatNumber(status.retryingCount),
             Failed: formatNumber(mirror.failedCount),
             'Last drift': <LastDrift status={status} />,
             'Monthly cost': <Cost mirror={mirror} cost={cost} />,
@@ -57,6 +58,11 @@ export function MirrorPage({ name }: { readonly name: string }): ReactNode {
         />
       )}
       <Imitations />
+      {mirror?.deletionNote && (
+        <div className="section">
+          <DeletionNote mirror={mirror} />
+        </div>
+      )}
       {status?.scanError && (
         <div className="section">
           <ScanFailure status={status} />
@@ -116,7 +122,7 @@ export function MirrorPage({ name }: { readonly name: string }): ReactNode {
       actions={
         mirror && (
           <>
-            <MirrorButtons mirror={mirror} look="plain" />
+            <MirrorButtons mirror={mirror} status={status} look="plain" />
             <DefinitionButtons mirror={mirror} />
           </>
         )

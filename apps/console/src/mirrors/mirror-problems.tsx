@@ -6,6 +6,7 @@ import { Link } from 'wouter';
 import { withLabels } from '../base/option-labels.ts';
 import { Age, Light, Tag } from '../controls/labels.tsx';
 import { Callout } from '../controls/states.tsx';
+import { Attempts } from './attempts.tsx';
 import { MirrorButtons } from './mirror-buttons.tsx';
 import { useChecked } from './mirror-queries.ts';
 import { providerOf, selectionOf } from './mirror-state.ts';
@@ -13,15 +14,17 @@ import { providerOf, selectionOf } from './mirror-state.ts';
 /** The callouts of a mirror. Empty if it has no problem. */
 export function problemsOf(mirror: Mirror, status: MirrorsStatusResponse | undefined, cost?: StoreCost): ReactNode[] {
   const problems = [
+    mirror.deletionNote && <DeletionNote key="deletion" mirror={mirror} />,
     mirror.missingRight && (
       <Callout key="owner" tone="bad">
         The owner {mirror.owner} lacks a right: {mirror.missingRight}
       </Callout>
     ),
-    ...(status?.environments ?? []).map(({ environment, state, error }) => (
-      <Callout key={`/${environment}`} tone={state === DeliveryState.UNSYNCED ? 'warn' : 'bad'}>
-        <code className="name">{environment}</code>
-        <p>{withLabels(error)}</p>
+    ...(status?.environments ?? []).map((delivery) => (
+      <Callout key={`/${delivery.environment}`} tone={delivery.state === DeliveryState.UNSYNCED ? 'warn' : 'bad'}>
+        <code className="name">{delivery.environment}</code>
+        <p>{withLabels(delivery.error)}</p>
+        <Attempts delivery={delivery} />
       </Callout>
     )),
     status?.scanError && <ScanFailure key="scan" status={status} />,
@@ -33,6 +36,10 @@ export function problemsOf(mirror: Mirror, status: MirrorsStatusResponse | undef
       {cost.error}
     </Callout>,
   ];
+}
+
+export function DeletionNote({ mirror }: { readonly mirror: Mirror }): ReactNode {
+  return <Callout tone="warn">{withLabels(mirror.deletionNote)}</Callout>;
 }
 
 export function ScanFailure({ status }: { readonly status: MirrorsStatusResponse }): ReactNode {
@@ -85,7 +92,7 @@ export function MirrorCard({ mirror }: { readonly mirror: Mirror }): ReactNode {
           <p className="muted">{selectionOf(mirror)}</p>
         </div>
         <div className="line">
-          <MirrorButtons mirror={mirror} look="small" />
+          <MirrorButtons mirror={mirror} status={status} look="small" />
         </div>
       </div>
       {problemsOf(mirror, status)}

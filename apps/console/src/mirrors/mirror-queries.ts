@@ -39,11 +39,12 @@ export interface CheckedMirror {
   readonly health: Health;
 }
 
-export function useChecked(mirrors: readonly Mirror[]): CheckedMirror[] {
+/** A page that polls the status of its only mirror passes `retryingCount`. */
+export function useChecked(mirrors: readonly Mirror[], retryingCount = 0n): CheckedMirror[] {
   const results = useQueries({
     queries: mirrors.map(({ name, failedCount }) => ({
       // The filter scans deliveries, so it runs less often than the list, and when the number of failures changes.
-      queryKey: ['mirrors', name, 'problems', String(failedCount)],
+      queryKey: ['mirrors', name, 'problems', String(failedCount), String(retryingCount)],
       queryFn: () =>
         api.mirrors.status({
           namespace,

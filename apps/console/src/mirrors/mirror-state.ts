@@ -25,7 +25,7 @@ export interface Health {
   readonly children: string;
 }
 
-export const failedStates = [
+export const failedStates: DeliveryState[] = [
   DeliveryState.BLOCKED_BY_POLICY,
   DeliveryState.SOURCE_ERROR,
   DeliveryState.TARGET_ERROR,
@@ -58,20 +58,27 @@ export function mirrorHealth(mirror: Mirror): Health {
 /** Also knows the attempts, scans and repairs, which only the status contains. */
 export function checkedHealth(mirror: Mirror, status: MirrorsStatusResponse | undefined): Health {
   const state = mirrorStateOf(mirror, status);
+  if (state === 'deleting' && isStuck(mirror, status)) return { tone: 'bad', children: 'Deletion stuck' };
   const counts: Partial<Record<MirrorState, bigint>> = {
     abandoned: mirror.abandonedCount,
     failed: mirror.failedCount,
     pending: mirror.pendingCount,
-    retrying: status?.repairingCount ?? 0n,
+    retrying: status?.retryingCount || (status?.repairingCount ?? 0n),
   };
   const count = counts[state];
   const words = state === 'unknown' ? 'checking' : state.replace('-', ' ');
   return { tone: tones[state], children: count ? `${formatNumber(count)} ${words}` : capitalized(words) };
 }
 
+function isStuck({ failedCount, paused, fenced }: Mirror, status: MirrorsStatusResponse | undefined): boolean {
+  return failedCount > 0n || paused || fenced || Boolean(status?.retryingCount);
+}
+
 export function deliveryHealth(delivery: EnvironmentDelivery | undefined, mirror: Mirror): Health {
   if (delivery === undefined) return { tone: 'neutral', children: 'Checking' };
   const { state } = delivery;
+  if (mirror.deleting)
+    return failedStates.includes(state) ? { tone: 'bad', children: 'Deletion stuck' } : { tone: 'neutral', children: 'Deleting' };
   if (state === DeliveryState.SYNCED) return { tone: 'good', children: 'Delivered' };
   if (state === DeliveryState.UNSYNCED) return { tone: 'warn', children: 'Drift' };
   if (state !== DeliveryState.PENDING) return { tone: 'bad', children: capitalized(enumName(DeliveryState, state)) };

@@ -119,7 +119,7 @@ const columns: Readonly<Record<string, (row: Row) => ReactNode>> = {
       <Cost mirror={mirror} cost={cost} />
     </Link>
   ),
-  Actions: ({ mirror }) => <MirrorButtons mirror={mirror} look="menu" />,
+  Actions: ({ mirror, status }) => <MirrorButtons mirror={mirror} status={status} look="menu" />,
 };
 
 interface TotalsProps {

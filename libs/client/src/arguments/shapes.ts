@@ -1597,6 +1597,7 @@ export const methodSignatures = {
       },
     },
     takeBack: { rejects: true, parameters: { name: 'string', 'options?': callOptionsShape } },
+    bind: { rejects: true, parameters: { name: 'string', environment: 'string', 'options?': callOptionsShape } },
     forget: { rejects: true, parameters: { name: 'string', 'options?': callOptionsShape } },
     pause: { rejects: true, parameters: { name: 'string', 'options?': callOptionsShape } },
     resume: { rejects: true, parameters: { name: 'string', 'options?': callOptionsShape } },

@@ -127,6 +127,7 @@ async function rowOf(calls: Calls, listed: Mirror, kinds: readonly KindSite[], b
   const driftTime = status?.lastDriftTime ?? status?.noDriftSinceTime;
   const problems = [
     error && `the status could not be read: ${error.message}`,
+    mirror.deletionNote,
     mirror.missingRight,
     mirror.fenced && 'another cluster wrote to its target',
     ...(status?.environments ?? []).map(deliveryOf).map((each) => `${each.environment}: ${each.error || each.state}`),

@@ -102,6 +102,8 @@ export interface Mirror extends Required<Omit<MirrorDefinition, 'regions' | 'ado
   readonly modifyRevision: number;
   /** The mirror is being deleted: it selects no environments and disappears when its keys are removed. */
   readonly deleting: boolean;
+  /** During the deletion: what the mirror will still do at the target, and how to leave the objects. */
+  readonly deletionNote?: string;
   /** Deliveries are paused until `resume`. */
   readonly paused: boolean;
   /** Number of environments that the mirror still has to deliver or remove. */
@@ -141,9 +143,9 @@ export interface EnvironmentDelivery {
   readonly kept?: KeptCause;
   /** What the target does with the delivered revision, such as the workloads that run it. Can be empty. */
   readonly note: string;
-  /** Number of attempts to deliver the pending revision. */
+  /** Number of failed attempts since the last successful one, as far as the present leader has made them. */
   readonly attempts: number;
-  /** Time of the next attempt; null if none is scheduled. */
+  /** Time of the next attempt, or the present time while one runs; null if none is scheduled. */
   readonly nextAttemptTime: Date | null;
   /** The variables that the leader has checked. */
   readonly variables: readonly {
@@ -185,6 +187,8 @@ export interface StuckMirror {
   readonly state: DeliveryState;
   /** The cause. Never contains a value. */
   readonly error: string;
+  /** Set if the mirror is being deleted. It says what follows when the cause is fixed. */
+  readonly deletionNote?: string;
 }
 
 /** What a delivery would do with a key at the target. */
@@ -281,6 +285,7 @@ export function mirrorOf(mirror: WireMirror): Mirror {
     createRevision: numberOf(mirror.createRevision),
     modifyRevision: numberOf(mirror.modifyRevision),
     deleting: mirror.deleting,
+    ...(mirror.deletionNote !== '' && { deletionNote: mirror.deletionNote }),
     paused: mirror.paused,
     pendingCount: numberOf(mirror.pendingCount),
     failedCount: numberOf(mirror.failedCount),
@@ -370,13 +375,14 @@ const stuckReasons: Readonly<Record<number, StuckMirror['reason']>> = {
 };
 
 export function stuckMirrorOf(stuck: WireStuckMirror): StuckMirror {
-  const { mirror, reason, environment, state, error } = stuck;
+  const { mirror, reason, environment, state, error, deletionNote } = stuck;
   const shown: StuckMirror = {
     mirror,
     reason: stuckReasons[reason] ?? 'unknown',
     environment,
     state: stateNames[state] ?? 'unknown',
     error,
+    ...(deletionNote !== '' && { deletionNote }),
   };
   const { kept } = keptOf(stuck);
   // Programs print the answer to a write as it is, and that output must stay the same.

@@ -87,6 +87,8 @@ export interface MirrorStatusPage extends Page<EnvironmentDelivery> {
   readonly monthlyCostUsd?: number;
   /** Number of delivered environments whose comparison or repair needs another attempt. Absent for 0. */
   readonly repairingCount?: number;
+  /** Number of environments whose last attempt failed, and that get another one. Absent for 0. */
+  readonly retryingCount?: number;
   /** Set if the last scan failed. */
   readonly scanFailure?: { readonly error: string; readonly time: Date };
   /** When the present leader last found drift. Absent without the right to read all that the mirror can select. */
@@ -239,6 +241,7 @@ export class Mirrors {
         deliveredRevision: numberOf(response.deliveredRevision),
         ...(response.monthlyCostUsd !== undefined && { monthlyCostUsd: response.monthlyCostUsd }),
         ...(response.repairingCount > 0n && { repairingCount: numberOf(response.repairingCount) }),
+        ...(response.retryingCount > 0n && { retryingCount: numberOf(response.retryingCount) }),
         ...(response.scanError !== '' && { scanFailure: { error: response.scanError, time: dateOf(response.scanErrorTime) } }),
         ...(response.lastDriftTime && { lastDriftTime: dateOf(response.lastDriftTime) }),
         ...(response.noDriftSinceTime && { noDriftSinceTime: dateOf(response.noDriftSinceTime) }),
@@ -305,7 +308,7 @@ export class Mirrors {
     return mirrorTestOf(await this.#calls.unary(Service.method.test, request, bounds, idempotent));
   }
 
-  /** Repeats permanently failed deliveries of one environment or of the whole mirror. `changed` is false if there were none. */
+  /** Tries the failed deliveries of one environment or of the whole mirror at once. `changed` is false if there were none. */
   async retry(
     name: string,
     options: CallOptions & { readonly environment?: string } = {},
@@ -319,13 +322,27 @@ export class Mirrors {
     return await this.#retry({ name, takeBack: true }, options);
   }
 
+  /**
+   * Gives a target whose names contain no environment, such as a repository, to an environment. It takes over the objects of the one that has
+   * left the mirror. Needs feature level 9.
+   */
+  async bind(
+    name: string,
+    environment: string,
+    options: CallOptions = {},
+  ): Promise<{ readonly header: Header; readonly changed: boolean }> {
+    return await this.#retry({ name, environment, bind: true }, options);
+  }
+
   /** Stops reporting abandoned environments. Their objects stay at the target. `changed` is false if there were none. */
   async forget(name: string, options: CallOptions = {}): Promise<{ readonly header: Header; readonly changed: boolean }> {
     return await this.#retry({ name, forgetAbandoned: true }, options);
   }
 
   async #retry(
-    fields: { readonly name: string; readonly environment?: string; readonly takeBack?: true; readonly forgetAbandoned?: true },
+    fields: { readonly name: string; readonly environment?: string } & Partial<
+      Record<'takeBack' | 'forgetAbandoned' | 'bind', true>
+    >,
     options: CallOptions,
   ): Promise<{ readonly header: Header; readonly changed: boolean }> {
     const request = create(MirrorsRetryRequestSchema, { namespace: this.#calls.namespace(options), ...fields });

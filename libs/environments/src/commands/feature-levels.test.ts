@@ -40,11 +40,18 @@ describe('the feature level of a command', () => {
           put: [],
           write: {},
           event: { kind: '' },
+          change: { kind: '' },
         } as unknown as CommandBody),
       );
     expect(levels.slice(0, kindsOfLevel1)).toEqual(Array.from({ length: kindsOfLevel1 }, () => 1));
     for (const level of levels.slice(kindsOfLevel1)) expect(level).toBeGreaterThan(1);
     expect([Math.max(...levels), featureLevelMax]).toEqual([5, 9]);
+  });
+
+  test('the binding of a mirror needs feature level 9', () => {
+    expect(
+      commandLevel({ kind: 'change-custody', mirror: 'm', change: { kind: 'bind', environment: 'a', isChosen: true } }),
+    ).toBe(9);
   });
 
   test('a mirror that writes env files needs feature level 3', () => {

@@ -1,6 +1,7 @@
 import { type AccessEdit, isPersonEdit, peopleLevel } from '@env-cli/access';
 import {
   adoptionLevel,
+  bindingLevel,
   choicesLevel,
   leadingSlashLevel,
   type MirrorDefinition,
@@ -117,6 +118,7 @@ export function commandLevel(body: CommandBody): number {
   if ((body.kind === 'reseal' && body.row !== undefined) || (body.kind === 'mark-resealed' && body.round)) return returnsLevel;
   if (body.kind === 'submit-request' && body.write.options?.isPermanent) return returnsLevel;
   if ('credential' in body || (body.kind === 'run-request' && body.isEnded)) return trackedRequestsLevel;
+  if (body.kind === 'change-custody' && body.change.kind === 'bind') return bindingLevel;
   if (body.kind === 'delete-mirror' && body.release) return adoptionLevel;
   if (body.kind === 'change-regions' && (body.event.kind.endsWith('-reservation') || containsFailover(body.event)))
     return correctionsLevel;

@@ -157,6 +157,7 @@ function changeOf(body: DefinitionBody): MirrorChange | null {
     case 'pause-mirror':
       return body.paused ? { kind: 'pause' } : null;
     case 'change-custody':
+      if (body.change.kind === 'bind') return body.change.isChosen ? { kind: 'bind' } : null;
       return body.change.kind === 'take-back' || body.change.kind === 'forget' ? { kind: body.change.kind } : null;
     case 'create-mirror':
     case 'retry-mirror':

@@ -41,6 +41,22 @@ test.each([
   expect([member.apply(update(after)).kind, hasAlarm(member)]).toEqual(['applied', isRaised]);
 });
 
+test('the choice of another environment raises the alarm, and a binding by the worker neither does that nor replaces the choice', () => {
+  const member = memberWith(['p/a'], {}, 9);
+  const bind = (environment: string, replaces?: string) => {
+    const change = {
+      kind: 'bind',
+      environment,
+      isChosen: replaces === undefined,
+      ...(replaces !== undefined && { replaces }),
+    } as const;
+    return [member.apply({ kind: 'change-custody', mirror: 'm', change }).kind, hasAlarm(member)];
+  };
+  expect(bind('p/a', '')).toEqual(['applied', false]);
+  expect(bind('q/b')).toEqual(['applied', true]);
+  expect(bind('p/a', 'p/a')).toEqual(['unchanged', true]);
+});
+
 test.each([
   ['p/', true],
   ['q/', false],

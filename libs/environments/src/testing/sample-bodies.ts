@@ -319,6 +319,12 @@ export const sampleBodies: Readonly<Record<string, CommandBody>> = {
   'change-custody, abandon': { kind: 'change-custody', mirror: 'm', change: { kind: 'abandon', environment: 'a/b' } },
   'change-custody, take-back': { kind: 'change-custody', mirror: 'm', change: { kind: 'take-back', epoch: 300 } },
   'change-custody, forget': { kind: 'change-custody', mirror: 'm', change: { kind: 'forget' } },
+  'change-custody, bind': { kind: 'change-custody', mirror: 'm', change: { kind: 'bind', environment: 'a/b', isChosen: true } },
+  'change-custody, bind by the worker': {
+    kind: 'change-custody',
+    mirror: 'm',
+    change: { kind: 'bind', environment: 'a/b', isChosen: false, replaces: '' },
+  },
   'write, emergency and temporary': {
     kind: 'write',
     conditions: [],

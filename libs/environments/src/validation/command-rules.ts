@@ -123,7 +123,7 @@ function refusalOfBody(body: CommandBody, bytes: number, limits: Limits): Refusa
     case 'change-custody':
       return (
         at('mirror', validateMirrorName(body.mirror)) ??
-        at('environment', body.change.kind === 'abandon' ? validateEnvironmentName(body.change.environment, limits) : null)
+        at('environment', 'environment' in body.change ? validateEnvironmentName(body.change.environment, limits) : null)
       );
     case 'retry-mirror':
       return (

@@ -10,6 +10,7 @@ import {
   reportedContentOf,
   scopesOver,
   type Stamp,
+  type StoredBinding,
   type VariableRefusal,
 } from '@env-cli/mirroring';
 import { decodeUtf8, encodeUtf8 } from '@env-cli/support';
@@ -62,6 +63,7 @@ export class FakeCluster implements OutboxSource, ReportSink, ImportSink {
   readonly #history = new Map<string, Map<number, Readonly<Record<string, string>>>>();
   readonly #due = new Map<number, Map<string, DueRow>>();
   readonly #held = new Map<number, Map<string, HeldRow>>();
+  readonly #bindings = new Map<number, StoredBinding>();
   readonly #deliveredMs = new Map<string, number>();
   /** The last reports by mirror and environment, as the state machine stores them. */
   readonly #rows = new Map<string, DeliveryRow>();
@@ -115,6 +117,12 @@ export class FakeCluster implements OutboxSource, ReportSink, ImportSink {
     this.#changed();
   }
 
+  /** Chooses the environment of a place whose names contain none. */
+  bind(id: number, environment: string): void {
+    this.#bindings.set(id, { environment, isChosen: true, revision: this.revision });
+    this.define(id, this.#mirrors.get(id)!.definition);
+  }
+
   takeBack(id: number, takenEpoch: number): void {
     this.#mirrors.set(id, { ...this.#mirrors.get(id)!, takenEpoch });
     this.#changed();
@@ -140,7 +148,7 @@ export class FakeCluster implements OutboxSource, ReportSink, ImportSink {
   /** Deletes a mirror without withdrawals. */
   abandon(id: number): void {
     for (const environment of this.#held.get(id)!.keys()) this.#rows.delete(`${id}/${environment}`);
-    for (const table of [this.#mirrors, this.#due, this.#held]) table.delete(id);
+    for (const table of [this.#mirrors, this.#due, this.#held, this.#bindings]) table.delete(id);
     this.#changed();
   }
 
@@ -217,6 +225,7 @@ export class FakeCluster implements OutboxSource, ReportSink, ImportSink {
       ...this.#snapshot(mirror, environment),
       ...(definition && { definition }),
       protections: this.#protections,
+      binding: this.#bindings.get(mirror) ?? null,
     }));
   }
 
@@ -318,8 +327,10 @@ export class FakeCluster implements OutboxSource, ReportSink, ImportSink {
     this.#changed();
   }
 
-  record(_mirror: MirrorRecord, change: CustodyChange): Promise<boolean> {
+  record({ id }: MirrorRecord, change: CustodyChange): Promise<boolean> {
     this.custodyChanges.push(change);
+    if (change.kind === 'bind' && change.replaces === (this.#bindings.get(id)?.environment ?? ''))
+      this.#bindings.set(id, { ...change, revision: this.revision });
     return Promise.resolve(true);
   }
 

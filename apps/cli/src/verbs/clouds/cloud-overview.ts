@@ -93,6 +93,7 @@ function formatState({ state, failedCount, pendingCount, paused }: MirrorOvervie
   if (state === 'delivered') return style.green(state);
   if (state === 'standby') return state;
   if (state === 'failed') return `${style.red(`${failedCount} failed`)}${paused ? `, ${style.yellow('paused')}` : ''}`;
+  if (state === 'deleting' && failedCount > 0) return style.red(`deleting, ${failedCount} failed`);
   if (['stopped', 'abandoned', 'blocked'].includes(state)) return style.red(state);
   return style.yellow(state === 'pending' ? `${pendingCount} pending` : state.replace('-', ' '));
 }

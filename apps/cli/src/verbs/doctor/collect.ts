@@ -207,18 +207,19 @@ async function errorsOf(client: Client, mirror: Mirror, call: CallOptions): Prom
   const states = ['source-error', 'target-error', 'internal-error', 'unsynced', 'blocked-by-policy'] as const;
   // A filter lets the leader search all deliveries.
   const filter = isRetrying || failedCount > 0 ? { states } : { pageSize: 1 };
-  let [retryError, failure, scanError] = ['', '', ''];
+  let [retryError, retryAttempts, failure, scanError] = ['', 0, '', ''];
   try {
     for await (const { items, scanFailure } of client.mirrors.status(name, { ...call, namespace, ...filter }).pages()) {
       const others = items.filter((delivery) => lostChangesIn(delivery) === null);
       const found = mirrorErrorsIn(mirror, others, scanFailure?.error ?? '');
-      [retryError, failure, scanError] = [retryError || found.retryError, failure || found.failure, found.scanError];
+      if (retryError === '') ({ retryError, retryAttempts } = found);
+      [failure, scanError] = [failure || found.failure, found.scanError];
       if ((retryError !== '' || !isRetrying) && (failure !== '' || failedCount === 0)) break;
     }
   } catch (error) {
     if (!(error instanceof EnvCliError) || error.reason !== 'MIRROR_NOT_FOUND') throw error;
   }
-  return { retryError, failure, scanError };
+  return { retryError, retryAttempts, failure, scanError };
 }
 
 async function see<T>(work: () => Promise<T>): Promise<Seen<T>> {

@@ -165,10 +165,22 @@ export function addMirrorVerbs(program: Command, state: ProgramState): void {
     await (flags.dryRun === true ? deletion.previewDeletion : deletion.remove)(invocation, one(0), flags);
   });
 
-  const retry = mirror.command('retry <name> [environment]').description('Retry deliveries that failed permanently');
+  const retry = mirror.command('retry <name> [environment]').description('Try failed deliveries again at once');
   addExamples(addOutputOption(retry), ['env-cli mirror retry files', 'env-cli mirror retry files payments/prod']);
   setAction(retry, state, async (invocation, { one, optional }) => {
     await (await import('./mirror.ts')).retry(invocation, one(0), optional(1));
+  });
+
+  const bind = mirror
+    .command('bind <name> <environment>')
+    .description('Choose the environment for a target that holds only one, after the earlier one has left');
+  addExamples(
+    addOutputOption(bind),
+    ['env-cli mirror bind ci shop/production'],
+    'The values of this environment replace those of the earlier one at the target.',
+  );
+  setAction(bind, state, async (invocation, { one }) => {
+    await (await import('./mirror.ts')).bind(invocation, one(0), one(1));
   });
 
   const takeBack = mirror.command('take-back <name>').description('Take the target back from a restored cluster');

@@ -135,16 +135,19 @@ async function awaitDeletion({ io, settings }: Invocation, client: Client, name:
     };
   }
   if (mirror?.deleting !== true) return null;
-  const { paused, pendingCount, failedCount } = mirror;
+  const { paused, pendingCount, failedCount, deletionNote } = mirror;
+  const note = deletionNote ? `\n${oneLine(deletionNote)}` : '';
   if (paused && !abandon)
-    return { exitCode: exitCodes.refused, text: `is not deleted yet, because it is paused. Run ${command('resume')}.` };
+    return { exitCode: exitCodes.refused, text: `is not deleted yet, because it is paused. Run ${command('resume')}.${note}` };
   if (pendingCount > 0 || failedCount === 0 || abandon) {
     const pending = `${formatCount(pendingCount, 'environment')} pending`;
     return {
       exitCode: exitCodes.unavailable,
-      text: `is not deleted yet: ${pending}. To see the progress and errors, run ${command('status')}.`,
+      text: `is not deleted yet: ${pending}. To see the progress and errors, run ${command('status')}.${note}`,
     };
   }
-  const next = `Fix the errors that ${command('status')} shows, and run ${command('retry')}.\nTo leave the remaining objects, run ${command('delete', ' --abandon')}.${release ? '' : ' In a store, --release also removes their tags.'}`;
+  // Members before 0.9.0 have no note.
+  const leave = note || `\nTo leave the remaining objects, run ${command('delete', ' --abandon')}.`;
+  const next = `Fix the errors that ${command('status')} shows, and run ${command('retry')}.${leave}${release ? '' : ' In a store, --release also removes their tags.'}`;
   return { exitCode: exitCodes.refused, text: `is not deleted yet: ${formatCount(failedCount, 'environment')} failed. ${next}` };
 }

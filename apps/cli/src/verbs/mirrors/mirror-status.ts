@@ -6,7 +6,7 @@ import { printData, printMessage } from '../../output/io.ts';
 import { PagedData } from '../../output/paged-data.ts';
 import type { Style } from '../../output/style.ts';
 import { cell, TableWriter, type Column } from '../../output/table.ts';
-import { formatCount, formatTime } from '../../output/text.ts';
+import { formatCount, formatTime, oneLine } from '../../output/text.ts';
 import { afterImportAdvice } from '../../mirrors/stuck-mirrors.ts';
 
 const statusColumns: readonly Column[] = [
@@ -54,7 +54,8 @@ export async function status(
     }
   });
   if (data !== null) return await printData(invocation.io, await data.formatEnd());
-  const { failedCount, paused, missingRight, scanFailure, notes = [] } = totals!;
+  const { failedCount, paused, missingRight, scanFailure, deletionNote, retryingCount, notes = [] } = totals!;
+  if (deletionNote) await printMessage(invocation.io, oneLine(deletionNote));
   for (const note of notes) await printMessage(invocation.io, cell(note));
   if (scanFailure)
     await printMessage(invocation.io, `The last scan failed at ${formatTime(scanFailure.time)}: ${cell(scanFailure.error)}`);
@@ -74,13 +75,18 @@ export async function status(
   }
   if (failedCount > drifted) {
     const them = failedCount === 1 ? 'the failed environment' : 'the failed environments';
-    await printMessage(invocation.io, `Fix the errors in the column ERROR, then run 'env-cli mirror retry ${shellWord(name)}'.`);
+    const fix = totals!.deleting ? 'To continue the deletion, fix' : 'Fix';
+    await printMessage(
+      invocation.io,
+      `${fix} the errors in the column ERROR, then run 'env-cli mirror retry ${shellWord(name)}'.`,
+    );
     if (pages > 1 && states.length === 0)
       await printMessage(
         invocation.io,
         `To list only ${them}, run 'env-cli mirror status ${shellWord(name)} --state dead-letter'.`,
       );
-  }
+  } else if (retryingCount)
+    await printMessage(invocation.io, `To try again at once, run 'env-cli mirror retry ${shellWord(name)}'.`);
   if (missingRight !== '') {
     const owned = `Give the owner this right, or run 'env-cli mirror update ${shellWord(name)} --own' to become the owner.`;
     await printMessage(invocation.io, `The mirror delivers nothing, because ${cell(missingRight)}. ${owned}`);
@@ -97,8 +103,8 @@ async function printSummary({ io }: Invocation, name: string, summary: string): 
 
 interface Totals
   extends
-    Pick<Mirror, 'abandonedCount' | 'fenced' | 'behind'>,
-    Pick<MirrorStatusPage, 'repairingCount' | 'scanFailure' | 'notes'> {
+    Pick<Mirror, 'abandonedCount' | 'fenced' | 'behind' | 'deletionNote'>,
+    Pick<MirrorStatusPage, 'repairingCount' | 'retryingCount' | 'scanFailure' | 'notes'> {
   readonly pendingCount: number;
   readonly failedCount: number;
   readonly deliveredRevision: number;
@@ -107,8 +113,9 @@ interface Totals
   readonly missingRight: string;
 }
 
-function totalsOf({ pendingCount, deliveredRevision, mirror, repairingCount, scanFailure, notes }: MirrorStatusPage): Totals {
-  const { deleting, paused, missingRight, abandonedCount, fenced, behind } = mirror;
+function totalsOf(page: MirrorStatusPage): Totals {
+  const { pendingCount, deliveredRevision, mirror, repairingCount, retryingCount, scanFailure, notes } = page;
+  const { deleting, deletionNote, paused, missingRight, abandonedCount, fenced, behind } = mirror;
   // During the deletion of a mirror, the pending withdrawals include the failed environments.
   const failedCount = deleting && pendingCount > 0 ? 0 : mirror.failedCount;
   const obstacles = { ...(abandonedCount && { abandonedCount }), ...(fenced && { fenced }), ...(behind && { behind }) };
@@ -122,19 +129,22 @@ function totalsOf({ pendingCount, deliveredRevision, mirror, repairingCount, sca
     missingRight,
     ...obstacles,
     ...scans,
+    ...(retryingCount && { retryingCount }),
+    ...(deletionNote && { deletionNote }),
     ...(notes && { notes }),
   };
 }
 
 /** Summarizes the state of a mirror. The summary contains a revision only if the mirror has delivered one. */
 function summaryOf(
-  { pendingCount, failedCount, deliveredRevision, deleting, repairingCount }: Totals,
+  { pendingCount, failedCount, deliveredRevision, deleting, repairingCount, retryingCount }: Totals,
   { items, nextPageToken, mirror }: MirrorStatusPage,
   isFiltered: boolean,
 ): string {
-  const failed = failedCount === 0 ? '' : `; ${formatCount(failedCount, 'environment')} failed permanently`;
+  const retrying = retryingCount ? `; ${formatCount(retryingCount, 'environment')} failed and will be tried again` : '';
+  const failed = `${retrying}${failedCount === 0 ? '' : `; ${formatCount(failedCount, 'environment')} failed permanently`}`;
   if (deleting)
-    return `deletion in progress; ${formatCount(pendingCount, 'environment')} to ${mirror.withdrawal === 'leave' ? 'release' : 'delete'} at the target${failed}`;
+    return `deletion ${failed === '' ? 'in progress' : 'is stuck'}; ${formatCount(pendingCount + failedCount, 'environment')} to ${mirror.withdrawal === 'leave' ? 'release' : 'delete'} at the target${failed}`;
   if (mirror.standby) return `standby; it delivers when this region is the home of ${mirror.prefix}`;
   const pending = pendingCount === 0 ? 'no pending deliveries' : `${formatCount(pendingCount, 'environment')} pending`;
   if (mirror.fenced) return `stopped, because another cluster wrote to its target; ${pending}${failed}`;
@@ -143,7 +153,7 @@ function summaryOf(
   if (repairingCount)
     return `the comparison or repair of ${formatCount(repairingCount, 'environment')} has not succeeded yet; ${pending}${failed}`;
   if (mirror.behind) return `${pending}, but the target can lack changes of a source or of another region`;
-  if (failedCount > 0) return `${pending}${failed}`;
+  if (failed !== '') return `${pending}${failed}`;
   const isWhole = nextPageToken === '' && !isFiltered;
   if (isWhole && items.every((delivery) => delivery.deliveredRevision === 0)) return `${pending}; nothing was delivered yet`;
   if (deliveredRevision === 0) return `${pending}; the last completely delivered revision is not known yet`;

@@ -49,6 +49,13 @@ export async function retry(invocation: Invocation, name: string, environment: s
   );
 }
 
+/** `env-cli mirror bind NAME ENVIRONMENT`. */
+export async function bind(invocation: Invocation, name: string, environment: string): Promise<void> {
+  const response = await withClient(invocation, (client) => client.mirrors.bind(name, environment));
+  const next = `To see the result, run 'env-cli mirror status ${shellWord(name)}'.`;
+  await confirm(invocation, response, `Mirror ${name} now delivers ${environment} to its target. ${next}`);
+}
+
 /** `env-cli mirror take-back NAME`. */
 export async function takeBack(invocation: Invocation, name: string): Promise<void> {
   const response = await withClient(invocation, (client) => client.mirrors.takeBack(name));

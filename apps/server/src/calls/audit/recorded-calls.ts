@@ -101,7 +101,7 @@ const mirrors: Recordings<typeof Mirrors> = {
   list: null,
   status: null,
   plan: null,
-  retry: { ...mirror, applies: ({ takeBack, forgetAbandoned }) => takeBack || forgetAbandoned },
+  retry: { ...mirror, applies: ({ takeBack, forgetAbandoned, bind }) => takeBack || forgetAbandoned || bind },
   test: mirror,
   // It reads a target with the credentials of the cluster.
   forecast: {

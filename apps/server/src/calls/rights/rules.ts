@@ -251,7 +251,7 @@ const mirrors = {
   plan: { requires: controlsMirrors, fields: { ...named, environment: 'checked' } },
   retry: {
     requires: controlsMirrors,
-    fields: { ...named, environment: 'checked', takeBack: 'harmless', forgetAbandoned: 'harmless' },
+    fields: { ...named, environment: 'checked', takeBack: 'harmless', forgetAbandoned: 'harmless', bind: 'harmless' },
   },
   test: { requires: controlsMirrors, fields: { ...named, definition: 'checked' } },
   forecast: {

@@ -12,6 +12,7 @@ import { invalid } from '../../calls/errors/refusal.ts';
 import type { Snapshot } from '../../calls/reads/snapshot.ts';
 import { selectorOf } from '../../calls/requests/selector.ts';
 import { adoptionOf } from './adoption.ts';
+import { deletionNoteOf } from './deletion-note.ts';
 import { requireReadableImports } from './list-targets.ts';
 import { missingRightOfOwner, seesTarget } from './mirror-rights.ts';
 import { regionPolicyOf, wireRegionPolicies } from './region-policy.ts';
@@ -94,6 +95,7 @@ export function wireMirrorOf(
     createRevision: BigInt(createRevision),
     modifyRevision: BigInt(modifyRevision),
     deleting,
+    deletionNote: deletionNoteOf({ tables, rights }, mirror),
     paused: definition.paused,
     pendingCount: BigInt(pendingCount),
     failedCount: BigInt(failedCount),

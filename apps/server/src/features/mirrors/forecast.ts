@@ -2,7 +2,7 @@ import { setImmediate } from 'node:timers/promises';
 
 import type { MessageInitShape } from '@bufbuild/protobuf';
 import type { ReadTables } from '@env-cli/keyspace';
-import { type MirrorRow, readDeliveries, readMirror, readOutbox } from '@env-cli/mirroring';
+import { custodyOf, type MirrorRow, readDeliveries, readMirror, readOutbox } from '@env-cli/mirroring';
 import type { Forecast, RunProgress } from '@env-cli/outbox';
 import type { ProviderSettings } from '@env-cli/provider-registry';
 import { type Mirror, type MirrorRunSchema, type MirrorsForecastRequest, MirrorsForecastResponseSchema } from '@env-cli/wire';
@@ -13,6 +13,7 @@ import { namespaceOf } from '../../calls/requests/requested-names.ts';
 import type { Encoded } from '../../calls/requests/service-definition.ts';
 import { responseOf } from '../../calls/responses/response.ts';
 import type { Member } from '../../member/member.ts';
+import { bindingAfterUpdate } from './binding.ts';
 import { forecastNotesOf } from './list-targets.ts';
 import { requireControl } from './mirror-rights.ts';
 import { type NamePage, selectedPage } from './plan.ts';
@@ -42,7 +43,10 @@ export function proposedMirrorOf(snapshot: Snapshot, { change }: MirrorsForecast
   if (mirror === undefined) throw invalid('mirror', 'must be given');
   if (change.case === 'create') return newMirrorOf(snapshot, mirror, settings);
   const current = mirrorOf(snapshot, mirror);
-  return { ...current, definition: checkedMirrorOf(snapshot, mirror, current, settings).definition };
+  const { definition } = checkedMirrorOf(snapshot, mirror, current, settings);
+  const chosen = bindingAfterUpdate(snapshot.tables, current, definition);
+  const binding = chosen && { ...chosen, revision: snapshot.progress.revision };
+  return { ...current, definition, ...(binding && { custody: { ...custodyOf(current), binding } }) };
 }
 
 function newMirrorOf(snapshot: Snapshot, mirror: Mirror, settings: ProviderSettings): MirrorRow {

@@ -23,6 +23,7 @@ import {
   type MirrorsResumeRequest,
   MirrorsResumeResponseSchema,
   type MirrorsRetryRequest,
+  MirrorsRetryRequestSchema,
   MirrorsRetryResponseSchema,
   type MirrorsStatusRequest,
   MirrorsStatusRequestSchema,
@@ -40,7 +41,7 @@ import { drillProblem } from '../../base/drill.ts';
 import { PROVIDER_SETTINGS } from '../../base/options/provider-settings.ts';
 import { afterCommit, type CallContext } from '../../calls/admission/call-context.ts';
 import { invalid, Refused } from '../../calls/errors/refusal.ts';
-import { type ForwardedCall, forwardedRead, LeaderCalls } from '../../calls/leader-calls.ts';
+import { type ForwardedCall, forwardedChange, forwardedRead, LeaderCalls } from '../../calls/leader-calls.ts';
 import { Reads } from '../../calls/reads/reads.ts';
 import { headerOf, issuerOf } from '../../calls/reads/snapshot.ts';
 import { milliseconds } from '../../calls/requests/duration.ts';
@@ -51,6 +52,7 @@ import { AccessControl } from '../../calls/rights/access-control.ts';
 import type { ProposalResult } from '../../calls/writes/proposal-result.ts';
 import { Writes } from '../../calls/writes/writes.ts';
 import { MEMBER, type Member } from '../../member/member.ts';
+import { bindingAfterUpdate } from './binding.ts';
 import { custodyChangeOf } from './custody-request.ts';
 import { definitionOf, wireMirrorOf } from './definition.ts';
 import { requireFitForList } from './list-fit.ts';
@@ -147,6 +149,9 @@ export class MirrorsController {
       requireDefinition(this.access.rightsOf(context.identity), frame.namespace, definition);
     });
     await this.#requireFit(context, frame.namespace, definition, current);
+    const binding = await this.reads.readLocal(context, { freshness: { kind: 'any' }, appliedIndex: 0 }, (snapshot) =>
+      bindingAfterUpdate(snapshot.tables, mirrorOf(snapshot, mirror), definition),
+    );
     const done = await this.#proposeChange(
       context,
       mirror,
@@ -155,11 +160,13 @@ export class MirrorsController {
       check,
     );
     const repairsDrift = current.onDrift !== definition.onDrift && definition.onDrift !== 'report';
-    if (repairsDrift || definition.deleteShareMaxPercent > current.deleteShareMaxPercent) {
-      // Reported drift and the stopped deletion of a variable are dead letters.
-      // If this proposal fails, the update still holds, and the next scan applies the new policy.
-      const retry = { kind: 'retry-mirror', mirror: mirror.name, environment: null } as const;
-      await this.writes.propose(context, retry, frame, check).catch((error: unknown) => {
+    // Reported drift and the stopped deletion of a variable are dead letters. A binding retries them too.
+    if (binding !== null || repairsDrift || definition.deleteShareMaxPercent > current.deleteShareMaxPercent) {
+      const next: CommandBody = binding
+        ? { kind: 'change-custody', mirror: mirror.name, change: { kind: 'bind', ...binding } }
+        : { kind: 'retry-mirror', mirror: mirror.name, environment: null };
+      // If this proposal fails, the update still holds. The next scan applies the new policy, and the status asks for the binding.
+      await this.writes.propose(context, next, frame, check).catch((error: unknown) => {
         if (!(error instanceof Refused)) throw error;
       });
     }
@@ -261,22 +268,31 @@ export class MirrorsController {
 
   @GrpcMethod(service, 'Retry')
   async retry(request: MirrorsRetryRequest, context: CallContext): Promise<Encoded> {
+    // Only the leader has the deliveries that wait for their next attempt.
+    const passedOn = await this.#atLeader(context, forwardedChange(`/${service}/Retry`, MirrorsRetryRequestSchema, request));
+    if (passedOn !== null) return passedOn;
     const environment = request.environment === '' ? null : environmentName(request.environment, 'environment');
     const frame = { namespace: namespaceOf(request), session: null, reason: '' };
     const check = await this.#checked(() => this.#requireControl(context, request));
-    const { name: mirror, takeBack, forgetAbandoned } = request;
+    const { name: mirror, takeBack, forgetAbandoned, bind } = request;
     if (takeBack && this.member.isDrill) throw invalid('take_back', `is not possible: ${drillProblem}`);
     const change =
-      (takeBack || forgetAbandoned) &&
+      (takeBack || forgetAbandoned || bind) &&
       (await this.reads.readLocal(context, { freshness: { kind: 'strong' }, appliedIndex: 0 }, (snapshot) =>
         custodyChangeOf(snapshot, request),
       ));
-    const kind = takeBack ? 'take-back' : 'forget';
+    const kind = bind ? 'bind' : takeBack ? 'take-back' : 'forget';
+    // This comes first, so that it does not interrupt the attempts that the command starts.
+    const wasWaiting =
+      !change &&
+      (await this.reads.readLocal(context, { freshness: { kind: 'strong' }, appliedIndex: 0 }, (snapshot) =>
+        this.mirrorWorker.retry(storedMirrorOf(snapshot, request).id, environment),
+      ));
     const done = change
       ? await this.#proposeChange(context, request, { kind }, { kind: 'change-custody', mirror, change }, check)
       : await this.writes.propose(context, { kind: 'retry-mirror', mirror, environment }, frame, check);
     const header = headerOf(this.member, done.appliedIndex, done.revision);
-    return responseOf(MirrorsRetryResponseSchema, header, { changed: done.changed });
+    return responseOf(MirrorsRetryResponseSchema, header, { changed: done.changed || wasWaiting });
   }
 
   @GrpcMethod(service, 'Pause')

@@ -11,6 +11,7 @@ import {
 } from '@env-cli/keyspace';
 import {
   adoptionLevel,
+  bindingLevel,
   canAbandon,
   type ChangedVariable,
   custodyOf,
@@ -153,6 +154,7 @@ export class MemberOutboxSource implements OutboxSource {
       const homeSinceMs = (row && followedHome(row, federation))?.tenure.start?.timeMs;
       const protections = protectedScopesOf(tables);
       const claimant = row && this.#claimantOf(tables, row, accessVersion);
+      const canBind = readClusterIdentity(tables)!.featureLevel >= bindingLevel;
       const snapshots: DeliverySnapshot[] = [];
       for (const environment of environments) {
         const due = readOutboxRow(tables, mirror, environment);
@@ -189,6 +191,7 @@ export class MemberOutboxSource implements OutboxSource {
             ? { ...content, earlierRevisions: revisionsBefore(tables, row, environment, content.modifyRevision) }
             : content,
           ...(row && { definition: row.definition }),
+          ...(canBind && { binding: row?.custody?.binding ?? null }),
           ...(protections.length > 0 && { protections }),
           ...(restore && { restore }),
           ...(isUnrecorded && { isUnrecorded }),

@@ -10,6 +10,7 @@ const actions: Readonly<Record<MirrorChange['kind'], string>> = {
   delete: 'the deletion of',
   pause: 'a pause of',
   'take-back': 'a take-back by',
+  bind: 'another environment for',
   forget: 'forgetting the objects of',
 };
 

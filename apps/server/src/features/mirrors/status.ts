@@ -14,6 +14,7 @@ import {
   mirrorVerdict,
   namelessVariable,
   type Explanation,
+  isError,
   isKeptCause,
   publicSummaryOf,
   readDeliveries,
@@ -22,7 +23,7 @@ import {
   statusOfAll,
   synced,
 } from '@env-cli/mirroring';
-import type { LiveStatus } from '@env-cli/outbox';
+import { type LiveStatus, pendingAfter } from '@env-cli/outbox';
 import type { KeptCause } from '@env-cli/support';
 import {
   DeliveryState,
@@ -127,7 +128,7 @@ export function statusResponse(
       break;
     }
     if (!isVisible) continue;
-    const live = worker.status(mirror.id, environment, due?.kind ?? null);
+    const live = worker.status(mirror.id, environment, due?.kind ?? null) ?? storedErrorOf(mirror, due, row);
     const verdict = deliveryVerdict(facts, mirror, environment, Infinity);
     if (verdict === 'unselected') continue;
     const stored = deliveryOf({ environment, due, row }, live, showsErrors);
@@ -147,7 +148,7 @@ export function statusResponse(
   }
   // The cost tells the size of all environments of the mirror.
   const monthlyCostUsd = showsErrors ? worker.monthlyCostUsd(mirror.id) : null;
-  const { repairingCount = 0, failure = null } = worker.scanStatus(mirror.id) ?? {};
+  const { repairingCount = 0, retryingCount = 0, failure = null } = worker.scanStatus(mirror.id) ?? {};
   return responseOf(MirrorsStatusResponseSchema, snapshot.header, {
     mirror: wireMirrorOf(snapshot, mirror, facts),
     environments: page,
@@ -155,7 +156,8 @@ export function statusResponse(
     pendingCount: BigInt(mirror.pendingCount),
     deliveredRevision: BigInt(repairingCount > 0 ? 0 : deliveredUpTo(snapshot, facts, mirror)),
     repairingCount: BigInt(repairingCount),
-    notes: statusNotesOf(mirror.definition),
+    retryingCount: BigInt(retryingCount),
+    notes: mirror.deleting ? [] : statusNotesOf(mirror.definition),
     ...(failure && { scanError: showsErrors ? failure.reason : concealedError, scanErrorTime: timestampIn(-failure.agoMs) }),
     ...(monthlyCostUsd !== null && { monthlyCostUsd }),
     ...driftTimesOf(rights, mirror, worker),
@@ -257,6 +259,12 @@ const wireKept: Readonly<Record<KeptCause, KeptReason>> = {
 export function wireKeptOf({ cause }: Explanation, error: string): KeptReason {
   if (error === '') return KeptReason.UNSPECIFIED;
   return isKeptCause(cause) ? wireKept[cause] : KeptReason.NONE;
+}
+
+/** The error of a dead letter that is pending again, if an earlier leader has reported it. */
+function storedErrorOf({ definition }: MirrorRow, due: DueEnvironment | null, row: DeliveryRow | null): LiveStatus | null {
+  const failure = due !== null && row?.failed ? decodeStatus(row.failed.detail) : null;
+  return failure !== null && isError(failure) ? pendingAfter(failure, 0, definition) : null;
 }
 
 /** The status of an environment in the replicated state. */

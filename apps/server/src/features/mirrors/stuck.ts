@@ -4,6 +4,7 @@ import { StuckReason } from '@env-cli/wire';
 import { drillProblem } from '../../base/drill.ts';
 import type { Snapshot } from '../../calls/reads/snapshot.ts';
 import type { StuckMirror } from '../../calls/writes/proposal-result.ts';
+import { deletionNoteOf } from './deletion-note.ts';
 import { canSee, missingRightOfOwner, seesTarget } from './mirror-rights.ts';
 import { obstacleMessage } from './obstacle-messages.ts';
 import { wireKeptOf, wireStateOf } from './status.ts';
@@ -32,7 +33,8 @@ export function stuckOf(
   const name = isSeen ? definition.name : hiddenMirror;
   if (missingRight !== '') return { mirror: name, reason: StuckReason.OWNER_LACKS_RIGHT, error: isSeen ? missingRight : '' };
   if (verdict === 'pending') return null;
-  const stuck = { mirror: name, reason: reasons[verdict] };
+  const deletionNote = isSeen ? deletionNoteOf({ tables, rights }, mirror) : '';
+  const stuck = { mirror: name, reason: reasons[verdict], ...(deletionNote !== '' && { deletionNote }) };
   if (!isSeen || verdict === 'paused') return stuck;
   const isShown = environment !== undefined && rights.allows('read', { namespace, name: environment });
   if (verdict !== 'dead-letter')

@@ -260,6 +260,42 @@ test('two environments can share a workload, and neither changes the variables o
   expect(platform.contentOf('web')).toEqual({ PORT: '80', A: '1' });
 });
 
+test.each([
+  ['delete', 'web'],
+  ['delete', 'canary,web'],
+  ['leave', 'web'],
+] as const)(
+  'with the withdrawal %s, the workloads %s get no other environment until an operator chooses one',
+  async (onLeave, names) => {
+    const platform = servicesNamed(...names.split(','));
+    const { harness } = await mirrorTo(platform, { name_template: names });
+    const { cluster } = harness;
+    harness.define({ layout: 'blob', onLeave });
+    cluster.write('prod', { DB_URL: 'production' });
+    await harness.settled();
+    cluster.write('prod-test', { DB_URL: 'test' });
+    await harness.settled();
+    cluster.remove('prod');
+    await harness.advance(120_000);
+    harness.kill();
+    await harness.startLeader();
+    cluster.write('prod-test', { DB_URL: 'test', MODE: 'test' });
+    await harness.until(() => cluster.dueOf(1).every(({ kind }) => kind === 'withdraw'));
+    cluster.write('production', { DB_URL: 'production' });
+    await harness.until(() => cluster.dueOf(1).every(({ kind }) => kind === 'withdraw'));
+    expect(Object.values(platform.contentOf('web'))).not.toContain('test');
+    expect(harness.output()).toMatch(/the target is bound to prod, .*'env-cli mirror bind \S+ ENVIRONMENT'/);
+
+    cluster.bind(1, 'production');
+    await harness.until(() => cluster.dueOf(1).every(({ kind }) => kind === 'withdraw'));
+    expect(platform.contentOf('web')).toEqual({ PORT: '80', DB_URL: 'production' });
+    await harness.advance(120_000);
+    cluster.write('shared', { REGION: 'eu' });
+    await harness.until(() => cluster.dueOf(1).every(({ kind }) => kind === 'withdraw'));
+    expect(platform.contentOf('web')).toEqual({ PORT: '80', DB_URL: 'production', REGION: 'eu' });
+  },
+);
+
 test('a workload that does not exist is reported, and a retry after its creation delivers', async () => {
   const platform = new MemoryPlatform();
   const { harness } = await mirrorTo(platform);

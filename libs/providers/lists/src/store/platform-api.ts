@@ -67,7 +67,11 @@ export class PlatformApi {
    * Repeats a lost call once, except a creation, whose conflict would not show who has created the variable. A secret with a record needs three
    * confirmed writes in a row, because no read shows its value.
    */
-  async write<Body>(method: 'POST' | 'PUT' | 'PATCH' | 'DELETE', request: ApiRequest, calls: WriteCalls): Promise<ApiResponse<Body>> {
+  async write<Body>(
+    method: 'POST' | 'PUT' | 'PATCH' | 'DELETE',
+    request: ApiRequest,
+    calls: WriteCalls,
+  ): Promise<ApiResponse<Body>> {
     const send = () => calls.write((signal) => this.#send(method, request, signal), writesMeter);
     try {
       return await send();
