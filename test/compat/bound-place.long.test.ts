@@ -24,8 +24,10 @@ test('a mirror that 0.8.0 has created keeps its place for a moved environment, a
 
   program = bundledMember;
   await restart();
-  await admin.waitFor('cluster status -o json', '"featureLevel": 9');
   await admin.run('mirror update ci --delete-brake 100');
+  await admin.waitFor('mirror status ci', "Run 'env-cli cluster level --raise'");
+  expect(values()).toEqual({ A: 'production-a*', B: 'production-b*' });
+  await admin.runAll('cluster level --raise', 'mirror retry ci');
   await admin.waitFor('mirror status ci -o json', '"pendingCount": 0');
   await restart();
   await processes.end((await cluster.client.cluster.status()).leaderId!);

@@ -3,6 +3,7 @@
  * environment after that one has left (docs/decisions/0176-bound-places.md).
  */
 import {
+  bindingLevel,
   type CustodyChange,
   isOwn,
   isOwnFor,
@@ -18,7 +19,7 @@ import { shellWord } from '@env-cli/support';
 import { unavailable } from './earlier-keys.ts';
 import { type DeliveryContext, type Job, snapshotOf, SourceUnavailable } from './job.ts';
 import type { DeliverySnapshot, MirrorRecord } from './ports.ts';
-import type { CloudProvider, ReadCalls } from './provider.ts';
+import { type CloudProvider, type ReadCalls, TargetError } from './provider.ts';
 
 /** Maximum number of environments, by name, among which the holder of a store is found. */
 const rivalsMax = 100;
@@ -71,15 +72,28 @@ export async function bindBeforeWithdrawal(
 ): Promise<void> {
   if (job.kind !== 'withdraw' || !canBind(context) || !environment.startsWith(context.mirror.definition.prefix)) return;
   const snapshot = await snapshotOf(context, environment);
-  if (snapshot.binding === undefined) return;
   const bound = boundEnvironmentOf(context.mirror.definition, snapshot);
   if (isShared(context.provider)) {
     // The binding stays if it was made after this environment had left, or if it still waits for its own.
     if (bound !== null && (job.revision <= snapshot.binding!.revision || !isDelivered(await snapshotOf(context, bound)))) return;
     if (!hasHadDelivery(snapshot) && !(await ownedBy(context.provider, calls)).has(environment)) return;
   } else if (bound !== null || (await evidentHolderOf(context, environment, job, calls)) !== environment) return;
+  if (snapshot.binding === undefined) return await requireNoCandidate(context);
   if (!(await record({ kind: 'bind', environment, isChosen: false, replaces: snapshot.binding?.environment ?? '' })))
     throw new SourceUnavailable('the binding of the target could not be stored');
+}
+
+/** Without a stored binding, only the objects and the row of an environment keep others out. */
+async function requireNoCandidate(context: DeliveryContext): Promise<void> {
+  for (const name of (await namesOf(context)).slice(0, rivalsMax)) {
+    const snapshot = await snapshotOf(context, name);
+    if (isAbsent(snapshot) || hasHadDelivery(snapshot)) continue;
+    throw new TargetError(
+      'refused',
+      `the withdrawal needs feature level ${bindingLevel}, because ${name} would otherwise get the target. ` +
+        "Run 'env-cli cluster level --raise', or give the mirror a selector that leaves the others out",
+    );
+  }
 }
 
 /** Whether an operator has chosen the writer, and the stamp is that of an environment that has left. It holds until the first delivery. */
@@ -144,9 +158,9 @@ async function evidentHolderOf(
   job: Job,
   calls: ReadCalls,
 ): Promise<string | null> {
-  const { source, mirror, provider } = context;
+  const { mirror, provider } = context;
   const { prefix } = mirror.definition;
-  const { names } = await source.namesIn(mirror.id, { names: prefix, isPrefix: true }, namesMax).catch(unavailable);
+  const names = await namesOf(context);
   if (names.every((name) => name === environment) && (job.kind === 'deliver' || job.hasDelivered)) return environment;
   const owned = await ownedBy(provider, calls);
   let best: { readonly name: string; readonly rank: number } | null = null;
@@ -157,6 +171,10 @@ async function evidentHolderOf(
     if (!(await isOutranked(context, name, job))) best = { name, rank };
   }
   return best?.name ?? null;
+}
+
+async function namesOf({ source, mirror }: DeliveryContext): Promise<readonly string[]> {
+  return (await source.namesIn(mirror.id, { names: mirror.definition.prefix, isPrefix: true }, namesMax).catch(unavailable)).names;
 }
 
 async function ownedBy(provider: CloudProvider, calls: ReadCalls): Promise<ReadonlySet<string>> {
