@@ -50,8 +50,9 @@ export function siteOf(
 }
 
 /**
- * The most urgent fact about a mirror. `deleting` comes first, because a repair then removes objects. `stopped`: its owner lacks a right, or another cluster wrote to its target. `retrying`: a delivery, a
- * comparison or a repair needs another attempt. `blocked`: a policy holds a delivery back. `unknown`: the status could not be read.
+ * The most urgent fact about a mirror. `deleting` comes first, because the mirror removes objects as soon as a fault is fixed.
+ * `stopped`: its owner lacks a right, or another cluster wrote to its target. `retrying`: a delivery, a comparison or a repair needs another attempt.
+ * `blocked`: a policy holds a delivery back. `unknown`: the status could not be read.
  */
 export type MirrorState =
   | 'stopped'

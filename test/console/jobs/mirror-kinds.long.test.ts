@@ -14,9 +14,11 @@ import { field, refusedAt } from './form.ts';
 
 describeWhere('the form for a kind of target that the member describes', chromiumMissing, () => {
   let github: FakeGithub;
+  let token: string;
   const stage = new Stage(1, 'all', async () => {
     const tokens = useFolder();
     github = closedAtEnd(await FakeGithub.start());
+    ({ token } = github);
     writeFileSync(join(tokens, 'github-actions.default'), `URL=${github.url}\nTOKEN=${github.token}\n`);
     return { flags: ['--mirror-tokens-dir', tokens] };
   });
@@ -95,6 +97,7 @@ describeWhere('the form for a kind of target that the member describes', chromiu
 
   test('a failing delivery keeps its error during the next attempt, and a stuck deletion is shown as a deletion', async () => {
     const { mirrors, environments } = stage.admin;
+    github.token = token;
     await environments.create('blog/ci', { variables: { PORT: '80' } });
     const repository = github.place('repos/acme/blog');
     await mirrors.create({
