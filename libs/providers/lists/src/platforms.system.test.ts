@@ -150,10 +150,10 @@ describe.each(all)('a mirror to $platform.name', (underTest) => {
     inWorld(underTest, async (world) => {
       world.edit(many(130, 'A', theirs), false);
       world.edit({ ZZ: theirs }, false);
-      let reads = 0;
-      // The second request of a list is a later page, or another part of it.
-      world.fake.intercept = ({ method }) =>
-        method === 'GET' && ++reads % 2 === 0 ? { status: 502, body: 'Bad Gateway' } : undefined;
+      let firstPath: string | undefined;
+      // Each other request of a list is a later page, or another part of it.
+      world.fake.intercept = ({ method, path }) =>
+        method === 'GET' && path !== (firstPath ??= path) ? { status: 502, body: 'Bad Gateway' } : undefined;
       await world.mirror();
       await world.write({ NEW: first }, { ZZ: first });
       expect([world.status?.state, writesOf(world)]).toEqual(['TARGET_ERROR', []]);
