@@ -263,7 +263,7 @@ export interface ReadCalls {
   /**
    * Makes one remote call. It waits for the rate limit, and then runs `call` with a time limit. The signal aborts at that limit,
    * or if the delivery is aborted. `call` must end soon after the signal. Rejects with a {@link TargetError}. `meter` is a key of
-   * the target's `meters`.
+   * the target's `meters`. `call` can run again after a failure, and must then make the same request or fail.
    */
   read<T>(call: (signal: AbortSignal) => Promise<T>, meter?: string): Promise<T>;
 }

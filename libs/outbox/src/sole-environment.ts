@@ -174,7 +174,8 @@ async function evidentHolderOf(
 }
 
 async function namesOf({ source, mirror }: DeliveryContext): Promise<readonly string[]> {
-  return (await source.namesIn(mirror.id, { names: mirror.definition.prefix, isPrefix: true }, namesMax).catch(unavailable)).names;
+  return (await source.namesIn(mirror.id, { names: mirror.definition.prefix, isPrefix: true }, namesMax).catch(unavailable))
+    .names;
 }
 
 async function ownedBy(provider: CloudProvider, calls: ReadCalls): Promise<ReadonlySet<string>> {

@@ -108,7 +108,8 @@ describeWhere('the form for a kind of target that the member describes', chromiu
     await mirrors.wait({ names: ['blog'], timeoutMs: 60_000 });
     const released = Promise.withResolvers<undefined>();
     let count = 0;
-    github.intercept = ({ path }) => (!path.includes('acme/blog') ? undefined : ++count <= 2 ? { status: 502 } : released.promise);
+    github.intercept = ({ path }) =>
+      !path.includes('acme/blog') ? undefined : ++count <= 2 ? { status: 502 } : released.promise;
     await environments.set('blog/ci', { PORT: '81' });
     const visitor = await stage.person('/mirrors/blog');
     await visitor.sees(/failed attempts?, next at \d\d:/);

@@ -1,3 +1,4 @@
+import type { MirrorStatusPage } from '@env-cli/client';
 import { expect, test } from '@jest/globals';
 
 import { underTest as github } from '../../../libs/providers/lists/src/github/testing/under-test.ts';
@@ -16,11 +17,11 @@ test('each client shows a failing delivery during its next attempt, and a retry 
   };
   await admin.run('set shop/ci A=2');
   await hung.promise;
-  const [page] = await Array.fromAsync(client.mirrors.status('ci').pages());
+  const page = (await client.mirrors.status('ci').pages()[Symbol.asyncIterator]().next()).value as MirrorStatusPage;
   // On a slow machine, the attempt that hangs can reach its time limit meanwhile.
   const error = expect.stringMatching(/HTTP 502|did not respond/);
   expect(page).toMatchObject({ retryingCount: 1, items: [{ state: 'target-error', error, nextAttemptTime: expect.any(Date) }] });
-  expect(page!.items[0]!.attempts).toBeGreaterThanOrEqual(2);
+  expect(page.items[0]!.attempts).toBeGreaterThanOrEqual(2);
   const { stdout, stderr } = await admin.run('mirror status ci');
   expect([stdout, stderr]).toEqual([error, expect.stringContaining('1 environment failed and will be tried again')]);
   expect((await client.clouds.overview()).mirrors).toMatchObject([{ state: 'retrying', problems: [error] }]);

@@ -124,9 +124,11 @@ async function* pagesOf<Item>(
 ): AsyncGenerator<readonly Item[]> {
   let pages: AsyncIterableIterator<Item[]> | null = null;
   for (;;) {
+    let next: Promise<IteratorResult<Item[]>> | null = null;
     const page = await readCall(calls, doing, (signal) => {
       pages ??= list(signal);
-      return pages.next();
+      // A repeated read gets the same failure. The iterator ends after one, so the list would seem to be complete.
+      return (next ??= pages.next());
     });
     if (page.done === true) return;
     yield page.value;
