@@ -183,7 +183,7 @@ export interface ReportSink {
    * the next attempt finds the target up to date. The state machine ignores reports of earlier terms.
    */
   propose(term: number, reports: readonly DeliveryReport[]): Promise<void>;
-  /** Records that a mirror cannot update objects at its target, or that its place is kept for an environment. Resolves with false if that is not possible now. */
+  /** Records a change of the custody of a mirror, such as a fence or a binding. Resolves with false if that is not possible now. */
   record(mirror: MirrorRecord, change: CustodyChange): Promise<boolean>;
 }
 

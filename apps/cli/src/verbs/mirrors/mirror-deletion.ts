@@ -148,6 +148,7 @@ async function awaitDeletion({ io, settings }: Invocation, client: Client, name:
   }
   // Members before 0.9.0 have no note.
   const leave = note || `\nTo leave the remaining objects, run ${command('delete', ' --abandon')}.`;
-  const next = `Fix the errors that ${command('status')} shows, and run ${command('retry')}.${leave}${release ? '' : ' In a store, --release also removes their tags.'}`;
+  const tags = release ? '' : ' In a store, --release also removes their tags.';
+  const next = `Fix the errors that ${command('status')} shows, and run ${command('retry')}.${leave}${tags}`;
   return { exitCode: exitCodes.refused, text: `is not deleted yet: ${formatCount(failedCount, 'environment')} failed. ${next}` };
 }
