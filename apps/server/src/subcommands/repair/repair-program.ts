@@ -8,7 +8,7 @@ import type { OptionValues } from '../../base/options/table.ts';
 import { TlsProblem } from '../../base/tls/tls-files.ts';
 import { tlsPathsOf } from '../../base/tls/tls-options.ts';
 import { MemberRefused } from '../../member/member-refused.ts';
-import type { ProgramOutput } from '../restore/restore-program.ts';
+import type { ProgramOutput } from '../restore/job-result.ts';
 import { forceConfirmation, type RepairResult, repairMember } from './repair-member.ts';
 import { RepairRefused, RepairUnfinished } from './repair-refused.ts';
 import { systemProblemOf } from './system-error.ts';

@@ -63,7 +63,14 @@ async function reveal(audit: AuditLog, environment: string, afterMs = 1): Promis
 }
 
 function copierOf(audit: AuditLog, options: Partial<AuditCopiesOptions> = {}, store = new DirectoryStore(place)): AuditCopies {
-  const destination = { store, folder: place, temporaryPrefix: '', copy: {}, obstacle: () => Promise.resolve(null) };
+  const destination = {
+    store,
+    folder: place,
+    temporaryPrefix: '',
+    copy: {},
+    lookPauseMs: 0,
+    obstacle: () => Promise.resolve(null),
+  };
   return new AuditCopies({ audit, clusterId, destination, keepBytes: 2 ** 30, isHeld: () => false, log: { warn }, ...options });
 }
 

@@ -6,9 +6,8 @@ import { shellWord } from '@env-cli/support';
 
 import { StartRefused } from '../../base/options/exit-codes.ts';
 import type { OptionValues } from '../../base/options/table.ts';
-import { printJobResult } from './job-result.ts';
+import { printJobResult, type ProgramOutput } from './job-result.ts';
 import { NothingToRecover, recoverBackup, RecoveryRefused } from './recover-backup.ts';
-import type { ProgramOutput } from './restore-program.ts';
 
 /** `env-cli-server recover --from-data-dir DIR --to FILE`. Throws {@link StartRefused}, and then leaves no backup file. */
 export async function runRecover(dataDir: string, to: string, options: OptionValues, output: ProgramOutput): Promise<void> {

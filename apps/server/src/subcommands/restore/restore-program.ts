@@ -18,7 +18,7 @@ import { knownClusterOf } from '../../member/bootstrap/known-cluster.ts';
 import { MemberRefused } from '../../member/member-refused.ts';
 import { droppedRequestLines } from './dropped-requests.ts';
 import { earlierAuditLines, importEarlierAudit } from './earlier-audit.ts';
-import { printJobResult } from './job-result.ts';
+import { printJobResult, type ProgramOutput } from './job-result.ts';
 import { recoverBackup } from './recover-backup.ts';
 import { recoveryRefusalOf } from './recover-program.ts';
 import { restoreMember, type RestoreMemberOptions, type RestoreResult } from './restore-member.ts';
@@ -30,13 +30,6 @@ const accessFileName = 'restored-access.txt';
 
 /** Width of the progress bar in characters. */
 const barWidth = 30;
-
-/** The output stream for progress and result. */
-export interface ProgramOutput {
-  /** Whether the output is a terminal. */
-  readonly isTTY?: boolean | undefined;
-  write(text: string): unknown;
-}
 
 type RestoreChoices = Pick<RestoreMemberOptions, 'access' | 'isDrill'> & {
   readonly savedKey?: SavedKey | null;
