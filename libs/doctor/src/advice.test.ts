@@ -1,7 +1,6 @@
 import { expect, test } from '@jest/globals';
 
 import { quota } from './cluster.ts';
-import { clusterChecks } from './cluster-checks.ts';
 import type { Facts, MemberReport } from './facts.ts';
 import { disks } from './machines.ts';
 import { members, quorum } from './members.ts';
@@ -51,7 +50,7 @@ test.each([
 
 test('doctor proposes no command with a folder to a standalone member', () => {
   const facts = factsOf('up:leader', true);
-  const commands = (): string[] => Array.from(clusterChecks['disks']!(facts), ({ next }) => next);
+  const commands = (): string[] => Array.from(disks(facts), ({ next }) => next);
   expect(commands()).toEqual([expect.stringContaining('cluster replace FOLDER')]);
   Object.assign(facts.members.value!.reports[0]!.status!, { health: { ...health, details: { standalone: true } } });
   expect(commands()).toEqual(['env-cli cluster status']);

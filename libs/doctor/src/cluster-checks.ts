@@ -9,10 +9,9 @@ import type { Check } from './finding.ts';
 import { issuers } from './issuers.ts';
 import { clocks, disks, keys } from './machines.ts';
 import { members, quorum } from './members.ts';
-import { statusesOf } from './seen-members.ts';
 
 /** By their ids, in the order of the output. To add a subject, add its facts and one function. */
-const checks = {
+export const clusterChecks: Readonly<Record<string, (facts: Facts) => Check>> = {
   proxy,
   quorum,
   members,
@@ -33,17 +32,3 @@ const checks = {
   rotations,
   regions,
 };
-
-export const clusterChecks: Readonly<Record<string, (facts: Facts) => Check>> = Object.fromEntries(
-  Object.entries(checks).map(([id, check]) => [id, (facts) => fitToStandalone(check(facts), facts)]),
-);
-
-/** A standalone member has no folder of `cluster init`, so the commands that need one cannot help. */
-function* fitToStandalone(check: Check, facts: Facts): Check {
-  const isStandalone = statusesOf(facts).some(({ health }) => health?.details?.standalone);
-  for (;;) {
-    const { done, value } = check.next();
-    if (done === true) return value;
-    yield isStandalone && /^env-cli cluster \S+ FOLDER/.test(value.next) ? { ...value, next: 'env-cli cluster status' } : value;
-  }
-}

@@ -5,7 +5,7 @@ import { stateIn, troubleOf } from '@env-cli/rotation';
 import type { Facts, MirrorFacts, Scan } from './facts.ts';
 import { type Check, type Finding, namespaceFlag, notChecked, problem, unseen, warning } from './finding.ts';
 import { formatMembers } from './member-warnings.ts';
-import { statusesOf } from './seen-members.ts';
+import { folderCommand, statusesOf } from './seen-members.ts';
 
 /** The cluster silently omits what the caller cannot read. */
 function gapsOf({ readsAll }: Facts, scan: Scan<unknown>): Finding[] {
@@ -23,7 +23,7 @@ export function* mirrors(facts: Facts): Check {
     yield (idle.some(({ role }) => role === 'leader') ? problem : warning)(
       'mirrors-off',
       `${formatMembers(idle)}: A leader with mirrors.enabled = false delivers nothing. Remove that option if this cluster should overwrite the targets.`,
-      'env-cli cluster apply FOLDER',
+      folderCommand(facts, 'env-cli cluster apply FOLDER'),
     );
   for (const namespace of new Set(facts.mirrors.items.map((mirror) => mirror.namespace))) {
     const own = facts.mirrors.items.filter((mirror) => mirror.namespace === namespace);

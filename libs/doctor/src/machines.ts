@@ -4,7 +4,7 @@ import type { Facts, MemberStatus } from './facts.ts';
 import { type Check, notChecked, problem, unseen, warning } from './finding.ts';
 import { reportedBy } from './member-warnings.ts';
 import { isReplaceable } from './members.ts';
-import { detailsOf, seenHealth, seenStatuses, statusesOf } from './seen-members.ts';
+import { detailsOf, folderCommand, seenHealth, seenStatuses, statusesOf } from './seen-members.ts';
 
 /** Far more than clocks with NTP differ. */
 const clockOffsetMsMax = 2_000;
@@ -54,7 +54,7 @@ export function* disks(facts: Facts): Check {
     const { freeBytes, totalBytes } = health.disk;
     const message = `Member ${memberId} has ${formatSize(freeBytes)} of ${formatSize(totalBytes)} free. Free space outside its data directory, or move it to a larger disk.`;
     const next = isReplaceable(facts, status)
-      ? `env-cli cluster replace FOLDER ${memberId} HOST --dry-run`
+      ? folderCommand(facts, `env-cli cluster replace FOLDER ${memberId} HOST --dry-run`)
       : 'env-cli cluster status';
     if (diskStateOf(status) === 'full') yield problem('disk-full', message, next);
     if (diskStateOf(status) === 'low') yield warning('disk-low', message, next);
@@ -81,7 +81,7 @@ export function* keys(facts: Facts): Check {
       yield problem(
         'master-key-missing',
         `Member ${memberId} cannot start again: ${health.masterKeyProblem}. Do not restart it before this is corrected.`,
-        apply,
+        folderCommand(facts, apply),
       );
   yield* reportedBy(facts, 'master-key-');
   if (gap) return facts.members.gap ? undefined : yield unseen(gap);

@@ -4,7 +4,7 @@ import type { Facts, MemberReport } from './facts.ts';
 import { type Check, type Finding, notChecked, problem, unseen, warning } from './finding.ts';
 import { lostMajorityOf } from './majority.ts';
 import { formatMembers } from './member-warnings.ts';
-import { detailsOf, statusesOf } from './seen-members.ts';
+import { detailsOf, folderCommand, statusesOf } from './seen-members.ts';
 
 /** More entries than a busy leader commits while the members respond. */
 const lagEntriesMax = 10_000;
@@ -65,10 +65,14 @@ function* units(facts: Facts): Generator<Finding> {
       yield warning(
         'unit-disabled',
         `Member ${memberId} stays down after a reboot, because its unit is not enabled. Without a folder, run 'systemctl enable ${shellWord(unit)}' there.`,
-        apply,
+        folderCommand(facts, apply),
       );
     if (unitState === 'unknown')
-      yield notChecked('unit-unknown', `Member ${memberId} cannot see whether its unit is enabled.`, `${apply} --dry-run`);
+      yield notChecked(
+        'unit-unknown',
+        `Member ${memberId} cannot see whether its unit is enabled.`,
+        folderCommand(facts, `${apply} --dry-run`),
+      );
   }
 }
 

@@ -38,3 +38,8 @@ export function* detailsOf(
 function tooOld(members: readonly MemberStatus[], message: string): Finding {
   return notChecked('member-too-old', `${formatMembers(members)}: ${message}`, 'env-cli cluster upgrade FOLDER');
 }
+
+/** A command that needs the folder of `cluster init`. A standalone member has none, so it gets one that only shows its status. */
+export function folderCommand(facts: Facts, command: string): string {
+  return statusesOf(facts).some(({ health }) => health?.details?.standalone) ? 'env-cli cluster status' : command;
+}

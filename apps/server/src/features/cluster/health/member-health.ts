@@ -67,6 +67,10 @@ export class MemberHealth {
       ...this.#endOf('region', this.region?.certificates?.cert),
       ...this.#endOf('region-ca', this.region?.certificates?.ca),
     ];
+    const aboutCertificates = [
+      ...certificates.flatMap((certificate) => certificateWarnings(certificate, nowMs, authorities.length > 1)),
+      ...authorityWarnings(authorities),
+    ];
     return {
       time: timestampFromMs(nowMs),
       ...diskOf(this.options['server.data_dir']),
@@ -83,8 +87,10 @@ export class MemberHealth {
       masterKeyProblem: keys === undefined ? '' : masterKeyProblemOf(keys),
       mirrorsDisabled: !this.options['mirrors.enabled'],
       warnings: [
-        ...certificates.flatMap((certificate) => certificateWarnings(certificate, nowMs, authorities.length > 1)),
-        ...authorityWarnings(authorities),
+        // A standalone member has no folder of `cluster init`, which the usual commands need.
+        ...aboutCertificates.map((warning) =>
+          this.options['server.standalone'] ? { ...warning, command: 'env-cli certs --help' } : warning,
+        ),
         ...(keys === undefined
           ? []
           : masterKeyWarnings(keys, this.options['server.standalone'] || process.env['KUBERNETES_SERVICE_HOST'] !== undefined)),
