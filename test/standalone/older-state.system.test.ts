@@ -70,6 +70,8 @@ describeWhere('a standalone member beside newer backups', process.platform === '
   test('the second printed command continues from the older state with new revisions, and mirrors keep their newer values', async () => {
     const { server, alice, mirrored } = await rolledBack();
     (await server.runProposedRestore(await refusalOf(server.spawn()), 1)).expecting(0, 'restore');
+    const [search] = /awk .*/.exec(readFileSync(join(server.dataDir, 'restored-access.txt'), 'utf8'))!;
+    expect((await server.runInShell(search)).stdout).toContain('remove bob');
     await server.start();
     expect(await alice.output('get shop/prod TOKEN --reveal')).toContain('old');
     expect(await alice.output('backup --now')).toMatch(/revision 42949672\d\d /);
@@ -91,9 +93,8 @@ describeWhere('a standalone member beside newer backups', process.platform === '
     rmSync(server.backupDir);
     renameSync(`${server.backupDir}.away`, server.backupDir);
 
+    const { stdout } = await alice.waitFor('doctor', backups.at(-1)!);
     expect(await alice.attempt('backup --now')).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('a newer state') });
-    const { stdout } = await alice.attempt('doctor');
-    expect(stdout).toContain(backups.at(-1)!);
     await alice.run('set shop/prod COUNT=held');
     expect(await alice.output('mirror status files')).toContain('mirrors and backups wait');
     await alice.run('cluster alarms --clear backup-newer:1');
@@ -128,11 +129,27 @@ describeWhere('a standalone member beside newer backups', process.platform === '
 
     bootOldMachine();
     expect((await refusalOf(server.spawn())).stderr).toContain('A restore has replaced this server');
-    // As if the old machine had stored it just after the last backup of the new one.
-    const [time, later] = [/\d{8}T\d{6}/, new Date(Date.now() + 60_000).toISOString().replaceAll(/[-:]|\.\d+Z/g, '')];
+    // As if the old machine had stored it after the last backup of the new one.
+    const [time, later] = [/\d{8}T\d{6}/, new Date(Date.now() + 3_600_000).toISOString().replaceAll(/[-:]|\.\d+Z/g, '')];
     for (const name of readdirSync(server.backupDir).filter((file) => file.includes(old)))
       renameSync(join(server.backupDir, name), join(server.backupDir, name.replace(time, later)));
     await restore();
+    expect(await alice.output('get shop/prod LEVEL')).toContain('new');
+  });
+
+  test('a restored directory that has waited as a spare does not start beside the later backups of the server', async () => {
+    const server = await useServer(seldom);
+    const alice = await server.firstAdmin();
+    const key = writeIn(server.folder, 'env-cli-master.key', (await server.run('key')).stdout);
+    await alice.runAll('set shop/prod LEVEL=old --create', 'backup --now');
+    server.dataDir = join(server.folder, 'spare');
+    await server.run('restore', '--standalone', '--from', server.backupDir, '--access', 'keep', '--key', key);
+    // The time in a name has no milliseconds, and backups are a second apart.
+    await alice.runAll('backup --now', 'backup --now', 'set shop/prod LEVEL=new');
+    await server.program.stop();
+    const place = `--backup-dir=${server.backupDir}`;
+    (await server.runProposedRestore(await refusalOf(server.spawn(place)))).expecting(0, 'restore');
+    await server.start(place);
     expect(await alice.output('get shop/prod LEVEL')).toContain('new');
   });
 

@@ -15,7 +15,7 @@ export {
 export { forgetRepaired, readRepaired, writeRepaired } from './repaired-file.ts';
 export { readSeenDisks, writeSeenDisks } from './seen-disks-file.ts';
 export { newSpoolPath, removeSpool, spool, SpoolReader, SpoolReceiver } from './spool.ts';
-export { replaceDirectory } from './replace-directory.ts';
+export { finishReplacement, replaceDirectory } from './replace-directory.ts';
 export { restoreDirectory, type RestoreOptions } from './restore-directory.ts';
 export { seal, unseal } from './sealed-bytes.ts';
 export { checkpointedPosition, openState } from './state-directory.ts';

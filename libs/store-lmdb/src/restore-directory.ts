@@ -89,7 +89,7 @@ function begin(path: string): void {
       'directory-used',
       path,
       what,
-      'Nothing was changed. Use an empty directory, or a path that does not exist. To replace the state in it, add --replace.',
+      `Nothing was changed. Use an empty directory, or a path that does not exist.${there.includes(identityFileName) ? ' To replace the state in it, add --replace.' : ''}`,
     );
   }
   replaceFile(join(path, restoringFileName), new Uint8Array());

@@ -44,18 +44,20 @@ const withdrawals = 'revoke|remove|reset|end|block|limit|delete token|delete iss
 
 /**
  * Says that a restore undoes withdrawals, and how to repeat them. `access` is null if the rules could not be read, and `replaced` if an
- * administrator has replaced them. `dataMs` is the time of the restored data, if it is known.
+ * administrator has replaced them. `dataMs` is the time of the restored data, if it is known. `auditFiles` is a word of a shell.
  */
 export function notesAboutAccess(
   access: RestoredAccess | 'replaced' | null,
   dataMs: number | null,
-  listedMax = listedAccessMax,
+  { listedMax = listedAccessMax, auditFiles }: { readonly listedMax?: number; readonly auditFiles?: string | undefined } = {},
 ): string[] {
   const ofValues = ['  env-cli link revoke SOURCE SCOPE', '  env-cli redact ENVIRONMENT VARIABLE --yes'];
   const since = dataMs === null ? '' : `$4 >= "${new Date(dataMs - clockSkewMs).toISOString()}" && `;
   const search = [
-    `If the data directories of old members survive, their audit files name these calls, except 'link revoke'. For each member, run:`,
-    `  awk -F'"' '${since}/"outcome":"allowed"/ && /"object":"(${withdrawals}) /' OLD_DATA_DIRECTORY/audit/*.jsonl`,
+    auditFiles === undefined
+      ? `If the data directories of old members survive, their audit files name these calls, except 'link revoke'. For each member, run:`
+      : `The earlier audit files name these calls, except 'link revoke' and those that no copy has. To list them, run:`,
+    `  awk -F'"' '${since}/"outcome":"allowed"/ && /"object":"(${withdrawals}) /' ${auditFiles ?? 'OLD_DATA_DIRECTORY/audit/*.jsonl'}`,
   ];
   if (access === 'replaced')
     return [

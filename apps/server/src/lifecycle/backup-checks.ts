@@ -13,15 +13,17 @@ import {
   parseStoreUrl,
   type StoredBackup,
 } from '@env-cli/provider-registry';
+import { finishReplacement } from '@env-cli/store-lmdb';
 import { hexOf } from '@env-cli/support';
 
 import { StartRefused } from '../base/options/exit-codes.ts';
 import { providerSettingsOf } from '../base/options/provider-settings.ts';
 import type { OptionValues } from '../base/options/table.ts';
 import { BackupRecord } from '../features/cluster/backup/backup-record.ts';
-import { BootstrapFiles, readFirstEntry, restoreMsOf } from '../member/bootstrap/first-entry.ts';
+import { BootstrapFiles, epochRandomRange, readFirstEntry, restoreMsOf } from '../member/bootstrap/first-entry.ts';
 import { readRestoredMark } from '../member/bootstrap/restored-mark.ts';
 import { emptyDirectoryRefusal, olderDirectoryRefusal } from './backup-refusals.ts';
+import { dataRefusalOf } from './data-refusal.ts';
 
 /** With one of these, the data directory has a state, or a damage that `DataDirectory` explains. */
 const signsOfState = ['identity', 'log', 'CURRENT'];
@@ -33,6 +35,7 @@ const listMsMax = 10_000;
 export async function checkAgainstBackups(options: OptionValues, signal: AbortSignal): Promise<void> {
   const dataDir = resolve(options['server.data_dir']);
   const isStandalone = options['server.standalone'];
+  finishInterruptedReplacement(dataDir);
   if (signsOfState.some((name) => existsSync(join(dataDir, name)))) {
     if (isStandalone) await refuseOlderState(dataDir, options, signal);
     return;
@@ -40,6 +43,14 @@ export async function checkAgainstBackups(options: OptionValues, signal: AbortSi
   // `server.cluster_id` already prevents the bootstrap of another cluster.
   const startsAlone = options['server.bootstrap'] && options['server.members'].length <= 1 && options['server.cluster_id'] === '';
   if (isStandalone || startsAlone) await refuseIfBackupsExist(dataDir, options, signal);
+}
+
+function finishInterruptedReplacement(dataDir: string): void {
+  try {
+    finishReplacement(dataDir);
+  } catch (error) {
+    throw dataRefusalOf(error);
+  }
 }
 
 async function refuseIfBackupsExist(dataDir: string, options: OptionValues, signal: AbortSignal): Promise<void> {
@@ -70,12 +81,19 @@ async function refuseOlderState(dataDir: string, options: OptionValues, signal: 
   );
   const record = new BackupRecord(dataDir, places);
   const { epoch, hasStarted } = cluster;
-  const newer = highestMarked(places.flatMap((place, at) => record.newerIn(place, lists[at]!, epoch) ?? []));
-  if (newer === undefined) return;
-  // A restore is deliberate. Its rank is too low if it had no --standalone, or if a clock is wrong.
-  if (!hasStarted && (record.rankAt(0) === 0 || restoreMsOf(newer.mark.rank) > Date.now()))
-    return record.raiseRank(newer.mark.rank + 1);
-  throw olderDirectoryRefusal(dataDir, newer, { isReplaced: newer.mark.rank > record.rankAt(epoch), hasStarted }, options);
+  const beyond = highestMarked(places.flatMap((place, at) => record.newerIn(place, lists[at]!, epoch) ?? []));
+  if (hasStarted) {
+    if (beyond === undefined) return;
+    throw olderDirectoryRefusal(dataDir, beyond, beyond.mark.rank > record.rankAt(epoch) ? 'replaced' : 'copied', options);
+  }
+  // A restore supersedes only the backups that existed then. Its rank shows its time, unless it had no --standalone.
+  const [rank, nowMs] = [record.rankAt(0), Date.now()];
+  const isLater = ({ takenAtMs }: StoredBackup): boolean =>
+    takenAtMs > restoreMsOf(rank + epochRandomRange) && takenAtMs <= nowMs;
+  const isClockWrong = beyond !== undefined && restoreMsOf(beyond.mark.rank) > nowMs;
+  const later = (isClockWrong ? undefined : beyond) ?? highestMarked(lists.flat().filter(isLater));
+  if (rank > 0 && later !== undefined) throw olderDirectoryRefusal(dataDir, later, 'restored', options);
+  if (beyond !== undefined) await record.raiseRank(beyond.mark.rank + 1);
 }
 
 /** `hasStarted` is false until the first start after a restore. Null for a directory without a cluster, or one whose damage a start explains. */

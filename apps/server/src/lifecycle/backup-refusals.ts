@@ -44,26 +44,30 @@ export function emptyDirectoryRefusal(
   ]);
 }
 
-/** `isReplaced`: the backup is of a later restore. `hasStarted`: the directory has more than a restored backup. */
+const causes = {
+  copied: 'The directory is an old copy, as after the rollback of a virtual machine.',
+  replaced: 'A restore has replaced this server. If the restored server still runs, leave this one stopped.',
+  restored:
+    'A server has stored that backup after this directory was restored. If that server is in use, leave this one stopped.',
+};
+
 export function olderDirectoryRefusal(
   dataDir: string,
   newest: StoredBackup,
-  { isReplaced, hasStarted }: { readonly isReplaced: boolean; readonly hasStarted: boolean },
+  cause: keyof typeof causes,
   options: OptionValues,
 ): StartRefused {
   return refusal([
     `${dataDir} has an older state than the backup of ${timeOf(newest)}. The member does not start with old secrets and rights.`,
-    isReplaced
-      ? 'A restore has replaced this server. If the restored server still runs, leave this one stopped.'
-      : 'The directory is an old copy, as after the rollback of a virtual machine.',
-    'To restore the newest backup, run this command, and start the member again:',
+    causes[cause],
+    'To restore that backup in place of all changes in the directory, run this command, and start the member again:',
     `${restoreLine(dataDir, `--from ${shellWord(newest.url)}`, options)} --replace`,
-    ...(hasStarted
-      ? [
+    ...(cause === 'restored'
+      ? ['To give up the later changes, name an earlier backup in it.']
+      : [
           'To give up the later changes, and continue from the older state, run this one instead:',
           `${restoreLine(dataDir, `--from-data-dir ${shellWord(dataDir)}${placeFlagOf(dataDir, options)}`, options)} --replace`,
-        ]
-      : ['To give up the later changes, name an earlier backup in it.']),
+        ]),
     ...aboutVariables(newest.url, options),
   ]);
 }

@@ -12,7 +12,14 @@ export { optionsTables, providersIn, withOptionsTables } from './options-table.t
 export { mirrorProviders, type MirrorProviders } from './providers.ts';
 export { type ProviderSettings, type RequestedTarget, TargetAdapters } from './target-adapters.ts';
 export { unencryptedServers } from '@env-cli/provider-hashicorp';
-export { backupOfMark, comparePositions, highestMarked, markName, newestState } from './backups/backup-marks.ts';
+export {
+  backupOfMark,
+  comparePositions,
+  highestMarked,
+  type HistoryMark,
+  markName,
+  newestState,
+} from './backups/backup-marks.ts';
 export { backupName, backupsIn, isFromFuture, type NamedBackup, nameStartOf } from './backups/backup-name.ts';
 export {
   backupsOf,

@@ -68,7 +68,7 @@ function copierOf(audit: AuditLog, options: Partial<AuditCopiesOptions> = {}, st
     folder: place,
     temporaryPrefix: '',
     copy: {},
-    lookPauseMs: 0,
+    isListCharged: false,
     obstacle: () => Promise.resolve(null),
   };
   return new AuditCopies({ audit, clusterId, destination, keepBytes: 2 ** 30, isHeld: () => false, log: { warn }, ...options });

@@ -248,7 +248,7 @@ test('the restore command reports its result and exit code', async () => {
   expect(await run(args(backup))).toMatchObject({
     code: 0,
     said: expect.stringMatching(
-      /member 1 is restored in .* revision 20, 7 environments\. .* Read the notes below, and then start it\.[^]*stop all members of the old cluster/,
+      /member 1 is restored in .* revision 20, 7 environments\.[^]*1\. Before the start, stop each[^]*2\. Start the member/,
     ),
   });
   expect(await run(args(backup))).toMatchObject({

@@ -37,6 +37,8 @@ export interface RestoreMemberOptions {
   readonly region?: RegionIdentity | null;
   /** See `Member.isDrill`. Defaults to false. */
   readonly isDrill?: boolean;
+  /** The files with the audit records from before the restore, as a word of a shell. Absent if their place is unknown. */
+  readonly auditFiles?: string;
   /** Called if the backup has encryption keys. If it rejects, the restore is undone. */
   readonly checkKeys?: (keyring: HeldKeyring, clusterId: Uint8Array) => Promise<void>;
   /** Called last, with the restored state. If it throws, the restore is undone. */
@@ -121,7 +123,7 @@ export async function restoreMember(options: RestoreMemberOptions): Promise<Rest
               access?.kind === 'admin' ? 'replaced' : reader.decodeRows(() => accessIn(tables, Date.now())),
               // The time of a recovered backup is that of its recovery. That of its last entry can be ahead.
               Math.min(backup.takenAtMs, found.progress.peopleTimeMs),
-              filedAccessMax,
+              { listedMax: filedAccessMax, auditFiles: options.auditFiles },
             ),
           };
           keyring = reader.decodeRows(() => readHeldKeyring(tables));

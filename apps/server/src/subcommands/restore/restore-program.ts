@@ -3,7 +3,8 @@ import { join, resolve } from 'node:path';
 
 import { BackupStoreError, listStoredBackups, withStoredBackup } from '@env-cli/provider-registry';
 import { BackupRefused } from '@env-cli/snapshot-file';
-import { DataDirectoryRefused, newSpoolPath, replaceDirectory, StoreFailed } from '@env-cli/store-lmdb';
+import { DataDirectoryRefused, finishReplacement, newSpoolPath, replaceDirectory, StoreFailed } from '@env-cli/store-lmdb';
+import { shellWord } from '@env-cli/support';
 
 import { StartRefused } from '../../base/options/exit-codes.ts';
 import { showAddress } from '../../base/options/kinds.ts';
@@ -71,9 +72,17 @@ export async function runRestoreOfDirectory(
   // The start of a member deletes spool files.
   const file = newSpoolPath(resolve(dataDir));
   try {
-    await recoverBackup({ dataDir, to: file, mapBytes: options['storage.map_size'] }).catch((error: unknown) => {
+    try {
+      finishReplacement(dataDir);
+      if (!existsSync(join(dataDir, 'founding')))
+        throw new StartRefused(
+          'data',
+          `${dataDir} is no data directory of a member that has run. Check --from-data-dir, or use --from`,
+        );
+      await recoverBackup({ dataDir, to: file, mapBytes: options['storage.map_size'] });
+    } catch (error) {
       throw recoveryRefusalOf(error, dataDir);
-    });
+    }
     // The place also has the audit records of the changes that are given up.
     const location = options['backup.url'] || options['backup.directory'];
     const source = { location, clusterId: '', settings: providerSettingsOf(options), signal: new AbortController().signal };
@@ -108,6 +117,7 @@ async function restoreFile(
       members,
       access,
       isDrill,
+      ...(isStandalone && { auditFiles: `${shellWord(resolve(dataDir, 'audit', 'earlier'))}/*.jsonl` }),
       checkKeys: async (keyring, clusterId) => {
         if (lacksKey())
           throw new StartRefused('keys', `the backup needs the key that 'env-cli-server key' printed. Add --key ${savedKeyName}`);
@@ -132,12 +142,17 @@ async function restoreFile(
     if (isStandalone && !isDrill) {
       const source = { clusterId: result.backup.clusterId, backup: origin, settings: providerSettingsOf(options) };
       aboutAudit = earlierAuditLines(
-        await importEarlierAudit({ ...source, dataDir: path, ...(replaces && { oldDataDir: dataDir }) }),
+        await importEarlierAudit({
+          ...source,
+          dataDir: path,
+          ...(path !== resolve(dataDir) && replaces && { oldDataDir: dataDir }),
+        }),
       );
     }
   };
   let replaced: string | null = null;
   try {
+    finishReplacement(dataDir);
     if (replaces) replaced = await replaceDirectory(dataDir, restoreInto);
     else await restoreInto(dataDir);
   } catch (error) {

@@ -39,7 +39,9 @@ export function tasksAfterRestore(
   const tasks: Task[] = isDrill
     ? start
     : [
-        ['Before the start, stop all members of the old cluster. Otherwise clients can continue to write to it.'],
+        [
+          'Before the start, stop each server or member that still has the old data. Otherwise clients can continue to write to it.',
+        ],
         aboutTargets(mirrors),
         ...start,
         [
@@ -61,7 +63,7 @@ export function tasksAfterRestore(
 function aboutTargets(mirrors: readonly MirrorRow[]): Task {
   if (mirrors.length === 0) return [];
   return [
-    'For a test, do not start it. Delete the data directory, and restore with --drill. After its start, the cluster takes these targets:',
+    'If this is only a test, do not start it, and restore into another directory with --drill. A start takes over these targets:',
     ...mirrors.map(({ namespace, deleting, definition: { name, provider, targetKey, paused } }) => {
       const state = `${paused ? ', paused' : ''}${deleting ? ', being deleted' : ''}`;
       // A key starts with its provider. For files, the slash after it belongs to the path.

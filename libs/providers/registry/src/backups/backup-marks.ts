@@ -1,5 +1,5 @@
 /**
- * A small file `.BACKUP.eEPOCH-rRANK-iINDEX-kKEY` beside each backup has facts about it. They are in its name, because members have no
+ * A small file `.BACKUP.eEPOCH-rRANK-iINDEX-mMEMBER-kKEY` beside each backup has facts about it. They are in its name, because members have no
  * right to read objects. They are not in the name of the backup, because scripts know that form.
  */
 import type { NamedBackup } from './backup-name.ts';
@@ -12,8 +12,10 @@ interface HistoryPosition {
   readonly index: number;
 }
 
-interface HistoryMark extends HistoryPosition {
+export interface HistoryMark extends HistoryPosition {
   readonly epoch: number;
+  /** The member that has stored the backup. */
+  readonly memberId: number;
   /** Hexadecimal digits that change with the master key. Empty if the cluster does not encrypt. */
   readonly keyTag: string;
 }
@@ -23,10 +25,10 @@ export interface MarkedBackup extends NamedBackup {
   readonly mark: HistoryMark | null;
 }
 
-const pattern = /^\.(.+\.backup)\.e(\d{1,16})-r(\d{1,16})-i(\d{1,16})-k([0-9a-f]*)$/;
+const pattern = /^\.(.+\.backup)\.e(\d{1,16})-r(\d{1,16})-i(\d{1,16})-m(\d{1,10})-k([0-9a-f]*)$/;
 
-export function markName(backup: string, { epoch, rank, index, keyTag }: HistoryMark): string {
-  return `.${backup}.e${epoch}-r${rank}-i${index}-k${keyTag}`;
+export function markName(backup: string, { epoch, rank, index, memberId, keyTag }: HistoryMark): string {
+  return `.${backup}.e${epoch}-r${rank}-i${index}-m${memberId}-k${keyTag}`;
 }
 
 /** The name of the backup that a file belongs to. Versions before 0.9.0 wrote marks of the form `.BACKUP.key-TAG`. */
@@ -37,8 +39,10 @@ export function backupOfMark(name: string): string | undefined {
 /** The marks in a list of file names, by the names of their backups. */
 export function marksIn(names: readonly string[]): Map<string, HistoryMark> {
   const marks = names.flatMap((name): [string, HistoryMark][] => {
-    const [, backup, epoch, rank, index, keyTag = ''] = pattern.exec(name) ?? [];
-    return backup === undefined ? [] : [[backup, { epoch: Number(epoch), rank: Number(rank), index: Number(index), keyTag }]];
+    const [, backup, epoch, rank, index, memberId, keyTag = ''] = pattern.exec(name) ?? [];
+    return backup === undefined
+      ? []
+      : [[backup, { epoch: Number(epoch), rank: Number(rank), index: Number(index), memberId: Number(memberId), keyTag }]];
   });
   // A failed upload and its repetition can have the same name. The later mark counts.
   return new Map(marks.toSorted(([, a], [, b]) => comparePositions(a, b)));

@@ -127,7 +127,11 @@ export class BackupPlace {
       const name = backupName(this.#clusterId, takenAtMs, revision);
       await guard.store(store.location, { name, index }, leadership, async (rank) => {
         await writeFile(markFile, markContent, { mode: 0o600 });
-        await store.add(markName(name, { epoch, rank, index, keyTag: this.keyTag }), markFile, signal);
+        await store.add(
+          markName(name, { epoch, rank, index, memberId: this.#member.identity.memberId, keyTag: this.keyTag }),
+          markFile,
+          signal,
+        );
         await store.add(name, temporary, signal);
       });
       this.newest = backupsIn([name], this.#clusterId)[0]!;

@@ -14,13 +14,11 @@ interface PlaceRecord {
   /** The name of the last backup that it has stored. Empty if there is none, or if its loss is reported. */
   readonly stored: string;
   /**
-   * Set when the place has lost its backups. The member has stored none between this index and this time. If the disk returns with
+   * One for each time that the place has lost its backups. The member has stored none between this index and this time. If the disk returns with
    * such a backup, the data directory was an old copy.
    */
-  readonly gap: { readonly fromIndex: number; readonly untilMs: number };
+  readonly gaps: readonly { readonly fromIndex: number; readonly untilMs: number }[];
 }
-
-const noGap = { fromIndex: 0, untilMs: 0 };
 
 const fileName = 'stored-backups';
 const kind = { magic: 'envcliBK', format: 1 };
@@ -42,7 +40,7 @@ export class BackupRecord {
     this.#rank = rank;
     // The backups may have moved to a new place.
     const index = Math.max(0, ...Array.from(places.values(), (place) => place.index));
-    this.#places = new Map(locations.map((location) => [location, places.get(location) ?? { index, stored: '', gap: noGap }]));
+    this.#places = new Map(locations.map((location) => [location, places.get(location) ?? { index, stored: '', gaps: [] }]));
   }
 
   /** The rank of this member's history. It is the epoch, unless a standalone restore or an administrator has set it. */
@@ -56,13 +54,11 @@ export class BackupRecord {
 
   /** The newest state in a list that this member's history, which has this epoch, neither contains nor supersedes. */
   newerIn(location: string, backups: readonly StoredBackup[], epoch: number): ReturnType<typeof highestMarked<StoredBackup>> {
-    const { index, gap } = this.at(location);
+    const { index, gaps } = this.at(location);
     const rank = this.rankAt(epoch);
+    const indexAt = (ms: number): number => gaps.find(({ untilMs }) => ms < untilMs)?.fromIndex ?? index;
     return highestMarked(
-      backups.filter(
-        ({ mark, takenAtMs }) =>
-          mark !== null && comparePositions(mark, { rank, index: takenAtMs < gap.untilMs ? gap.fromIndex : index }) > 0,
-      ),
+      backups.filter(({ mark, takenAtMs }) => mark !== null && comparePositions(mark, { rank, index: indexAt(takenAtMs) }) > 0),
     );
   }
 
@@ -84,8 +80,10 @@ export class BackupRecord {
         this.#path,
         seal(kind, (writer) => {
           writer.u64(this.#rank).varint(this.#places.size);
-          for (const [location, { index, stored, gap }] of this.#places)
-            writer.text(location).u64(index).text(stored).u64(gap.fromIndex).u64(gap.untilMs);
+          for (const [location, { index, stored, gaps }] of this.#places) {
+            writer.text(location).u64(index).text(stored).varint(gaps.length);
+            for (const { fromIndex, untilMs } of gaps) writer.u64(fromIndex).u64(untilMs);
+          }
         }),
       );
     return (this.#saved = this.#saved.then(save, save));
@@ -99,13 +97,20 @@ function readRecord(path: string): { readonly rank: number; readonly places: Rea
       places: new Map(
         Array.from({ length: reader.varint() }, () => [
           reader.text(),
-          { index: reader.u64(), stored: reader.text(), gap: { fromIndex: reader.u64(), untilMs: reader.u64() } },
+          {
+            index: reader.u64(),
+            stored: reader.text(),
+            gaps: Array.from({ length: reader.varint() }, () => ({ fromIndex: reader.u64(), untilMs: reader.u64() })),
+          },
         ]),
       ),
     }));
   } catch (error) {
     if (isMissing(error)) return { rank: 0, places: new Map() };
     const cause = error instanceof MalformedBytes ? error.message : (error as NodeJS.ErrnoException).code;
-    throw new StartRefused('data', `${path} cannot be read (${cause}). Check the disk, and delete this file if it is damaged`);
+    throw new StartRefused(
+      'data',
+      `${path} cannot be read (${cause}). Check the disk. If the file is damaged, delete it. The next start then takes the backups for newer, and prints how to continue`,
+    );
   }
 }

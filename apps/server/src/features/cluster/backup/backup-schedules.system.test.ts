@@ -72,6 +72,12 @@ async function turn(member: FakeMember, setup: Setup = {}): Promise<void> {
   await schedules.stop();
 }
 
+/** The same state and log stand for another member of the cluster. */
+function withId(member: FakeMember, memberId: number): FakeMember {
+  Object.assign(member.identity, { memberId });
+  return member;
+}
+
 const alarmsOf = ({ tables }: FakeMember): string[] => readIntegrity(tables).alarms.map(({ kind }) => kind);
 
 test.each(['one folder', 'their own folders'])(
@@ -83,8 +89,8 @@ test.each(['one folder', 'their own folders'])(
       folder: how === 'one folder' || at === 0 ? place : useFolder(),
     }));
     await turn(first, { ...setups[0], ...standalone });
-    for (const at of [0, 1, 2, 1, 0, 2]) await turn(first, setups[at]);
-    const last = lead(first, setups[0]);
+    for (const at of [0, 1, 2, 1, 0, 2]) await turn(withId(first, at + 1), setups[at]);
+    const last = lead(withId(first, 1), setups[0]);
     await last.checked;
     await last.schedules.stop();
     await turn(first, { ...setups[0], ...standalone });
@@ -94,9 +100,9 @@ test.each(['one folder', 'their own folders'])(
 
 test('the leader of a cluster whose disks were all rolled back holds its mirrors, and the next leader does so too', async () => {
   const member = FakeMember.alone();
-  await turn(member);
-  const old = member.copy();
-  await turn(member);
+  await turn(withId(member, 2));
+  const old = withId(member.copy(), 1);
+  await turn(withId(member, 3));
   const before = readdirSync(place);
   for (const folder of [place, useFolder()]) {
     const { gate, backUp, schedules } = lead(old, { folder });
@@ -104,6 +110,15 @@ test('the leader of a cluster whose disks were all rolled back holds its mirrors
     expect([alarmsOf(old), gate.isOpen, readdirSync(place)]).toEqual([['backup-newer'], false, before]);
     await schedules.stop();
   }
+});
+
+test('a leader finds its own backup from before a rollback, although other leaders have made the log longer since', async () => {
+  const member = FakeMember.alone();
+  const old = member.copy();
+  await turn(member);
+  old.passTime(50_000);
+  await lead(old).checked;
+  expect(alarmsOf(old)).toEqual(['backup-newer']);
 });
 
 test('another leader accepts the backups that follow the command to overrule', async () => {
@@ -114,7 +129,7 @@ test('another leader accepts the backups that follow the command to overrule', a
   await checked;
   expect([await schedules.takeNow(true), gate.isOpen]).toMatchObject([[{ location: expect.any(String) }], true]);
   await schedules.stop();
-  await turn(old);
+  await turn(withId(old, 2));
   expect(alarmsOf(old)).toEqual([]);
 });
 
@@ -141,8 +156,10 @@ test('an old copy that ran on a bare mount point finds the newer backups of the 
   await turn(member, { dataDir, ...standalone });
   renameSync(place, `${place}.disk`);
   mkdirSync(place);
-  for (let at = 0; at < 3; at++) await turn(old, { dataDir: copy, ...standalone });
-  rmSync(place, { recursive: true });
+  for (let at = 0; at < 3; at++) {
+    await turn(old, { dataDir: copy, ...standalone });
+    rmSync(place, { recursive: true });
+  }
   renameSync(`${place}.disk`, place);
   await lead(old, { dataDir: copy, ...standalone }).checked;
   expect(alarmsOf(old)).toEqual(['backups-lost', 'backup-newer']);

@@ -163,7 +163,7 @@ export function directoryDestination({ identity }: Member, folder: string): Dest
     // The prefix contains the member id, so that a member does not delete the unfinished backup of another one.
     temporaryPrefix: `.new-env-cli-${hexOf(identity.clusterId).slice(0, 8)}-member-${identity.memberId}-`,
     copy: {},
-    lookPauseMs: 0,
+    isListCharged: false,
     obstacle: () => Promise.resolve(null),
   };
 }
@@ -184,7 +184,7 @@ export function destinationsOf(member: Member, options: OptionValues): Destinati
     // The start of a member deletes spool files.
     temporaryPrefix: basename(newSpoolPath(folder)),
     copy: { acceptsCompression: true, requiresEncryption: true },
-    lookPauseMs: 60_000,
+    isListCharged: true,
     obstacle: () => member.read(localReadNeed(), (tables) => uploadObstacle(tables, options['backup.jurisdictions'], reader)),
   };
   return [...local, remote];

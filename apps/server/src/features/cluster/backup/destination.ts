@@ -14,8 +14,8 @@ export interface Destination {
   /** The start of the names of unfinished backups in that folder. */
   readonly temporaryPrefix: string;
   readonly copy: Pick<BackupRequest, 'acceptsCompression' | 'requiresEncryption'>;
-  /** The average time in milliseconds between two lists that status calls cause. A bucket charges for them, and the console polls. */
-  readonly lookPauseMs: number;
+  /** Whether each list costs money. */
+  readonly isListCharged: boolean;
   /** Why the present state must not go to the store; null if it may. */
   readonly obstacle: () => Promise<string | null>;
 }

@@ -1,6 +1,6 @@
 import { type AlarmKind, commandLevel, type CommandBody, readIntegrity } from '@env-cli/environments';
 import { readProgress } from '@env-cli/keyspace';
-import { backupsIn, highestMarked, isFromFuture, type StoredBackup } from '@env-cli/provider-registry';
+import { backupsIn, highestMarked, type HistoryMark, isFromFuture, type StoredBackup } from '@env-cli/provider-registry';
 
 import type { Log } from '../../../base/observability/log.ts';
 import { internalProposal } from '../../../calls/requests/internal-proposal.ts';
@@ -18,6 +18,9 @@ export interface GuardOptions {
 }
 
 const proposalTimeoutMs = 10_000;
+
+/** The number of losses that the record keeps for each place. */
+const gapsMax = 100;
 
 export const heldProblem = "a backup has a newer state than this cluster, so mirrors and backups wait. See 'env-cli doctor'";
 
@@ -97,7 +100,10 @@ export class HistoryGuard {
     // Other members have written these backups. One of them may have received the command to overrule.
     if (!isStandalone && highest?.epoch === this.#member.identity.epoch) {
       if (highest.rank > this.rank) await record.raiseRank(highest.rank);
-      if (highest.index > record.at(location).index && highest.index <= (leadership?.index ?? 0))
+      const isUnknown = (mark: HistoryMark | null): boolean => mark?.rank === this.rank && mark.index > record.at(location).index;
+      // A member knows each backup that it has stored, unless its disk was rolled back.
+      const isRolledBack = backups.some(({ mark }) => isUnknown(mark) && mark?.memberId === this.#member.identity.memberId);
+      if (isUnknown(highest) && !isRolledBack && highest.index <= (leadership?.index ?? 0))
         await record.update(location, { index: highest.index });
     }
     const newer = record.newerIn(location, backups, this.#member.identity.epoch);
@@ -110,7 +116,7 @@ export class HistoryGuard {
       return { backups, isLost: false };
     }
     this.#newer.delete(location);
-    const { stored, index } = record.at(location);
+    const { stored, index, gaps } = record.at(location);
     const isLost = stored !== '' && this.#lacks(stored, backups);
     if (isLost) {
       log.error({ folder: location, file: stored }, 'the place for backups has lost the last backup of this member');
@@ -119,7 +125,7 @@ export class HistoryGuard {
     if (this.#lost.has(location) && (await this.#raise('backups-lost'))) this.#lost.delete(location);
     // The time in the name of a backup has no milliseconds.
     const gap = { fromIndex: index, untilMs: Math.floor(this.#options.nowMs() / 1_000) * 1_000 };
-    if (isLost) await record.update(location, { stored: '', ...(isStandalone && { gap }) });
+    if (isLost) await record.update(location, { stored: '', ...(isStandalone && { gaps: [...gaps, gap].slice(-gapsMax) }) });
     return { backups, isLost };
   }
 

@@ -47,7 +47,7 @@ function scheduled(options: Partial<ScheduleOptions> = {}, of: FakeMember = memb
     warn: () => errors.push('warning'),
     info: () => undefined,
   } as never;
-  const record = new BackupRecord(useFolder(), [options.folder ?? folder]);
+  const record = new BackupRecord(of === member ? parent : useFolder(), [options.folder ?? folder]);
   const guard = new HistoryGuard(of, { record, isStandalone: 'changePauseMs' in options, log, nowMs: () => nowMs });
   const made = new ScheduledBackups(of, {
     ...directoryDestination(of, options.folder ?? folder),

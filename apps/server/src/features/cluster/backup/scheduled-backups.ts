@@ -35,8 +35,9 @@ const timerMsMax = 3_600_000;
 /** Maximum time in milliseconds between two lists of the store. It can lose backups, or get those of another history. */
 const lookIntervalMs = 300_000;
 
-/** Number of status calls in a row that each get a new list. */
+/** Number of status calls in a row that each get a new list, and the milliseconds after which one more does. The console polls. */
 const lookBurst = 10;
+const lookPauseMs = 60_000;
 
 /** A backup that follows changes reads and writes at most this many bytes per millisecond of its pause: 1 MiB per second. */
 const pauseBytesPerMs = 2 ** 20 / 1_000;
@@ -115,11 +116,12 @@ export class ScheduledBackups {
     return this.#request('backup');
   }
 
-  /** Resolves when the state shows what the store has now. After a failure, the next attempt keeps its time. */
+  /** Resolves when the state shows what the store has now. Frequent calls share a list if it costs money, or repeats a failure. */
   async look(): Promise<void> {
-    const { lookPauseMs, nowMs } = this.#options;
+    const { isListCharged, nowMs } = this.#options;
     const paidUntilMs = Math.max(this.#looksPaidUntilMs, nowMs() - lookBurst * lookPauseMs) + lookPauseMs;
-    if (this.#problem === '' && (lookPauseMs === 0 || paidUntilMs <= nowMs())) {
+    if (!isListCharged && this.#problem === '') this.#check();
+    else if (paidUntilMs <= nowMs()) {
       this.#looksPaidUntilMs = paidUntilMs;
       this.#check();
     }

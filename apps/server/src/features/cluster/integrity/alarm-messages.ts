@@ -44,7 +44,7 @@ const explanations: Readonly<Record<AlarmKind, (alarm: Alarm) => readonly [fault
   ],
   'backup-newer': ({ member }) => [
     `member ${member} found a backup with a newer state than this cluster, so mirrors and backups wait`,
-    'stop this cluster, and use the restored one or restore that backup. To keep this state instead, run env-cli backup --now --overrule',
+    'stop this cluster, and use the restored one or restore that backup. One server prints the commands at its next start. To keep this state instead, run env-cli backup --now --overrule',
   ],
   'backups-lost': ({ member }) => [
     `the place for backups has lost the last backup of member ${member}`,
