@@ -1,11 +1,10 @@
 import { execSync } from 'node:child_process';
-import { cpSync } from 'node:fs';
+import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { until } from '@env-cli/support/testing';
 import { expect, test } from '@jest/globals';
 
-import { droppedRequestsIn } from '../../apps/cli/src/programs/machines/rebuild/restore-machine.ts';
 import { secret, usePaymentsTeam } from './payments-team.ts';
 
 const { root, dev, lea, folder, processes, restore, submit, valueOf } = await usePaymentsTeam({ members: 3 });
@@ -55,7 +54,7 @@ test('a restore lists the requests that it drops, and repeats no number, also if
   await root.run(`backup ${backup}`);
   for (const value of ['1', '2']) {
     const lost = await submit(`set payments/prod LOST=${value} --request`);
-    expect(droppedRequestsIn(await restoreCluster(backup))).toEqual([
+    expect((await restoreCluster(backup)).match(/The restore drops.*| {2}request \d.*/g)).toEqual([
       expect.stringContaining('will not run'),
       expect.stringMatching(`^  request ${dropped} of dev for payments/prod, scheduled for .*Z, approved by lea$`),
     ]);
@@ -77,7 +76,7 @@ test('a restore lists who has access again, and its command finds each undone wi
   await processes.end(1);
   cpSync(join(processes.member(1).dataDir, 'audit'), join(old, 'audit'), { recursive: true });
 
-  const printed = await restoreCluster(backup);
+  const printed = readFileSync(/(\S+) lists who has access/.exec(await restoreCluster(backup))![1]!, 'utf8');
   expect(printed).toMatch(/cannot know which.*\n {2}bob: consumer for payments\/leak\n/s);
   expect(printed).toContain(`token ${id} of service:default/payments/ci, created by root`);
   expect(printed).not.toContain('eve:');

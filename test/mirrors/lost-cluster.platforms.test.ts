@@ -98,7 +98,7 @@ const ministack = emulatorOrSkip('ministack');
 
     describe('after the restore', () => {
       beforeAll(async () => {
-        printedPull = /^ {2}env-cli (cloud sync pull.*)$/m.exec(await clouds.cluster.restore(path('backup')))![1]!;
+        printedPull = /^ +env-cli (cloud sync pull.*)$/m.exec(await clouds.cluster.restore(path('backup')))![1]!;
         await findings();
         // The mirror then stays behind the import, as a slow store does.
         await run('mirror pause refilled');

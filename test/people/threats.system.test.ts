@@ -324,7 +324,9 @@ test('a restore ends open login links and challenges, keeps logins and passkeys,
     'keep',
     `--master-key-file=${own.cluster.processes.masterKeyFile}`,
   );
-  expect(output).toMatch(/the person una, with 1 login and 0 passkeys\n +the person wes, with 1 login and 1 passkey/);
+  expect(readFileSync(/(\S+) lists who has access/.exec(output)![1]!, 'utf8')).toMatch(
+    /the person una, with 1 login and 0 passkeys\n +the person wes, with 1 login and 1 passkey/,
+  );
   expect((await newPage(own).call('/login/passkey', { response, label: '' })).outcome).toBe('401 LOGIN_REFUSED');
   const restored = await una.user.client();
   const stranger = await own.anonymous.client();

@@ -74,7 +74,11 @@ export class FakeProxy {
     const own = this.gateway(incoming);
     if (own !== null) return void incoming.resume().on('end', () => incoming.socket.end(own));
     const outgoing = this.#requestFor(incoming).on('error', () => response.destroy());
-    outgoing.on('response', (sent) => pipeline(sent, response.writeHead(sent.statusCode!, sent.headers), () => {}));
+    outgoing.on('response', (sent) => {
+      // A browser can close its connection before the response, and a pipeline would then throw.
+      if (response.destroyed) sent.destroy();
+      else pipeline(sent, response.writeHead(sent.statusCode!, sent.headers), () => {});
+    });
     incoming.pipe(outgoing);
   }
 

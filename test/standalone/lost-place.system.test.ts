@@ -78,6 +78,7 @@ describeWhere('the place for backups of a lone member', process.platform === 'wi
     await once(silent.listen(0, '127.0.0.1'), 'listening');
     server.env = { AWS_ACCESS_KEY_ID: 'id', AWS_SECRET_ACCESS_KEY: 'secret', AWS_EC2_METADATA_DISABLED: 'true' };
     await server.start(`--backup-url=s3://backups/a?endpoint=http://127.0.0.1:${(silent.address() as AddressInfo).port}`);
+    await alice.run('set shop/prod LEVEL=debug');
     expect((await alice.attempt('doctor -o json')).stdout).toMatch(/has not responded for|no response in 15 s/);
     await server.program.kill();
   });
