@@ -52,7 +52,7 @@ const ministack = emulatorOrSkip('ministack');
     await command('cloud sync push', 1);
     await forAll('cloud sync push @/discarded --mirrors @ --overwrite');
     await command(proposals[0]!);
-    await command(/^ {2}env-cli (.*)$/m.exec(output)![1]!);
+    await command(/^ +env-cli (.*)$/m.exec(output)![1]!);
     await command('mirror wait');
     await command('cloud sync check');
 
