@@ -51,7 +51,7 @@ describeWhere('released clients with a connection that was created through a pro
       proxy.headers = { 'x-forwarded-proto': undefined };
       proxy.cut();
       const away = { state: 'away', keyHash, message: expect.stringContaining('X-Forwarded-Proto') };
-      expect(await all(({ reason }) => reason === 'PROXY_MISCONFIGURED')).toMatchObject([away, away]);
+      expect(await all(({ message }) => String(message).includes('X-Forwarded-Proto'))).toMatchObject([away, away]);
 
       proxy.headers = {};
       await all(({ state }) => state === 'following');

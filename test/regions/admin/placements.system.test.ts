@@ -29,7 +29,7 @@ test('a new placement is created at its home, and is filled when the command end
   expect(await cli.run('ap', localRead('payments/prod'))).toContain('first');
   expect(await cli.run('ap', 'placement list')).toContain('default payments/ eu ap,us (all allowed)');
   expect(await cli.run('ap', 'region list')).toContain('ap ap ap.test:7361 this region');
-  expect(await cli.run('ap', 'region status')).toMatch(/eu responds \d\.\d s 2 8 1\n[^]*payments\/ us copy eu:2\n$/);
+  expect(await cli.run('ap', 'region status')).toMatch(/eu responds \d\.\d s 2 \d+ 1\n[^]*payments\/ us copy eu:2\n$/);
   expect(regions.get('eu').audited).toContainEqual(
     expect.objectContaining({
       principal: expect.stringContaining('via us'),

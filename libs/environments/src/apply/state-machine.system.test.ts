@@ -330,7 +330,7 @@ describe('invalid bytes in an entry', () => {
 
   const unknown: [string, Uint8Array, string][] = [
     ['a command format', Uint8Array.of(2, ...good.slice(1)), 'command'],
-    ['a feature level', Uint8Array.of(1, 9, ...good.slice(2)), 'level'],
+    ['a feature level', Uint8Array.of(1, 99, ...good.slice(2)), 'level'],
   ];
   test.each(unknown)('a command of a later version stops the member: %s', (_what, bytes, what) => {
     expect(() => applied([first, entryOf(bytes)], () => 'end')).toThrow(
