@@ -50,7 +50,8 @@ export async function intrusionOf(
   if (adopted !== null) return adopted === environment ? null : otherEnvironmentReason(mirror.definition, adopted, environment);
   const hasObjects = observed.keys.some(({ stamps }) => isOwnFor(stamps.at(-1), writer, environment));
   // Earlier versions delivered several environments with different variables, and programs can depend on that.
-  if (hasObjects && (job.hasDelivered || !job.failedBefore || isShared(provider))) return null;
+  // The deployment of another tool can remove the stamps from a workload.
+  if (isShared(provider) ? hasObjects || job.hasDelivered : hasObjects && (job.hasDelivered || !job.failedBefore)) return null;
   const holder = isShared(provider)
     ? await awaitedSharerOf(context, writer, observed.sharers ?? [])
     : await holderOf(context, environment, job, calls);

@@ -296,6 +296,22 @@ test.each([
   },
 );
 
+test('an environment gets its variables back in a replaced workload, although another one has left it', async () => {
+  const platform = servicesNamed('web');
+  const { harness } = await mirrorTo(platform, { name_template: 'web' });
+  for (const [environment, variables] of Object.entries({ prod: { A: '1' }, shared: { B: '2' } })) {
+    harness.cluster.write(environment, variables);
+    await harness.settled();
+  }
+  harness.cluster.remove('shared');
+  await harness.settled();
+  platform.workloads.delete('web');
+  platform.deploy('web', { PORT: '80' });
+  harness.cluster.write('prod', { A: '2' });
+  await harness.settled();
+  expect(platform.contentOf('web')).toEqual({ PORT: '80', A: '2' });
+});
+
 test('a workload that does not exist is reported, and a retry after its creation delivers', async () => {
   const platform = new MemoryPlatform();
   const { harness } = await mirrorTo(platform);
