@@ -49,9 +49,11 @@ export async function intrusionOf(
   const adopted = soleEnvironmentOf(mirror.definition);
   if (adopted !== null) return adopted === environment ? null : otherEnvironmentReason(mirror.definition, adopted, environment);
   const hasObjects = observed.keys.some(({ stamps }) => isOwnFor(stamps.at(-1), writer, environment));
-  // Earlier versions delivered several environments with different variables, and programs can depend on that.
   // The deployment of another tool can remove the stamps from a workload.
-  if (isShared(provider) ? hasObjects || job.hasDelivered : hasObjects && (job.hasDelivered || !job.failedBefore)) return null;
+  if (isShared(provider) && (hasObjects || job.hasDelivered)) return null;
+  // Earlier versions delivered several environments with different variables, and programs can depend on that.
+  // A choice ends this, because the replaced environment can return to its remaining objects.
+  if (hasObjects && (job.hasDelivered || !job.failedBefore) && !(await isAnotherChosen(context, environment))) return null;
   const holder = isShared(provider)
     ? await awaitedSharerOf(context, writer, observed.sharers ?? [])
     : await holderOf(context, environment, job, calls);
@@ -143,6 +145,12 @@ async function awaitedSharerOf(context: DeliveryContext, writer: Writer, sharers
   for (const { environment } of sharers.filter((stamp) => isOwn(stamp, writer)))
     if (environment.startsWith(definition.prefix) && isAbsent(await snapshotOf(context, environment))) return environment;
   return null;
+}
+
+async function isAnotherChosen(context: DeliveryContext, environment: string): Promise<boolean> {
+  const snapshot = await snapshotOf(context, environment);
+  const bound = boundEnvironmentOf(context.mirror.definition, snapshot);
+  return bound !== null && bound !== environment && snapshot.binding!.isChosen;
 }
 
 async function holderOf(context: DeliveryContext, environment: string, job: Job, calls: ReadCalls): Promise<string | null> {

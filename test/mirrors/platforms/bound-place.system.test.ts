@@ -54,6 +54,20 @@ test('the chosen environment takes over the objects that the delete brake has ke
   expect(await refusalOf('create sib/prod A=1 --wait mirrored')).toContain('bound to sib/production');
 });
 
+test('an environment that returns after the choice of another one does not reach the target through its remaining objects', async () => {
+  const { admin, values, refusalOf } = await mirrorProduction(gitlab);
+  await admin.runAll(
+    'mirror update ci --delete-brake 0',
+    'delete sib/prod-test --yes',
+    'set sib/production --create --secret A=production-a',
+    'delete sib/prod --yes',
+    'mirror bind ci sib/production',
+    'set sib/production --secret A=production-a2 --wait mirrored',
+  );
+  expect(await refusalOf('create sib/prod B=test C=test --wait mirrored')).toContain('delivers only sib/production');
+  expect(values()).toEqual({ ...production, A: 'production-a2*' });
+});
+
 test('an update that selects one other environment chooses it', async () => {
   const { cluster, target, values } = await usePlatformCluster(gitlab);
   await cluster.admin.runAll(
