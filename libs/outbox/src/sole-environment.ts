@@ -99,11 +99,13 @@ async function requireNoCandidate(context: DeliveryContext): Promise<void> {
   }
 }
 
-/** Whether an operator has chosen the writer, and the stamp is that of an environment that has left. It holds until the first delivery. */
+/** Whether an operator has chosen the writer, and the stamp is that of an environment that has left. */
 export async function replaces(context: Pick<DeliveryContext, 'snapshots'>, writer: Writer, stamp: Stamp): Promise<boolean> {
   if (!isOwn(stamp, writer) || stamp.environment === writer.environment) return false;
   const own = await snapshotOf(context, writer.environment);
-  if (own.binding?.isChosen !== true || own.binding.environment !== writer.environment || hasHadDelivery(own)) return false;
+  if (own.binding?.isChosen !== true || own.binding.environment !== writer.environment) return false;
+  // After a delivery, the choice covers only older objects. That delivery can precede the choice, if the writer had the place before.
+  if (hasHadDelivery(own) && stamp.revision > own.binding.revision) return false;
   return isAbsent(await snapshotOf(context, stamp.environment));
 }
 

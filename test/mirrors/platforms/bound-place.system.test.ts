@@ -68,6 +68,23 @@ test('an environment that returns after the choice of another one does not reach
   expect(values()).toEqual({ ...production, A: 'production-a2*' });
 });
 
+test('a choice can be taken back while the delete brake still holds the withdrawal of the earlier environment', async () => {
+  const { admin, values } = await mirrorProduction(gitlab);
+  await admin.runAll(
+    'mirror update ci --delete-brake 0',
+    'delete sib/prod-test --yes',
+    'set sib/production --create --secret A=mistake',
+    'delete sib/prod --yes',
+    'mirror bind ci sib/production',
+    'set sib/production --secret A=mistake2 --wait mirrored',
+    'delete sib/production --yes',
+    'set sib/prod --create --secret A=production-a B=production-b',
+    'mirror bind ci sib/prod',
+    'set sib/prod --secret A=production-a2 --wait mirrored',
+  );
+  expect(values()).toEqual({ ...production, A: 'production-a2*' });
+});
+
 test('an update that selects one other environment chooses it', async () => {
   const { cluster, target, values } = await usePlatformCluster(gitlab);
   await cluster.admin.runAll(
