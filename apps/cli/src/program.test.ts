@@ -1049,6 +1049,16 @@ describe('output for programs', () => {
       'Mirror files: deletion in progress; 2 environments to delete at the target.\n',
     );
   });
+
+  test.each([
+    ['a pause', { paused: true }, []],
+    ['another cluster', { fenced: true }, []],
+    ['a policy', {}, [{ environment: 'a', state: DeliveryState.BLOCKED_BY_POLICY }]],
+  ])('mirror status shows a deletion that %s stops as stuck', async (_cause, fields, environments) => {
+    const deleting = { ...mirror, ...fields, deleting: true };
+    fakeMember.handlers['Mirrors.Status'] = () => ({ mirror: deleting, pendingCount: 1n, environments });
+    expect((await run(['mirror', 'status', 'files'])).stderr).toContain('deletion is stuck');
+  });
 });
 
 describe('secrets', () => {

@@ -71,7 +71,8 @@ export function checkedHealth(mirror: Mirror, status: MirrorsStatusResponse | un
 }
 
 function isStuck({ failedCount, paused, fenced }: Mirror, status: MirrorsStatusResponse | undefined): boolean {
-  return failedCount > 0n || paused || fenced || Boolean(status?.retryingCount);
+  const isHeld = status?.environments.some(({ state }) => failedStates.includes(state)) === true;
+  return failedCount > 0n || paused || fenced || isHeld || Boolean(status?.retryingCount);
 }
 
 export function deliveryHealth(delivery: EnvironmentDelivery | undefined, mirror: Mirror): Health {

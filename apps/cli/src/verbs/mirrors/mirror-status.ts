@@ -144,8 +144,11 @@ function summaryOf(
   const retrying = retryingCount ? `; ${formatCount(retryingCount, 'environment')} failed and will be tried again` : '';
   const failed = `${retrying}${failedCount === 0 ? '' : `; ${formatCount(failedCount, 'environment')} failed permanently`}`;
   const action = mirror.withdrawal === 'leave' ? 'release' : 'delete';
-  if (deleting)
-    return `deletion ${failed === '' ? 'in progress' : 'is stuck'}; ${formatCount(pendingCount + failedCount, 'environment')} to ${action} at the target${failed}`;
+  if (deleting) {
+    const isHeld = items.some(({ state }) => state !== 'pending' && state !== 'synced');
+    const progress = failed !== '' || mirror.paused || mirror.fenced || isHeld ? 'is stuck' : 'in progress';
+    return `deletion ${progress}; ${formatCount(pendingCount + failedCount, 'environment')} to ${action} at the target${failed}`;
+  }
   if (mirror.standby) return `standby; it delivers when this region is the home of ${mirror.prefix}`;
   const pending = pendingCount === 0 ? 'no pending deliveries' : `${formatCount(pendingCount, 'environment')} pending`;
   if (mirror.fenced) return `stopped, because another cluster wrote to its target; ${pending}${failed}`;
