@@ -9,11 +9,13 @@ import { SimulatedWorld } from './simulated-world.ts';
 
 jest.setTimeout(3_600_000);
 
-const seeds = isFullRun ? 1_000 : 15;
+/** In this sequence, two copies of a data directory reach the same log index with different changes. */
+const rareSeed = 492;
+const seeds = new Set([...Array.from({ length: isFullRun ? 1_000 : 15 }, (_, at) => at + 1), rareSeed]);
 
-test(`in ${seeds} seeded sequences, no member serves, stores or delivers an older state without a refusal or an alarm`, async () => {
+test(`in ${seeds.size} seeded sequences, no member serves, stores or delivers an older state without a refusal or an alarm`, async () => {
   const coverage: Coverage = new Map();
-  for (let seed = 1; seed <= seeds; seed++) {
+  for (const seed of seeds) {
     const folder = useFolder();
     await runSequence(await SimulatedWorld.create(folder, seed), seed, 40, coverage);
     rmSync(folder, { recursive: true });

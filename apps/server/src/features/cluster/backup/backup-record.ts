@@ -7,17 +7,25 @@ import { MalformedBytes } from '@env-cli/support';
 
 import { StartRefused } from '../../../base/options/exit-codes.ts';
 
-/** What a member has written to one place. */
-interface PlaceRecord {
-  /** The log index of the last backup that it has begun to store. */
+/** The last backup that a member has begun to store. */
+interface Begun {
   readonly index: number;
+  /**
+   * The latest time in the name of such a backup. Two copies of a data directory can reach the same index with different changes, but not the
+   * same time. It is 0 if other members store backups too.
+   */
+  readonly takenAtMs: number;
+}
+
+/** What a member has written to one place. */
+interface PlaceRecord extends Begun {
   /** The name of the last backup that it has stored. Empty if there is none, or if its loss is reported. */
   readonly stored: string;
   /**
-   * One for each time that the place has lost its backups. The member has stored none between this index and this time. If the disk returns with
+   * One for each time that the place has lost its backups. The member has stored none between this backup and this time. If the disk returns with
    * such a backup, the data directory was an old copy.
    */
-  readonly gaps: readonly { readonly fromIndex: number; readonly untilMs: number }[];
+  readonly gaps: readonly (Begun & { readonly untilMs: number })[];
 }
 
 const fileName = 'stored-backups';
@@ -39,8 +47,9 @@ export class BackupRecord {
     const { rank, places } = readRecord(this.#path);
     this.#rank = rank;
     // The backups may have moved to a new place.
-    const index = Math.max(0, ...Array.from(places.values(), (place) => place.index));
-    this.#places = new Map(locations.map((location) => [location, places.get(location) ?? { index, stored: '', gaps: [] }]));
+    const highest = (key: keyof Begun): number => Math.max(0, ...Array.from(places.values(), (place) => place[key]));
+    const moved = { index: highest('index'), takenAtMs: highest('takenAtMs'), stored: '', gaps: [] };
+    this.#places = new Map(locations.map((location) => [location, places.get(location) ?? moved]));
   }
 
   /** The rank of this member's history. It is the epoch, unless a standalone restore or an administrator has set it. */
@@ -54,11 +63,14 @@ export class BackupRecord {
 
   /** The newest state in a list that this member's history, which has this epoch, neither contains nor supersedes. */
   newerIn(location: string, backups: readonly StoredBackup[], epoch: number): ReturnType<typeof highestMarked<StoredBackup>> {
-    const { index, gaps } = this.at(location);
-    const rank = this.rankAt(epoch);
-    const indexAt = (ms: number): number => gaps.find(({ untilMs }) => ms < untilMs)?.fromIndex ?? index;
+    const [place, rank] = [this.at(location), this.rankAt(epoch)];
     return highestMarked(
-      backups.filter(({ mark, takenAtMs }) => mark !== null && comparePositions(mark, { rank, index: indexAt(takenAtMs) }) > 0),
+      backups.filter(({ mark, takenAtMs }) => {
+        if (mark === null) return false;
+        const begun = place.gaps.find(({ untilMs }) => takenAtMs < untilMs) ?? place;
+        const isLater = mark.rank === rank && begun.takenAtMs > 0 && takenAtMs > begun.takenAtMs;
+        return isLater || comparePositions(mark, { rank, index: begun.index }) > 0;
+      }),
     );
   }
 
@@ -80,9 +92,9 @@ export class BackupRecord {
         this.#path,
         seal(kind, (writer) => {
           writer.u64(this.#rank).varint(this.#places.size);
-          for (const [location, { index, stored, gaps }] of this.#places) {
-            writer.text(location).u64(index).text(stored).varint(gaps.length);
-            for (const { fromIndex, untilMs } of gaps) writer.u64(fromIndex).u64(untilMs);
+          for (const [location, { index, takenAtMs, stored, gaps }] of this.#places) {
+            writer.text(location).u64(index).u64(takenAtMs).text(stored).varint(gaps.length);
+            for (const gap of gaps) writer.u64(gap.index).u64(gap.takenAtMs).u64(gap.untilMs);
           }
         }),
       );
@@ -99,8 +111,9 @@ function readRecord(path: string): { readonly rank: number; readonly places: Rea
           reader.text(),
           {
             index: reader.u64(),
+            takenAtMs: reader.u64(),
             stored: reader.text(),
-            gaps: Array.from({ length: reader.varint() }, () => ({ fromIndex: reader.u64(), untilMs: reader.u64() })),
+            gaps: Array.from({ length: reader.varint() }, () => ({ index: reader.u64(), takenAtMs: reader.u64(), untilMs: reader.u64() })),
           },
         ]),
       ),

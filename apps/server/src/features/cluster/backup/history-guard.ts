@@ -104,7 +104,7 @@ export class HistoryGuard {
       // A member knows each backup that it has stored, unless its disk was rolled back.
       const isRolledBack = backups.some(({ mark }) => isUnknown(mark) && mark?.memberId === this.#member.identity.memberId);
       if (isUnknown(highest) && !isRolledBack && highest.index <= (leadership?.index ?? 0))
-        await record.update(location, { index: highest.index });
+        await record.update(location, { index: highest.index, takenAtMs: 0 });
     }
     const newer = record.newerIn(location, backups, this.#member.identity.epoch);
     if (newer !== undefined) {
@@ -116,7 +116,7 @@ export class HistoryGuard {
       return { backups, isLost: false };
     }
     this.#newer.delete(location);
-    const { stored, index, gaps } = record.at(location);
+    const { stored, index, takenAtMs, gaps } = record.at(location);
     const isLost = stored !== '' && this.#lacks(stored, backups);
     if (isLost) {
       log.error({ folder: location, file: stored }, 'the place for backups has lost the last backup of this member');
@@ -124,7 +124,7 @@ export class HistoryGuard {
     }
     if (this.#lost.has(location) && (await this.#raise('backups-lost'))) this.#lost.delete(location);
     // The time in the name of a backup has no milliseconds.
-    const gap = { fromIndex: index, untilMs: Math.floor(this.#options.nowMs() / 1_000) * 1_000 };
+    const gap = { index, takenAtMs, untilMs: Math.floor(this.#options.nowMs() / 1_000) * 1_000 };
     if (isLost) await record.update(location, { stored: '', ...(isStandalone && { gaps: [...gaps, gap].slice(-gapsMax) }) });
     return { backups, isLost };
   }
@@ -139,9 +139,10 @@ export class HistoryGuard {
     leadership: object | null,
     add: (rank: number) => Promise<void>,
   ): Promise<void> {
-    const { record } = this.#options;
+    const { record, isStandalone } = this.#options;
     await this.#confirm(leadership);
-    await record.update(location, { index });
+    const takenAtMs = isStandalone ? Math.max(record.at(location).takenAtMs, backupsIn([name], '')[0]!.takenAtMs) : 0;
+    await record.update(location, { index, takenAtMs });
     await add(this.rank);
     await record.update(location, { stored: name });
   }
