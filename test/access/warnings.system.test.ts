@@ -88,7 +88,7 @@ test('rename and move name the running programs that lose the old name, but not 
   await root.runAll('create payments/served A=1', 'export payments/served --reveal');
   expect(await lea.output('rename payments/served A B')).not.toContain('Warning');
   const stop = new AbortController();
-  const agent = robot.attempt('agent payments/served --listen 127.0.0.1:0', { interrupted: stop.signal });
+  const agent = robot.attempt('agent payments/served --listen 127.0.0.1:0 --no-password', { interrupted: stop.signal });
   try {
     await root.waitFor('instances payments/served', /robot.* yes/);
     for (const command of ['rename payments/served B C', 'move payments/served payments/moved'])

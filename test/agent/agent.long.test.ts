@@ -28,7 +28,7 @@ async function readyAgent(
   consumer: Consumer,
   ...flags: readonly string[]
 ): Promise<Program & { get(path?: string): Promise<Response> }> {
-  const agent = spawnAgent(consumer, '--listen=127.0.0.1:0', ...flags);
+  const agent = spawnAgent(consumer, '--listen=127.0.0.1:0', '--no-password', ...flags);
   const [, url] = await agent.waitFor(listening);
   const name = consumer.grant.environments;
   const get = (path = `/v1/environments/${name}`): Promise<Response> =>
@@ -75,7 +75,7 @@ test('the agent serves the part of a prefix that it may reveal, also after its r
   await addConsumer(cluster, 'site/b');
   const other = { ...grant, environments: 'site/b' };
   await client.access.change([{ give: { ...grant, role: 'viewer', environments: 'site/' } }]);
-  const flags = ['--listen=127.0.0.1:0', '--cache-dir=site-cache', '--cache-key-file=cache.key'];
+  const flags = ['--listen=127.0.0.1:0', '--no-password', '--cache-dir=site-cache', '--cache-key-file=cache.key'];
   const start = (prefix: string): Program => spawn(['agent', prefix, ...flags]);
   let agent = start('site/');
   const expectStatuses = (statuses: string): Promise<unknown> =>
@@ -102,7 +102,7 @@ test('the agent serves the part of a prefix that it may reveal, also after its r
 test('an agent whose token file was replaced keeps serving a prefix when the old token is deleted', async () => {
   const { user, spawn, tokenId } = await addConsumer(cluster, 'rotated/a');
   writeIn(folder, 'token', user.env['ENV_CLI_TOKEN']!);
-  const agent = spawn('agent rotated/ --listen=127.0.0.1:0 --token-file=token');
+  const agent = spawn('agent rotated/ --listen=127.0.0.1:0 --no-password --token-file=token');
   await agent.waitFor('serving 1');
   writeIn(folder, 'token', (await client.identities.createToken('rotated/a')).token);
   await client.identities.deleteToken(tokenId);
@@ -113,7 +113,7 @@ test('an agent whose token file was replaced keeps serving a prefix when the old
 
 test('the agent names the invalid one of several environments', async () => {
   const { spawn } = await addConsumer(cluster, 'valid');
-  const agent = spawn('agent valid Not-Valid --listen=127.0.0.1:0');
+  const agent = spawn('agent valid Not-Valid --listen=127.0.0.1:0 --no-password');
   expect(await agent.exited).toBe(1);
   expect(agent.output).toMatch(/cannot follow "Not-Valid": .*must be segments/);
 });
@@ -170,14 +170,11 @@ test('--once keeps and names the file of a user, but not that of an earlier vers
 
 test('SIGHUP makes the agent read its password again, and its log names values that readers misread', async () => {
   writeIn(folder, 'password', 'first-0123456789');
-  const agent = spawnAgent(
-    await addConsumer(cluster, 'hup'),
-    '--listen=127.0.0.1:0',
-    '--password-file=password',
-    '--file=hup.env',
-  );
+  const consumer = await addConsumer(cluster, 'hup');
+  await client.environments.set('hup', { KEY: 'otter$river' });
+  const agent = spawnAgent(consumer, '--listen=127.0.0.1:0', '--password-file=password', '--file=hup.env');
   await agent.waitFor('serving');
-  expect(agent.output).toMatch(/hup\.env: Node\.js.* would misread KEY /);
+  expect(agent.output).toMatch(/hup\.env: Next\.js.* would misread KEY /);
   const url = `${listening.exec(agent.output)![1]}/v1/environments/hup`;
   const status = async (password: string): Promise<number> =>
     (await fetch(url, { headers: { 'X-Env-Cli-Agent': password } })).status;
@@ -192,7 +189,7 @@ test('the agent serves during an outage up to --max-age, starts from its cache a
   const [first, strict] = await Promise.all([
     readyAgent(consumer),
     addConsumer(cluster, 'strict').then((other) => readyAgent(other, '--max-age=1ms')),
-    consumer.spawn('agent api --once --file=old.env').exited,
+    consumer.spawn('agent api --once --file=systemd:old.env').exited,
   ]);
   await processes.end(1);
   await until(async () => (await strict.get()).status === 503);
@@ -207,7 +204,7 @@ test('the agent serves during an outage up to --max-age, starts from its cache a
   await until(() => !existsSync(pathOf('strict.json')));
 
   writeIn(folder, 'mine.env', 'LEVEL=mine');
-  const files = ['--file=mine.env', '--file=old.env', '--max-age=1ms'];
+  const files = ['--file=systemd:mine.env', '--file=systemd:old.env', '--max-age=1ms'];
   consumer.spawn(['agent', 'api', '--no-listen', ...files]);
   await until(() => !existsSync(pathOf('old.env')));
   expect(textOf('mine.env')).toBe('LEVEL=mine');

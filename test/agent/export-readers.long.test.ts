@@ -2,9 +2,10 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
+import { dotenvValueProblem } from '@env-cli/support';
 import { afterAll, expect, jest, test } from '@jest/globals';
 
-import { misreadersOf, type DotenvReader } from '../../libs/formats/src/dotenv-export.ts';
+import { misreadersOf } from '../../libs/formats/src/dotenv-export.ts';
 import { formatExport, type ExportFormat } from '../../libs/formats/src/export-format.ts';
 import { describeWhere } from '../support/capability.ts';
 import { javaProperties, nextJs, node, npmDotenv, pythonDotenv, sh, systemd, vite, type Reader } from './export-readers.ts';
@@ -62,7 +63,7 @@ async function misreadBy(reader: Reader, format: ExportFormat, name = 'A', given
   return given.filter((value, index) => [{ name, value }, ...next].some((each) => results[index]![each.name] !== each.value));
 }
 
-const readers: readonly (readonly [DotenvReader, Reader])[] = [
+const readers: readonly (readonly [string, Reader])[] = [
   ['Next.js', nextJs],
   ['Vite', vite],
   ['Node.js', node],
@@ -75,8 +76,8 @@ const readers: readonly (readonly [DotenvReader, Reader])[] = [
 for (const [name, reader] of readers) {
   describeWhere(name, reader.missing, () => {
     test(`a dotenv export warns about exactly the values that ${name} misreads`, async () => {
-      const given = [...values, 'a\uFFFE'];
-      const warned = given.filter((value) => misreadersOf('A', value).includes(name));
+      const given = [...values, 'a\uFFFE'].filter((value) => dotenvValueProblem(value) === null);
+      const warned = given.filter((value) => misreadersOf('A', value).some((each) => each === name));
       expect(await misreadBy(reader, 'dotenv', 'A', given)).toEqual(warned);
     });
   });

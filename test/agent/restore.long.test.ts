@@ -94,8 +94,11 @@ class Consumers {
 
   startAgents(program = cliProgram): void {
     this.agents = [
-      this.cli(['agent', this.name, '--listen=127.0.0.1:0', `--file=${this.file}`, ...this.cache('name')], program),
-      this.cli(['agent', `${this.service}/`, '--listen=127.0.0.1:0', ...this.cache('prefix')], program),
+      this.cli(
+        ['agent', this.name, '--listen=127.0.0.1:0', '--no-password', `--file=${this.file}`, ...this.cache('name')],
+        program,
+      ),
+      this.cli(['agent', `${this.service}/`, '--listen=127.0.0.1:0', '--no-password', ...this.cache('prefix')], program),
     ];
   }
 

@@ -134,7 +134,7 @@ test('run --watch, watch and the agent print one line when the cluster stops, an
   const all = [
     spawn(['run', 'outage', '--watch', '--', ...reporter]),
     spawn(['watch', 'outage', '--from-revision=1']),
-    spawn(['agent', 'outage', '--listen=127.0.0.1:0']),
+    spawn(['agent', 'outage', '--listen=127.0.0.1:0', '--no-password']),
   ];
   const untilAll = (pattern: RegExp): Promise<unknown> => Promise.all(all.map((each) => each.waitFor(pattern)));
   await untilAll(/level info|created|serving/);

@@ -46,6 +46,7 @@ export class SimulatedAgent {
 
   async start(address: string): Promise<void> {
     const options = agentOptionsOf([this.#kind === 'prefix' ? 'shop/' : historyName], {
+      password: false,
       cacheDir: this.#cache,
       cacheKeyFile: join(this.#folder, 'key'),
       ...(this.#kind === 'file' && { file: [this.#file] }),

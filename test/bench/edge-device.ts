@@ -47,7 +47,9 @@ export async function measureDevice(cluster: LocalCluster, admin: Client, folder
   const [port] = await freePorts(1);
   const connection = `-e 127.0.0.1:${(relay.address() as AddressInfo).port} --ca ca.pem --token-file token`;
   const words =
-    `agent shops/large/ ${connection} --listen 127.0.0.1:${port} --cache-dir cache --cache-key-file key --max-age 30d`.split(' ');
+    `agent shops/large/ ${connection} --listen 127.0.0.1:${port} --no-password --cache-dir cache --cache-key-file key --max-age 30d`.split(
+      ' ',
+    );
   const get = async (path: string): Promise<Response | null> => {
     const response = await fetch(`http://127.0.0.1:${port}/${path}`, { headers: { 'X-Env-Cli-Agent': 'true' } }).catch(
       () => null,

@@ -229,7 +229,7 @@ describe('the CLI with a real cluster', () => {
     await rm(path);
     expect(await cli('mirror', 'retry', 'real', 'mirrored/b')).toMatchObject({ exitCode: 0 });
     expect(await cli('mirror', 'wait', 'real', '--timeout', '20s')).toMatchObject({ exitCode: 0 });
-    expect(await cli('mirror', 'delete', 'real')).toMatchObject({ exitCode: 0 });
+    expect(await cli('mirror', 'delete', 'real', '--yes')).toMatchObject({ exitCode: 0 });
   });
 
   test('the status lists every member, including members that do not respond', async () => {

@@ -123,5 +123,5 @@ test.each(examples)('the example env-cli %s works on a trial', async (example) =
   const { exitCode, stdout, stderr } = await call(asking.test(line) ? `${line} --yes` : line);
   expect(`${exitCode} ${stderr || stdout}`).toMatch(new RegExp(`^${exitCodes[example] ?? 0} `));
   // The number of mirrors is limited.
-  if (example.startsWith('mirror ')) await call('mirror delete files --abandon');
+  if (example.startsWith('mirror ')) await call('mirror delete files --abandon --yes');
 });

@@ -19,7 +19,7 @@ export const beyondTrial: Readonly<Record<string, RegExp>> = {
 export const endless = /^watch|^agent (?!.*--once)/;
 
 /** These ask a question, which the test answers with `--yes`. */
-export const asking = /^(?:redact|request approve) /;
+export const asking = /^(?:mirror delete|cloud delete|cluster compact|unprotect|schema delete|redact|request approve) /;
 
 /** A difference, the answer no, or a warning that a trial has no TLS is no fault of the example. */
 export const exitCodes: Readonly<Record<string, number>> = {

@@ -58,14 +58,16 @@ test.each(['templates', 'resolve-references', 'create'])('import --%s names a $N
   await cli(`create ${flag}/base HOST=db`);
   await cli(`link grant ${flag}/base ${flag}/`);
   await cli(`create ${flag}/dev --parents ${flag}/base`);
-  const result = await cli(`import - ${flag}/dev --${flag}`, "A=a$hush\nURL=pg://$HOST/\nB='$HOST'");
-  expect(result).toMatchObject(ends(0, 'input, line 2 (URL): a $NAME remains text'));
+  const file = "A=a$hush\nURL=pg://$HOST/\nB='$HOST'";
+  expect(await cli(`import - ${flag}/dev --${flag}`, file)).toMatchObject(ends(1, 'input, line 2 (URL): a $NAME remains text'));
+  expect(await valuesOf(`${flag}/dev`)).not.toHaveProperty('A');
+  await cli(`import - ${flag}/dev --${flag} --keep-text`, file);
   expect(await valuesOf(`${flag}/dev`)).toMatchObject({ A: 'a$hush', B: '$HOST' });
 });
 
 test('--resolve-references names a $NAME of a later line', async () => {
   expect(await cli('import - later --create --resolve-references', 'A=$B\nB=1\nC=$B')).toMatchObject(
-    ends(0, 'line 1 (A): a $NAME'),
+    ends(1, 'line 1 (A): a $NAME'),
   );
 });
 

@@ -217,7 +217,7 @@ test('schema init prints a schema without values that its environment meets', as
   expect(await ok('schema show init')).toBe(manifest);
   expect(await ok('schema delete init --dry-run')).toContain('The schema init of init/ would be deleted');
   expect((await cli('set init/base A=text')).exitCode).toBe(1);
-  await ok('schema delete init');
+  await ok('schema delete init --yes');
   await ok('set init/base A=text');
 });
 
@@ -280,7 +280,7 @@ test.each([
   ['uses none', 3],
   ['check payments', 3],
   ['schema show none', 3],
-  ['schema delete none', 3],
+  ['schema delete none --yes', 3],
   ['schema delete none --dry-run', 3],
   ['schema init', 2],
 ])('%s exits with %i, and quotes no value', async (line, exitCode) => {
@@ -326,8 +326,8 @@ test('running followers learn of the start and the end of a freeze, and no comma
   const runs = [
     ['run', 'thaw/app', '--watch', ...command, marks[0]!],
     ['run', 'thaw/app', '--watch', ...cache, ...command, marks[1]!],
-    ['agent', 'thaw/app', '--listen', '127.0.0.1:0'],
-    ['agent', 'thaw/', '--listen', '127.0.0.1:0'],
+    ['agent', 'thaw/app', '--listen', '127.0.0.1:0', '--no-password'],
+    ['agent', 'thaw/', '--listen', '127.0.0.1:0', '--no-password'],
   ].map((words, at) => admin.attempt(words, { interrupted: stop.signal, onMessage: (text) => (logs[at] = text) }));
   const live = await client.live('thaw/app').ready;
   try {

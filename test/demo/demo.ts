@@ -205,7 +205,7 @@ async function awsMirrors(cluster: LocalCluster, aws: RunningEmulator): Promise<
   ).catch((error: unknown) => error as { stderr: string });
   check('a second mirror within the same prefix is refused', /overlap|same place|writes to/i.test(stderr), stderr);
   await cli(cluster, 'mirror', 'update', 'parameters', '--delete-brake', '100');
-  await cli(cluster, 'mirror', 'delete', 'parameters');
+  await cli(cluster, 'mirror', 'delete', 'parameters', '--yes');
   await until(
     async () => !(await client.mirrors.list({ consistency: 'strong' })).mirrors.some(({ name }) => name === 'parameters'),
   );

@@ -85,7 +85,7 @@ describeWhere('the growth of a standalone server behind Caddy', labMissing() ?? 
     watchEnd = readToEnd(service.environments.watch({ prefix: 'shop/prod' })).catch((error: unknown) => error);
     const [agentPort] = await freePorts(1);
     agent = newMachine({ ENV_CLI_CONNECTION: connection }).spawn(
-      `agent shop/prod --file ${lab.path('values.env')} --listen 127.0.0.1:${agentPort}`,
+      `agent shop/prod --file ${lab.path('values.env')} --listen 127.0.0.1:${agentPort} --no-password`,
     );
     await until(() => existsSync(lab.path('values.env')));
   });

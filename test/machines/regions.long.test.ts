@@ -48,7 +48,7 @@ describeWhere('the regions of docs/regions.md', labMissing(), () => {
   });
 
   test('a removed region stays removed, even if its folder still asks for the join', async () => {
-    await lab.sh('env-cli --context eu region remove ap');
+    await lab.sh('env-cli --context eu region remove ap --yes');
     writeFileSync(lab.path('ap/join-federation'), '../eu\n');
     expect(await lab.sh('env-cli cluster apply ap 2>&1')).toContain('does not join again');
     expect((await lab.sh('env-cli --context eu region list')).match(/^[a-z]+/gm)).toEqual(['eu', 'us']);

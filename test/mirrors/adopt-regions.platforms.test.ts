@@ -39,7 +39,7 @@ const moto = emulatorOrSkip('moto');
     await federation.client('eu').regions.movePlacement('team/', 'us');
     await cli('us', 'set team/app/prod KEY=second --wait mirrored');
     await expect(cli('us', 'cloud sync push team/other')).rejects.toThrow('KEY changed');
-    expect(await cli('us', 'mirror delete m')).toContain('in each region');
+    expect(await cli('us', 'mirror delete m --yes')).toContain('in each region');
     expect(await store.inspect('/acme')).toEqual({
       '/acme/App/Prod/KEY': { Value: 'second', Version: 2, Type: 'String', TagList: [] },
       '/acme/other/KEY': { Value: 'of the pipeline', Version: 2, Type: 'String', TagList: [] },

@@ -62,7 +62,7 @@ const everything: Statement = { Effect: 'Allow', Action: '*', Resource: '*' };
     expect(pulled).toMatch(/shop\/2fa has no valid name[^]*\/region/);
     await cli('mirror create m PLACE');
     await cli('set shop NEW=1 --wait mirrored');
-    expect(await cli('mirror delete m')).toContain('is deleted');
+    expect(await cli('mirror delete m --yes')).toContain('is deleted');
     expect(await inspect()).toEqual(before);
   });
 
@@ -135,7 +135,7 @@ const everything: Statement = { Effect: 'Allow', Action: '*', Resource: '*' };
     expect(await cli('move shop/prod shop/live', 1)).toContain('would lose all adopted objects');
     await cli('set shop/prod PORT=81 --wait mirrored');
     await cli('unset shop/prod OLD --wait mirrored');
-    await cli('mirror delete m');
+    await cli('mirror delete m --yes');
     expect(await values()).toEqual({ PORT: '81', KEY: 'k', 'other/PORT': '1' });
     expect(JSON.stringify(await inspect())).not.toContain('env-cli');
   });
@@ -174,7 +174,7 @@ const everything: Statement = { Effect: 'Allow', Action: '*', Resource: '*' };
     for (const line of ['move shop mall', 'delete shop'])
       expect(await cli(`${line} --dry-run`)).toMatch(/also adopted ones.*\s*.*the mirror m/);
     await cli('mirror resume m');
-    await cli('mirror delete m --release');
+    await cli('mirror delete m --release --yes');
     expect(await values()).toEqual({ 'shop/PORT': 'hidden', 'shop/KEY': 'rotated', 'shop/HOST': 'h' });
   });
 
@@ -200,10 +200,10 @@ const everything: Statement = { Effect: 'Allow', Action: '*', Resource: '*' };
   test('the advice about the tags of an abandoned mirror removes them', async () => {
     const before = await seed({ 'shop/PORT': '80' });
     await cli('cloud adopt m PLACE --yes');
-    await cli('mirror delete m --abandon');
+    await cli('mirror delete m --abandon --yes');
     expect(await cli('cloud update shop PORT=81 PLACE', 1)).toMatch(/deleted mirror.*cloud adopt.*--release/);
     await cli('cloud adopt next PLACE --yes');
-    await cli('mirror delete next --release');
+    await cli('mirror delete next --release --yes');
     expect(await inspect()).toEqual(before);
   });
 

@@ -65,7 +65,7 @@ const ministack = emulatorOrSkip('ministack');
         'compare payments/prod',
         'create by-hand A=1 B=2',
         'update by-hand A=2 --unset B',
-        'delete by-hand',
+        'delete by-hand --yes',
         `import ${mirror}/old --yes`,
       ];
       const lines = [

@@ -97,7 +97,7 @@ const moto = emulatorOrSkip('moto');
       expect([(await cli(...command, '--allow-empty')).exitCode, await valueOfKey()]).toEqual([0, '[SENSITIVE]']);
       expect(await cli(...command)).toMatchObject({ exitCode: 0 });
     }
-    expect(await cli('delete', 'masked', '--aws-ssm')).toMatchObject({ exitCode: 0 });
+    expect(await cli('delete', 'masked', '--aws-ssm', '--yes')).toMatchObject({ exitCode: 0 });
     await client.environments.delete('masked');
 
     async function valueOfKey(): Promise<string | null> {
@@ -113,10 +113,13 @@ const moto = emulatorOrSkip('moto');
     expect(await byHand('update', 'A=new', '--unset', 'B', '--if-version', version)).toMatchObject({ exitCode: 0 });
     expect(Object.fromEntries(await store.parameters('/env-cli/by-hand'))).toEqual({ A: 'new' });
     expect(await byHand('update', 'A=lost', '--if-version', version)).toMatchObject({ exitCode: 4 });
-    expect(await byHand('delete', '--if-version', version)).toMatchObject({ exitCode: 4 });
-    expect(await byHand('delete')).toMatchObject({ exitCode: 0 });
+    expect(await byHand('delete', '--yes', '--if-version', version)).toMatchObject({ exitCode: 4 });
+    expect(await byHand('delete', '--yes')).toMatchObject({ exitCode: 0 });
     expect((await store.parameters('/env-cli/by-hand')).size).toBe(0);
-    for (const [verb, ...more] of [['update', 'PORT=1'], ['delete']] as const) {
+    for (const [verb, ...more] of [
+      ['update', 'PORT=1'],
+      ['delete', '--yes'],
+    ] as const) {
       const refused = await cli(verb, 'shop/prod', ...more, '--aws-ssm');
       expect(refused).toMatchObject({ exitCode: 1 });
       expect(refused.stderr).toContain('the mirror default/params owns shop/prod');
@@ -131,7 +134,7 @@ const moto = emulatorOrSkip('moto');
     expect(refused).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('--allow-empty') });
     expect(await cli('update', 'theirs', 'A=changed', '--aws-ssm')).toMatchObject({ exitCode: 0 });
     expect(Object.fromEntries(await store.parameters('/env-cli/theirs'))).toEqual({ A: 'changed', B: '2' });
-    expect(await cli('delete', 'theirs', '--aws-ssm')).toMatchObject({ exitCode: 0 });
+    expect(await cli('delete', 'theirs', '--aws-ssm', '--yes')).toMatchObject({ exitCode: 0 });
     expect((await store.parameters('/env-cli/theirs')).size).toBe(0);
   });
 
@@ -193,7 +196,7 @@ const moto = emulatorOrSkip('moto');
     expect(await compare(60_000)).toEqual({ isOld: true, version, states: ['changed'] });
     expect(await compare(0)).toMatchObject({ isOld: false, states: ['equal'] });
 
-    expect(await cli('delete', 'aged', '--aws-ssm')).toMatchObject({ exitCode: 0 });
+    expect(await cli('delete', 'aged', '--aws-ssm', '--yes')).toMatchObject({ exitCode: 0 });
     expect(await names('--max-age', '1m')).toEqual({ ageMs: 0, hasAged: false });
   });
 

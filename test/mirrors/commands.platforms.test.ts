@@ -90,7 +90,7 @@ test('dry runs count the objects of a directory in use, and the deletion does wh
   expect(await cli('mirror update used --prefix b --dry-run')).toContain('1 blocked, 1 to release, 1 to delete');
   expect(await cli('mirror delete used --release --dry-run')).toContain('2 to release, 0 to delete');
   expect(await cli('mirror delete used --dry-run')).toContain('1 to release, 1 to delete');
-  expect(await cli('mirror delete used')).toContain('Mirror used is deleted.');
+  expect(await cli('mirror delete used --yes')).toContain('Mirror used is deleted.');
   expect(await names()).not.toContain('used');
   expect(['a', 'b', 'c'].filter((name) => existsSync(path(`used/${name}.json`)))).toEqual(['a', 'b']);
 });
@@ -99,18 +99,18 @@ test('mirror delete says what keeps the mirror, and --release ends a failed dele
   await mirror('stuck', 'report');
   change('stuck/a.json');
   await cli('mirror pause stuck');
-  expect(await cli('mirror delete stuck')).toContain(
+  expect(await cli('mirror delete stuck --yes')).toContain(
     "is not deleted yet, because it is paused. Run 'env-cli mirror resume stuck'",
   );
   await cli('mirror resume stuck');
-  expect(await cli('mirror delete stuck')).toContain('is not deleted yet: 1 environment failed');
-  expect(await cli('mirror delete stuck --release')).toContain('Mirror stuck is deleted.');
+  expect(await cli('mirror delete stuck --yes')).toContain('is not deleted yet: 1 environment failed');
+  expect(await cli('mirror delete stuck --release --yes')).toContain('Mirror stuck is deleted.');
   expect(portIn('stuck/a.json')).toBe('by-hand');
 });
 
 test('after --abandon, a mirror with another name adopts the objects, as the message says', async () => {
   await mirror('left');
-  expect(await cli('mirror delete left --abandon')).toMatch(/is deleted.*with any name, adopts/s);
+  expect(await cli('mirror delete left --abandon --yes')).toMatch(/is deleted.*with any name, adopts/s);
   expect(await cli(`mirror create later --file ${path('left')} --format json --dry-run`)).toContain(': 3 to adopt, 0 to delete');
 });
 
@@ -122,7 +122,7 @@ test('a target that denies calls or is silent stops no command, and its failed s
   await until(() => /"scanning the target".*"why":"[^"]*no permission/.test(log()));
   isSilent = true;
   expect(await cli('mirror update denied --delete-brake 60')).toMatch(/was changed.*unknown: the target was not read in time/s);
-  expect(await cli('mirror delete denied --abandon')).toContain('is deleted');
+  expect(await cli('mirror delete denied --abandon --yes')).toContain('is deleted');
 });
 
 test.each([1, 2])('member %i serves forecasts and repairs, whether it leads or not', async (id) => {

@@ -75,7 +75,7 @@ interface Trial {
     let messages = '';
     for (const step of steps) {
       if (step.startsWith('Now')) await changePrograms!();
-      else messages += (await shell(step)).stderr;
+      else messages += (await shell(step.includes(' mirror delete ') ? `${step} --yes` : step)).stderr;
     }
     // `mirror delete` waits only for some seconds.
     await until(async () => !(await cli(namespace, 'mirror list')).stdout.includes('deleting'), timeoutMs);

@@ -44,7 +44,7 @@ test('the preview, the plan and the status of a mirror have the notes of the mem
     kind: 'github-actions',
     options: { repository: 'acme/notes' },
   });
-  await admin.run('mirror delete notes --abandon');
+  await admin.run('mirror delete notes --abandon --yes');
 });
 
 test('the listed target of a generic mirror is a manifest without differences, and a changed option is one', async () => {
@@ -65,7 +65,7 @@ test('the listed target of a generic mirror is a manifest without differences, a
   expect(stdout).toMatch(/target\.options\.plain_as .*none → secret/);
   expect(await apply('apply', changed)).toMatchObject({ exitCode: 0 });
   expect((await stored('listed')).target).toEqual({ ...target, options: changed });
-  await admin.run('mirror delete listed --abandon');
+  await admin.run('mirror delete listed --abandon --yes');
 });
 
 test('after a restore, doctor proposes a pull only for the values that the target returns', async () => {
@@ -83,7 +83,7 @@ test('after a restore, doctor proposes a pull only for the values that the targe
   expect(stdout).not.toMatch(/pull|mirror-failed/);
   await admin.run('set shop/ci KEY=again --wait mirrored');
   expect((await admin.attempt('doctor')).stdout).toMatch(/ok +mirrors/);
-  await admin.run('mirror delete restored --abandon');
+  await admin.run('mirror delete restored --abandon --yes');
 });
 
 test('doctor names the expired token of idle mirrors, also of one without environments', async () => {

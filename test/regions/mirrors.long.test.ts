@@ -86,7 +86,7 @@ test('the command line reports a mirror that a move has stopped, until it delive
   await cli('eu', 'mirror', 'update', 'plain', '--copies');
   expect(await rotate('eu', 'two')).toMatchObject({ exitCode: 0 });
   expect(readFileSync(join(directory, 'p/a.env'), 'utf8')).toContain('two');
-  await cli('eu', 'mirror', 'delete', 'plain', '--abandon');
+  await cli('eu', 'mirror', 'delete', 'plain', '--yes', '--abandon');
 }, 600_000);
 
 test('after a forced move, the earlier home cannot overwrite the target, and delivers again when the home returns', async () => {

@@ -180,7 +180,7 @@ export function rareCases(): void {
     const workspace = await machine.workspace('guarded', 'editor');
     await cli('protect guarded/ --approvers lea');
     expect(await workspace.refused(environment('guarded/a'))).toMatch(/PROTECTED.*guarded\/a is protected/);
-    await cli('unprotect guarded/');
+    await cli('unprotect guarded/ --yes');
     expect(await workspace.apply(environment('guarded/a'))).toContain('1 added');
   });
 

@@ -422,8 +422,8 @@ describe('arguments and requests', () => {
     ['mirror retry files e', 'Mirrors.Retry', { namespace: 'default', name: 'files', environment: 'e' }],
     ['mirror pause files', 'Mirrors.Pause', { namespace: 'default', name: 'files' }],
     ['mirror resume files', 'Mirrors.Resume', { namespace: 'default', name: 'files' }],
-    ['mirror delete files', 'Mirrors.Delete', { namespace: 'default', name: 'files' }],
-    ['mirror delete files --abandon', 'Mirrors.Delete', { namespace: 'default', name: 'files', abandon: true }],
+    ['mirror delete files --yes', 'Mirrors.Delete', { namespace: 'default', name: 'files' }],
+    ['mirror delete files --abandon --yes', 'Mirrors.Delete', { namespace: 'default', name: 'files', abandon: true }],
     ['mirror status files', 'Mirrors.Status', { namespace: 'default', name: 'files', pageSize: 1000 }],
     [
       'mirror status files --state dead-letter,pending',
@@ -436,8 +436,8 @@ describe('arguments and requests', () => {
       'Mirrors.Wait',
       { namespace: 'default', names: ['files'], revision: '14', timeout: '2s' },
     ],
-    ['cluster compact --older-than 30d', 'Cluster.Compact', { olderThan: '2592000s' }],
-    ['cluster compact 9', 'Cluster.Compact', { revision: '9' }],
+    ['cluster compact --older-than 30d --yes', 'Cluster.Compact', { olderThan: '2592000s' }],
+    ['cluster compact 9 --yes', 'Cluster.Compact', { revision: '9' }],
     ['member add 4 h:7381 --learner', 'Cluster.AddMember', { memberId: '4', peerAddress: 'h:7381', learner: true }],
     [
       'member add 4 h:7381 5 i:7381',
@@ -714,13 +714,14 @@ describe('arguments and requests', () => {
     expect(fakeMember.requests).toEqual([]);
   });
 
-  test('import names the lines with references that were not replaced', async () => {
+  test('import refuses a file with references until the user says what they mean', async () => {
     const path = join(folder, 'references.env');
     await writeFile(path, 'HOST=db\nURL=http://${HOST}/\n');
-    const warning = `${path}, line 2 (URL): references such as \${NAME} were not replaced. To replace them with their values, add --resolve-references.`;
-    expect((await run(['import', path, 'payments/dev', '-o', 'json'])).stderr).toContain(warning);
-    const resolving = await run(['import', path, 'payments/dev', '-o', 'json', '--resolve-references']);
-    expect(resolving).toMatchObject({ exitCode: 0, stderr: expect.not.stringContaining('were not replaced') });
+    const line = ['import', path, 'payments/dev', '-o', 'json'];
+    const choices = /line 2 \(URL\): .*--resolve-references.*--templates.*--keep-text/s;
+    expect(await run(line)).toMatchObject({ exitCode: 1, stderr: expect.stringMatching(choices) });
+    for (const flag of ['--keep-text', '--resolve-references'])
+      expect(await run([...line, flag])).toMatchObject({ exitCode: 0, stderr: expect.not.stringContaining('line 2') });
     expect(fakeMember.writes.map(({ request }) => (request as { operations: object[] }).operations[0])).toMatchObject([
       { set: { variables: [{ name: 'HOST' }, { name: 'URL', value: 'http://${HOST}/' }] } },
       { set: { variables: [{ name: 'HOST' }, { name: 'URL', value: 'http://db/' }] } },
@@ -829,7 +830,7 @@ describe('output for users', () => {
     ['mirror wait'],
     ['mirror create files --file /srv/env'],
     ['member list'],
-    ['cluster compact 9'],
+    ['cluster compact 9 --yes'],
     ['cluster quota'],
     ['cluster quota 12GiB'],
     ['cluster level'],
@@ -941,15 +942,13 @@ describe('output for programs', () => {
     for (const version of ['1.1', '1.2'] as const) expect(Object.values(parse(stdout, { version }))).toEqual(values);
   });
 
-  test('export names the values that some readers of dotenv files cannot read', async () => {
+  test('export prints nothing if readers of dotenv files would get a value in different forms', async () => {
     const paths = ['C:\\data\\', 'C:\\Program Files\\'].map((value, i) => ({ name: `V${i}`, value, valueBytes: 1n }));
     fakeMember.handlers['Environments.Get'] = () => ({ environment: { name: 'e', variables: paths } });
     expect(await run(['export', 'e'])).toEqual({
-      exitCode: 0,
-      stdout: "V0=C:\\data\\\n#;V0='C:\\data\\' # for sh\nV1='C:\\Program Files\\'\n",
-      stderr: expect.stringMatching(
-        /python-dotenv would misread V1 .*\nNext\.js and Vite would misread V1 .*\nsystemd would misread V0 .*\ngodotenv .* V1\. Use the format env-file there\.\n$/,
-      ),
+      exitCode: 1,
+      stdout: '',
+      stderr: expect.stringContaining('V0 cannot be written'),
     });
     expect(await run(['export', 'e', '-o', 'env-file'])).toEqual({
       exitCode: 0,

@@ -95,7 +95,7 @@ function finished(program: Command, { io }: ProgramState): Command {
   // Verbs inherit the settings that exist when they are added.
   program.configureHelp({ ...program.configureHelp(), formatHelp: overviewOf });
   addHelpHints(program, program.name());
-  handleRepeatedOptions(program, (message) => void io.stderr.write(`env-cli: ${message}\n`, ignoreResult));
+  handleRepeatedOptions(program);
   return program;
 }
 

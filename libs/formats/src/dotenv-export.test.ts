@@ -22,20 +22,23 @@ describe('export -o dotenv', () => {
     ['a #, which ends a value without quotes in npm dotenv', 'a#b', "A='a#b'\n"],
     ['a ~, which a shell expands', '~/x', "A='~/x'\n"],
     ['a $', 'a$b', "A='a$b'\n"],
-    // python-dotenv 1.2, godotenv 1.5 and compose-go 2.6 can read this, but no quotes that end with a backslash.
-    ['a backslash at the end', 'C:\\data\\', "A=C:\\data\\\n#;A='C:\\data\\' # for sh\n"],
-    ['two backslashes at the end, after which a shell does not join lines', 'a\\\\', "A='a\\\\'\n"],
+    ['an apostrophe', "it's", 'A="it\'s"\n'],
   ])('a dotenv export writes %s in the form that most readers support', (_what, value, line) => {
     expect(formatDotenvAssignment('A', value)).toBe(line);
   });
 
+  test.each([`it's"$x\\9`, "it's $5", 'C:\\data\\', '\\\\server\\share', 'one\r\ntwo', 'one\0two'])(
+    'a dotenv export refuses %j, which readers would get in different forms, and does not show it',
+    (value) => {
+      expect(() => formatDotenvAssignment('A', value)).toThrow(/^A cannot be written: .* Use the format json/);
+      expect(() => formatDotenvAssignment('A', value)).not.toThrow(value);
+    },
+  );
+
   test('sh and Node.js read every value of a dotenv export unchanged', () => {
     const values = {
-      DATA: 'C:\\data\\',
-      SHARE: '\\\\server\\share\\',
-      TWO: 'a\\\\',
-      THREE: 'a\\\\\\',
-      COMMAND: 'x; echo injected \\',
+      DATA: 'C:\\data',
+      COMMAND: 'x; echo "$(injected)"',
       NAME: 'Grüße',
       TEXT: "it's",
       KEY: 'one\ntwo\n',

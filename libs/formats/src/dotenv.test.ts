@@ -1,3 +1,4 @@
+import { dotenvValueProblem } from '@env-cli/support';
 import { describe, expect, test } from '@jest/globals';
 import * as fc from 'fast-check';
 
@@ -87,12 +88,12 @@ const awkward = fc
   .filter((text) => !text.includes('\0'));
 
 test.each([
-  ['edit', quotedDotenvAssignment],
-  ['export -o dotenv', formatDotenvAssignment],
-  ['export -o shell', formatShellAssignment],
-])('parseDotenv reads every value that %s writes', (_what, assignment) => {
+  ['edit', quotedDotenvAssignment, awkward],
+  ['export -o dotenv', formatDotenvAssignment, awkward.filter((text) => dotenvValueProblem(text) === null)],
+  ['export -o shell', formatShellAssignment, awkward],
+])('parseDotenv reads every value that %s writes', (_what, assignment, accepted) => {
   fc.assert(
-    fc.property(fc.array(awkward, { maxLength: 5 }), (values) => {
+    fc.property(fc.array(accepted, { maxLength: 5 }), (values) => {
       const text = values.map((each, i) => assignment(`V${i}`, each)).join('');
       expect(parseDotenv(text).map(({ value: back }) => back)).toEqual(values);
     }),

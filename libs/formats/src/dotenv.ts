@@ -69,7 +69,7 @@ export function parseDotenv(text: string): readonly DotenvVariable[] {
     const { name, from } = parseAssignment(source.slice(at, end), line);
     const { next, ...read } = parseValueAt(source, at + from, line);
     assignments.add(name, read.value, line);
-    // `formatDotenvAssignment` writes this comment after a value that really ends with a backslash.
+    // Exports before version 0.9.0 have this comment after a value that really ends with a backslash.
     const doubt = source.startsWith(`#;${name}=`, next) ? null : read.doubt;
     variables.push({ name, line, ...read, doubt, comment, isExported: /^(?:export|declare -x)\s+[^\s=]/.test(whole) });
     comment = '';

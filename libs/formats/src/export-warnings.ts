@@ -1,7 +1,5 @@
-import { dotenvReaders, hasOpenQuote, misreadersOf, type DotenvReader } from './dotenv-export.ts';
+import { dotenvReaders, misreadersOf, type DotenvReader } from './dotenv-export.ts';
 import type { ExportFormat, RevealedVariable } from './export-format.ts';
-import { isShellName } from './shell-assignment.ts';
-import { systemdProblem } from './systemd-export.ts';
 
 const namesShownMax = 20;
 
@@ -14,17 +12,11 @@ export function exportWarnings(variables: readonly RevealedVariable[], format: E
   for (const reader of dotenvReaders) {
     const names = variables.filter((_variable, index) => misreaders[index]!.includes(reader)).map(({ name }) => name);
     if (names.length === 0) continue;
-    const advice = reader === 'Next.js' || reader === 'Vite' ? "'env-cli run'" : `the format ${formatFor(reader, variables)}`;
+    const advice = reader === 'Next.js' || reader === 'Vite' ? "'env-cli run'" : 'the format json';
     const text = `would misread ${listOf(names)} in the format dotenv. Use ${advice} there.`;
     readersByText.set(text, [...(readersByText.get(text) ?? []), reader]);
   }
-  const warnings = [...readersByText].map(([text, readers]) => `${listOf(readers)} ${text}`);
-  const open = variables.filter(({ value }) => hasOpenQuote(value)).map(({ name }) => name);
-  if (open.length === 0) return warnings;
-  return [
-    ...warnings,
-    `godotenv and docker compose reject the backslash at the end of ${listOf(open)}. Use the format env-file there.`,
-  ];
+  return [...readersByText].map(([text, readers]) => `${listOf(readers)} ${text}`);
 }
 
 function powerShellWarnings(variables: readonly RevealedVariable[]): readonly string[] {
@@ -39,13 +31,6 @@ export function caseWarnings(variables: readonly RevealedVariable[]): readonly s
   const lost = variables.filter(({ name, value }) => last.get(name.toUpperCase()) !== value).map(({ name }) => name);
   if (lost.length === 0) return [];
   return [`Windows ignores the case of names, so another variable replaces ${listOf(lost)}. Keep one spelling of each name.`];
-}
-
-/** A format that can contain all variables. */
-function formatFor(reader: DotenvReader, variables: readonly RevealedVariable[]): ExportFormat {
-  if (reader === 'sh' && variables.every(({ name, value }) => isShellName(name) && !value.includes('\0'))) return 'shell';
-  if (reader === 'systemd' && variables.every(({ name, value }) => systemdProblem(name, value) === null)) return 'systemd';
-  return 'json';
 }
 
 function listOf(names: readonly string[]): string {

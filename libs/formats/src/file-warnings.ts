@@ -15,6 +15,8 @@ export interface FileWarning {
   readonly line: number;
   /** Sentences with the next step. They do not contain the value. */
   readonly problem: string;
+  /** Set if readers of dotenv files get different values, so that only the user knows which one is meant. */
+  readonly isAmbiguous?: true;
   /** Set if the value has a reference that was not replaced. */
   readonly isReference?: true;
   /** The options that the problem names. Absent if there are none. */
@@ -35,7 +37,7 @@ const vercelAdvice = (say: Say): string => `For a file of 'vercel env pull', ${s
 
 const problems = {
   reference:
-    'references such as ${NAME} were not replaced. To replace them with their values, add --resolve-references. To keep them as links, add --templates.',
+    'references such as ${NAME} can be meant as text. To replace them with their values, add --resolve-references. To keep them as links, add --templates.',
   'continued line': (say) => `a line ends with a backslash, which remains a part of the value. ${joinAdvice(say)}`,
   'escape of properties': (say) =>
     String.raw`the backslash of \: \= or \uXXXX remains a part of the value. For a file of Java, ${say('addFormat')} properties.`,

@@ -1,5 +1,4 @@
 // `@env-cli/formats/yaml` is a separate entry, so that programs load the YAML library only on use.
-export { misreadersOf } from './dotenv-export.ts';
 export { parseDotenv, quotedDotenvAssignment } from './dotenv.ts';
 export { assertNotEncoded } from './encoded-file.ts';
 export { type ExportFormat, exportFormats, formatExport, type RevealedVariable } from './export-format.ts';

@@ -105,7 +105,7 @@ test.each<[string, string, ImportFormat, string]>([
 ])('a warning says "%s" with the line of %j, and the value stays as it is', async (problem, text, format, value) => {
   const { values, warnings } = await read('a', `B=1\n${text}`, format);
   expect(values['A']).toBe(value);
-  expect(warnings).toEqual([{ name: 'A', line: 2, problem: expect.stringContaining(problem) }]);
+  expect(warnings).toMatchObject([{ name: 'A', line: 2, problem: expect.stringContaining(problem) }]);
 });
 
 test.each([

@@ -9,7 +9,7 @@ export function hasNoncharacter(value: string): boolean {
 }
 
 /** Why systemd cannot give this variable to a service, or null. */
-export function systemdProblem(name: string, value: string): string | null {
+function systemdProblem(name: string, value: string): string | null {
   if (!isShellName(name)) return 'systemd ignores a name with . or -';
   if (value.includes('\0')) return 'the value contains a zero byte, which environment variables do not support';
   return hasNoncharacter(value) ? 'the value contains a Unicode noncharacter, which systemd rejects' : null;

@@ -201,6 +201,6 @@ function readDotenv(
     warnings: [
       ...dotenvWarnings(hasTemplates ? variables.map((each) => ({ ...each, dollars: [] })) : variables),
       ...originWarnings(written, { ...origin, file, hasTemplates }),
-    ],
+    ].map((each) => ({ ...each, isAmbiguous: true })),
   };
 }

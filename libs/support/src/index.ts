@@ -1,5 +1,5 @@
 export { assert, BrokenInvariant, unreachable } from './assert.ts';
-export { isUnquotedValue } from './unquoted-value.ts';
+export { dotenvValue, dotenvValueProblem, isUnquotedValue, quotedDotenvValue } from './dotenv-value.ts';
 export type { Brand } from './brand.ts';
 export { ByteReader, ByteWriter, compareBytes, equalBytes, hexOf, integerMax, varintBytes, MalformedBytes } from './bytes.ts';
 export type { HoldCause, KeptCause, SilenceCause } from './causes.ts';
@@ -34,7 +34,7 @@ export {
   releasedShortProblemIn,
   releasedSilenceCauseIn,
 } from './released-sentences.ts';
-export { repeatedFlagWarning, repeatedFlagWarnings } from './repeated-flags.ts';
+export { repeatedFlagWarnings } from './repeated-flags.ts';
 export { platformIdentityIn } from './platform-identity.ts';
 export { notesAboutAccess, readRestoredAccess, type RestoredAccess } from './restored-access.ts';
 export { fileContentProblem, isFileContent, shownPath } from './secret-as-path.ts';
@@ -42,7 +42,7 @@ export { hmacSha256, sha256 } from './sha256.ts';
 export { shellWord } from './shell-word.ts';
 export { parseSizeBytes, sizeUnitsBytes } from './size.ts';
 export { storedSubject } from './subject-spelling.ts';
-export { percentEncoded, templateForms, templateToken } from './template-token.ts';
+export { percentEncoded, templateForms, templateToken, templateTokenWith } from './template-token.ts';
 export { parseTime, type TimeContext, zoneText } from './time.ts';
 export { decodeName, decodeUtf8, encodeUtf8, encodeUtf8Into, isUtf8 } from './utf8.ts';
 export { escapeHidden, hiddenCharacters, oneLine } from './visible-text.ts';

@@ -1,5 +1,5 @@
 /** Contains no value, because that can be a secret. */
-export function repeatedFlagWarning(name: string): string {
+function repeatedFlagWarning(name: string): string {
   return `--${name} is repeated, and only its last value counts. Give it once; if it takes a list, separate the values by commas.`;
 }
 

@@ -1,5 +1,13 @@
-/** Matches `$${`, a reference with the groups environment, variable and filter, or an invalid `${`. Members must agree on it. */
-export const templateToken: RegExp = /\$\$\{|\$\{(?:(?:([a-z0-9][a-z0-9._/-]*):)?([A-Za-z_][\w.-]*)(\|url)?\})?/g;
+/** Matches `$${`, a reference with the groups environment, variable and filter, or an invalid `${`. */
+export function templateTokenWith(...filters: readonly string[]): RegExp {
+  return new RegExp(
+    String.raw`\$\$\{|\$\{(?:(?:([a-z0-9][a-z0-9._/-]*):)?([A-Za-z_][\w.-]*)(\|(?:${filters.join('|')}))?\})?`,
+    'g',
+  );
+}
+
+/** The tokens of stored templates. Members must agree on them. */
+export const templateToken: RegExp = templateTokenWith('url');
 
 /** The valid tokens, for messages. */
 export const templateForms = '${NAME}, ${ENVIRONMENT:NAME} or ${NAME|url}, and $${ for a literal ${';

@@ -90,7 +90,7 @@ function expected(team: TeamStore, before: Objects, change: (value: string) => o
           await command(`mirror update ${name} --drift overwrite`);
           await command(`mirror wait ${name}`);
 
-          expect(await command(`mirror delete ${name}`)).toContain('is deleted');
+          expect(await command(`mirror delete ${name} --yes`)).toContain('is deleted');
           expect(await store.inspect()).toEqual(expected(team, before));
         }),
       testMsMax,
@@ -153,7 +153,7 @@ function expected(team: TeamStore, before: Objects, change: (value: string) => o
       () =>
         inAllStores(teamStores, async (team) => {
           const { store, before, program } = opened.get(team)!;
-          await command(`mirror delete ${team.name} --release`);
+          await command(`mirror delete ${team.name} --release --yes`);
           const after = await store.inspect();
           const change = (value: string) =>
             value.includes('old') ? { value: value.replace('old', newTextOf(team)), versions: anyVersions } : {};

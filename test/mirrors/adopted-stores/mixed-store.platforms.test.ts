@@ -76,11 +76,11 @@ function commandsIn(output: string): readonly string[] {
     await command('cloud sync push --overwrite --timeout 2m');
     await command('cloud sync check');
     await command('set all-flat github-token=new --wait mirrored');
-    await command('mirror delete all-flat');
+    await command('mirror delete all-flat --yes');
     expect(await stampedIn(store)).toEqual(stamped.filter((key) => key.includes('/')));
     await command('set prod/shop api-key=new --wait mirrored');
-    await command('mirror delete all');
-    await command('mirror delete all-flat-slash');
+    await command('mirror delete all --yes');
+    await command('mirror delete all-flat-slash --yes');
     const changed = (key: string) => ({ [key]: { ...before[key], value: 'new', versions: expect.anything() } });
     expect(await store.inspect()).toEqual({ ...before, ...changed('github-token'), ...changed('prod/shop/api-key') });
   });
@@ -164,7 +164,7 @@ function commandsIn(output: string): readonly string[] {
     for (const line of [...commandsIn(await command(`${first} --dry-run`)), `${first} --yes`]) await command(line);
     expect(await stampedIn(store)).toEqual(['/acme/A', '/acme/B', '/acme/C', '/acme/web/D']);
     await command('unset acme/params A --wait mirrored');
-    await command('mirror delete params');
+    await command('mirror delete params --yes');
     await command('set acme/web D=2 --wait mirrored');
     expect([await stampedIn(store), await store.read('/acme/web/D')]).toEqual([['/acme/web/D'], '2']);
   });

@@ -61,7 +61,7 @@ async function call({ address }: HashicorpServer, path: string, body?: string): 
       expect(await inspect()).not.toEqual(before);
       expect((await admin.run(`get ${name}/${port} --reveal`)).stdout.trim()).toBe('80');
       await admin.run(`cloud sync check --mirrors ${name}`);
-      expect((await admin.run(`mirror delete ${name} --timeout 1m`)).stderr).toContain('is deleted');
+      expect((await admin.run(`mirror delete ${name} --timeout 1m --yes`)).stderr).toContain('is deleted');
       expect(await inspect()).toEqual(before);
       return output;
     }

@@ -122,7 +122,7 @@ const ministack = emulatorOrSkip('ministack');
     const startMs = performance.now();
     const { stderr: adopted } = await admin.run(`cloud adopt ${name} ${place} --into ${name}/ --yes`);
     const adoptedMs = performance.now();
-    const { stderr: released } = await admin.run(`mirror delete ${name} --release`);
+    const { stderr: released } = await admin.run(`mirror delete ${name} --release --yes`);
     const calls = seen.filter((call) => call.service === service && call.atMs >= startMs);
     const quotaShare = Math.max(...quotas.map((quota) => peakShareOf(calls, quota)));
     const seconds = [adoptedMs - startMs, performance.now() - adoptedMs].map((ms) => Math.round(ms / 1_000));

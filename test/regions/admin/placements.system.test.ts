@@ -64,7 +64,7 @@ test.each([
   ["placement set ''", 2, 'with / at the end'],
   ['placement set New/', 1, 'prefix'],
   ['placement wait other/', 3, 'no placement other/'],
-  ['placement remove other/', 3, 'no placement other/'],
+  ['placement remove other/ --yes', 3, 'no placement other/'],
   ['placement move payments/ --to mars', 3, 'no region mars'],
   ['placement move payments/ --to ap --force why', 1, 'Move it without --force'],
   ["placement move payments/ --to ap --force ''", 2, '--force is empty'],
@@ -74,7 +74,7 @@ test.each([
   ['region add mars mars.test', 1, 'must be HOST:PORT'],
   ['region add mars', 1, 'region add mars HOST:PORT'],
   ['region add mars mars.test:7361', 5, 'cannot be reached'],
-  ['region remove eu', 1, 'eu is this region'],
+  ['region remove eu --yes', 1, 'eu is this region'],
   ['region rejoin', 1, 'was not restored'],
   ["region status ''", 2, 'is empty'],
   ["conflicts dismiss --prefix ''", 2, 'is empty'],
@@ -110,7 +110,7 @@ test('a compaction warns while a copy is delayed or its region is silent', async
   expect(await preview('1h')).toContain('Warning: there is no response from us.');
   regions.heal();
   await cli.run('eu', 'placement wait delayed/');
-  await cli.run('eu', 'placement remove delayed/');
+  await cli.run('eu', 'placement remove delayed/ --yes');
 });
 
 test('a recall asks on a terminal before it deletes the history of other regions, and a new placement does not', async () => {
@@ -123,13 +123,15 @@ test('a recall asks on a terminal before it deletes the history of other regions
   expect(await cli.run('eu', 'placement list')).toContain('asked/ eu us');
   for (const flags of ['--stay eu --yes', '--stay eu'])
     expect(await cli.attempt('eu', `placement set asked/ ${flags}`, no)).toMatchObject({ exitCode: 0 });
-  await cli.run('eu', 'placement remove asked/');
+  await cli.run('eu', 'placement remove asked/ --yes');
 });
 
 test('a recall is pending until each excluded region has proved it', async () => {
   await cli.run('eu', 'placement set customers/');
   regions.cut('ap');
-  expect(await cli.run('eu', 'placement set customers/ --stay eu --no-wait')).toContain('deletes the whole history in ap, us');
+  expect(await cli.run('eu', 'placement set customers/ --stay eu --no-wait --yes')).toContain(
+    'deletes the whole history in ap, us',
+  );
   const waitAgain = await cli.commandOfAlarm('eu', 'recall-pending', 'ap has not proved');
   regions.heal();
   expect(await cli.run('eu', waitAgain)).toMatch(
@@ -146,8 +148,8 @@ test('names that block a forced placement stay local until they are adopted, and
     exitCode: 1,
     stderr: expect.stringContaining('Take or dismiss each line of `env-cli conflicts list taken/ -n default` in ap'),
   });
-  expect(await cli.run('ap', 'conflicts dismiss --prefix taken/')).toBe('Dismissed 1 conflict.\n');
-  await cli.run('ap', 'placement remove taken/');
+  expect(await cli.run('ap', 'conflicts dismiss --prefix taken/ --yes')).toBe('Dismissed 1 conflict.\n');
+  await cli.run('ap', 'placement remove taken/ --yes');
   expect(await cli.run('ap', 'placement list')).not.toContain('taken/');
 });
 
@@ -168,7 +170,7 @@ test('a stopped copy and a removed region raise alarms', async () => {
   const metrics = await cli.metrics('ch');
   expect(metrics['region_alarms{kind="copy-stopped"}']).toBeGreaterThan(0);
   expect(metrics['alarm_subjects{kind="copy-stopped",subject="region ch"}']).toBe(1);
-  expect(await cli.run('eu', 'region remove ch')).toContain('If it has mirrors, check their targets');
+  expect(await cli.run('eu', 'region remove ch --yes')).toContain('If it has mirrors, check their targets');
   expect(await cli.commandOfAlarm('ch', 'removed')).toBe('region add ch HOST:PORT');
 });
 

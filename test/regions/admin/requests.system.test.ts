@@ -72,7 +72,7 @@ test.each([
   'set pay/prod A=2 --emergency outage',
   'request list pay/',
   'protect pay/dev --self-approval',
-  'unprotect pay/prod',
+  'unprotect pay/prod --yes',
 ])('a copy refuses `%s`, and names the home', async (command) => {
   expect(await refusal('us', command)).toContain('whose home is the region eu');
   expect(hasRows('us', '')).toBe(false);
@@ -161,7 +161,7 @@ test('only the home checks the names in a protection, because a copy has other g
 test('a shared placement refuses protections, schedules and temporary values, in either order', async () => {
   await cli.run('eu', 'protect flags/a --self-approval');
   expect(await refusal('eu', 'placement set flags/ --shared')).toContain('the protection of flags/a applies to flags/');
-  await cli.run('eu', 'unprotect flags/a');
+  await cli.run('eu', 'unprotect flags/a --yes');
   await cli.run('eu', 'set flags/a A=1 --create --for 1d');
   expect(await refusal('eu', 'placement set flags/ --shared')).toContain('the temporary value A in flags/a');
   await cli.run('eu', 'mark flags/a A --expires never');

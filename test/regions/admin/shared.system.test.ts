@@ -65,7 +65,7 @@ test('writes on both sides of a cut are merged, and taking one lost value leaves
   await cli.run('ap', `conflicts take ${id} --reason better`);
   await expectMerged('flags/both', 'A=us B=eu C=us', ['us:B']);
   expect(await cli.run('eu', 'history flags/both')).toMatch(/ap:\d+[^]*better/);
-  await cli.run('us', 'conflicts dismiss flags/both');
+  await cli.run('us', 'conflicts dismiss flags/both --yes');
   await expectMerged('flags/both', 'A=us B=eu C=us');
 });
 
@@ -85,7 +85,7 @@ test('a concurrent plain write does not unmask a secret, also after the conflict
   expect(await cli.run('ap', 'conflicts show flags/mask --reveal')).toContain('hidden-lost');
   const rows = names.flatMap((name) => regions.get(name).member.tables.range('shared', { limit: 1_000 }));
   expect(Buffer.concat(rows.map(({ value }) => value)).includes('hidden-lost')).toBe(false);
-  await cli.run('ap', 'conflicts dismiss flags/mask');
+  await cli.run('ap', 'conflicts dismiss flags/mask --yes');
   await expectMerged('flags/mask', 'A=hidden-won! B=0');
 });
 
@@ -176,7 +176,7 @@ test('a region that is excluded during a cut lists its last writes, and then for
 });
 
 test('the home of a removed placement keeps the environments and the open conflicts', async () => {
-  await cli.run('eu', 'placement remove flags/');
+  await cli.run('eu', 'placement remove flags/ --yes');
   await regions.get('eu').until(({ holdings }) => [...holdings.values()].some(({ kind }) => kind === 'ended'));
   await cli.run('eu', 'conflicts take flags/same');
   expect(await valuesIn('eu', 'flags/same')).toBe('A=1 B=1');

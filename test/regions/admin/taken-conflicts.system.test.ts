@@ -47,14 +47,14 @@ test('the command that `conflicts show` proposes overwrites no change after the 
 });
 
 test('a former copy of a removed placement refuses a take, and keeps the conflict', async () => {
-  await cli.run('us', 'placement remove old/');
+  await cli.run('us', 'placement remove old/ --yes');
   await eu.until(({ holdings }) => [...holdings.values()].some(({ kind }) => kind === 'ended'));
   await expect(cli.run('eu', 'conflicts take old/a')).rejects.toThrow('the region us would not get the write');
   expect(await cli.run('eu', 'conflicts list')).toContain('old/a@');
 });
 
 test('a removed region refuses a take until it is added again', async () => {
-  await cli.run('us', 'region remove eu');
+  await cli.run('us', 'region remove eu --yes');
   await eu.until(
     (federation) =>
       standingOf(federation) === 'removed' && [...federation.holdings.values()].every(({ kind }) => kind === 'ended'),

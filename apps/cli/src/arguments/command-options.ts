@@ -58,6 +58,11 @@ export function addYesOption(command: Command): Command {
   return command.option('--yes', 'do not ask first; the question appears only on a terminal');
 }
 
+/** Adds the option of a verb that cannot be undone. */
+export function addRequiredYesOption(command: Command): Command {
+  return command.option('--yes', 'do not ask first; required without a terminal');
+}
+
 /** Adds the options of a verb that changes environments. */
 export function addWaitOption(command: Command): Command {
   const text =

@@ -2,7 +2,9 @@ import { PassThrough } from 'node:stream';
 
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 
+import { wordsOf } from '../help/verb-groups.ts';
 import type { Io } from '../output/io.ts';
+import { commandsOf, parseLine } from '../testing/command-tree.ts';
 import { FakeMember } from '../testing/fake-member.ts';
 import { run, type RunOptions, type RunResult } from '../testing/run-program.ts';
 import { agrees } from './confirm.ts';
@@ -29,30 +31,51 @@ function cli(line: string, options: RunOptions = {}): Promise<RunResult> {
 }
 const methods = (): readonly string[] => member.calls.map(({ method }) => method);
 
-describe.each([
-  ['delete shop/a -n prod', 'the environment shop/a (namespace prod)'],
+const deletions = [
+  ['cloud delete shop/a --mirror m', 'shop/a from the cloud store'],
   ['cluster compact 9', 'the history of all namespaces before revision 9'],
   ['cluster compact --older-than 1d', 'the history of all namespaces before 2026-11-22T08:02:00.000Z'],
   ['conflicts dismiss --prefix shop/', 'the lost writes of all names that start with shop/'],
-  ['cloud delete shop/a --mirror m', 'shop/a from the cloud store'],
   ['mirror delete m --abandon', 'the mirror m. Its data stays'],
-  ['schema delete s', 'the schema s'],
   ['placement remove shop/', 'the placement shop/'],
   ['region remove ap', 'all copies in the region ap'],
-])('%s', (line, loss) => {
+  ['schema delete s', 'the schema s'],
+  ['unprotect shop/a -n prod', 'the protection of shop/a (namespace prod)'],
+] as const;
+
+/** These first read from the cluster, so their own suites test the refusal. */
+const otherFinalVerbs = ['placement set', 'redact', 'request approve', 'undo'];
+
+test('the help says that scripts need --yes for exactly the verbs that cannot be undone', () => {
+  const verbs = commandsOf().filter(({ options }) =>
+    options.some(({ long, description }) => long === '--yes' && description.endsWith('without a terminal')),
+  );
+  expect(new Set(verbs.map(wordsOf))).toEqual(new Set([...deletions.map(([line]) => parseLine(line).verb), ...otherFinalVerbs]));
+});
+
+describe.each(deletions)('%s', (line, loss) => {
   test('a deletion names the loss and the cluster on a terminal, and changes nothing after a no', async () => {
     const { exitCode, stderr } = await cli(line, { ...terminal, stdin: 'n\n' });
-    expect([exitCode, methods()]).toEqual([1, line.startsWith('delete') ? ['Environments.Preview'] : []]);
+    expect([exitCode, methods()]).toEqual([1, []]);
     expect(stderr).toContain(`This deletes ${loss}`);
     expect(stderr).toContain(`Continue at ${member.address}? [y/N] `);
     expect(stderr).toContain('cancelled');
   });
 
-  test('a deletion asks nothing without a terminal, or with --yes', async () => {
-    const scripted = await cli(line);
-    expect(scripted.stderr).not.toMatch(/This deletes|terminal/);
-    expect(await cli(`${line} --yes --color never`, terminal)).toEqual(scripted);
+  test('a deletion in a script names the loss, and changes nothing without --yes', async () => {
+    const { exitCode, stderr } = await cli(line);
+    expect([exitCode, methods()]).toEqual([1, []]);
+    expect(stderr).toContain(`This deletes ${loss}`);
+    expect(stderr).toContain('add --yes');
+    expect((await cli(`${line} --yes`)).stderr).not.toMatch(/This deletes|terminal/);
   });
+});
+
+test('delete asks on a terminal, but not in a script, because undelete reverses it', async () => {
+  const { exitCode, stderr } = await cli('delete shop/a -n prod', { ...terminal, stdin: 'n\n' });
+  expect([exitCode, methods()]).toEqual([1, ['Environments.Preview']]);
+  expect(stderr).toContain('This deletes the environment shop/a (namespace prod)');
+  expect((await cli('delete shop/a')).stderr).not.toMatch(/This deletes|terminal/);
 });
 
 test('the question of cluster compact says that it erases the records of writes, and how to keep them', async () => {
@@ -65,10 +88,10 @@ test.each<[string, boolean, RunOptions]>([
   ['the answer YES on Windows', true, { stdin: 'YES\r\n' }],
   ['an empty answer', false, { stdin: '\n' }],
   ['the end of the input', false, {}],
-  ['input from a pipe', true, { stdinIsTerminal: false, stdin: 'n\n' }],
-  ['messages in a file', true, { stderrIsTerminal: false }],
-  ['the terminal of a CI job', true, { env: { CI: 'true' } }],
-  ['CI=false', false, { env: { CI: 'false' } }],
+  ['a yes from a pipe', false, { stdinIsTerminal: false, stdin: 'y\n' }],
+  ['messages in a file', false, { stderrIsTerminal: false, stdin: 'y\n' }],
+  ['the terminal of a CI job', false, { env: { CI: 'true' }, stdin: 'y\n' }],
+  ['CI=false', true, { env: { CI: 'false' }, stdin: 'y\n' }],
 ])('with %s, the history is deleted: %s', async (_case, isDeleted, options) => {
   const { exitCode } = await cli('cluster compact 9', { ...terminal, ...options });
   expect([exitCode, methods()]).toEqual(isDeleted ? [0, ['Cluster.Compact']] : [1, []]);

@@ -14,17 +14,17 @@ export function isConfirmed({ yes = false, dryRun = false }: ConfirmFlags): bool
   return yes && !dryRun;
 }
 
-/**
- * Lets a user on a terminal cancel a verb that deletes data. `loss` completes "This deletes". Scripts get no question, because the verbs were
- * released without one.
- */
-export function confirmDeletion(invocation: Invocation, flags: ConfirmFlags, loss: string): Promise<void> {
-  return confirmChange(invocation, flags, `This deletes ${loss}.`);
+/** The rule for all verbs that cannot be undone: a question on a terminal, and `--yes` elsewhere. `loss` completes "This deletes". */
+export async function confirmDeletion(invocation: Invocation, flags: ConfirmFlags, loss: string): Promise<void> {
+  if (flags.yes !== true && flags.dryRun !== true) await confirmIn(invocation, `This deletes ${loss}.`);
 }
 
-/** The same question after warnings, or after `sentence`. */
-export async function confirmChange({ io, settings }: Invocation, flags: ConfirmFlags, sentence?: string): Promise<void> {
-  if (flags.yes === true || flags.dryRun === true || !hasUser(io)) return;
+/** Lets a user on a terminal cancel a change that can be undone, after warnings or after `sentence`. Scripts get no question. */
+export async function confirmChange(invocation: Invocation, flags: ConfirmFlags, sentence?: string): Promise<void> {
+  if (flags.yes !== true && flags.dryRun !== true && hasUser(invocation.io)) await confirmIn(invocation, sentence);
+}
+
+async function confirmIn({ io, settings }: Invocation, sentence: string | undefined): Promise<void> {
   // A flag or a variable can replace the endpoint of the context.
   const { from, kind } = settings.origins.endpoint;
   if (sentence !== undefined) await printMessage(io, sentence);
@@ -47,9 +47,9 @@ function hasTerminal(io: Io): boolean {
 
 /** Asks on the terminal, and throws unless the user agrees. The verb has the option `--yes` for other cases. */
 export async function confirm(io: Io, question: string): Promise<void> {
-  if (!hasTerminal(io))
+  if (!hasUser(io))
     throw new WithoutEffectError(
-      'there is no terminal for a confirmation',
+      hasTerminal(io) ? 'a job with the variable CI gets no question' : 'there is no terminal for a confirmation',
       'changed',
       'If the lines above are correct, add --yes',
     );

@@ -1,6 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
 
-import { repeatedFlagWarning } from '@env-cli/support';
 import type { Command, Option } from 'commander';
 
 /** Lists that their verbs get as one string. `--endpoint` does not add up, because its values can name different clusters. */
@@ -9,28 +8,19 @@ const commaLists: ReadonlySet<string> = new Set(['selector', 'replica-locations'
 /** Settings that a script or an alias overrides on purpose. */
 const overridable: ReadonlySet<string> = new Set(['output', 'timeout', 'color']);
 
-/** With `--replace`, an import would remove the variables of the lost part. */
-const unrepeatable: ReadonlySet<string> = new Set(['select']);
-
-/** Defines the result of a repeated option for all verbs: lists add up, and another value replaces the earlier one with a warning. */
-export function handleRepeatedOptions(command: Command, warn: (message: string) => void): void {
+/** Defines the result of a repeated option for all verbs: lists add up, and a second value of any other option is refused. */
+export function handleRepeatedOptions(command: Command): void {
   // Two spellings of one option share an entry.
   const lastTexts = new Map<string, string>();
   for (const option of command.options) {
-    if ((option.required || option.optional) && !option.variadic)
-      option.argParser(repeatableParser(command, option, lastTexts, warn));
+    if ((option.required || option.optional) && !option.variadic) option.argParser(repeatableParser(command, option, lastTexts));
   }
-  for (const each of command.commands) handleRepeatedOptions(each, warn);
+  for (const each of command.commands) handleRepeatedOptions(each);
 }
 
 type Parser = (text: string, before: unknown) => unknown;
 
-function repeatableParser(
-  command: Command,
-  option: Option,
-  lastTexts: Map<string, string>,
-  warn: (message: string) => void,
-): Parser {
+function repeatableParser(command: Command, option: Option, lastTexts: Map<string, string>): Parser {
   const parse: Parser = option.parseArg ?? ((text) => text);
   return (text, before) => {
     const [name, value, earlierText] = [option.name(), parse(text, before), lastTexts.get(option.attributeName())];
@@ -44,8 +34,7 @@ function repeatableParser(
     if (earlierText === text) return before;
     if (Array.isArray(value)) return [...new Set([before, value].flat())];
     if (commaLists.has(name)) return [before, value].filter((list) => list !== '').join(',');
-    if (unrepeatable.has(name)) command.error(`error: --${name} takes one value. Run the command once for each value`);
-    warn(repeatedFlagWarning(name));
-    return value;
+    // The message contains no value, because that can be a secret.
+    return command.error(`error: --${name} takes one value, but is given with two. Remove one, or run the command once for each`);
   };
 }

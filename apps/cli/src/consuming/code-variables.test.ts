@@ -43,11 +43,9 @@ test('a refusal names the variables that are not allowed, and proposes an option
   expect(checkWith('NODE_OPTIONS', 'LD_PRELOAD')).toBeNull();
 });
 
-test('a line of a value counts as a variable if a reader of dotenv can miss the quote before it', async () => {
+test('a line of a value cannot become a variable of a dotenv file', async () => {
   const hiding = { name: 'B', value: '\nNODE_OPTIONS=--inspect\n' };
-  const rule = { refuseCodeVariables: true };
-  expect(() => checkCodeVariables('shop', [{ name: 'A', value: 'a b\\' }, hiding], rule, 'dotenv')).toThrow('shop sets B,');
-  expect(checkCodeVariables('shop', [hiding], rule, 'dotenv')).toBeNull();
-  const text = await formatExport([{ name: 'A', value: `'"${hiding.value}` }], 'dotenv');
-  expect(Object.keys(parseEnv(text))).toEqual(['A']);
+  await expect(formatExport([{ name: 'A', value: 'a b\\' }, hiding], 'dotenv')).rejects.toThrow('A cannot be written');
+  await expect(formatExport([{ name: 'A', value: `'"${hiding.value}` }], 'dotenv')).rejects.toThrow('A cannot be written');
+  expect(Object.keys(parseEnv(await formatExport([hiding], 'dotenv')))).toEqual(['B']);
 });

@@ -1,4 +1,4 @@
-import { type ExportFormat, misreadersOf, type RevealedVariable } from '@env-cli/formats';
+import type { RevealedVariable } from '@env-cli/formats';
 import { shellWord } from '@env-cli/support';
 
 import { CliError, refusedError } from '../errors/cli-error.ts';
@@ -12,8 +12,7 @@ export interface CodeVariableRule extends CodeVariableFlags {
 }
 
 /**
- * Returns a warning if variables can make a program load code, or null. Throws instead if the rule refuses them. `format` is that of the
- * file that will contain the variables.
+ * Returns a warning if variables can make a program load code, or null. Throws instead if the rule refuses them.
  *
  * The default is a warning, because many environments set NODE_OPTIONS or PYTHONPATH on purpose.
  * Both messages list all names, so that an expected name cannot hide another one.
@@ -22,12 +21,8 @@ export function checkCodeVariables(
   environment: string,
   variables: readonly RevealedVariable[],
   { allowCodeVariables: allowed = [], refuseCodeVariables = false, setBy = 'flags' }: CodeVariableRule,
-  format?: ExportFormat,
 ): string | null {
-  const found = variables.filter(({ name, value }) => loadsCode(name, value)).map(({ name }) => name);
-  const names = [...found, ...(format === 'dotenv' ? namesWithHiddenCode(variables) : [])].filter(
-    (name, index, all) => !allowed.includes(name) && all.indexOf(name) === index,
-  );
+  const names = variables.filter(({ name, value }) => loadsCode(name, value) && !allowed.includes(name)).map(({ name }) => name);
   if (names.length === 0) return null;
   const list = shellWord([...allowed, ...names].join(','));
   const allow = {
@@ -54,24 +49,4 @@ export function codeVariableNotice(
     if (error instanceof CliError) return error.message;
     throw error;
   }
-}
-
-/** A reader that misses a closing quote of a dotenv file reads the lines of later values as variables. Next.js and Vite find quotes as dotenv does. */
-function namesWithHiddenCode(variables: readonly RevealedVariable[]): readonly string[] {
-  const first = variables.findIndex(
-    ({ name, value }) =>
-      /[\\"]/.test(value) && misreadersOf(name, value).some((reader) => reader !== 'Next.js' && reader !== 'Vite'),
-  );
-  if (first === -1) return [];
-  return variables
-    .slice(first)
-    .filter(({ value }) => /[\n\r\u2028\u2029]/.test(value) && hasCodeLine(value))
-    .map(({ name }) => name);
-}
-
-function hasCodeLine(value: string): boolean {
-  return value.split(/[\n\r\u2028\u2029]/).some((line) => {
-    const name = /^\s*(?:export\s+)?['"]?(\w+)['"]?\s*(?:[=:]|$)/.exec(line)?.[1];
-    return name !== undefined && loadsCode(name, line);
-  });
 }

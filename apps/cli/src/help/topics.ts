@@ -27,8 +27,8 @@ export const conventions = `  --dry-run       shows the changes, and makes none,
   --reason TEXT   stores the reason for a change
   --for DURATION  sets the lifetime of a grant, a token or a certificate
 
-Verbs such as 'delete' and 'cluster compact' ask before they delete data.
-They ask only on a terminal, and not if the variable CI is set.`;
+A verb that cannot be undone, such as 'cluster compact', asks first.
+Without a terminal, or if the variable CI is set, it needs --yes.`;
 
 function verbsHelp(program: Command): string {
   const help = program.createHelp();
@@ -66,8 +66,8 @@ ${conventions}
 
 Standard output contains only data. Messages go to standard error.
 
-If you repeat an option of a verb, lists such as --secret-names and --selector add up. Of other options, and of
---endpoint and --region-contexts, the last value counts, with a warning. --output, --timeout and --color have no warning.
+If you repeat an option of a verb, lists such as --secret-names and --selector add up. Of --output, --timeout and
+--color, the last value counts. A second value of any other option is refused, also of --endpoint and --region-contexts.
 
 A non-empty NO_COLOR turns colours off, unless --color or ENV_CLI_COLOR is set.
 Output that is longer than the terminal is shown in a pager.

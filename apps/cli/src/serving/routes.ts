@@ -144,9 +144,9 @@ async function valuesReply(
     'x-env-cli-source': source,
     age: String(Math.floor(ageMs / 1000)),
   };
-  const { variable, format } = selection;
+  const { variable } = selection;
   try {
-    if (variable === null && rule.refuseCodeVariables === true) checkCodeVariables(environment, variables, rule, format);
+    if (variable === null && rule.refuseCodeVariables === true) checkCodeVariables(environment, variables, rule);
     const body = await valuesBody(variables, selection);
     return body === null
       ? errorReply(404, 'missing-variable', `there is no variable ${variable}`)

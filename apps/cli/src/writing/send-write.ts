@@ -1,7 +1,7 @@
 import type { Client, Condition, EnvCliError, Environment, Operation, Warning, WriteAnswer, WriteOptions } from '@env-cli/client';
 import { rotatedAfter } from '@env-cli/editing';
 
-import { confirmChange, confirmDeletion, type ConfirmFlags } from '../arguments/confirm.ts';
+import { confirmChange, type ConfirmFlags } from '../arguments/confirm.ts';
 import type { Invocation } from '../invocation.ts';
 import { printMessage } from '../output/io.ts';
 import { notesOfFailedCheck, printWarnings } from '../output/warnings.ts';
@@ -66,7 +66,7 @@ export async function sendWrite(
   }
 
   const warnings = await printPreviewWarnings(invocation, preview, operations, flags);
-  if (loss !== undefined) await confirmDeletion(invocation, flags, loss);
+  if (loss !== undefined) await confirmChange(invocation, flags, `This deletes ${loss}.`);
   else if (warnings?.some(({ needsConfirmation }) => needsConfirmation)) await confirmChange(invocation, flags);
 
   // The option `returns` costs further calls.

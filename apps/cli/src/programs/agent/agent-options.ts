@@ -18,6 +18,8 @@ export interface AgentFlags extends FileFlags, CodeVariableFlags, CacheFlags, Re
   readonly listenCert?: string;
   readonly listenKey?: string;
   readonly passwordFile?: string;
+  /** False with `--no-password`. */
+  readonly password?: boolean;
   readonly probeListen?: string;
   readonly once?: boolean;
 }
@@ -49,11 +51,11 @@ export function agentOptionsOf(names: readonly string[], flags: AgentFlags): Age
   const { listenCert: certFile, listenKey: keyFile } = flags;
   const followed = [...new Set(names)];
   const prefixes = followed.filter((name) => name.endsWith('/'));
-  const listen = listenOf(flags);
   const files = fileOptionsOf(flags, followed);
+  const listen = listenOf(flags, files.length > 0);
   const environments = [...new Set([...followed, ...files.flatMap(environmentsOf)])].filter((name) => !name.endsWith('/'));
   if (listen === null && prefixes.length > 0)
-    throw usageError(`the prefix ${prefixes[0]} is served only by HTTP. Name the environments of the files`);
+    throw usageError(`the prefix ${prefixes[0]} is served only by HTTP. Name the environments of the files, or listen on a port`);
   if ((certFile === undefined) !== (keyFile === undefined) || (certFile !== undefined && listen === null))
     throw usageError('--listen-cert and --listen-key require each other, and an address to listen on');
   if (listen === null && files.length === 0)
@@ -73,6 +75,10 @@ export function agentOptionsOf(names: readonly string[], flags: AgentFlags): Age
   const repeated = paths.find((path, index) => paths.indexOf(path) !== index);
   if (repeated !== undefined) throw usageError(`${repeated} is named twice. Use another path for each file`);
   const cache = cacheOptionsOf(flags);
+  if (listen !== null && passwordFile === undefined && flags.password !== false)
+    throw usageError(
+      'every user of this machine could read the secrets at the port of the agent. Add --password-file, or --no-password if all local programs may read them, as in a pod',
+    );
   return {
     environments,
     prefixes,
@@ -94,8 +100,10 @@ function confirmMsOf(ageMsMax: number): number {
   return Math.min(confirmMsMax, ageMsMax / 10);
 }
 
-function listenOf({ listen, once = false, passwordFile }: AgentFlags): Address | null {
-  if (typeof listen !== 'string') return once || listen === false ? null : addressDefault;
+/** An agent with files has a port only if an option asks for one. */
+function listenOf({ listen, once = false, passwordFile, password }: AgentFlags, hasFiles: boolean): Address | null {
+  const wantsPort = !hasFiles || passwordFile !== undefined || password === false;
+  if (typeof listen !== 'string') return once || listen === false || !wantsPort ? null : addressDefault;
   if (once) throw usageError('--listen cannot be used with --once, which writes only files');
   const address = parseAddress(listen, '--listen');
   if (!isLoopbackHost(address.host) && passwordFile === undefined)

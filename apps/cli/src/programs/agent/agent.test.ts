@@ -95,6 +95,9 @@ test('a response states revision, source and age, and the address for probes ser
 
 test.each<[AgentFlags, string]>([
   [{ listen: '0.0.0.0:7370' }, 'Add --password-file'],
+  [{ listen: '0.0.0.0:7370', password: false }, 'Add --password-file'],
+  [{}, 'or --no-password'],
+  [{ listen: '127.0.0.1:0', file: ['a=x'] }, 'or --no-password'],
   [{ listen: '7370' }, 'Write host:port'],
   [{ once: true }, '--once requires --file'],
   [{ file: ['x.env'] }, 'write ENVIRONMENT=PATH'],
@@ -142,7 +145,7 @@ test.each([
 });
 
 test('a file can belong to an environment within a prefix, but not to the prefix', () => {
-  expect(agentOptionsOf(['a/'], { file: ['a/b=x'] })).toMatchObject({ prefixes: ['a/'], environments: ['a/b'] });
+  expect(agentOptionsOf(['a/'], { file: ['a/b=x'], password: false })).toMatchObject({ prefixes: ['a/'], environments: ['a/b'] });
   expect(() => agentOptionsOf(['a/'], { file: ['x'] })).toThrow('one of a/NAME');
   expect(() => agentOptionsOf(['a/'], { file: ['a/b=x'], once: true })).toThrow('only by HTTP');
 });
@@ -184,14 +187,12 @@ test('a long poll ends with new content, a new password or its client, and not w
   expect((await polls[1]!).status).toBe(403);
 });
 
-test('the agent warns only of a listener without a password, or without TLS beyond this machine', () => {
+test('the agent warns only of a listener without TLS beyond this machine', () => {
   const passwordFile = join(folder, 'listener-password');
   writeFileSync(passwordFile, '0123456789abcdef');
   const remote = { listen: '0.0.0.0:7370', passwordFile };
   const cases: readonly (readonly [AgentFlags, unknown])[] = [
-    [{}, expect.stringMatching(/^every local process.*--password-file$/)],
-    [{ file: ['x.env'] }, expect.stringContaining('or --no-listen')],
-    [{ file: ['x.env'], listen: false }, null],
+    [{ password: false }, null],
     [{ passwordFile }, null],
     [remote, expect.stringContaining('as plain text')],
     [{ ...remote, listenCert: 'cert.pem', listenKey: 'key.pem' }, null],
@@ -206,4 +207,9 @@ test.each([
   const environment = new FollowedEnvironment('a', {} as AgentOptions);
   jest.spyOn(environment, 'cache', 'get').mockReturnValue({ path: 'cache', confirmedTime: null, ...cache });
   expect(environment.description.endsWith(`; ${cache.problem}`)).toBe(isMentioned);
+});
+
+test('an agent with files has a port only if an option asks for one', () => {
+  const portOf = (flags: AgentFlags): number | undefined => agentOptionsOf(['a'], { file: ['x.env'], ...flags }).listen?.port;
+  expect([portOf({}), portOf({ password: false }), portOf({ listen: '[::1]:9', password: false })]).toEqual([undefined, 7370, 9]);
 });

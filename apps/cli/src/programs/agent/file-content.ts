@@ -26,7 +26,7 @@ export async function contentOf(
 ): Promise<FileContent> {
   if (typeof format !== 'string') return filled(format, path, values, rule);
   const variables = values.get(environment)!;
-  const codeWarning = checkCodeVariables(environment, variables, rule, format);
+  const codeWarning = checkCodeVariables(environment, variables, rule);
   const warnings = [...(codeWarning === null ? [] : [codeWarning]), ...exportWarnings(variables, format)];
   return { text: await formatExport(variables, format), warnings };
 }
@@ -40,9 +40,8 @@ export function isVariableGone({ format }: FileOptions, error: unknown): error i
 
 function filled({ parts, source, decoded }: FileTemplate, path: string, values: FileValues, rule: CodeVariableRule): FileContent {
   const used = new Set<RevealedVariable>();
-  const lineBreaking = new Set<string>();
   let bytes = 0;
-  const valueOf = ({ environment, variable, isUrl }: FileReference, at: number): string => {
+  const valueOf = ({ environment, variable, isUrl, isOneLine }: FileReference): string => {
     const found = values.get(environment)!.find(({ name }) => name === variable);
     if (found === undefined)
       throw new CliError(
@@ -51,23 +50,19 @@ function filled({ parts, source, decoded }: FileTemplate, path: string, values: 
       );
     used.add(found);
     const value = isUrl ? percentEncoded(found.value) : found.value;
-    // A reference at the start of a line is meant for whole lines, such as those of a certificate.
-    const before = parts[at - 1];
-    if (typeof before === 'string' && /[^\r\n]/.test(before.slice(-1)) && /[\r\n]/.test(value)) lineBreaking.add(variable);
+    if (isOneLine === true && /[\r\n]/.test(value))
+      throw refusedError(
+        `the value of ${variable} has a line break, which would add lines to the file. Correct the value, or add |lines to its reference in ${source}`,
+      );
     bytes += Buffer.byteLength(value);
     if (bytes > filledMebibytesMax * 2 ** 20)
       throw refusedError(`the values for ${path} exceed ${filledMebibytesMax} MiB. Split the template`);
     return value;
   };
-  const text = parts.map((part, at) => (typeof part === 'string' ? part : valueOf(part, at))).join('');
+  const text = parts.map((part) => (typeof part === 'string' ? part : valueOf(part))).join('');
   const isUsed = (variable: RevealedVariable): boolean => used.has(variable);
   return {
     text: decoded === undefined ? text : decodedValue(decoded, text),
-    warnings: [
-      ...[...values].flatMap(([name, all]) => checkCodeVariables(name, all.filter(isUsed), rule) ?? []),
-      ...[...lineBreaking].map(
-        (name) => `the value of ${name} has a line break, which adds lines to the file. Check the value, or use --variable-file`,
-      ),
-    ],
+    warnings: [...values].flatMap(([name, all]) => checkCodeVariables(name, all.filter(isUsed), rule) ?? []),
   };
 }

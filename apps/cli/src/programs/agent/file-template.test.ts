@@ -24,7 +24,7 @@ const values = new Map([
 
 async function fill(content: string | Buffer, option = `a=${source}:out`): Promise<string | Uint8Array> {
   writeFileSync(source, content);
-  const { files } = agentOptionsOf(['a', 'b/'], { template: [option] });
+  const { files } = agentOptionsOf(['a', 'b/'], { template: [option], password: false });
   return (await contentOf(files[0]!, values, { refuseCodeVariables: true })).text;
 }
 
@@ -52,13 +52,21 @@ test('the agent neither overwrites a template nor guesses its environment', asyn
   await expect(fill('${A}', `${source}:out`)).rejects.toThrow('A needs an environment');
 });
 
-test.each([
-  ['level = ${A}', true],
-  ['level = ${A|url}', false],
-  ['${A}\n${A}\r\n${A}', false],
-])('a value with a line break gets a warning in the template %j: %s', async (text, isWarned) => {
+async function fillWithLines(text: string): Promise<string | Uint8Array> {
   writeFileSync(source, text);
   const { files } = agentOptionsOf(['a'], { template: [`${source}:out`] });
-  const { warnings } = await contentOf(files[0]!, new Map([['a', [{ name: 'A', value: 'one\ntwo' }]]]), {});
-  expect(warnings.join().includes('the value of A has a line break')).toBe(isWarned);
+  const variables = Object.entries({ A: 'one\ntwo', B: 'b' }).map(([name, value]) => ({ name, value }));
+  return (await contentOf(files[0]!, new Map([['a', variables]]), {})).text;
+}
+
+test.each(['level = ${A}', 'level = ${B}${A}', '  ${A}'])('a value cannot add a line to the template %j', async (text) => {
+  await expect(fillWithLines(text)).rejects.toThrow('the value of A has a line break');
+});
+
+test.each([
+  ['key = "${A|lines}"', 'key = "one\ntwo"'],
+  ['level = ${A|url}', 'level = one%0Atwo'],
+  ['${A}\n${A}\r\n${A}', 'one\ntwo\none\ntwo\r\none\ntwo'],
+])('the template %j accepts a value with several lines', async (text, result) => {
+  expect(await fillWithLines(text)).toBe(result);
 });

@@ -12,6 +12,7 @@ export interface CommandEnvFlags extends CodeVariableFlags, Pick<SecretFileFlags
   /** The first word of the command. */
   readonly program?: string;
   readonly only?: readonly string[];
+  readonly passToken?: boolean;
   readonly preserveEnv?: boolean;
   readonly preserveNames?: readonly string[];
 }
@@ -22,6 +23,19 @@ export interface CommandEnv {
   readonly files: ReadonlyMap<string, string | Uint8Array>;
   readonly warnings: readonly string[];
 }
+
+/** With these, a command could read more than it is given. `env-cli-run` removes the same variables. */
+export const identityVariables: readonly string[] = [
+  'ENV_CLI_CONNECTION',
+  'ENV_CLI_CONNECTION_FILE',
+  'ENV_CLI_TOKEN',
+  'ENV_CLI_TOKEN_FILE',
+  'ENV_CLI_CERT',
+  'ENV_CLI_KEY',
+  'ENV_CLI_IDENTITY',
+  'ENV_CLI_AGENT_PASSWORD_FILE',
+  'ENV_CLI_HEADERS',
+];
 
 interface SourcedValue {
   readonly value: string;
@@ -45,6 +59,7 @@ export function commandEnvOf(
     }
   }
   const localByKey = new Map(Object.entries(local).map((entry) => [keyOf(entry[0]), entry]));
+  if (flags.passToken !== true) for (const name of identityVariables) localByKey.delete(name);
   const preserved = new Set(preserveNames.map(keyOf));
   const isPreserved = (name: string): boolean => localByKey.has(keyOf(name)) && (preserveEnv || preserved.has(keyOf(name)));
   const wanted = secretFiles.filter(({ pathVariable }) => !isPreserved(pathVariable));

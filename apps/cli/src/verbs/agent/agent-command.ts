@@ -11,14 +11,17 @@ export function addAgentVerb(program: Command, state: ProgramState): void {
   const agent = program
     .command('agent <environments...>')
     .description('Serve environments to local programs, by HTTP and in files')
-    .option('--listen <address>', 'address for HTTP (default: 127.0.0.1:7370)')
+    .option('--listen <address>', 'address for HTTP (default: 127.0.0.1:7370; with files, only if you choose a password or none)')
     .option('--no-listen', 'write only files')
     .addOption(
       new Option('--consistency <level>', 'eventual starts from the copy in this region without asking its home')
         .choices(['strong', 'eventual'])
         .default('strong'),
     )
-    .option('--password-file <file>', 'password that requests must send; required if --listen is not a loopback address')
+    .option('--password-file <file>', 'password that requests must send')
+    .addOption(
+      new Option('--no-password', 'let every local program read the secrets at a loopback address').conflicts('passwordFile'),
+    )
     .option('--listen-cert <file>', 'certificate (PEM) of --listen; turns on HTTPS')
     .option('--listen-key <file>', 'private key (PEM) of --listen-cert')
     .option('--probe-listen <address>', 'second address, which serves only /readyz and /livez')
@@ -41,14 +44,14 @@ export function addAgentVerb(program: Command, state: ProgramState): void {
     .option('--reload-timeout <duration>', 'time limit of --reload-command (default: 30s)', durationArgument)
     .option('--reload-pid-file <file>', 'signal the process of this file after files have changed')
     .option('--reload-signal <name>', 'signal for --reload-pid-file (default: HUP)')
-    .addOption(new Option('--once', 'write the files and exit').conflicts(['passwordFile', 'probeListen']));
+    .addOption(new Option('--once', 'write the files and exit').conflicts(['passwordFile', 'password', 'probeListen']));
   addCodeVariableOptions(addCacheOptions(agent));
   addExamples(
     agent,
     [
-      'env-cli agent payments/prod',
-      'env-cli agent shops/berlin/ shops/all/ --region-contexts eu,us',
-      'env-cli agent payments/prod --cache-dir cache --cache-key-file cache.key',
+      'env-cli agent payments/prod --password-file password',
+      'env-cli agent shops/berlin/ shops/all/ --region-contexts eu,us --password-file password',
+      'env-cli agent payments/prod --file payments.env --cache-dir cache --cache-key-file cache.key',
       'env-cli agent payments/prod --once --file /run/payments/config.json',
       'env-cli agent payments/prod --once --file systemd:/run/payments/env',
       'env-cli agent shop/web shop/db --file shop/db=env-file:/run/shop/db',
@@ -57,7 +60,7 @@ export function addAgentVerb(program: Command, state: ProgramState): void {
     ],
     `A name that ends with / is a prefix: the agent serves all its environments.
 Responses and files contain secrets. The formats are those of 'env-cli export'. To read the values:
-curl -H 'X-Env-Cli-Agent: true' http://localhost:7370/v1/environments/payments/prod`,
+sed 's/^/X-Env-Cli-Agent: /' password | curl -H @- http://127.0.0.1:7370/v1/environments/payments/prod`,
   );
   setAction<AgentFlags>(agent, state, async (invocation, { many }, flags) => {
     await (await import('../../programs/agent/index.ts')).agent(invocation, many(0), flags);

@@ -9,7 +9,7 @@ import {
   addExamples,
   addOutputOption,
   addRevealOption,
-  addYesOption,
+  addRequiredYesOption,
 } from '../../arguments/command-options.ts';
 import { applyAlias } from '../../arguments/released-spellings.ts';
 import { confirmDeletion, type ConfirmFlags } from '../../arguments/confirm.ts';
@@ -121,7 +121,7 @@ environments of that store, whether a mirror wrote them or not. ${placeNote}`,
 
   const remove = cloud.command('delete <environment>').description('Delete an environment that no mirror owns from a store');
   addExamples(
-    addVersionOption(addPlaceOptions(addOutputOption(addYesOption(remove)))),
+    addVersionOption(addPlaceOptions(addOutputOption(addRequiredYesOption(remove)))),
     ['env-cli cloud delete legacy/test --mirror params'],
     placeNote,
   );

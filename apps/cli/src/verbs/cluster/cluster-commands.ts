@@ -8,7 +8,7 @@ import {
   requiredRevisionArgument,
   sizeArgument,
 } from '../../arguments/argument-parsers.ts';
-import { addExamples, addOutputOption, addDryRunOption, addYesOption } from '../../arguments/command-options.ts';
+import { addExamples, addOutputOption, addDryRunOption, addRequiredYesOption } from '../../arguments/command-options.ts';
 import type { ConfirmFlags } from '../../arguments/confirm.ts';
 import { addValidityOption } from '../../arguments/released-spellings.ts';
 import type { InitFlags } from '../../programs/machines/index.ts';
@@ -154,7 +154,7 @@ function addCompactVerb(cluster: Command, state: ProgramState): void {
     .argument('[revision]', 'oldest revision that remains readable', requiredRevisionArgument)
     .option('--older-than <duration>', 'delete the changes of at least this age, such as 12h or 30d', durationArgument)
     .description('Delete the history of all namespaces before a revision, or by age');
-  addExamples(addYesOption(addDryRunOption(addOutputOption(compact))), [
+  addExamples(addRequiredYesOption(addDryRunOption(addOutputOption(compact))), [
     'env-cli cluster compact 1000 --dry-run',
     'env-cli cluster compact --older-than 30d',
   ]);

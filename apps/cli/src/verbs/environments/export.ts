@@ -48,7 +48,7 @@ export async function printExport(
   rule: CodeVariableRule & ExportFlags,
 ): Promise<void> {
   const format = output as ExportFormat;
-  const codeWarning = checkCodeVariables(environment, variables, rule, format);
+  const codeWarning = checkCodeVariables(environment, variables, rule);
   await printData(io, await formatExport(variables, format));
   for (const warning of [codeWarning, ...exportWarnings(variables, format)])
     if (warning !== null) await printMessage(io, warning);

@@ -167,7 +167,7 @@ export function addExportVerb(program: Command, state: ProgramState): void {
     ],
     `dotenv is for docker compose, sh and the libraries of programming languages. env-file is for docker run --env-file,
 podman and kubectl --from-env-file. These programs do not support quotes, so a value with a line break is rejected.
-systemd is for EnvironmentFile=, and properties for Java. A warning names each value that a reader of dotenv would misread.
+systemd is for EnvironmentFile=, and properties for Java. dotenv refuses a value that its readers would unquote in different ways.
 
 github-actions masks the secrets in the log of a job, and appends the variables to $GITHUB_ENV for its later steps. It needs no
 --reveal, and always refuses variables that load code, except those of --allow-code-variables. Do not redirect its output.

@@ -42,6 +42,7 @@ export function addImportVerb(program: Command, state: ProgramState): void {
     .addOption(
       new Option('--templates', 'in a dotenv file, store values with references as templates').conflicts('resolveReferences'),
     )
+    .option('--keep-text', 'in a dotenv file, keep ${NAME}, $$ and backslashes as text, although other programs interpret them')
     .option('--comments', 'in a dotenv file, keep the comment above a line as the comment of its variable')
     .option(
       '--exclude <name>',
@@ -74,7 +75,7 @@ A dotenv file has lines of the form NAME=value:
   "…"         supports the escapes \\n \\r \\t \\\\ \\" \\$, and can contain line breaks
   '…'         has no escapes, and can contain line breaks
   #           starts a comment at the start of a line or after a space
-  \${NAME}     is kept as it is, unless --resolve-references or --templates is given
+  \${NAME}     needs a choice: --resolve-references, --templates or --keep-text
 
 properties is the format of Java. systemd is the format of EnvironmentFile=, in which a backslash joins the next line.
 env-file is the format of docker run --env-file, which has no quotes. compose-env is dotenv in which $$ is $, as in

@@ -16,6 +16,8 @@ export interface ImportFlags extends WriteFlags, EmptyFlags, RotatedFlags, Struc
   readonly resolveReferences?: boolean;
   /** Store values of dotenv files that have references as templates. */
   readonly templates?: boolean;
+  /** Store values of dotenv files as they are written, although other programs interpret them. */
+  readonly keepText?: boolean;
   /** Keep the comments above the lines of a dotenv file. */
   readonly comments?: boolean;
   /** In a folder: the names or paths to leave out. */

@@ -1,18 +1,10 @@
 import { stat } from 'node:fs/promises';
 
 import type { Client, Updates, WriteAnswer, WriteOptions } from '@env-cli/client';
-import {
-  type FileVariables,
-  foreignFormatOf,
-  type ImportFormat,
-  importFormatOf,
-  parseVariables,
-  withContainers,
-} from '@env-cli/formats';
+import { foreignFormatOf, type ImportFormat, importFormatOf, parseVariables, withContainers } from '@env-cli/formats';
 import { shellWord } from '@env-cli/support';
 
 import { hasUser } from '../../arguments/confirm.ts';
-import { shellNameWarnings } from '../../consuming/shell-names.ts';
 import { CliError, exitCodes, refusedError, usageError } from '../../errors/cli-error.ts';
 import { inputLimits, inputName, InputTotal, readInput } from '../../formats/bounded-input.ts';
 import { withClient, type Invocation } from '../../invocation.ts';
@@ -28,6 +20,7 @@ import { MirrorWait, writeModeOf } from '../../writing/mirror-wait.ts';
 import { printRequests, submits } from '../../writing/submission.ts';
 import { placeholdersOf } from '../../writing/value-guard.ts';
 import { confirm, writeOptionsOf } from '../../writing/write.ts';
+import { assertUnambiguous, type Import, printFileWarnings } from './file-problems.ts';
 import { type FileWrite, writeFileVariables } from './file-write.ts';
 import type { ImportFlags } from './import-flags.ts';
 import { readFolder } from './import-folder.ts';
@@ -41,14 +34,6 @@ const concurrentWritesMax = 16;
 const previewedFilesMax = 20;
 
 type ImportAnswer = WriteAnswer & ReturnType<typeof skippedField>;
-
-/** The new variables of one environment. */
-interface Import extends Required<Pick<FileVariables, 'warnings' | 'resolved' | 'dollarWords'>> {
-  readonly environment: string;
-  /** Name of the file, or `standard input`. */
-  readonly from: string;
-  readonly variables: Updates;
-}
 
 /**
  * `env-cli import FILE [ENVIRONMENT]`. Writes a file in one write. A folder becomes one environment for each file, and a file of JSON Lines one
@@ -108,13 +93,14 @@ async function importVariables(invocation: Invocation, source: VariablesFile, fl
   if (names.length === 0) assertMayBeEmpty(from, flags);
   invocation.attempt = { environment, ifRevision: flags.ifRevision, mayCreate: true, variables: names };
   await withClient(invocation, async (client) => {
+    await assertUnambiguous(io, client, [read], flags);
     const result = await write(invocation, client, read, flags, writeModeOf(flags));
     const { response } = result;
     const keptCount = names.filter((name) => result.kept.names.has(name) || result.rotated.includes(name)).length;
     const foreign = format === null ? foreignFormatOf(file) : null;
     if (foreign !== null)
       await printMessage(io, `${from} was read as dotenv, because env-cli does not read ${foreign}. Check the values.`);
-    await printWarnings(invocation, [read]);
+    await printFileWarnings(io, [read]);
     const sentence = `${environment} has the values of ${from} (${keptCount === 0 ? '' : `${names.length - keptCount} of `}${formatCount(names.length, 'variable')}), at revision ${writtenRevision(response)}`;
     await confirm(invocation, response, flags, sentence, async () => {
       if (invocation.output !== 'table' || flags.secretNames !== undefined) return;
@@ -146,9 +132,11 @@ async function importFolder(invocation: Invocation, folder: string, prefix: stri
     all.push(await parseImport({ file, format, environment }, bytes, flags).catch((error: unknown) => explain(file, error)));
   }
   const imports = withVariables(all, flags);
-  if (flags.create !== true) await withClient(invocation, (client) => assertEnvironmentsExist(client, prefix, imports));
-  const guarded = flags.skipEmpty === true ? [] : imports.filter((each) => needsGuard(each, flags));
-  if (guarded.length > 0) await withClient(invocation, (client) => assertNoLosses(client, guarded));
+  await withClient(invocation, async (client) => {
+    if (flags.create !== true) await assertEnvironmentsExist(client, prefix, imports);
+    await assertUnambiguous(invocation.io, client, imports, flags);
+    await assertNoLosses(client, flags.skipEmpty === true ? [] : imports.filter((each) => needsGuard(each, flags)));
+  });
   if (skipped.length > 0) await printMessage(invocation.io, `Not imported from ${folder}: ${summarizeNames(skipped)}.`);
   const empty = all.filter((each) => !imports.includes(each)).map(({ from }) => from);
   if (empty.length > 0)
@@ -193,7 +181,7 @@ async function importFolder(invocation: Invocation, folder: string, prefix: stri
   } finally {
     progress.end();
   }
-  await printWarnings(invocation, imports);
+  await printFileWarnings(invocation.io, imports);
   if (foreign !== null) await printMessage(invocation.io, foreign);
   for (const warning of layerWarnings(imports, (name) => heirs.has(name))) await printMessage(invocation.io, warning);
   const changed = written.filter((response) => response.changed).length;
@@ -353,26 +341,6 @@ async function parseImport({ file, format, environment }: VariablesFile, bytes: 
   };
 }
 
-async function printWarnings({ io }: Invocation, imports: readonly Import[]): Promise<void> {
-  for (const { from, warnings } of imports) {
-    for (const problem of new Set(warnings.map((each) => each.problem))) {
-      await printMessage(
-        io,
-        `${placesOf(
-          from,
-          warnings.filter((each) => each.problem === problem),
-        )}: ${problem}`,
-      );
-    }
-  }
-  for (const warning of shellNameWarnings(imports.flatMap(({ variables }) => Object.keys(variables))))
-    await printMessage(io, warning);
-}
-
-function placesOf(from: string, variables: readonly { readonly name: string; readonly line: number }[]): string {
-  return `${from}, ${listNames(variables.map(({ name, line }) => `line ${line} (${name})`))}`;
-}
-
 /** A failed command in a pipe produces empty input. With `--replace`, it would remove all variables. */
 function assertMayBeEmpty(from: string, { replace, allowEmpty }: ImportFlags): void {
   if (replace !== true) throw refusedError(`${from} contains no variables. Nothing was written.`);
@@ -391,7 +359,7 @@ async function write(
 ): Promise<FileWrite & { readonly response: ImportAnswer; readonly unnoticed: ReadonlySet<string> }> {
   const { io } = invocation;
   const options = { ...writeOptionsOf(flags), ...wait };
-  const { environment, from, variables, dollarWords } = file;
+  const { environment, from, variables } = file;
   const result = await writeFileVariables(invocation, client, file, options, flags);
   const { response, warnings, rotated, overridden, detected, marked, before, kept } = result;
   if (detected.length > 0) await printMessage(io, `Detected as secrets in ${environment}: ${listNames(detected)}.`);
@@ -401,15 +369,6 @@ async function write(
   if (kept.note !== null) await printMessage(io, kept.note);
   if (marked.length > 0)
     await printMessage(io, `These values of ${from} contain a secret, so they are secrets too: ${summarizeNames(marked)}.`);
-  const known = new Set([...before.map(({ name }) => name), ...Object.keys(variables)]);
-  const literal = dollarWords.filter(({ words }) => words.some((word) => known.has(word)));
-  if (literal.length > 0) {
-    const advice = "For a reference, write ${NAME} and use --templates. For text, quote the value with '…'.";
-    await printMessage(
-      io,
-      `${placesOf(from, literal)}: a $NAME remains text, although ${environment} has that variable. ${advice}`,
-    );
-  }
   if (overridden.length > 0)
     await printMessage(
       io,

@@ -31,7 +31,7 @@ afterEach(() => member.stop());
 const cli = (line: string, options: RunOptions = {}) => run([...line.split(' '), '-e', member.address], options);
 const methods = () => member.calls.map(({ method }) => method);
 
-test.each(['create m --file /srv/a', 'update m --drift report', 'delete m'].flatMap((line) => [line, `${line} --dry-run`]))(
+test.each(['create m --file /srv/a', 'update m --drift report', 'delete m --yes'].flatMap((line) => [line, `${line} --dry-run`]))(
   'mirror %s works with a member that has no forecast, and says that the numbers are unknown',
   async (line) => {
     expect(await cli(`mirror ${line}`)).toMatchObject({
@@ -68,7 +68,8 @@ test('the question of mirror delete has the numbers, and a no deletes nothing', 
   const { exitCode, stderr } = await cli('mirror delete m', { ...terminal, stdin: 'n\n' });
   expect([exitCode, methods()]).toEqual([1, ['Mirrors.List', 'Mirrors.Forecast']]);
   expect(stderr).toMatch(/3 to release, 2 to delete.*This deletes the mirror m, and its data.*\[y\/N\]/s);
-  expect(await cli('mirror delete m --yes', terminal)).toEqual(await cli('mirror delete m'));
+  expect(await cli('mirror delete m --yes', terminal)).toEqual(await cli('mirror delete m --yes'));
+  expect((await cli('mirror delete m')).stderr).toMatch(/3 to release, 2 to delete.*add --yes/s);
 });
 
 test('mirror delete does not promise that an earlier member keeps adopted objects', async () => {
@@ -77,7 +78,7 @@ test('mirror delete does not promise that an earlier member keeps adopted object
 
 test('no forecast delays the release of a mirror that is deleting its objects', async () => {
   member.handlers['Mirrors.List'] = () => ({ mirrors: [{ ...stored, deleting: true }] });
-  expect((await cli('mirror delete m --release')).stderr).toBe('Mirror m is deleted.\n');
+  expect((await cli('mirror delete m --release --yes')).stderr).toBe('Mirror m is deleted.\n');
   expect(methods()).not.toContain('Mirrors.Forecast');
 });
 

@@ -3,7 +3,14 @@ import { parseDurationMs } from '@env-cli/support';
 import { InvalidArgumentError, Option, type Command } from 'commander';
 
 import { percentArgument, revisionArgument } from '../../arguments/argument-parsers.ts';
-import { addDryRunOption, addExamples, addOutputOption, addReadOptions, addYesOption } from '../../arguments/command-options.ts';
+import {
+  addDryRunOption,
+  addExamples,
+  addOutputOption,
+  addReadOptions,
+  addRequiredYesOption,
+  addYesOption,
+} from '../../arguments/command-options.ts';
 import { addTargetOptions, addTargetUpdateOptions } from '../../mirrors/target-options.ts';
 import { setAction, type ProgramState } from '../../verb-action.ts';
 import type { MirrorFlags } from './mirror-definition.ts';
@@ -156,7 +163,7 @@ export function addMirrorVerbs(program: Command, state: ProgramState): void {
     ),
   );
   addExamples(
-    addYesOption(addDryRunOption(remove)),
+    addRequiredYesOption(addDryRunOption(remove)),
     ['env-cli mirror delete files', 'env-cli mirror delete files --release', 'env-cli mirror delete files --abandon'],
     'Without --release, the command waits for 5 s or for --timeout, and exits with 0 even if work remains.',
   );

@@ -1,7 +1,7 @@
 import { type Client, EnvCliError, type Mirror, type MirrorForecast } from '@env-cli/client';
 import { shellWord } from '@env-cli/support';
 
-import { confirmDeletion, type ConfirmFlags, hasUser, withNamespace } from '../../arguments/confirm.ts';
+import { confirmDeletion, type ConfirmFlags, withNamespace } from '../../arguments/confirm.ts';
 import { CliError, exitCodes } from '../../errors/cli-error.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
@@ -28,7 +28,7 @@ const tagsStay =
 export async function remove(invocation: Invocation, name: string, flags: DeletionFlags): Promise<void> {
   const { abandon = false, release = false } = flags;
   const { io } = invocation;
-  const asks = flags.yes !== true && hasUser(io);
+  const asks = flags.yes !== true;
   const forecast = abandon
     ? null
     : await withClient(invocation, async (client) => {

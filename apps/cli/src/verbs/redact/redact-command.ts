@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 
-import { addDryRunOption, addExamples, addOutputOption } from '../../arguments/command-options.ts';
+import { addDryRunOption, addExamples, addOutputOption, addRequiredYesOption } from '../../arguments/command-options.ts';
 import type { ConfirmFlags } from '../../arguments/confirm.ts';
 import { type ProgramState, setAction } from '../../verb-action.ts';
 
@@ -9,7 +9,7 @@ export function addRedactVerb(program: Command, state: ProgramState): void {
     .command('redact <environment> <names...>')
     .description('Hide the earlier values of variables from all readers, for example after a leak');
   addExamples(
-    addOutputOption(addDryRunOption(redact)).option('--yes', 'do not ask first; required without a terminal'),
+    addRequiredYesOption(addOutputOption(addDryRunOption(redact))),
     ['env-cli redact payments/prod STRIPE_KEY'],
     'Replace the value first. It needs the right administer, cannot be undone, and erases no bytes. See docs/leak.md.',
   );

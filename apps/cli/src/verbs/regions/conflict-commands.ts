@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 
 import { ifRevisionArgument } from '../../arguments/argument-parsers.ts';
-import { addExamples, addOutputOption, addRevealOption, addYesOption } from '../../arguments/command-options.ts';
+import { addExamples, addOutputOption, addRevealOption, addRequiredYesOption } from '../../arguments/command-options.ts';
 import { confirmDeletion, type ConfirmFlags, withNamespace } from '../../arguments/confirm.ts';
 import { setAction, type ProgramState } from '../../verb-action.ts';
 
@@ -51,7 +51,7 @@ export function addConflictVerbs(program: Command, state: ProgramState): void {
     .argument('[environment]', conflictText)
     .option('--prefix <prefix>', 'dismiss the conflicts of all names with this start')
     .description('Keep the present state, and delete the lost one');
-  addExamples(addYesOption(addOutputOption(dismiss)), [
+  addExamples(addRequiredYesOption(addOutputOption(dismiss)), [
     'env-cli conflicts dismiss payments/prod',
     'env-cli conflicts dismiss --prefix payments/',
   ]);

@@ -1,7 +1,7 @@
 import { parseDurationMs } from '@env-cli/support';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 
-import { addExamples, addOutputOption, addYesOption } from '../../arguments/command-options.ts';
+import { addExamples, addOutputOption, addRequiredYesOption } from '../../arguments/command-options.ts';
 import { acceptReasonAfterForce } from '../../arguments/released-spellings.ts';
 import { confirmDeletion, type ConfirmFlags, withNamespace } from '../../arguments/confirm.ts';
 import { usageError } from '../../errors/cli-error.ts';
@@ -30,7 +30,7 @@ export function addPlacementVerbs(program: Command, state: ProgramState): void {
   setAction(wait, state, async (invocation, { one }) => (await import('./placements.ts')).wait(invocation, one(0)));
 
   const remove = verb('remove', 'Remove a placement; the home keeps the environments, and the copies are deleted');
-  addExamples(addYesOption(remove), ['env-cli placement remove payments/']);
+  addExamples(addRequiredYesOption(remove), ['env-cli placement remove payments/']);
   setAction<ConfirmFlags>(remove, state, async (invocation, { one }, flags) => {
     await confirmDeletion(
       invocation,
@@ -97,7 +97,7 @@ function defineSet(set: Command, state: ProgramState): void {
     .option('--force', 'create it although a region does not respond, or has environments with the prefix')
     .option('--no-wait', 'return when the settings are stored');
   addExamples(
-    addYesOption(set),
+    set.option('--yes', 'do not ask before a recall deletes the history of a region; required for it without a terminal'),
     [
       'env-cli placement set payments/ --home eu --copies all',
       'env-cli placement set payments/ --failover automatic',

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 
-import { addExamples, addOutputOption, addYesOption } from '../../arguments/command-options.ts';
+import { addExamples, addOutputOption, addRequiredYesOption } from '../../arguments/command-options.ts';
 import { confirmDeletion, type ConfirmFlags } from '../../arguments/confirm.ts';
 import { setAction, type ProgramState } from '../../verb-action.ts';
 import { addConflictVerbs } from './conflict-commands.ts';
@@ -44,7 +44,7 @@ function addRegionVerbs(program: Command, state: ProgramState): void {
     .command('remove')
     .argument('<region>', 'another region that is no home')
     .description('Remove a region; it deletes its copies when it learns of this');
-  addExamples(addYesOption(addOutputOption(remove)), ['env-cli region remove ap']);
+  addExamples(addRequiredYesOption(addOutputOption(remove)), ['env-cli region remove ap']);
   setAction<ConfirmFlags>(remove, state, async (invocation, { one }, flags) => {
     await confirmDeletion(invocation, flags, `all copies in the region ${one(0)}, and removes it from the federation`);
     await (await import('./regions.ts')).remove(invocation, one(0));

@@ -1,7 +1,7 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
 
 import { durationArgument, filledNamesArgument, positiveArgument, scopeArgument } from '../../arguments/argument-parsers.ts';
-import { addExamples, addOutputOption, addRevealOption, addYesOption } from '../../arguments/command-options.ts';
+import { addExamples, addOutputOption, addRevealOption, addRequiredYesOption } from '../../arguments/command-options.ts';
 import { confirmDeletion, type ConfirmFlags, withNamespace } from '../../arguments/confirm.ts';
 import { type ProgramState, setAction } from '../../verb-action.ts';
 import type { ProtectFlags } from './protect.ts';
@@ -35,7 +35,7 @@ export function addRequestVerbs(program: Command, state: ProgramState): void {
 
   const approve = addRevealOption(ofNumber('approve', 'Show the changes of a request, and approve it'));
   addExamples(
-    approve.option('--yes', 'do not ask first; required without a terminal'),
+    addRequiredYesOption(approve),
     ['env-cli request approve 17', 'env-cli request approve 17 --reveal'],
     'After its last approval, the request runs at once or at its time. The command reports the result of the former.',
   );
@@ -110,7 +110,7 @@ The sources of a protected environment need as many approvals. See docs/approval
     .command('unprotect')
     .argument('<environments...>', `each is ${scopeText}`, scopesArgument)
     .description('Remove protections; this raises an alarm');
-  addExamples(addYesOption(addOutputOption(unprotect)), ['env-cli unprotect payments/prod']);
+  addExamples(addRequiredYesOption(addOutputOption(unprotect)), ['env-cli unprotect payments/prod']);
   setAction<ConfirmFlags>(unprotect, state, async (invocation, { many }, flags) => {
     const names = many(0).map((scope) => scope || '/');
     await confirmDeletion(invocation, flags, `the protection of ${withNamespace(invocation, names.join(', '))}`);

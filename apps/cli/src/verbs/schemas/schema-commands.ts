@@ -1,7 +1,13 @@
 import { type Command, Option } from 'commander';
 
 import { scopeArgument } from '../../arguments/argument-parsers.ts';
-import { addDryRunOption, addExamples, addOutputOption, addReadOptions, addYesOption } from '../../arguments/command-options.ts';
+import {
+  addDryRunOption,
+  addExamples,
+  addOutputOption,
+  addReadOptions,
+  addRequiredYesOption,
+} from '../../arguments/command-options.ts';
 import { confirmDeletion, type ConfirmFlags, withNamespace } from '../../arguments/confirm.ts';
 import { type ProgramState, setAction } from '../../verb-action.ts';
 import { addReaderOptions } from '../import/reader-options.ts';
@@ -46,7 +52,7 @@ export function addSchemaVerbs(program: Command, state: ProgramState): void {
   setAction(types, state, async (invocation, { one }) => (await import('./schema.ts')).types(invocation, one(0)));
 
   const remove = schema.command('delete <schema>').description('Delete a schema');
-  addExamples(addYesOption(addDryRunOption(addOutputOption(remove))), ['env-cli schema delete payments']);
+  addExamples(addRequiredYesOption(addDryRunOption(addOutputOption(remove))), ['env-cli schema delete payments']);
   setAction<ConfirmFlags>(remove, state, async (invocation, { one }, flags) => {
     await confirmDeletion(invocation, flags, `the schema ${withNamespace(invocation, one(0))} with all its rules`);
     return await (await import('./schema.ts'))[flags.dryRun ? 'previewRemoval' : 'remove'](invocation, one(0));
