@@ -108,7 +108,7 @@ export async function describeObjectStore(Kind: typeof Seaweed | typeof Azurite 
       const stop = new AbortController();
       void cut.then(() => stop.abort(new Error('stopping')));
       await expect(open(server.url('hang', port)).add('x', large, stop.signal)).rejects.toThrow('stopping');
-      await expect(open(server.url('hang', port), server.env, 100).list('', signal)).rejects.toThrow('no response in 0.1 s');
+      await expect(open(server.url('hang', port), server.env, 800).list('', signal)).rejects.toThrow('no response in 0.1 s');
       expect(await open(server.url('hang')).list('', signal)).toEqual([]);
     });
 

@@ -54,6 +54,12 @@ for (const Kind of [Seaweed, Azurite, FakeGcs]) {
     });
 
     test('a hanging store delays neither calls, nor backups to the directory, nor the shutdown', async () => {
+      // A new member starts only if it can see that the store has no backups.
+      port = server.port;
+      cluster.startMember(1);
+      await cluster.ready();
+      await cluster.end(1, 'SIGTERM');
+      cluster.member(1).log = '';
       const proxy = await cuttingProxy(server.port, 0, 'hang');
       port = proxy.port;
       const member = cluster.startMember(1);

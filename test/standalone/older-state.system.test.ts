@@ -164,7 +164,7 @@ describeWhere('a standalone member beside newer backups', process.platform === '
     const putBack = server.copyData();
     const backups = server.backups();
     await server.run('restore', '--standalone', '--from', earlier, '--access', 'keep', '--key', key, '--drill', '--replace');
-    for (const _start of [1, 2]) {
+    for (let start = 1; start <= 2; start++) {
       await server.start();
       await expectNoAlarm(alice);
       await server.program.stop();

@@ -59,7 +59,7 @@ export async function loadProgram(): Promise<(state: ProgramState) => Command> {
   return (state) => {
     const program = withEnvironmentVerbs(state);
     addOtherVerbs(program, state);
-    return finished(program, state);
+    return finished(program);
   };
 }
 
@@ -68,7 +68,7 @@ async function programFor(args: readonly string[], state: ProgramState): Promise
   const program = withEnvironmentVerbs(state);
   const verb = verbIn(program, args);
   if (!program.commands.some((each) => each.name() === verb)) (await import('./other-verbs.ts')).addOtherVerbs(program, state);
-  return finished(program, state);
+  return finished(program);
 }
 
 function withEnvironmentVerbs(state: ProgramState): Command {
@@ -91,7 +91,7 @@ function withEnvironmentVerbs(state: ProgramState): Command {
   return program;
 }
 
-function finished(program: Command, { io }: ProgramState): Command {
+function finished(program: Command): Command {
   // Verbs inherit the settings that exist when they are added.
   program.configureHelp({ ...program.configureHelp(), formatHelp: overviewOf });
   addHelpHints(program, program.name());

@@ -6,7 +6,7 @@ import { hasNoncharacter } from './systemd-export.ts';
 
 /** The readers that {@link misreadersOf} can name. test/agent/export-readers.long.test.ts compares it with the real programs. */
 export const dotenvReaders = ['Next.js', 'Vite', 'python-dotenv', 'sh', 'systemd'] as const;
-export type DotenvReader = (typeof dotenvReaders)[number];
+type DotenvReader = (typeof dotenvReaders)[number];
 
 /** An assignment for all readers of dotenv files. It refuses a value whose quotes they interpret in different ways. */
 export function formatDotenvAssignment(name: string, value: string): string {

@@ -1,4 +1,4 @@
-import { dotenvReaders, misreadersOf, type DotenvReader } from './dotenv-export.ts';
+import { dotenvReaders, misreadersOf } from './dotenv-export.ts';
 import type { ExportFormat, RevealedVariable } from './export-format.ts';
 
 const namesShownMax = 20;

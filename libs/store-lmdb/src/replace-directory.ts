@@ -9,8 +9,22 @@ import { DirectoryLock } from './directory-lock.ts';
 import { isUnused, replacedPrefix, stagingName } from './restore-directory.ts';
 
 /** The files that belong to one state. All others stay, because users keep keys and tokens in the data directory too. */
-const statePattern =
-  /^(identity|log|CURRENT|state-\d+|founding|founder|restored|restoring|repaired|seen-disks|new-cluster|audit|stored-backups|restored-access\.txt)$/;
+const stateNames = [
+  'identity',
+  'log',
+  'CURRENT',
+  'founding',
+  'founder',
+  'restored',
+  'restoring',
+  'repaired',
+  'seen-disks',
+  'new-cluster',
+  'audit',
+  'stored-backups',
+  'restored-access.txt',
+];
+const isOfState = (name: string): boolean => stateNames.includes(name) || /^state-\d+$/.test(name);
 
 /** The complete new state has a name with the step that is due, so that a replacement continues after a crash. */
 const pendingPattern = new RegExp(`^${stagingName}-(out|in)-(\\w+)$`);
@@ -78,7 +92,7 @@ function swap(path: string): void {
   if (step === 'out') {
     const replaced = join(path, replacedPrefix + id);
     mkdirSync(replaced, { recursive: true, mode: 0o700 });
-    move(path, replaced, (name) => statePattern.test(name));
+    move(path, replaced, (name) => isOfState(name));
     rename(path, pending, incoming);
   }
   move(join(path, incoming), path, (name) => !isUnused(name));

@@ -2,6 +2,7 @@
  * Seeded sequences for the rule that a member never silently serves, backs up or delivers a state that is older than one at its place
  * for backups. The model knows no revision, index or rank: only the changes in each state, and the order of the operator's decisions.
  */
+/* oxlint-disable jest/no-standalone-expect -- Tests run these sequences. */
 import { expect } from '@jest/globals';
 
 import { Random } from '../../support/random.ts';

@@ -209,7 +209,10 @@ test.each([
   expect(environment.description.endsWith(`; ${cache.problem}`)).toBe(isMentioned);
 });
 
-test('an agent with files has a port only if an option asks for one', () => {
-  const portOf = (flags: AgentFlags): number | undefined => agentOptionsOf(['a'], { file: ['x.env'], ...flags }).listen?.port;
-  expect([portOf({}), portOf({ password: false }), portOf({ listen: '[::1]:9', password: false })]).toEqual([undefined, 7370, 9]);
+test.each<[AgentFlags, number | undefined]>([
+  [{}, undefined],
+  [{ password: false }, 7370],
+  [{ listen: '[::1]:9', password: false }, 9],
+])('an agent with files and the options %j has the port %s', (flags, port) => {
+  expect(agentOptionsOf(['a'], { file: ['x.env'], ...flags }).listen?.port).toBe(port);
 });

@@ -346,7 +346,7 @@ test('a restore names the rotations to run, and the lost tokens', async () => {
   await runRestore(backup, readOptions({ args: words, env: {}, readFile: () => '' }).values, {
     write: (text) => (output += text),
   });
-  expect(output).toMatch(/\nTokens that .* are lost.*\n.*'env-cli rotate -f FILE'.*\n {2}shop\/db \(state rotations\/db\)\n$/);
+  expect(output).toMatch(/'env-cli rotate -f FILE'.*\n +shop\/db \(state rotations\/db\)\n\d\. Tokens that .* are lost/);
 });
 
 describe('a backup of a cluster with access control', () => {

@@ -113,7 +113,11 @@ function readRecord(path: string): { readonly rank: number; readonly places: Rea
             index: reader.u64(),
             takenAtMs: reader.u64(),
             stored: reader.text(),
-            gaps: Array.from({ length: reader.varint() }, () => ({ index: reader.u64(), takenAtMs: reader.u64(), untilMs: reader.u64() })),
+            gaps: Array.from({ length: reader.varint() }, () => ({
+              index: reader.u64(),
+              takenAtMs: reader.u64(),
+              untilMs: reader.u64(),
+            })),
           },
         ]),
       ),
