@@ -97,7 +97,7 @@ test('rename and move name the running programs that lose the old name, but not 
   } finally {
     stop.abort();
   }
-  expect((await agent).stderr).toContain('every local process that reaches this port can read the secrets');
+  expect((await agent).stderr).toContain('the environment was deleted');
 });
 
 test('the reads for warnings record no denial for an editor, or for a maintainer who cannot read a dependent', async () => {

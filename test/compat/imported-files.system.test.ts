@@ -97,7 +97,7 @@ test.each<[string, string, fc.Arbitrary<string>, readonly string[], Partial<File
     const expected = await valuesBelow(`${kind}/old/`);
     expect(Object.keys(expected).length).toBeGreaterThan(count / 2);
     for (const prefix of ['new', 'old']) {
-      await admin.run(words(prefix));
+      await admin.run([...words(prefix), '--keep-text']);
       expect(await valuesBelow(`${kind}/${prefix}/`)).toEqual(expected);
     }
     // Each file that this version refuses needs a process of 0.5.0.

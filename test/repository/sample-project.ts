@@ -38,7 +38,10 @@ export class SampleProject {
   run(...options: readonly string[]): SampleRun {
     this.write('started.log', '');
     const args = [resolve('tools/tests/test.mjs'), 'test.ts', '--maxWorkers=1', '--reporters=default', '--no-colors', ...options];
-    const { status, stderr } = spawnSync(process.execPath, args, { cwd: this.#folder, encoding: 'utf8' });
+    const { status, stderr } = spawnSync(process.execPath, ['--conditions=@env-cli/source', ...args], {
+      cwd: this.#folder,
+      encoding: 'utf8',
+    });
     return { status, output: stderr, started: this.read('started.log').match(/\S+/g) ?? [] };
   }
 }

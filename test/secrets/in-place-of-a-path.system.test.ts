@@ -96,7 +96,7 @@ describe('env-cli', () => {
       ({ flags }) => pathWord.test(flags.split('<')[1] ?? '') || flags === '--from <source>',
     );
     return [
-      ...options.map(({ long }) => [...start, `${long}=SECRET`, ...operands]),
+      ...options.map(({ long }) => [...start.filter((word) => !word.startsWith(`${long}=`)), `${long}=SECRET`, ...operands]),
       ...command.registeredArguments.flatMap((each, at) =>
         pathWord.test(each.name()) ? [[...start, ...operands.with(at, 'SECRET')]] : [],
       ),

@@ -3,6 +3,7 @@ import type { Command } from 'commander';
 import { ifRevisionArgument } from '../../arguments/argument-parsers.ts';
 import { addExamples, addOutputOption, addRevealOption, addRequiredYesOption } from '../../arguments/command-options.ts';
 import { confirmDeletion, type ConfirmFlags, withNamespace } from '../../arguments/confirm.ts';
+import { requireFilled } from '../../arguments/filled-argument.ts';
 import { setAction, type ProgramState } from '../../verb-action.ts';
 
 const conflictText = 'NAME, or NAME@NUMBER from the list if the environment has several conflicts';
@@ -59,6 +60,7 @@ export function addConflictVerbs(program: Command, state: ProgramState): void {
     const { prefix } = flags;
     const name = optional(0);
     if ((name === undefined) === (prefix === undefined)) dismiss.error('error: give either an environment or --prefix');
+    requireFilled('--prefix', prefix, 'Name the start of the names, such as payments/');
     const names = withNamespace(invocation, name ?? `all names that start with ${prefix}`);
     await confirmDeletion(invocation, flags, `the lost writes of ${names}. You cannot take them afterwards`);
     await (await import('./conflicts.ts')).dismiss(invocation, prefix === undefined ? { name: name! } : { prefix });

@@ -128,7 +128,6 @@ export async function dismiss(
   chosen: { readonly name: string } | { readonly prefix: string },
 ): Promise<void> {
   const which = 'name' in chosen ? idOf(chosen.name) : chosen;
-  if ('prefix' in which) requireFilled('--prefix', which.prefix, 'Name the start of the names, such as payments/');
   invocation.attempt = { checkCommand: 'env-cli conflicts list', fields };
   let dismissedCount = 0;
   await withClient(invocation, async ({ regions: { conflicts } }) => {

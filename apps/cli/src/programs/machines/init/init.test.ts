@@ -17,7 +17,16 @@ beforeEach(() => {
 });
 
 const init = (line: string, directory = 'prod'): Promise<RunResult> =>
-  run(['cluster', 'init', '--admin=alice', `--directory=${join(home, directory)}`, ...line.split(' ')], { env: { HOME: home } });
+  run(
+    [
+      'cluster',
+      'init',
+      ...(line.includes('--admin') ? [] : ['--admin=alice']),
+      `--directory=${join(home, directory)}`,
+      ...line.split(' '),
+    ],
+    { env: { HOME: home } },
+  );
 const read = (path: string): string => readFileSync(join(home, path), 'utf8');
 
 function files(): readonly (readonly [path: string, text: string])[] {
