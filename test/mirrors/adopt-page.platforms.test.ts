@@ -72,7 +72,7 @@ const blocks = [...readFileSync('docs/adopt.md', 'utf8').matchAll(/```(?:sh|text
     await store.putParameter('/acme/shop/prod/PORT', '2', 'String');
     await shell(`${pull}${overwrite}env-cli mirror wait --timeout 1m`);
     expect(await shell('env-cli export acme/shop/prod --reveal -o dotenv')).toBe('DB_PASSWORD=first-key\nHOST=1\nPORT=2\n');
-    expect(await shell(leave)).toContain('Mirror params is deleted.');
+    expect(await shell(`${leave!.trim()} --yes`)).toContain('Mirror params is deleted.');
 
     const changed = (key: string, Value: string) => ({ [key]: { ...before[key], Value, Version: 2 } });
     expect(await store.inspect('/acme')).toEqual({
