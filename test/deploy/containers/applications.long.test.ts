@@ -35,7 +35,7 @@ const files = {
   'python/Dockerfile': python,
   'python/requirements.txt': server,
   'python/src/server.py': 'import os\ndef app(_, start):\n    start("200 OK", [])\n    return [os.environb[b"KEY"]]\n',
-  'job/deploy': '#!/bin/sh\necho "$KEY $ENV_CLI_CONNECTION ${#KEY}"\n',
+  'job/deploy': '#!/bin/sh\necho "$KEY [$ENV_CLI_CONNECTION] ${#KEY}"\n',
 };
 let engine: DockerEngine;
 let member: EngineMember;
@@ -89,12 +89,12 @@ describeWhere('applications in Node.js and Python, by docs/containers.md', shopM
     expect(await engine.sh('docker inspect shop')).not.toContain(secret);
   });
 
-  test('the job for any CI has the secret, and its log has neither that nor the connection', async () => {
+  test('the job for any CI has the secret but not the connection, and its log hides the secret', async () => {
     const prepare =
       'export ENV_CLI_CONNECTION=$(cat line) npm_config_prefix=~/npm PATH=~/npm/bin:$PATH; cd job; mkdir ci; cp "$SLIM" ci';
     const variables = { SLIM: await packedFile('slim'), npm_config_offline: 'true' };
     expect(await engine.sh(`${prepare}\n${examplesOf('Any CI', ['job']).job}`, variables)).toContain(
-      `*** *** ${secret.length}\n`,
+      `*** [] ${secret.length}\n`,
     );
   });
 
