@@ -44,7 +44,9 @@ export function editingJourneys(stage: Stage): void {
     await visitor.push('More actions');
     await visitor.press('End', 'Enter');
     await visitor.sees('Type the name first.');
-    await visitor.page.keyboard.type('new/dev\n');
+    await visitor.page.keyboard.type('new/dev');
+    // The button ignores Enter until the preview has loaded.
+    await visitor.push('Delete');
     await visitor.sees('new/dev does not exist');
     await expect(stage.stored('new/dev')).rejects.toMatchObject({ reason: 'ENVIRONMENT_NOT_FOUND' });
   });
