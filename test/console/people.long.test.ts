@@ -53,7 +53,7 @@ describeWhere('the screens for people', chromiumMissing, () => {
   test('a login link warns about another login, survives a lost response, and explains why it no longer works', async () => {
     const visitor = await join('first');
     const { page } = visitor;
-    const [replaced, url] = [await team.invite('second'), await team.invite('second')];
+    const [replaced, url] = [await team.invite('second'), await team.invite('second --yes')];
     await page.goto(url);
     await visitor.sees('This browser is logged in as first');
     await visitor.inspect('people-invitation');
@@ -90,7 +90,7 @@ describeWhere('the screens for people', chromiumMissing, () => {
     const renewed = visitor.page.waitForResponse('**/login/passkey');
     await visitor.push('Renew with a passkey');
     expect((await renewed).status()).toBe(200);
-    const other = await team.join('rena');
+    const other = await team.join('rena --yes');
     for (const id of (await other.user.output('people show')).matchAll(/^(\w+) +login .*Chrome/gm))
       await other.user.attempt(['people', 'end', id[1]!]);
     await visitor.sees('to keep 1 pending change');
@@ -102,7 +102,7 @@ describeWhere('the screens for people', chromiumMissing, () => {
   test('a person logs in another device, and revokes a stolen login with all that came from it', async () => {
     const stolen = await team.join('owen --grant developer:shop/dev --grant viewer:shop/prod');
     const derived = await team.logIn((await stolen.client.people.invite('owen')).url);
-    const visitor = await join('owen');
+    const visitor = await join('owen --yes');
     await visitor.visit('/people');
     await visitor.push('Add a passkey');
     await visitor.fill('Name of the device', 'Laptop <1>');
@@ -112,7 +112,12 @@ describeWhere('the screens for people', chromiumMissing, () => {
     await visitor.push('Add');
     await visitor.button('End: passkey Laptop').waitFor();
     await visitor.inspect('people-own');
-    await visitor.push(/^It was stolen: login of (?!owen)/);
+    // A further passkey is only attempted after a login with the first one.
+    await visitor.push('Add a passkey');
+    await visitor.push('Add');
+    await visitor.sees('This device already has one of your passkeys');
+    await visitor.press('Escape');
+    await visitor.push(/^It was stolen: login of admin/);
     await visitor.page.getByRole('list', { name: 'What ends' }).getByRole('listitem').nth(1).waitFor();
     await visitor.inspect('people-stolen');
     await visitor.push('Revoke');
@@ -189,6 +194,34 @@ describeWhere('the screens for people', chromiumMissing, () => {
     await admin.sees('All logins and passkeys of carl were revoked');
     await admin.inspect('people-login-link');
     expect(await standingOf(carl)).toBe('TOKEN_REJECTED');
+  });
+
+  test('an administrator is asked before inviting a person again, and for the time of a theft', async () => {
+    const stolen = await team.join('tom --admin');
+    const { token } = await stolen.client.identities.createToken('shop/thief');
+    const thief = { client: await stolen.user.with({ env: { ENV_CLI_TOKEN: token } }).client() };
+    const accomplice = await team.logIn((await stolen.user.run('invite eve --admin')).stdout.trim());
+    const admin = await join('abe --admin');
+    await admin.visit('/people');
+    await admin.push('Invite a person');
+    await admin.fill('Name', 'tom');
+    await admin.push('Create a login link');
+    await admin.sees('admin for the whole cluster');
+    await admin.inspect('people-exists');
+    await admin.push('Invite this person again');
+    await admin.sees('tom already exists, and keeps all logins');
+    await admin.press('Escape');
+    await admin.visit('/people?name=tom');
+    await admin.push('Invite again');
+    await admin.tick('Reset');
+    await admin.sees('Enter the time of the theft');
+    await admin.page.getByLabel('Stolen since').fill('2020-01-01T00:00');
+    await admin.page.getByText(/Enter the time of the theft|The effect is not known/).waitFor({ state: 'detached' });
+    await admin.sees('of service:default/shop/thief');
+    await admin.inspect('people-theft');
+    await admin.push('Reset and create a login link');
+    await admin.sees('All logins and passkeys of tom were revoked');
+    expect(await Promise.all([stolen, thief, accomplice].map(standingOf))).toEqual(Array(3).fill('TOKEN_REJECTED'));
   });
 
   test('a stream stays open with a login that lasts longer than a timer can wait', async () => {

@@ -57,7 +57,7 @@ test('a login link of another person does not replace a login, and one of the sa
   const user = await loggedIn('first');
   const other = await invite('second');
   expect((await user.attempt(['login', other, '--yes'])).stderr).toContain('The login link is still unused');
-  await user.run(['login', await invite('first'), '--yes']);
+  await user.run(['login', await invite('first --yes'), '--yes']);
   expect(await admin.output('people list')).toMatch(/^first +active +1 /m);
   await user.runAll('logout', ['login', other, '--yes']);
   expect(await user.output('context list')).not.toContain('localhost-2');

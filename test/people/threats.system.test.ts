@@ -33,15 +33,18 @@ const challengeFor = async (page: Page, key: FakeAuthenticator): Promise<string>
   key.get((await page.call('People/PasskeyChallenge')).json['options'] as string);
 
 async function addPasskey(page: Page, key: FakeAuthenticator): Promise<string> {
-  const response = key.create((await page.call('People/NewPasskey')).json['options'] as string);
+  const { json, outcome } = await page.call('People/NewPasskey');
+  if (outcome !== '200') return outcome;
+  const response = key.create(json['options'] as string);
   return (await page.call('People/AddPasskey', { response })).outcome;
 }
 
-/** A browser that has logged in with a login link, and has added a passkey. */
+/** A browser that has logged in with a login link, has added a passkey, and has logged in with that. */
 async function browserOf(url: string, own = team): Promise<{ readonly page: Page; readonly key: FakeAuthenticator }> {
   const [page, key] = [newPage(own), new FakeAuthenticator(own.proxy.url)];
   await page.call('/login/link', { secret: secretOf(url), label: 'Firefox' });
   expect(await addPasskey(page, key)).toBe('200');
+  await page.call('/login/passkey', { response: await challengeFor(page, key), label: 'Firefox' });
   return { page, key };
 }
 
@@ -66,7 +69,7 @@ test("a stolen login link: the person learns of its use, and a reset ends the th
 });
 
 test('a stolen login: it cannot outlast its term, even as an administrator, and its revocation ends what came from it', async () => {
-  const [safe, stolen] = [await joinAs('ben --admin'), await joinAs('ben')];
+  const [safe, stolen] = [await joinAs('ben --admin'), await joinAs('ben --yes')];
   const ownLink = async (): Promise<string> => (await stolen.client.people.invite('ben')).url;
   const [copy, browser] = [await logIn(await ownLink()), await browserOf(await ownLink())];
   expect((await copy.client.access.whoAmI()).expireTime).toEqual((await stolen.client.access.whoAmI()).expireTime);
@@ -86,6 +89,26 @@ test('a stolen login: it cannot outlast its term, even as an administrator, and 
   expect(standings).toEqual(['TOKEN_REJECTED', 'ended', 'ended', 'ben']);
 });
 
+test('a stolen login adds no passkey, unless it is the first within 48 hours, or a passkey has just given the login', async () => {
+  const clock = new MemberClock(useFolder());
+  const own = await useTeam({ nodeFlags: clock.nodeFlags });
+  const newKey = (): FakeAuthenticator => new FakeAuthenticator(own.proxy.url);
+  const pageOf = async (url: string): Promise<Page> => {
+    const page = newPage(own);
+    await page.call('/login/link', { secret: secretOf(url), label: '' });
+    return page;
+  };
+  const [first, late] = [await pageOf(await own.invite('amy')), await pageOf(await own.invite('art'))];
+  const { page: renewed } = await browserOf(await own.invite('ava'), own);
+  const copy = await pageOf((await renewed.call('People/Invite', { name: 'ava' })).json['url'] as string);
+  const outcomes: string[] = [];
+  for (const page of [first, first, renewed, copy]) outcomes.push(await addPasskey(page, newKey()));
+  clock.setDaysAhead(2);
+  for (const page of [late, renewed]) outcomes.push(await addPasskey(page, newKey()));
+  const refused = '400 PASSKEY_UNPROVEN';
+  expect(outcomes).toEqual(['200', refused, '200', refused, refused, refused]);
+});
+
 test('a chat program that opens a login link, even with scripts, does not use it up', async () => {
   const [url, bot] = [await invite('cat'), newPage()];
   expect((await bot.user.send(new URL(url).pathname)).status).toBe(200);
@@ -100,7 +123,7 @@ test('a page of another origin can use neither a login link, nor the cookie, nor
   const { page, key } = await browserOf(await invite('dan'));
   const foreign = { origin: 'https://other.example', 'sec-fetch-site': 'cross-site' };
   const outcomes = [
-    await page.call('/login/link', { secret: secretOf(await invite('dan')), label: '' }, foreign),
+    await page.call('/login/link', { secret: secretOf(await invite('dan --yes')), label: '' }, foreign),
     await page.call('People/Invite', { name: 'dan' }, foreign),
     await page.call('People/Invite', { name: 'dan' }, { 'x-env-cli': newPage().binding }),
   ];
@@ -157,7 +180,7 @@ describe('protections', () => {
     const leo = await joinAs('leo --grant developer:pay/');
     await admin.runAll('protect pay/ --approvals 2 --approvers lea,leo --authors dev --exempt robot');
     expect(await admin.output('cluster alarms')).not.toContain('protected-person-invited');
-    const second = await joinAs('lea');
+    const second = await joinAs('lea --yes');
     expect((await admin.attempt('cluster alarms')).stdout).toContain('protected-person-invited');
     expect((await lea.user.output('people show')).match(/login-link +used/g)).toHaveLength(2);
     await admin.waitFor('audit search --verb grant', /admin .*invite lea with the login link/);
@@ -173,7 +196,7 @@ describe('protections', () => {
     await leo.user.run('request approve 1 --yes');
     await dev.user.waitFor('get pay/prod LEVEL', 'warn');
 
-    const third = await joinAs('lea');
+    const third = await joinAs('lea --yes');
     await dev.user.run('set pay/prod LEVEL=error --request');
     await third.user.run('request approve 2 --yes');
     await admin.run(['people', 'revoke', third.id, '--yes']);
@@ -225,7 +248,7 @@ describe('rights', () => {
       'access remove other --yes',
     ])
       expect([line, (await joe.user.attempt(line)).exitCode === 0]).toEqual([line, false]);
-    const client = await anonymous.with({ env: { ENV_CLI_TOKEN: secretOf(await invite('other')) } }).client();
+    const client = await anonymous.with({ env: { ENV_CLI_TOKEN: secretOf(await invite('other --yes')) } }).client();
     expect([await standingOf(other), await standingOf({ client })]).toEqual(['other', 'TOKEN_REJECTED']);
     expect(await outcomeOf(`${proxy.url}/ui/invite#${other.token}`)).toBe('unknown');
   });
@@ -236,7 +259,7 @@ describe('rights', () => {
     expect(await standingOf({ client })).toBe('kay');
     await invite('kay --claim');
     expect(await standingOf({ client })).toBe('IDENTITY_BLOCKED');
-    await invite('kay --allow-certificate');
+    await invite('kay --allow-certificate --yes');
     expect(await standingOf({ client })).toBe('kay');
     expect((await admin.attempt('invite Kay')).stderr).toContain('only in upper and lower case');
     expect((await admin.attempt('invite admin --claim')).stderr).toContain('which would lose its rights');

@@ -5,7 +5,6 @@ import { Router } from 'wouter';
 
 import { useIdentity } from './api/identity.ts';
 import { loadLoginState, logIn, loginRefusal, loginState } from './api/login.ts';
-import { offersPasskeys } from './api/passkeys.ts';
 import { queries } from './api/queries.ts';
 import { useWindowEvent } from './base/browser-state.ts';
 import { routeBase } from './base/place.ts';
@@ -55,7 +54,7 @@ function Console(): ReactNode {
         ) : (
           shell
         )}
-        {login.loggedIn && isOffered && offersPasskeys() && (
+        {login.loggedIn && isOffered && (
           <Modal label="Passkey" look="entrance" onClose={() => isPasskeyOffered.set(false)}>
             <PasskeyOffer />
           </Modal>

@@ -10,6 +10,8 @@ export type AccessEdit =
   /** Removes a grant. Changes nothing if there is none. */
   | { readonly kind: 'revoke'; readonly grant: GrantKey }
   | { readonly kind: 'set-mode'; readonly mode: AccessMode }
+  /** Lets a token end at this time or earlier, and marks it as shortened. Feature level 9. */
+  | { readonly kind: 'shorten-token'; readonly id: string; readonly untilMs: number }
   | ProofEdit
   | PersonEdit;
 

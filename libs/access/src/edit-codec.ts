@@ -9,7 +9,7 @@ import { roles } from './verbs.ts';
 
 /** Kinds in the order of their codes, from 1. Append new kinds, with a new feature level. */
 const ruleKinds = ['give', 'revoke', 'set-mode'] as const;
-const kinds: readonly AccessEdit['kind'][] = [...ruleKinds, ...proofEditKinds, ...personEditKinds];
+const kinds: readonly AccessEdit['kind'][] = [...ruleKinds, ...proofEditKinds, ...personEditKinds, 'shorten-token'];
 
 /** Writes the kind (u8), then the fields of that kind. */
 export function writeEdit(writer: ByteWriter, edit: AccessEdit): void {
@@ -28,6 +28,9 @@ export function writeEdit(writer: ByteWriter, edit: AccessEdit): void {
     case 'set-mode':
       writer.u8(accessModes.indexOf(edit.mode));
       return;
+    case 'shorten-token':
+      writer.text(edit.id).varint(edit.untilMs);
+      return;
     default:
       unreachable(edit);
   }
@@ -40,7 +43,7 @@ export function readEdit(reader: ByteReader): AccessEdit {
   if (proofKind !== undefined) return readProofEdit(reader, proofKind);
   const personKind = personEditKinds[code - ruleKinds.length - proofEditKinds.length];
   if (personKind !== undefined) return readPersonEdit(reader, personKind);
-  const kind = ruleKinds[code];
+  const kind = kinds[code] as (typeof ruleKinds)[number] | 'shorten-token' | undefined;
   switch (kind) {
     case 'give':
       return { kind, grant: readInput(reader) };
@@ -51,6 +54,8 @@ export function readEdit(reader: ByteReader): AccessEdit {
       if (mode === undefined) throw new MalformedBytes('an unknown access mode');
       return { kind, mode };
     }
+    case 'shorten-token':
+      return { kind, id: reader.text(), untilMs: reader.varint() };
     case undefined:
       throw new MalformedBytes('an unknown change of the access rules');
     default:

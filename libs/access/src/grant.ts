@@ -1,5 +1,6 @@
 import { ByteReader, ByteWriter, MalformedBytes } from '@env-cli/support';
 
+import { readOrigin, type WithOrigin, writeOrigin } from './origin.ts';
 import type { Scope } from './scope.ts';
 import { type Role, roles } from './verbs.ts';
 
@@ -22,7 +23,7 @@ export interface GrantInput extends GrantKey {
 }
 
 /** A stored grant. Rights only add up; there are no rules that deny. */
-export interface Grant extends GrantInput {
+export interface Grant extends GrantInput, WithOrigin {
   /** The principal that gave it, the reason, and the time in milliseconds since 1970. */
   readonly givenBy: string;
   readonly reason: string;
@@ -39,10 +40,12 @@ export function keyOfGrant({ subject, role, namespace, names }: GrantKey): strin
   return `${grantPrefix}${subject}\0${String.fromCharCode(roles.indexOf(role) + 1)}${namespace}\0${names}`;
 }
 
-export function encodeGrant({ untilMs, targets, givenBy, reason, givenAtMs, version }: Grant): Uint8Array {
+export function encodeGrant(grant: Grant): Uint8Array {
+  const { untilMs, targets, givenBy, reason, givenAtMs, version } = grant;
   const writer = new ByteWriter().u8(format).varint(version).varint(untilMs).varint(givenAtMs).text(givenBy).text(reason);
   writer.varint(targets.length);
   for (const target of targets) writer.text(target);
+  if (grant.origin !== undefined) writeOrigin(writer, grant);
   return writer.take();
 }
 
@@ -65,6 +68,7 @@ export function decodeGrant(key: string, value: Uint8Array): Grant {
     reason: reader.text(),
   };
   const targets = Array.from({ length: reader.varint() }, () => reader.text());
+  const origin = readOrigin(reader);
   reader.end();
-  return { ...row, targets };
+  return { ...row, targets, ...origin };
 }

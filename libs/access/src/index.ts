@@ -25,6 +25,7 @@ export {
   type TokenInput,
   tokenRowsOfServiceMax,
 } from './proof.ts';
+export { originsLevel } from './origin.ts';
 export { isProofEdit, type ProofEdit } from './proof-edit.ts';
 export { type NameRange, type Place, Rights } from './rights.ts';
 export { accessRulesOfRows, rowsOfSingleAdmin } from './restored-rules.ts';
@@ -35,7 +36,9 @@ export { isTokenDeleted } from './deleted-tokens.ts';
 export { readTokenUse, recordTokenUses, tokenUsesMax } from './token-uses.ts';
 export { isClusterRole, isClusterVerb, type Role, roles, type Verb, verbs, verbsOf } from './verbs.ts';
 export {
+  canAddPasskey,
   familyOf,
+  hasAuthorWithoutRole,
   loginFor,
   loginLinkMs,
   loginLinksFrom,
@@ -43,6 +46,7 @@ export {
   type Moment,
   obstacleOfCredential,
 } from './people/credential-rules.ts';
+export { editsToEndMadeAccess, type MadeAccess, type OwnedCredential, readMadeAccess, type Theft } from './people/made-access.ts';
 export type { PersonRefusal } from './people/people-editor.ts';
 export {
   type Login,

@@ -1,7 +1,9 @@
 import { type ByteReader, type ByteWriter, unreachable } from '@env-cli/support';
 
 import type { AccessHead } from './head.ts';
+import type { WithOrigin } from './origin.ts';
 import {
+  type Authorship,
   decodeIdentityLimit,
   decodeIssuer,
   decodeToken,
@@ -104,7 +106,7 @@ export interface ProofChange {
 export function proofChangeOf(
   edit: ProofEdit,
   rowOf: (key: string) => Uint8Array | undefined,
-  origin: { readonly madeBy: string; readonly reason: string; readonly madeAtMs: number },
+  authorship: Authorship & WithOrigin,
 ): ProofChange | null {
   const change = { token: null, counts: {}, removes: false };
   switch (edit.kind) {
@@ -114,7 +116,7 @@ export function proofChangeOf(
       // An id is random, so this is the same command again.
       if (rowOf(key) !== undefined) return null;
       const listed = [`${prefixOfService(token.service)}${token.id}`, new Uint8Array(1)] as const;
-      return { ...change, rows: [[key, encodeToken({ ...token, ...origin })], listed], counts: { tokens: 1 }, token };
+      return { ...change, rows: [[key, encodeToken({ ...token, ...authorship })], listed], counts: { tokens: 1 }, token };
     }
     case 'delete-token': {
       const key = keyOfToken(edit.id);
@@ -137,7 +139,7 @@ export function proofChangeOf(
       const key = keyOfIssuer(edit.issuer.name);
       const row = rowOf(key);
       if (row !== undefined && decodeIssuer(key, row).settings === edit.issuer.settings) return null;
-      const rows = [[key, encodeIssuer({ ...edit.issuer, ...origin })]] as const;
+      const rows = [[key, encodeIssuer({ ...edit.issuer, ...authorship })]] as const;
       return { ...change, rows, removes: row !== undefined, counts: row === undefined ? { issuers: 1 } : {} };
     }
     case 'delete-issuer': {
@@ -145,7 +147,7 @@ export function proofChangeOf(
       return rowOf(key) === undefined ? null : { ...change, rows: [[key, undefined]], removes: true, counts: { issuers: -1 } };
     }
     case 'limit-identity':
-      return identityChangeOf(edit.limit, rowOf, origin);
+      return identityChangeOf(edit.limit, rowOf, authorship);
     default:
       return unreachable(edit);
   }
@@ -154,7 +156,7 @@ export function proofChangeOf(
 function identityChangeOf(
   limit: IdentityLimitInput,
   rowOf: (key: string) => Uint8Array | undefined,
-  origin: { readonly madeBy: string; readonly reason: string; readonly madeAtMs: number },
+  authorship: Authorship,
 ): ProofChange | null {
   const key = keyOfIdentity(limit.principal);
   const row = rowOf(key);
@@ -163,7 +165,7 @@ function identityChangeOf(
   if (before.blocked === blocked && before.issuedAfterMs === issuedAfterMs) return null;
   const isLimited = blocked || issuedAfterMs > 0;
   return {
-    rows: [[key, isLimited ? encodeIdentityLimit({ ...limit, ...origin }) : undefined]],
+    rows: [[key, isLimited ? encodeIdentityLimit({ ...limit, ...authorship }) : undefined]],
     removes: (blocked && !before.blocked) || issuedAfterMs > before.issuedAfterMs,
     counts: { identityLimits: (isLimited ? 1 : 0) - (row === undefined ? 0 : 1) },
     token: null,

@@ -1,5 +1,7 @@
 import { ByteReader, ByteWriter, MalformedBytes } from '@env-cli/support';
 
+import { readOrigin, type WithOrigin, writeOrigin } from './origin.ts';
+
 /** Maximum numbers of a cluster. */
 export const tokensMax = 100_000;
 export const tokensOfServiceMax = 100;
@@ -25,14 +27,17 @@ export interface TokenInput {
 }
 
 /** Who made a row, why, and when. */
-interface Origin {
+export interface Authorship {
   readonly madeBy: string;
   readonly reason: string;
   /** Milliseconds since 1970. */
   readonly madeAtMs: number;
 }
 
-export interface ServiceToken extends TokenInput, Origin {}
+export interface ServiceToken extends TokenInput, Authorship, WithOrigin {
+  /** A revocation or a removal has shortened it. It can no longer change the access rules. */
+  readonly isShortened?: true;
+}
 
 /** An issuer of tokens. */
 export interface IssuerInput {
@@ -42,7 +47,7 @@ export interface IssuerInput {
   readonly settings: string;
 }
 
-export interface Issuer extends IssuerInput, Origin {}
+export interface Issuer extends IssuerInput, Authorship {}
 
 /** Limits the proofs that members accept for one principal. Without a limit, there is no row. */
 export interface IdentityLimitInput {
@@ -53,7 +58,7 @@ export interface IdentityLimitInput {
   readonly issuedAfterMs: number;
 }
 
-export interface IdentityLimit extends IdentityLimitInput, Origin {}
+export interface IdentityLimit extends IdentityLimitInput, Authorship {}
 
 const format = 1;
 export const tokenPrefix = 't';
@@ -67,48 +72,51 @@ export const keyOfIssuer = (name: string): string => `${issuerPrefix}${name}`;
 export const keyOfIdentity = (principal: string): string => `${identityPrefix}${principal}`;
 export const prefixOfService = (service: string): string => `${servicePrefix}${service}\0`;
 
-export function encodeToken({ service, secretHash, untilMs, ...origin }: ServiceToken): Uint8Array {
-  return withOrigin(origin).text(service).raw(secretHash).varint(untilMs).take();
+export function encodeToken(token: ServiceToken): Uint8Array {
+  const writer = withAuthorship(token).text(token.service).raw(token.secretHash).varint(token.untilMs);
+  if (token.origin !== undefined || token.isShortened) writeOrigin(writer, token).u8(token.isShortened ? 1 : 0);
+  return writer.take();
 }
 
 export function decodeToken(key: string, value: Uint8Array): ServiceToken {
-  const { reader, origin } = originIn(value);
+  const { reader, authorship } = authorshipIn(value);
   const row = { service: reader.text(), secretHash: reader.raw(secretHashBytes).slice(), untilMs: reader.varint() };
+  const later = reader.remaining > 0 && { ...readOrigin(reader), ...(reader.u8() === 1 && ({ isShortened: true } as const)) };
   reader.end();
-  return { id: key.slice(tokenPrefix.length), ...row, ...origin };
+  return { id: key.slice(tokenPrefix.length), ...row, ...authorship, ...later };
 }
 
-export function encodeIssuer({ settings, ...origin }: Issuer): Uint8Array {
-  return withOrigin(origin).text(settings).take();
+export function encodeIssuer({ settings, ...authorship }: Issuer): Uint8Array {
+  return withAuthorship(authorship).text(settings).take();
 }
 
 export function decodeIssuer(key: string, value: Uint8Array): Issuer {
-  const { reader, origin } = originIn(value);
+  const { reader, authorship } = authorshipIn(value);
   const settings = reader.text();
   reader.end();
-  return { name: key.slice(issuerPrefix.length), settings, ...origin };
+  return { name: key.slice(issuerPrefix.length), settings, ...authorship };
 }
 
-export function encodeIdentityLimit({ blocked, issuedAfterMs, ...origin }: IdentityLimit): Uint8Array {
-  return withOrigin(origin)
+export function encodeIdentityLimit({ blocked, issuedAfterMs, ...authorship }: IdentityLimit): Uint8Array {
+  return withAuthorship(authorship)
     .u8(blocked ? 1 : 0)
     .varint(issuedAfterMs)
     .take();
 }
 
 export function decodeIdentityLimit(key: string, value: Uint8Array): IdentityLimit {
-  const { reader, origin } = originIn(value);
+  const { reader, authorship } = authorshipIn(value);
   const row = { blocked: reader.u8() === 1, issuedAfterMs: reader.varint() };
   reader.end();
-  return { principal: key.slice(identityPrefix.length), ...row, ...origin };
+  return { principal: key.slice(identityPrefix.length), ...row, ...authorship };
 }
 
-function withOrigin({ madeBy, reason, madeAtMs }: Origin): ByteWriter {
+function withAuthorship({ madeBy, reason, madeAtMs }: Authorship): ByteWriter {
   return new ByteWriter().u8(format).text(madeBy).text(reason).varint(madeAtMs);
 }
 
-function originIn(value: Uint8Array): { readonly reader: ByteReader; readonly origin: Origin } {
+function authorshipIn(value: Uint8Array): { readonly reader: ByteReader; readonly authorship: Authorship } {
   const reader = new ByteReader(value);
   if (reader.u8() !== format) throw new MalformedBytes('a token, an issuer or an identity of an unknown format');
-  return { reader, origin: { madeBy: reader.text(), reason: reader.text(), madeAtMs: reader.varint() } };
+  return { reader, authorship: { madeBy: reader.text(), reason: reader.text(), madeAtMs: reader.varint() } };
 }

@@ -1,16 +1,18 @@
 import { binaryString, bytesOfBinaryString, type CachedTable, readClusterIdentity, type StateProgress } from '@env-cli/keyspace';
 import { unreachable } from '@env-cli/support';
 
+import { type Author, originOfChange } from './author.ts';
 import type { AccessEdit } from './change.ts';
 import { deletedTokensLevel, rowOfDeletedToken } from './deleted-tokens.ts';
 import { accessTimeMs, endKey, isEnded, keptEndsLevel, readEndedKeys, readNextEndMs, type TimedState } from './ends.ts';
 import { decodeGrant, encodeGrant, type Grant, type GrantInput, grantPrefix, keyOfGrant } from './grant.ts';
 import { type AccessHead, decodeHead, emptyHead, encodeHead, headKey } from './head.ts';
 import { adminGrantsReserved, grantsMax, readAccessRules, readGrants } from './access-rules.ts';
+import { originOf, originsLevel, type WithOrigin } from './origin.ts';
 import { PeopleEditor, type PersonRefusal } from './people/people-editor.ts';
 import { isPersonEdit, type PersonEdit } from './people/person-edit.ts';
 import { peopleLevel } from './people/person.ts';
-import { editsOfRemoval } from './people/removal.ts';
+import { editsOfRemoval, editToEndToken } from './people/removal.ts';
 import { wholeCluster } from './scope.ts';
 import {
   decodeIdentityLimit,
@@ -45,12 +47,12 @@ export type EditRefusal =
   | { readonly code: 'last-admin' }
   /** An administrator cannot be blocked. Revoke its grant in the same change or before. */
   | { readonly code: 'admin-blocked'; readonly subject: string }
+  | { readonly code: 'token-shortened' }
   | PersonRefusal;
 
-/** The author of a change. */
-export interface Author {
-  readonly principal: string;
-  readonly reason: string;
+interface PlannedAuthor extends Author, WithOrigin {
+  /** The version of the rules after the change. */
+  readonly version: number;
 }
 
 /** Ended grants and tokens that one log entry removes. */
@@ -81,13 +83,16 @@ export class RuleEditor {
     const { access, tables, entryStampMs: nowMs } = this.#state;
     access.flush();
     const epoch = readClusterIdentity(tables)?.epoch ?? 0;
-    const people = new PeopleEditor({ tables, rows, version, author: author.principal, nowMs, epoch });
+    const origin = originOfChange(tables, author, nowMs);
+    if (origin === null) return { code: 'token-shortened' };
+    const people = new PeopleEditor({ tables, rows, version, author: author.principal, nowMs, epoch, ...origin });
+    if (this.#featureLevel >= originsLevel && edits.some(canMakeAdministrator))
+      people.endLinksOfFormerAdministrators(readAccessRules(tables, 0));
     let ofPerson: PersonRefusal | null = null;
     for (const edit of edits.flatMap((each) => this.#expanded(each))) {
       if (edit.kind === 'limit-identity' && edit.limit.blocked) people.block(edit.limit.principal);
-      if (edit.kind === 'remove-identity' && edit.tokensUntilMs > 0) this.#shortenTokens(rows, result, edit);
       if (isPersonEdit(edit)) ofPerson ??= people.plan(edit);
-      else this.#plan(rows, result, edit, { ...author, version });
+      else this.#plan(rows, result, edit, { ...author, ...origin, version });
     }
     result.isChanged ||= people.isChanged;
     result.removes ||= people.removes;
@@ -115,23 +120,20 @@ export class RuleEditor {
 
   #expanded(edit: AccessEdit): AccessEdit[] {
     if (edit.kind !== 'remove-identity') return [edit];
-    const deleted = edit.tokensUntilMs > 0 ? [] : edit.tokenIds.map((id) => ({ kind: 'delete-token', id }) as const);
-    return [...editsOfRemoval(readAccessRules(this.#state.tables, 0), edit.name), ...deleted, edit];
+    const ofTokens = edit.tokenIds.map((id) => editToEndToken(id, edit.tokensUntilMs));
+    return [...editsOfRemoval(readAccessRules(this.#state.tables, 0), edit.name), ...ofTokens, edit];
   }
 
-  #shortenTokens(
-    rows: Map<string, Uint8Array | undefined>,
-    result: { isChanged: boolean },
-    { tokenIds, tokensUntilMs: untilMs }: Extract<PersonEdit, { readonly kind: 'remove-identity' }>,
-  ): void {
-    for (const key of tokenIds.map(keyOfToken)) {
-      const row = rows.has(key) ? rows.get(key) : this.#state.access.get(key);
-      const token = row && decodeToken(key, row);
-      if (token === undefined || token.untilMs <= untilMs) continue;
-      rows.set(key, encodeToken({ ...token, untilMs }));
-      rows.set(endKey(token.untilMs, key), undefined).set(endKey(untilMs, key), new Uint8Array(1));
-      result.isChanged = true;
-    }
+  /** Returns whether the token has changed. */
+  #shortenToken(rows: Map<string, Uint8Array | undefined>, key: string, latestMs: number): boolean {
+    const row = rows.has(key) ? rows.get(key) : this.#state.access.get(key);
+    if (row === undefined) return false;
+    const [token, marks] = [decodeToken(key, row), this.#featureLevel >= originsLevel];
+    if (token.untilMs <= latestMs && (token.isShortened || !marks)) return false;
+    const untilMs = Math.min(token.untilMs, latestMs);
+    rows.set(key, encodeToken({ ...token, untilMs, ...(marks && { isShortened: true }) }));
+    rows.set(endKey(token.untilMs, key), undefined).set(endKey(untilMs, key), new Uint8Array(1));
+    return true;
   }
 
   #removeEnded(rows: Map<string, Uint8Array | undefined>, key: string): void {
@@ -172,7 +174,7 @@ export class RuleEditor {
     rows: Map<string, Uint8Array | undefined>,
     result: { isChanged: boolean; removes: boolean },
     edit: Exclude<AccessEdit, PersonEdit>,
-    author: Author & { readonly version: number },
+    author: PlannedAuthor,
   ): void {
     if (isProofEdit(edit)) {
       const change = this.#planProof(rows, edit, author);
@@ -202,6 +204,9 @@ export class RuleEditor {
         result.removes = true;
         return;
       }
+      case 'shorten-token':
+        if (this.#shortenToken(rows, keyOfToken(edit.id), edit.untilMs)) result.isChanged = true;
+        return;
       case 'set-mode':
         if (this.#head.mode === edit.mode) return;
         result.isChanged = true;
@@ -214,13 +219,9 @@ export class RuleEditor {
     }
   }
 
-  #planProof(
-    rows: Map<string, Uint8Array | undefined>,
-    edit: ProofEdit,
-    { principal: madeBy, reason }: Author,
-  ): ProofChange | null {
-    const origin = { madeBy, reason, madeAtMs: accessTimeMs(this.#state) };
-    const change = proofChangeOf(edit, (key) => (rows.has(key) ? rows.get(key) : this.#state.access.get(key)), origin);
+  #planProof(rows: Map<string, Uint8Array | undefined>, edit: ProofEdit, author: Author & WithOrigin): ProofChange | null {
+    const made = { madeBy: author.principal, reason: author.reason, madeAtMs: accessTimeMs(this.#state), ...originOf(author) };
+    const change = proofChangeOf(edit, (key) => (rows.has(key) ? rows.get(key) : this.#state.access.get(key)), made);
     if (change === null) return null;
     for (const [key, value] of change.rows) rows.set(key, value);
     const { tokens = 0, issuers = 0, identityLimits = 0 } = change.counts;
@@ -305,13 +306,10 @@ export class RuleEditor {
     return value === undefined ? null : decodeGrant(key, value);
   }
 
-  #add(
-    rows: Map<string, Uint8Array | undefined>,
-    grant: GrantInput,
-    { principal, reason, version }: Author & { readonly version: number },
-  ): void {
+  #add(rows: Map<string, Uint8Array | undefined>, grant: GrantInput, author: PlannedAuthor): void {
+    const { principal: givenBy, reason, version } = author;
     const key = keyOfGrant(grant);
-    rows.set(key, encodeGrant({ ...grant, givenBy: principal, reason, givenAtMs: accessTimeMs(this.#state), version }));
+    rows.set(key, encodeGrant({ ...grant, givenBy, reason, givenAtMs: accessTimeMs(this.#state), version, ...originOf(author) }));
     if (grant.untilMs > 0) {
       rows.set(endKey(grant.untilMs, key), new Uint8Array(1));
       this.#endNextAt(grant.untilMs);
@@ -356,6 +354,10 @@ export class RuleEditor {
     progress.accessVersion++;
     if (removes) progress.accessFloor = progress.accessVersion;
   }
+}
+
+function canMakeAdministrator(edit: AccessEdit): boolean {
+  return edit.kind === 'set-mode' || (edit.kind === 'give' && edit.grant.role === 'admin');
 }
 
 function isSame(before: Grant, after: GrantInput): boolean {

@@ -212,11 +212,15 @@ export type {
   IdentityRemoval,
   InviteOptions,
   LogInRequest,
+  MadeAccess,
   People,
   Person,
   PersonCredential,
   PersonPage,
   RemoveIdentityOptions,
+  Revocation,
+  RevocationEffects,
+  RevocationOptions,
 } from './access/people.ts';
 export { type Alarm, type AlarmKind, alarmKinds } from './cluster/cluster.ts';
 export type { CallerLoad, ClusterCallers } from './cluster/callers.ts';

@@ -894,6 +894,38 @@ export const clusterReasons = {
     meaning: 'A new person would get the grants that the name already has, and its client certificates would end.',
     next: 'Choose another name, or add --claim if these grants are meant for this person.',
   },
+  PERSON_EXISTS: {
+    code: 'ALREADY_EXISTS',
+    remedy: 'never',
+    meaning: 'The invitation names a person who exists. Anyone who has its login link would get the rights of that person.',
+    next: 'Choose another name, or add --yes if the login link is meant for this person.',
+  },
+  SINCE_REQUIRED: {
+    code: 'FAILED_PRECONDITION',
+    remedy: 'never',
+    meaning:
+      'A revocation ends the tokens, grants and logins of other people that a thief has made, and needs the time of the theft for that.',
+    next: 'Add --since with the earliest time of the theft, such as --since 2d. --dry-run lists what would end.',
+  },
+  IDENTITY_UNKNOWN: {
+    code: 'NOT_FOUND',
+    remedy: 'never',
+    meaning: 'No person, grant or token has the name of the identity to remove. Upper and lower case count.',
+    next: "Check the name, or lock the identity out with 'env-cli access block NAME'.",
+  },
+  PASSKEY_UNPROVEN: {
+    code: 'FAILED_PRECONDITION',
+    remedy: 'never',
+    meaning:
+      "A new passkey needs a login that a passkey has just given. The first one needs an administrator's login link of the last 48 hours.",
+    next: 'Log in with one of your passkeys and try again, or ask an administrator for a new login link.',
+  },
+  TOKEN_SHORTENED: {
+    code: 'PERMISSION_DENIED',
+    remedy: 'never',
+    meaning: 'The token was kept for a while after a revocation or a removal. It cannot change the access rules.',
+    next: "Give the program a new token: 'env-cli token create SERVICE'.",
+  },
   LOGINS_UNAVAILABLE: {
     code: 'FAILED_PRECONDITION',
     remedy: 'never',

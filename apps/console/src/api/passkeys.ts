@@ -29,6 +29,13 @@ export async function logInWithPasskey(): Promise<void> {
   void queries.invalidateQueries({ queryKey: ['identity'] });
 }
 
+/** Whether the member lets this login add a passkey. */
+export const canAddPasskey = (): Promise<boolean> =>
+  api.people.newPasskey({}).then(
+    () => true,
+    () => false,
+  );
+
 export async function addPasskey(label: string = deviceLabel): Promise<void> {
   const { options } = await api.people.newPasskey({});
   const response = await startRegistration({ optionsJSON: JSON.parse(options) }).catch(

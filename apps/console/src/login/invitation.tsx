@@ -11,7 +11,7 @@ import { Age } from '../controls/labels.tsx';
 import { Callout, Failure, Skeleton } from '../controls/states.tsx';
 import { LoginCard } from './login-card.tsx';
 import { acceptLoginLink, leaveLoginLink, type OpenedLoginLink } from './opened-login-link.ts';
-import { isPasskeyOffered } from './passkey-offer.tsx';
+import { offerPasskey } from './passkey-offer.tsx';
 
 const askAgain = 'Ask an administrator for a new login link.';
 
@@ -51,8 +51,8 @@ export function Invitation({ loginLink }: { readonly loginLink: OpenedLoginLink 
   });
   const accept = useMutation({
     mutationFn: () => acceptLoginLink(loginLink),
-    onSuccess: () => {
-      isPasskeyOffered.set(true);
+    onSuccess: async () => {
+      await offerPasskey();
       leaveLoginLink();
     },
   });

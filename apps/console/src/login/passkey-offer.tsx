@@ -2,7 +2,7 @@ import { useMutation } from '@tanstack/react-query';
 import { Fingerprint } from 'lucide-react';
 import type { ReactNode } from 'react';
 
-import { addPasskey } from '../api/passkeys.ts';
+import { addPasskey, canAddPasskey, offersPasskeys } from '../api/passkeys.ts';
 import { Store } from '../base/store.ts';
 import { Button } from '../controls/button.tsx';
 import { Failure } from '../controls/states.tsx';
@@ -10,6 +10,11 @@ import { LoginCard } from './login-card.tsx';
 
 /** True from a login with a login link until the user has added or skipped a passkey. */
 export const isPasskeyOffered = new Store(false);
+
+/** Call it after a login with a login link. One for another device cannot add a passkey. */
+export async function offerPasskey(): Promise<void> {
+  isPasskeyOffered.set(offersPasskeys() && (await canAddPasskey()));
+}
 
 const closeOffer = (): void => isPasskeyOffered.set(false);
 
@@ -19,7 +24,7 @@ export function PasskeyOffer(): ReactNode {
     <LoginCard title="You are logged in">
       <p>With a passkey, you log in next time with your fingerprint, face or PIN.</p>
       <p className="muted">
-        Without one, you need a new login link when this login ends. You can also add one later, under People.
+        Without one, you need a new login link when this login ends. For 48 hours, you can also add one under People.
       </p>
       <Failure error={error} />
       <Button look="filled" icon={Fingerprint} blocked={isPending ? 'Confirm it on your device.' : null} onClick={() => mutate()}>

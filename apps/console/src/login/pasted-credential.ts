@@ -2,7 +2,7 @@ import { connectionPrefix, parseLoginLink } from '@env-cli/support';
 
 import { logIn } from '../api/login.ts';
 import { deviceLabel } from '../base/device-label.ts';
-import { isPasskeyOffered } from './passkey-offer.tsx';
+import { offerPasskey } from './passkey-offer.tsx';
 
 /** Logs in with an access token or a whole login link. It stays on the page, which can have pending changes. */
 export async function logInWithPasted(pasted: string): Promise<void> {
@@ -17,5 +17,5 @@ export async function logInWithPasted(pasted: string): Promise<void> {
   if (loginLink.endpoint !== location.origin)
     throw new Error(`This login link is for ${loginLink.endpoint}. Open it there, or give it to 'env-cli login -'.`);
   await logIn('link', { secret: loginLink.secret, label: deviceLabel });
-  isPasskeyOffered.set(true);
+  await offerPasskey();
 }

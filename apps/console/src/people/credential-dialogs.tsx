@@ -1,19 +1,14 @@
 import type { PersonCredential } from '@env-cli/wire/messages';
-import { useQuery } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
 
 import { api } from '../api/clients.ts';
-import { addPasskey } from '../api/passkeys.ts';
+import { addPasskey, logInWithPasskey } from '../api/passkeys.ts';
 import { readPeopleAgain } from '../api/people.ts';
-import { FieldError } from '../api/problem.ts';
+import { FieldError, problemOf } from '../api/problem.ts';
 import { deviceLabel } from '../base/device-label.ts';
-import { capitalized } from '../base/wording.ts';
 import { Dialog } from '../controls/dialog.tsx';
 import { type FormFields, Input } from '../controls/fields.tsx';
-import { Age } from '../controls/labels.tsx';
-import { Callout, Loaded } from '../controls/states.tsx';
-
-export const kindOf = ({ kind }: PersonCredential): string => kind.replace('-', ' ');
+import { kindOf, usePlannedEnd } from './revocation.tsx';
 
 export function EndDialog({
   credential,
@@ -23,49 +18,20 @@ export function EndDialog({
   readonly revoke: boolean;
 }): ReactNode {
   const request = { id: credential.id, revoke };
-  const query = useQuery({
-    queryKey: ['ending', request],
-    queryFn: () => api.people.end({ ...request, dryRun: true }),
-    staleTime: Infinity,
-  });
+  const { options, blocked, content } = usePlannedEnd(request);
   const submit = async (): Promise<void> => {
-    await api.people.end(request);
+    await api.people.end({ ...request, ...options });
     await readPeopleAgain();
   };
   const action = revoke ? 'Revoke' : 'End';
   return (
-    <Dialog
-      title={`${action} this ${kindOf(credential)}?`}
-      action={action}
-      isDangerous
-      blocked={query.data ? null : 'The effect is not known.'}
-      onSubmit={submit}
-    >
+    <Dialog title={`${action} this ${kindOf(credential)}?`} action={action} isDangerous blocked={blocked} onSubmit={submit}>
       <p>
         {revoke
           ? 'All that came from it ends too, and the open requests and approvals of these logins no longer count.'
           : 'Other logins and passkeys that came from it stay. If another user can have it, choose “It was stolen” instead.'}
       </p>
-      <Loaded query={query} rows={1}>
-        {({ ended }) => (
-          <>
-            <ul className="card stack tight" aria-label="What ends">
-              {ended.map((each) => (
-                <li key={each.id}>
-                  <strong>{capitalized(kindOf(each))}</strong> {each.label || `for ${each.person}`}{' '}
-                  <span className="muted">
-                    · created <Age time={each.createTime} />
-                  </span>
-                </li>
-              ))}
-              {ended.length === 0 && <li className="muted">Nothing that came from it is still valid.</li>}
-            </ul>
-            {ended.some(({ current }) => current) && (
-              <Callout tone="warn">This browser is logged out. You then need a remaining passkey, or a new login link.</Callout>
-            )}
-          </>
-        )}
-      </Loaded>
+      {content}
     </Dialog>
   );
 }
@@ -74,17 +40,22 @@ export function EndDialog({
 const labelPattern = /^[\p{L}\p{N} .,:;'()@+_/-]*$/u;
 const labelLengthMax = 64;
 
-async function addNamedPasskey(fields: FormFields): Promise<void> {
+async function addNamedPasskey(fields: FormFields, hasPasskey: boolean): Promise<void> {
   const label = fields('label').trim();
   if (!labelPattern.test(label)) throw new FieldError('label', "Use only letters, digits, spaces and . , : ; ' ( ) @ + _ / -");
-  await addPasskey(label);
+  await addPasskey(label).catch(async (error: unknown) => {
+    if (!hasPasskey || problemOf(error).reason !== 'PASSKEY_UNPROVEN') throw error;
+    await logInWithPasskey();
+    await addPasskey(label);
+  });
   await readPeopleAgain();
 }
 
-export function PasskeyDialog(): ReactNode {
+export function PasskeyDialog({ hasPasskey }: { readonly hasPasskey: boolean }): ReactNode {
   return (
-    <Dialog title="Add a passkey" action="Add" onSubmit={addNamedPasskey}>
+    <Dialog title="Add a passkey" action="Add" onSubmit={(fields) => addNamedPasskey(fields, hasPasskey)}>
       <p>Your device asks for your fingerprint, face or PIN. You can then log in without a login link.</p>
+      {hasPasskey && <p className="muted">You may first have to confirm it with one of your present passkeys.</p>}
       <Input label="Name of the device" name="label" required maxLength={labelLengthMax} defaultValue={deviceLabel} />
     </Dialog>
   );

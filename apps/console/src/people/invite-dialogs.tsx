@@ -1,6 +1,6 @@
 import type { MessageInitShape } from '@bufbuild/protobuf';
 import { everyNamespace, isClusterRole, type Role, roles, verbsOf } from '@env-cli/access';
-import type { AccessGrant, PeopleInviteRequestSchema } from '@env-cli/wire/messages';
+import type { AccessGrant, PeopleInviteRequestSchema, Person } from '@env-cli/wire/messages';
 import { Plus } from 'lucide-react';
 import { type ReactNode, useState } from 'react';
 
@@ -16,6 +16,8 @@ import { Checkbox, type FormFields, Input, Select } from '../controls/fields.tsx
 import { NameInput } from '../controls/name-input.tsx';
 import { Callout } from '../controls/states.tsx';
 import { CreatedLoginLink } from './created-login-link.tsx';
+import { Roles } from './person-facts.tsx';
+import { usePlannedEnd } from './revocation.tsx';
 
 const scopedRoles = roles
   .filter((role) => !isClusterRole(role))
@@ -32,7 +34,9 @@ export function InviteDialog({ name: proposed = '' }: { readonly name?: string }
   const [chosenRoles, setRoles] = useState<readonly Role[]>(['developer']);
   const [isAdministrator, setAdministrator] = useState(false);
   const [taken, setTaken] = useState<{ readonly name: string; readonly grants: readonly AccessGrant[] } | null>(null);
+  const [found, setFound] = useState<{ readonly name: string; readonly rights: string } | null>(null);
   const name = typed.trim();
+  const existing = found?.name === name;
   const claim = taken?.name === name;
   const submit = async (fields: FormFields): Promise<unknown> => {
     const grants = isAdministrator
@@ -43,15 +47,22 @@ export function InviteDialog({ name: proposed = '' }: { readonly name?: string }
           return scope === '' ? [] : [{ role, namespace, environments: scope === '*' ? '' : scope }];
         });
     try {
-      return await invite({ name, grants, claim, allowCertificate: fields('certificate') !== '' });
+      return await invite({ name, grants, claim, existing, allowCertificate: fields('certificate') !== '' });
     } catch (error) {
-      if (problemOf(error).reason !== 'NAME_HAS_GRANTS') throw error;
-      setTaken({ name, grants: (await readGrants()).filter(({ subject }) => subject === name) });
+      const { reason, metadata } = problemOf(error);
+      if (reason === 'PERSON_EXISTS') setFound({ name, rights: metadata['rights'] || 'none' });
+      else if (reason === 'NAME_HAS_GRANTS')
+        setTaken({ name, grants: (await readGrants()).filter(({ subject }) => subject === name) });
+      else throw error;
       return staysOpen;
     }
   };
   return (
-    <Dialog title="Invite a person" action={claim ? 'Claim the name' : 'Create a login link'} onSubmit={submit}>
+    <Dialog
+      title="Invite a person"
+      action={claim ? 'Claim the name' : existing ? 'Invite this person again' : 'Create a login link'}
+      onSubmit={submit}
+    >
       <Input
         label="Name"
         name="name"
@@ -61,6 +72,13 @@ export function InviteDialog({ name: proposed = '' }: { readonly name?: string }
         onChange={({ target }) => setTyped(target.value)}
         hint="Such as bob or bob@example.com. Grants and the history show it. No mail is sent."
       />
+      {existing && (
+        <Callout tone="warn">
+          <p role="alert">
+            {name} already exists. Anyone who has the login link gets the rights of that person: <strong>{found.rights}</strong>
+          </p>
+        </Callout>
+      )}
       {claim && (
         <Callout tone="warn">
           <p role="alert">
@@ -123,22 +141,26 @@ export function InviteDialog({ name: proposed = '' }: { readonly name?: string }
   );
 }
 
-export function InviteAgainDialog({ name }: { readonly name: string }): ReactNode {
-  const [reset, setReset] = useState(false);
+export function InviteAgainDialog({ person }: { readonly person: Person }): ReactNode {
+  const [{ name }, [reset, setReset]] = [person, useState(false)];
+  const { options, blocked, content } = usePlannedEnd(reset ? { person: name, revoke: true } : null);
   return (
     <Dialog
       title={`Invite ${name} again`}
       action={reset ? 'Reset and create a login link' : 'Create a login link'}
       isDangerous={reset}
-      onSubmit={() => invite({ name, reset })}
+      blocked={blocked}
+      onSubmit={() => invite({ name, reset, existing: true, ...options })}
     >
-      <p>The new login link replaces an open one, and lifts a block. The grants stay as they are.</p>
+      <p>The new login link replaces an open one, and lifts a block. Anyone who has it gets these roles:</p>
+      <Roles person={person} />
       <Checkbox
         label="Reset: revoke all logins and passkeys"
         hint="For a lost or stolen device"
         checked={reset}
         onChange={({ target }) => setReset(target.checked)}
       />
+      {content}
     </Dialog>
   );
 }

@@ -5,16 +5,17 @@ import { Link } from 'wouter';
 
 import { useIdentity, useMissingRight } from '../api/identity.ts';
 import { offersPasskeys } from '../api/passkeys.ts';
-import { isOfOtherHost, usePerson, validCredentialsOf } from '../api/people.ts';
+import { hasUsablePasskey, isOfOtherHost, usePerson, validCredentialsOf } from '../api/people.ts';
 import { Button } from '../controls/button.tsx';
 import { openDialog } from '../controls/dialog.tsx';
 import { Age, Facts, Tag } from '../controls/labels.tsx';
 import { Page, Section, Table } from '../controls/page.tsx';
 import { Empty, Loaded } from '../controls/states.tsx';
-import { EndDialog, kindOf, PasskeyDialog } from './credential-dialogs.tsx';
+import { EndDialog, PasskeyDialog } from './credential-dialogs.tsx';
 import { InviteAgainDialog, OtherDeviceDialog } from './invite-dialogs.tsx';
 import { LastUse, PersonTags, Roles } from './person-facts.tsx';
 import { RemoveDialog } from './remove-dialog.tsx';
+import { kindOf } from './revocation.tsx';
 
 export function PersonPage({ name }: { readonly name: string }): ReactNode {
   const [query, missing, { principal, loginId }] = [usePerson(name), useMissingRight(), useIdentity().data!];
@@ -28,14 +29,14 @@ export function PersonPage({ name }: { readonly name: string }): ReactNode {
         <Button
           icon={Fingerprint}
           blocked={offersPasskeys() ? null : 'Passkeys need the console at http.public_url, with a host name.'}
-          onClick={() => openDialog(<PasskeyDialog />)}
+          onClick={() => openDialog(<PasskeyDialog hasPasskey={hasUsablePasskey(query.data!)} />)}
         >
           Add a passkey
         </Button>
       </>
     ) : (
       <>
-        <Button blocked={noAdminister} onClick={() => openDialog(<InviteAgainDialog name={name} />)}>
+        <Button blocked={noAdminister} onClick={() => openDialog(<InviteAgainDialog person={query.data!} />)}>
           Invite again
         </Button>
         <Button icon={UserX} blocked={noAdminister} onClick={() => openDialog(<RemoveDialog name={name} />)}>

@@ -18,8 +18,8 @@ import { Callout, Loaded } from '../controls/states.tsx';
 import { UndoDialog } from '../history/undo-dialog.tsx';
 import { localMinuteOf } from '../history/undo-selection.tsx';
 import { RevealedSecrets } from './revealed-secrets.tsx';
+import { keptHours } from './revocation.tsx';
 
-const keptHours = 24;
 /** The period that an undo proposes after a removal. */
 const undoHours = 7 * 24;
 

@@ -1,6 +1,9 @@
 import { equalBytes } from '@env-cli/support';
 
+import type { AccessRules } from '../access-rules.ts';
 import { isEnded } from '../ends.ts';
+import { originOf } from '../origin.ts';
+import { isCertificateName } from '../subject.ts';
 import type { Login, LoginClient, Person, PersonCredential } from './person.ts';
 import type { LogInEdit } from './person-edit.ts';
 
@@ -56,7 +59,17 @@ export function loginFor(person: Person, edit: LogInEdit, moment: Moment): Login
   if (obstacle !== null) return obstacle;
   if (source.kind === 'passkey' && edit.challengeVersion < source.usedVersion) return 'challenge';
   const { nowMs } = moment;
-  const login = { kind: 'login', id, parent, state: 'valid', madeAtMs: nowMs, label, secretHash, client } as const;
+  const login = {
+    kind: 'login',
+    id,
+    parent,
+    state: 'valid',
+    madeAtMs: nowMs,
+    label,
+    secretHash,
+    client,
+    ...originOf(source),
+  } as const;
   if (source.kind === 'passkey' || source.startsTerm)
     return { ...login, untilMs: nowMs + loginMs[client], termUntilMs: nowMs + loginMs['command-line'] };
   // A stolen login must not renew itself.
@@ -76,4 +89,36 @@ export function familyOf({ credentials }: Person, id: string): Set<string> {
 /** The open login links that an administrator has made for a person with one of these logins. */
 export function loginLinksFrom({ credentials }: Person, logins: ReadonlySet<string>): PersonCredential[] {
   return credentials.filter(({ kind, state, parent }) => kind === 'login-link' && state === 'valid' && logins.has(parent));
+}
+
+/** Whether an open login link is of an administrator who no longer has that role. */
+export function hasAuthorWithoutRole(rules: AccessRules, credential: PersonCredential, nowMs: number): boolean {
+  if (credential.kind !== 'login-link' || !credential.startsTerm || credential.state !== 'valid') return false;
+  const { label: principal } = credential;
+  // Only an issuer knows the groups of its people, and a member needs no role.
+  const needsRole = isCertificateName(principal)
+    ? rules.mode === 'on' || rules.claims.has(principal)
+    : principal.startsWith('service:');
+  return needsRole && !rules.rightsOf({ principal, groups: [] }, nowMs).allowsCluster('administer');
+}
+
+/** For this time after a login with a passkey, that login can add another one. It includes the five minutes of a challenge. */
+const furtherPasskeyMs = 10 * minuteMs;
+
+/** A passkey outlives each login, so a stolen login must not be able to add one. */
+export function canAddPasskey(person: Person, loginId: string, nowMs: number): boolean {
+  const { credentials } = person;
+  const login = credentials.find(({ id }) => id === loginId);
+  if (login?.kind !== 'login') return false;
+  // A login gets the parent of a dropped row, but never a later term.
+  const isNew = nowMs < login.termUntilMs - loginMs['command-line'] + furtherPasskeyMs;
+  if (isNew && credentials.some(({ id, kind, state }) => id === login.parent && kind === 'passkey' && state === 'valid'))
+    return true;
+  return credentials.some((link) => {
+    if (link.kind !== 'login-link' || !link.startsTerm) return false;
+    const ids = familyOf(person, link.id);
+    const family = credentials.filter(({ id }) => ids.has(id));
+    const usedMs = family[1]?.madeAtMs ?? 0;
+    return ids.has(loginId) && nowMs < usedMs + loginLinkMs.ofAdministrator && family.every(({ kind }) => kind !== 'passkey');
+  });
 }

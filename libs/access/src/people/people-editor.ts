@@ -1,13 +1,16 @@
 import { bytesOfBinaryString, type ReadTables } from '@env-cli/keyspace';
 import { unreachable } from '@env-cli/support';
 
+import type { AccessRules } from '../access-rules.ts';
 import { isEnded } from '../ends.ts';
+import { limitedOrigin, originOf, originStepsMax, type WithOrigin } from '../origin.ts';
 import { keyOfToken } from '../proof.ts';
 import { keyOfTokenUse } from '../token-uses.ts';
 import {
   credentialRowsMax,
   credentialsMax,
   familyOf,
+  hasAuthorWithoutRole,
   loginFor,
   loginLinkMs,
   loginLinksFrom,
@@ -28,10 +31,10 @@ import type { InviteEdit, LogInEdit, PersonEdit } from './person-edit.ts';
 
 export type PersonRefusal =
   | { readonly code: 'login-refused'; readonly obstacle: LoginObstacle }
-  | { readonly code: 'person-limit'; readonly what: 'people' | 'passkeys'; readonly max: number };
+  | { readonly code: 'person-limit'; readonly what: 'people' | 'passkeys' | 'invitations'; readonly max: number };
 
 /** A change of the access rules that is being planned. */
-export interface PlannedChange extends Moment {
+export interface PlannedChange extends Moment, WithOrigin {
   /** The state before the change. */
   readonly tables: ReadTables;
   /** The rows that the change writes. Undefined removes one. */
@@ -67,7 +70,8 @@ export class PeopleEditor {
         if (this.#validOf(person, 'passkey').length >= credentialsMax.passkey)
           return { code: 'person-limit', what: 'passkeys', max: credentialsMax.passkey };
         const times = { madeAtMs: this.#change.nowMs, untilMs: 0, usedVersion: this.#change.version };
-        return this.#add(person, { kind: 'passkey', id, parent, state: 'valid', label, publicKey, credentialId, host, ...times });
+        const passkey = { kind: 'passkey', id, parent, state: 'valid', label, publicKey, credentialId, host } as const;
+        return this.#add(person, { ...passkey, ...times, ...originOfOwn(person, parent) });
       }
       case 'end-credential':
         if (edit.revokes) this.#revoke(person, familyOf(person, edit.id));
@@ -98,11 +102,21 @@ export class PeopleEditor {
     }
   }
 
+  /** Ends the open login links whose authors have lost their role, so that a new role brings none of them back. */
+  endLinksOfFormerAdministrators(rules: AccessRules): void {
+    for (const person of this.#all()) {
+      const hasEnded = (each: PersonCredential): boolean => hasAuthorWithoutRole(rules, each, this.#change.nowMs);
+      this.#store(person.name, withState(person, 'ended', hasEnded));
+    }
+  }
+
   #invite({ name, id, parent, secretHash, loginHash, startsTerm, allowsCertificate, resets }: InviteEdit): PersonRefusal | null {
     const { tables, nowMs, epoch, author } = this.#change;
     const before = this.#person(name);
     if (before === null && readClaims(tables).length >= peopleMax)
       return { code: 'person-limit', what: 'people', max: peopleMax };
+    const origin = startsTerm ? limitedOrigin(this.#change, nowMs) : originOfOwn(before, parent);
+    if (origin === null) return { code: 'person-limit', what: 'invitations', max: originStepsMax };
     if (before !== null && resets) this.#revoke(before, new Set(before.credentials.map((each) => each.id)));
     // A claim ends the certificates of its name, and limits its rights in every mode.
     this.removes ||= before === null || (before.allowsCertificate && !allowsCertificate);
@@ -120,6 +134,7 @@ export class PeopleEditor {
       loginHash,
       startsTerm,
       ...times,
+      ...origin,
     } as const;
     return this.#add(withState(person, 'ended', isReplaced), link);
   }
@@ -201,6 +216,11 @@ export class PeopleEditor {
     const { rows, tables } = this.#change;
     return rows.has(key) ? rows.get(key) : tables.get('access', bytesOfBinaryString(key));
   }
+}
+
+/** What a person makes with an own login adds no step, because {@link familyOf} finds it. */
+function originOfOwn(person: Person | null, parent: string): WithOrigin {
+  return originOf(person?.credentials.find(({ id }) => id === parent) ?? {});
 }
 
 function withState(person: Person, state: PersonCredential['state'], applies: (credential: PersonCredential) => boolean): Person {

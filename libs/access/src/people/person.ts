@@ -1,6 +1,8 @@
 import { binaryString, bytesOfBinaryString, type ReadTables } from '@env-cli/keyspace';
 import { ByteReader, ByteWriter, MalformedBytes } from '@env-cli/support';
 
+import { readOrigin, type WithOrigin, writeOrigin } from '../origin.ts';
+
 /** From this feature level on, a cluster can have people of its own (docs/people.md). */
 export const peopleLevel = 8;
 
@@ -13,7 +15,7 @@ export type LoginClient = (typeof loginClients)[number];
 /** In the order of their codes. `ended`: used up, replaced or logged out. `revoked` also voids the requests and approvals of a login. */
 const states = ['valid', 'ended', 'revoked'] as const;
 
-interface Common {
+interface Common extends WithOrigin {
   readonly id: string;
   /** The login, login link or passkey from which it came. That of an administrator's login link is a login of another person, a token, or empty. */
   readonly parent: string;
@@ -93,12 +95,14 @@ export function encodePerson({ allowsCertificate, madeBy, madeAtMs, credentials 
     else if (each.kind === 'login') writer.bytes(each.secretHash).u8(loginClients.indexOf(each.client)).varint(each.termUntilMs);
     else writer.bytes(each.publicKey).text(each.credentialId).text(each.host).varint(each.usedVersion);
   }
+  if (credentials.some(({ origin }) => origin !== undefined)) for (const each of credentials) writeOrigin(writer, each);
   return writer.take();
 }
 
 export function decodePerson(key: string, value: Uint8Array): Person {
   const reader = new ByteReader(value);
   const person = { ...claimIn(key, reader), credentials: reader.list(credentialIn) };
+  for (const each of person.credentials) Object.assign(each, readOrigin(reader));
   reader.end();
   return person;
 }

@@ -7,3 +7,8 @@ export function editsOfRemoval(rules: AccessRules, principal: string): AccessEdi
   const grants = rules.grants.filter(({ subject }) => subject === principal);
   return [...grants.map((grant) => ({ kind: 'revoke', grant }) as const), { kind: 'limit-identity', limit }];
 }
+
+/** Deletes a token, or with a time in milliseconds since 1970 lets it work until then. */
+export function editToEndToken(id: string, untilMs: number): AccessEdit {
+  return untilMs > 0 ? { kind: 'shorten-token', id, untilMs } : { kind: 'delete-token', id };
+}

@@ -1,6 +1,7 @@
 import { create } from '@bufbuild/protobuf';
-import { durationFromMs, type Timestamp, timestampDate } from '@bufbuild/protobuf/wkt';
+import { durationFromMs, type Timestamp, timestampDate, timestampFromDate } from '@bufbuild/protobuf/wkt';
 import {
+  type MadeAccess as WireMadeAccess,
   People as Service,
   PeopleDescribeLoginLinkRequestSchema,
   PeopleEndRequestSchema,
@@ -8,6 +9,7 @@ import {
   PeopleListRequestSchema,
   PeopleLogInRequestSchema,
   PeopleRemoveRequestSchema,
+  type PeopleRevocation,
   type PersonCredential as WireCredential,
 } from '@env-cli/wire';
 
@@ -63,9 +65,43 @@ export interface PersonPage extends Page<Person> {
   readonly header: Header;
 }
 
-export interface InviteOptions extends CallOptions {
+/** What a revocation does with the tokens, grants and logins of other people that the stolen logins have made. */
+export interface RevocationOptions extends CallOptions {
+  /** The earliest time of the theft. What was made from then on ends. Required if anything was ever made. */
+  readonly since?: Date | undefined;
+  /** These tokens and the grants of services work for this time, at most 7 days. By default, they are deleted. */
+  readonly keepTokensMs?: number | undefined;
+}
+
+/** Access that came from a login. */
+export interface MadeAccess {
+  readonly credentials: readonly PersonCredential[];
+  readonly tokens: readonly ServiceToken[];
+  readonly grants: readonly Grant[];
+}
+
+/** The effects of a revocation beyond the credentials of its person. */
+export interface RevocationEffects {
+  /** What ends. */
+  readonly made: MadeAccess;
+  /** What stays and needs a review: the last administrator, what you cannot end, and what was made below feature level 9. */
+  readonly left: MadeAccess;
+  /** As `NAMESPACE/NAME`. */
+  readonly stoppedMirrors: readonly string[];
+}
+
+export interface Revocation {
+  /** The credentials that came from the revoked one and were valid, with the open login links for other people. */
+  readonly ended: readonly PersonCredential[];
+  /** Null if the member is of version 0.8.0, which ends nothing else. */
+  readonly effects: RevocationEffects | null;
+}
+
+export interface InviteOptions extends RevocationOptions {
   /** The person gets them in the same change. */
   readonly grants?: readonly Omit<NewGrant, 'subject'>[];
+  /** Confirms that the login link is for a person who exists. */
+  readonly existing?: boolean;
   /** Also revokes all logins and passkeys of the person. */
   readonly reset?: boolean;
   /** Allows a new person to take a name that has grants. */
@@ -85,6 +121,8 @@ export interface CreatedLoginLink {
   readonly created: boolean;
   /** Sentences about the effects. */
   readonly notes: readonly string[];
+  /** Null without `reset`. */
+  readonly effects: RevocationEffects | null;
 }
 
 export interface LogInRequest {
@@ -96,8 +134,8 @@ export interface LogInRequest {
   readonly label?: string;
 }
 
-export interface EndCredentialOptions extends CallOptions {
-  /** For a stolen credential: also ends all that came from it, and voids the requests and approvals of these logins. */
+export interface EndCredentialOptions extends RevocationOptions {
+  /** The same as {@link People.revoke}, which also returns the further effects. */
   readonly revoke?: boolean;
   readonly dryRun?: boolean;
 }
@@ -142,16 +180,33 @@ export class People {
 
   /** Creates a login link, and the person if the name is new. With your own name, the login link is for another device. */
   async invite(name: string, options: InviteOptions = {}): Promise<CreatedLoginLink> {
-    const { grants = [], reset = false, claim = false, allowCertificate = false, reason = '' } = options;
+    const { grants = [], existing = false, reset = false, claim = false, allowCertificate = false, reason = '' } = options;
     const given = grants.map((grant) => wireGrant({ ...grant, subject: name }));
-    const request = create(PeopleInviteRequestSchema, { name, grants: given, reset, claim, allowCertificate, reason });
-    const { header, url, id, expireTime, created, notes } = await this.#calls.unary(
+    const request = create(PeopleInviteRequestSchema, {
+      name,
+      grants: given,
+      existing,
+      reset,
+      claim,
+      allowCertificate,
+      reason,
+      ...revocationFieldsOf(options),
+    });
+    const { header, url, id, expireTime, created, notes, revocation } = await this.#calls.unary(
       Service.method.invite,
       request,
       this.#calls.bounds(options),
       once,
     );
-    return { header: headerOf(header), url, id, expireTime: timestampDate(expireTime!), created, notes };
+    return {
+      header: headerOf(header),
+      url,
+      id,
+      expireTime: timestampDate(expireTime!),
+      created,
+      notes,
+      effects: effectsOf(revocation),
+    };
   }
 
   /** Lists all people with their valid credentials, or one person with the recently ended ones too. Without the right `audit`, you see only yourself. */
@@ -182,9 +237,31 @@ export class People {
 
   /** Ends a credential, by default the login of this client. Returns those that were valid before, or null if you can see no such credential. */
   async end(id = '', options: EndCredentialOptions = {}): Promise<readonly PersonCredential[] | null> {
-    const request = create(PeopleEndRequestSchema, { id, revoke: options.revoke ?? false, dryRun: options.dryRun ?? false });
-    const { found, ended } = await this.#calls.unary(Service.method.end, request, this.#calls.bounds(options), change);
-    return found ? ended.map(credentialOf) : null;
+    return (await this.#end({ id, revoke: options.revoke ?? false }, options))?.ended ?? null;
+  }
+
+  /** Ends a stolen credential with all that came from it, and voids the requests and approvals of these logins. Null if you can see no such credential. */
+  revoke(id: string, options: Omit<EndCredentialOptions, 'revoke'> = {}): Promise<Revocation | null> {
+    return this.#end({ id, revoke: true }, options);
+  }
+
+  /** Returns what an invitation with `reset` would end. Null if you can see no such person. */
+  planReset(name: string, options: RevocationOptions = {}): Promise<Revocation | null> {
+    return this.#end({ person: name, revoke: true }, { ...options, dryRun: true });
+  }
+
+  async #end(
+    what: { readonly id?: string; readonly person?: string; readonly revoke: boolean },
+    options: EndCredentialOptions,
+  ): Promise<Revocation | null> {
+    const request = create(PeopleEndRequestSchema, { ...what, dryRun: options.dryRun ?? false, ...revocationFieldsOf(options) });
+    const { found, ended, revocation } = await this.#calls.unary(
+      Service.method.end,
+      request,
+      this.#calls.bounds(options),
+      change,
+    );
+    return found ? { ended: ended.map(credentialOf), effects: effectsOf(revocation) } : null;
   }
 
   /** Removes a person or any other identity in one change: blocks it, revokes its grants, and ends its credentials and the tokens that it made. */
@@ -239,6 +316,30 @@ export class People {
     );
     return { name, token, expireTime: timestampDate(expireTime!) };
   }
+}
+
+function revocationFieldsOf({ since, keepTokensMs = 0 }: RevocationOptions): object {
+  return {
+    ...(since && { since: timestampFromDate(since) }),
+    ...(keepTokensMs !== 0 && { keepTokens: durationFromMs(keepTokensMs) }),
+  };
+}
+
+function effectsOf(revocation: PeopleRevocation | undefined): RevocationEffects | null {
+  if (revocation === undefined) return null;
+  return {
+    made: madeAccessOf(revocation.made!),
+    left: madeAccessOf(revocation.left!),
+    stoppedMirrors: revocation.stoppedMirrors,
+  };
+}
+
+function madeAccessOf({ credentials, tokens, grants }: WireMadeAccess): MadeAccess {
+  return {
+    credentials: credentials.map(credentialOf),
+    tokens: tokens.map((token) => serviceTokenOf(token, '')),
+    grants: grants.map(grantOf),
+  };
 }
 
 function credentialOf({

@@ -981,17 +981,31 @@ const inviteOptionsShape: Shape = {
         },
       },
     },
+    'existing?': 'boolean',
     'reset?': 'boolean',
     'claim?': 'boolean',
     'allowCertificate?': 'boolean',
     'reason?': 'string',
+    'since?': 'date',
+    'keepTokensMs?': 'number',
     'namespace?': 'string',
     'timeoutMs?': 'limit',
     'signal?': 'signal',
   },
 };
 const endCredentialOptionsShape: Shape = {
-  properties: { 'revoke?': 'boolean', 'dryRun?': 'boolean', 'namespace?': 'string', 'timeoutMs?': 'limit', 'signal?': 'signal' },
+  properties: {
+    'revoke?': 'boolean',
+    'dryRun?': 'boolean',
+    'since?': 'date',
+    'keepTokensMs?': 'number',
+    'namespace?': 'string',
+    'timeoutMs?': 'limit',
+    'signal?': 'signal',
+  },
+};
+const revocationOptionsShape: Shape = {
+  properties: { 'since?': 'date', 'keepTokensMs?': 'number', 'namespace?': 'string', 'timeoutMs?': 'limit', 'signal?': 'signal' },
 };
 const removeIdentityOptionsShape: Shape = {
   properties: {
@@ -1607,6 +1621,23 @@ export const methodSignatures = {
     invite: { rejects: true, parameters: { name: 'string', 'options?': inviteOptionsShape } },
     list: { rejects: false, parameters: { 'name?': 'string', 'options?': callOptionsShape } },
     end: { rejects: true, parameters: { 'id?': 'string', 'options?': endCredentialOptionsShape } },
+    revoke: {
+      rejects: true,
+      parameters: {
+        id: 'string',
+        'options?': {
+          properties: {
+            'timeoutMs?': 'limit',
+            'signal?': 'signal',
+            'namespace?': 'string',
+            'dryRun?': 'boolean',
+            'since?': 'date',
+            'keepTokensMs?': 'number',
+          },
+        },
+      },
+    },
+    planReset: { rejects: true, parameters: { name: 'string', 'options?': revocationOptionsShape } },
     remove: { rejects: true, parameters: { subject: 'string', 'options?': removeIdentityOptionsShape } },
     describeLoginLink: { rejects: true, parameters: { secret: 'string', 'options?': callOptionsShape } },
     logIn: { rejects: true, parameters: { request: logInRequestShape, 'options?': callOptionsShape } },

@@ -99,7 +99,7 @@ export class AccessCommands {
       return { kind: 'refused', refusal: { code: 'access-changed', version: accessVersion, asked: body.version } };
     }
     const editor = new RuleEditor(this.#transaction);
-    const result = editor.edit(body.edits, { principal: command.principal, reason: decodeUtf8(command.reason) });
+    const result = editor.edit(body.edits, { principal: command.principal, reason: decodeUtf8(command.reason), via: body.via });
     if (typeof result !== 'boolean') return { kind: 'refused', refusal: result };
     this.#caches.grantEndsNextMs = editor.endsNextMs;
     const { tables } = this.#transaction;

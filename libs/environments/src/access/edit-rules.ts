@@ -39,6 +39,8 @@ function refusalOfEdit(edit: AccessEdit, place: string, limits: Limits): Refusal
   switch (edit.kind) {
     case 'set-mode':
       return null;
+    case 'shorten-token':
+      return refusalOfProofEdit({ kind: 'delete-token', id: edit.id }, place, limits);
     case 'give':
       return refusalOfGrant(edit.grant, `${place}.grant`, limits) ?? refusalOfTargets(edit.grant, `${place}.grant.targets`);
     case 'revoke':

@@ -221,6 +221,7 @@ export function writeBody(writer: ByteWriter, body: CommandBody): void {
       // Versions begin at 1.
       writer.varint(body.version ?? 0).varint(body.edits.length);
       for (const edit of body.edits) writeEdit(writer, edit);
+      if (body.via !== undefined) writer.text(body.via);
       return;
     case 'set-limits':
       writeLimits(writer, body.limits);
@@ -374,6 +375,7 @@ export function readBody(reader: ByteReader): CommandBody {
         kind,
         version: version === 0 ? null : version,
         edits: Array.from({ length: reader.varint() }, () => readEdit(reader)),
+        ...(reader.remaining > 0 && { via: reader.text() }),
       };
     }
     case 'set-limits':

@@ -295,7 +295,13 @@ export type CommandBody =
   /**
    * Changes the access rules. With `version`, only if the rules still have this version. Feature level 3.
    */
-  | { readonly kind: 'change-access'; readonly version: number | null; readonly edits: readonly AccessEdit[] }
+  | {
+      readonly kind: 'change-access';
+      readonly version: number | null;
+      readonly edits: readonly AccessEdit[];
+      /** The id of the caller's login or token, or empty for another proof. Feature level 9. */
+      readonly via?: string;
+    }
   /** Stores the position and the hash of a member's audit log. Feature level 3. */
   | { readonly kind: 'anchor-audit'; readonly memberId: number; readonly sequence: number; readonly hash: Uint8Array }
   /** Service tokens were used. Apply stores the day of the entry. Feature level 3. */

@@ -1,4 +1,4 @@
-import { type AccessEdit, isPersonEdit, peopleLevel } from '@env-cli/access';
+import { type AccessEdit, isPersonEdit, originsLevel, peopleLevel } from '@env-cli/access';
 import {
   adoptionLevel,
   bindingLevel,
@@ -122,6 +122,8 @@ export function commandLevel(body: CommandBody): number {
   if (body.kind === 'delete-mirror' && body.release) return adoptionLevel;
   if (body.kind === 'change-regions' && (body.event.kind.endsWith('-reservation') || containsFailover(body.event)))
     return correctionsLevel;
+  if (body.kind === 'change-access' && ('via' in body || body.edits.some(({ kind }) => kind === 'shorten-token')))
+    return originsLevel;
   if (body.kind === 'change-access' && body.edits.some(isPersonEdit)) return peopleLevel;
   if ('alarm' in body && body.alarm === 'protected-person-invited') return peopleLevel;
   if (body.kind === 'change-access' && body.edits.some(isEditOfLevel4)) return 4;

@@ -84,8 +84,19 @@ const bodiesOfLevel8: Record<string, CommandBody> = {
     ],
   },
 };
+const bodiesOfLevel9: Record<string, CommandBody> = {
+  'change-access with a credential': {
+    kind: 'change-access',
+    version: null,
+    edits: [{ kind: 'shorten-token', id: 'd4', untilMs: 1_800_000_000_000 }],
+    via: 'b2',
+  },
+};
 const commands = Object.fromEntries(
-  Object.entries({ ...sampleBodies, ...bodiesOfLevel6, ...bodiesOfLevel8 }).map(([name, body]) => [name, commandOf(body, parts)]),
+  Object.entries({ ...sampleBodies, ...bodiesOfLevel6, ...bodiesOfLevel8, ...bodiesOfLevel9 }).map(([name, body]) => [
+    name,
+    commandOf(body, parts),
+  ]),
 );
 const integrity: Integrity = {
   marks: [
@@ -198,6 +209,32 @@ function samplesOfTrackedRequest(): Record<string, Uint8Array> {
   };
 }
 
+/** A person, a shortened token and a grant, each with an origin. */
+function rowsWithOrigins(): Record<string, Uint8Array> {
+  const member = TestMember.bootstrapped();
+  const grant = { subject: 'bob', role: 'viewer', namespace: 'a', names: '', untilMs: 0, targets: [] } as const;
+  const invitation = { startsTerm: true, allowsCertificate: false, resets: false, loginHash: fill(0, 0) };
+  member.apply({ kind: 'raise-level', featureLevel: 9 });
+  member.apply({
+    kind: 'change-access',
+    version: null,
+    via: '',
+    edits: [
+      { kind: 'invite', name: 'bob', id: 'a1', parent: '', secretHash: fill(32, 1), ...invitation },
+      { kind: 'create-token', token: { id: 'd4', service: 'a/web', secretHash: fill(32, 2), untilMs: 1_900_000_000_000 } },
+      { kind: 'shorten-token', id: 'd4', untilMs: 1_800_000_000_000 },
+      { kind: 'give', grant },
+    ],
+  });
+  const rowFrom = (prefix: string): Uint8Array =>
+    member.tables.range('access', { from: encodeUtf8(prefix), to: encodeUtf8('z'), limit: 1 })[0]!.value;
+  return {
+    'person with an origin (person.ts)': rowFrom('p'),
+    'token with an origin (proof.ts)': rowFrom('t'),
+    'grant with an origin (grant.ts)': rowFrom('g'),
+  };
+}
+
 const samples: Record<string, Uint8Array> = {};
 for (const [name, command] of Object.entries(commands)) samples[`command 1, ${name} (command-codec.ts)`] = encodeCommand(command);
 samples['entry data 1 (entry-data.ts)'] = encodeEntryData(entryData);
@@ -208,7 +245,7 @@ samples['integrity row (integrity-row.ts)'] = encodeIntegrity(integrity);
 for (const [name, result] of Object.entries(results)) samples[`result, ${name} (result-codec.ts)`] = encodeResult(result);
 for (const level of [4, 5]) samples[`author of a schema, level ${level} (set-policy.ts)`] = authorRowAt(level);
 samples['property frozen (link-properties.ts)'] = withFrozenMark(PropertySection.none, true).get('frozen')!;
-Object.assign(samples, rowsOfRequests(), samplesOfTrackedRequest());
+Object.assign(samples, rowsOfRequests(), samplesOfTrackedRequest(), rowsWithOrigins());
 samples['keyring row with a round (keyring-row.ts)'] = encodeKeyring({ ...keyring, scanRound: 300 });
 samples['reverts with an obstacle (revert-rows.ts)'] = encodeReverts([
   { variable: 'A', endMs: 1, dueMs: 2, principal: 'bob', previous: null },

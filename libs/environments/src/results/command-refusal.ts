@@ -155,6 +155,8 @@ export type Refusal =
       readonly emergency: string;
     }
   | PersonRefusal
+  /** A token that a revocation or a removal has shortened cannot change the access rules. */
+  | { readonly code: 'token-shortened' }
   | { readonly code: 'last-admin' }
   | { readonly code: 'admin-blocked'; readonly subject: string }
   | { readonly code: 'too-many-grants'; readonly max: number }

@@ -86,6 +86,7 @@ const fieldsByCode = {
   },
   'login-refused': { obstacle: 'text' },
   'person-limit': { what: 'text', max: 'integer' },
+  'token-shortened': {},
 } as const satisfies { readonly [Code in RefusalCode]: FieldsOf<Code> };
 
 /** All codes of refusals, in the order of their numbers. */

@@ -6,7 +6,7 @@ import { printData, printMessage } from '../../output/io.ts';
 import { oneLine } from '../../output/text.ts';
 import { printWarnings } from '../../output/warnings.ts';
 import { protectionWarnings } from '../requests/protection-problems.ts';
-import { plannedRemoval } from './member-removal.ts';
+import { isPersonOfCluster } from './member-removal.ts';
 import { requireOneIdentity } from './one-identity.ts';
 import { consequencesFor, pendingChangesOf, printConsequences } from './pending-changes.ts';
 import { regionWarnings } from './remaining-access.ts';
@@ -19,7 +19,7 @@ export async function block(invocation: Invocation, given: string, blocked: bool
   invocation.attempt = { checkCommand: 'env-cli access blocked', fields: { subject: `'${subject}'` } };
   const { consequences, isPerson, changed, warnings } = await withClient(invocation, async (client) => ({
     consequences: blocked ? consequencesFor(await pendingChangesOf(client), { isPrincipal: (each) => each === subject }) : [],
-    isPerson: blocked && (await plannedRemoval(client, subject))?.person === true,
+    isPerson: blocked && (await isPersonOfCluster(client, subject)),
     changed: await setBlocked(client, subject, blocked, reason),
     warnings: blocked ? [...(await regionWarnings(client, subject)), ...(await protectionWarnings(client))] : [],
   }));

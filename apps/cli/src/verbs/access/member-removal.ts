@@ -9,3 +9,12 @@ export function plannedRemoval({ people }: Client, subject: string): Promise<Ide
     throw error;
   });
 }
+
+export async function isPersonOfCluster({ people }: Client, subject: string): Promise<boolean> {
+  try {
+    for await (const _person of people.list(subject)) return true;
+  } catch (error) {
+    if (!lacksPeople(error)) throw error;
+  }
+  return false;
+}

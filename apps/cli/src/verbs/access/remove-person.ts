@@ -2,7 +2,6 @@ import type { Client, Grant, IdentityRemoval, ServiceToken } from '@env-cli/clie
 import { shellWord } from '@env-cli/support';
 
 import { confirm, type ConfirmFlags, hasUser, isConfirmed } from '../../arguments/confirm.ts';
-import { similarWord } from '../../arguments/similar-word.ts';
 import { refusedError } from '../../errors/cli-error.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
@@ -44,10 +43,6 @@ interface Removal {
   /** The other tokens and grants that services made. The cluster does not record who used the token of such a service. */
   readonly madeByServices: { readonly tokens: readonly ServiceToken[]; readonly grants: readonly Grant[] };
   readonly stoppedMirrors: readonly string[];
-  /** Whether a grant or a token names the subject. */
-  readonly isKnown: boolean;
-  /** A subject with a similar name, if the cluster does not know this one. */
-  readonly meant: string | null;
   /** Other identities with access, whose names suggest the same person. */
   readonly similar: readonly string[];
 }
@@ -126,24 +121,16 @@ export async function removePerson(invocation: Invocation, given: string, flags:
       stoppedMirrors,
     };
     return withOwn(
-      { ...done, madeByServices: (own === null ? late : planned).madeByServices, isKnown: planned.isKnown, meant: planned.meant },
+      { ...done, madeByServices: (own === null ? late : planned).madeByServices },
       own,
       keepTokensMs,
       invocation.io.now(),
     );
   });
-  const { meant, ...data } = removal;
-  if (!(await printAsData(invocation, { ...data, done: yes }))) {
+  if (!(await printAsData(invocation, { ...removal, done: yes }))) {
     await printData(invocation.io, changeLines(removal).join(''));
     await printLinkGrants(invocation, removal.linkGrants);
     await printData(invocation.io, revealedLines(removal.revealed).join(''));
-    if (!removal.isKnown) {
-      const next =
-        meant === null
-          ? `Check the name with 'env-cli audit search --who ${shellWord(subject)}'.`
-          : `Did you mean ${oneLine(meant)}?`;
-      await printMessage(invocation.io, `No grant and no token names ${oneLine(subject)}, so the name can be wrong. ${next}`);
-    }
     if (yes) for (const line of remainingWork(removal)) await printMessage(invocation.io, line);
     else if (removal.deletedTokens.length > 0) {
       const services = [...new Set(removal.deletedTokens.map(principalOf))].join(', ');
@@ -193,7 +180,6 @@ function withOwn<Plan extends Removal>(
   const keptTokens = keepTokensMs > 0 ? plan.deletedTokens.map(shortened) : [];
   return {
     ...plan,
-    isKnown: plan.isKnown || person,
     deletedTokens: keepTokensMs > 0 ? [] : plan.deletedTokens,
     keptTokens,
     person,
@@ -216,7 +202,6 @@ async function planOf(client: Client, subject: string, andMade: boolean, now: Da
     if (deletedTokens.some(canBeByToken)) made.add(grant);
   }
   const isRevoked = (grant: Grant): boolean => andMade || grant.subject === subject;
-  const isKnown = made.size > 0 || deletedTokens.length > 0 || tokens.some((token) => principalOf(token) === subject);
   return {
     subject,
     revoked: [...made].filter(isRevoked),
@@ -227,17 +212,10 @@ async function planOf(client: Client, subject: string, andMade: boolean, now: Da
       grants: grants.filter((grant) => grant.givenBy.startsWith('service:') && !made.has(grant) && lasts(grant, now)),
     },
     stoppedMirrors: [],
-    isKnown,
     similar: identitiesLike(
       subject,
       grants.filter((grant) => lasts(grant, now)).map((grant) => grant.subject),
     ),
-    meant: isKnown
-      ? null
-      : similarWord(
-          subject,
-          grants.map((grant) => grant.subject),
-        ),
   };
 }
 

@@ -5,6 +5,7 @@ import { addExamples, addOutputOption } from '../../arguments/command-options.ts
 import { whyAlias } from '../../arguments/released-spellings.ts';
 import { usageError } from '../../errors/cli-error.ts';
 import { setAction, type ProgramState } from '../../verb-action.ts';
+import { addRevocationOptions } from '../people/revocation-options.ts';
 import type { InvitePersonFlags } from './invite-person.ts';
 import { addPeopleVerbs } from '../people/people-commands.ts';
 import type { IssuerFlags } from './issuer.ts';
@@ -89,7 +90,9 @@ function addInvitationVerbs(program: Command, state: ProgramState): void {
     .option('--reset', 'also revoke all logins and passkeys of the person')
     .option('--claim', 'let a new person take a name that has grants')
     .option('--allow-certificate', 'keep client certificates with this name valid')
-    .option('--reason <text>', 'reason that the grants show');
+    .option('--reason <text>', 'reason that the grants show')
+    .option('--yes', 'invite a person who exists, or reset one, without a question');
+  addRevocationOptions(invite, 'with --reset: ');
   invite.option('--issuer <name>', 'issuer that people log in with, if the cluster has several');
   addAddressOptions(
     invite.addOption(new Option('-o, --output <form>', 'output format').choices(['json', 'connection']).default('json')),

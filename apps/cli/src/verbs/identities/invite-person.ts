@@ -1,6 +1,7 @@
-import { type NewGrant, parseAddresses } from '@env-cli/client';
+import { EnvCliError, type NewGrant, parseAddresses } from '@env-cli/client';
 import { formatLoginLink, loginLinkAdvice, parseLoginLink } from '@env-cli/support';
 
+import { confirm, hasUser } from '../../arguments/confirm.ts';
 import { requireNoToken } from '../../arguments/misplaced-token.ts';
 import { usageError } from '../../errors/cli-error.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
@@ -10,10 +11,18 @@ import { formatTime, oneLine } from '../../output/text.ts';
 import { usesUrl } from '../../settings/settings.ts';
 import { isClusterRole, roles } from '../access/roles.ts';
 import { formatGrant } from '../access/scope.ts';
+import type { RevocationFlags } from '../people/revocation-options.ts';
+import {
+  confirmRevocation,
+  endsMadeAccess,
+  revocationFields,
+  revocationLines,
+  stepsAfterRevocation,
+} from '../people/revocation.ts';
 import { trustedCaOf } from './new-connection.ts';
 import { explainEarlierVersion } from '../access/people-level.ts';
 
-export interface InvitePersonFlags {
+export interface InvitePersonFlags extends RevocationFlags {
   readonly grant?: readonly string[];
   readonly admin?: boolean;
   readonly reset?: boolean;
@@ -25,15 +34,35 @@ export interface InvitePersonFlags {
 /** `env-cli invite NAME`. */
 export async function invitePerson(invocation: Invocation, name: string, flags: InvitePersonFlags): Promise<void> {
   const { io, settings } = invocation;
-  const { reset = false, claim = false, allowCertificate = false, reason = '' } = flags;
+  const {
+    reset = false,
+    claim = false,
+    allowCertificate = false,
+    reason = '',
+    yes = false,
+    since,
+    keepTokens: keepTokensMs,
+  } = flags;
   requireNoToken(name);
+  if (!reset && (since ?? keepTokensMs) !== undefined) throw usageError('--since and --keep-tokens need --reset');
   const texts = [...(flags.grant ?? []), ...(flags.admin === true ? ['admin'] : [])];
   const grants = texts.map((text) => ({ subject: name, ...grantIn(text, settings.namespace) }));
-  invocation.attempt = { grants, fields: { name: `'${name}'` }, checkCommand: 'env-cli people list' };
+  invocation.attempt = { grants, fields: { name: `'${name}'`, ...revocationFields }, checkCommand: 'env-cli people list' };
   const ca = await trustedCaOf(invocation);
-  const { header: _header, ...made } = await withClient(invocation, (client) =>
-    client.people.invite(name, { grants, reset, claim, allowCertificate, reason }).catch(explainEarlierVersion),
-  );
+  const { header: _header, ...made } = await withClient(invocation, async ({ people }) => {
+    const options = { grants, reset, claim, allowCertificate, reason, since, keepTokensMs };
+    const plan = reset && !yes ? await people.planReset(name, options).catch(explainEarlierVersion) : null;
+    if (plan !== null && endsMadeAccess(plan)) await confirmRevocation(io, plan, flags);
+    return await people.invite(name, { ...options, existing: yes }).catch(async (error: unknown) => {
+      if (!(error instanceof EnvCliError && error.reason === 'PERSON_EXISTS' && hasUser(io))) return explainEarlierVersion(error);
+      await printMessage(
+        io,
+        oneLine(`${name} already exists, with these rights: ${error.details.metadata['rights'] || 'none'}.`),
+      );
+      await confirm(io, `Create a login link for this person?`);
+      return await people.invite(name, { ...options, existing: true });
+    });
+  });
   const url = withOwnWay(made.url, { endpoint: parseAddresses(settings.endpoint).join(), ca });
   if (await printAsData(invocation, { name, ...made, url })) return;
   await printData(io, `${url}\n`);
@@ -41,6 +70,9 @@ export async function invitePerson(invocation: Invocation, name: string, flags: 
     `This login link works once, until ${formatTime(made.expireTime)}. ${loginLinkAdvice(url, name)}`,
     ...grants.map((grant) => `${name} has the role ${formatGrant(grant)}.`),
     ...made.notes,
+    ...(reset
+      ? [...revocationLines({ ended: [], effects: made.effects }, flags), ...stepsAfterRevocation(made.effects, name)]
+      : []),
   ];
   for (const line of lines) await printMessage(io, oneLine(line));
 }

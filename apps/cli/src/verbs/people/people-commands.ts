@@ -1,8 +1,8 @@
 import type { Command } from 'commander';
 
 import { addDryRunOption, addExamples, addOutputOption } from '../../arguments/command-options.ts';
-import type { ConfirmFlags } from '../../arguments/confirm.ts';
 import { type ProgramState, setAction } from '../../verb-action.ts';
+import { addRevocationOptions, type RevocationFlags } from './revocation-options.ts';
 
 const idText = "the id that 'env-cli people show' lists, or a leaked login or login link itself";
 
@@ -28,20 +28,18 @@ export function addPeopleVerbs(program: Command, state: ProgramState): void {
 
   const end = people.command('end').argument('<id>', idText).description('End one login, login link or passkey');
   addExamples(addOutputOption(end), ['env-cli people end 5Jd2kfB81xa'], "If it was stolen, use 'env-cli people revoke'.");
-  setAction(end, state, async (invocation, { one }) =>
-    (await import('./people.ts')).endCredential(invocation, one(0), false, {}),
-  );
+  setAction(end, state, async (invocation, { one }) => (await import('./people.ts')).endCredential(invocation, one(0)));
 
   const revoke = people
     .command('revoke')
     .argument('<id>', idText)
     .description('End a stolen login, login link or passkey, and all that came from it');
   addExamples(
-    addOutputOption(addDryRunOption(revoke.option('--yes', 'end several of them without a question'))),
-    ['env-cli people revoke 5Jd2kfB81xa --dry-run', 'env-cli people revoke 5Jd2kfB81xa --yes'],
-    'It also voids the open requests and approvals of these logins.',
+    addOutputOption(addDryRunOption(addRevocationOptions(revoke).option('--yes', 'end several of them without a question'))),
+    ['env-cli people revoke 5Jd2kfB81xa --dry-run', 'env-cli people revoke 5Jd2kfB81xa --since 2d --yes'],
+    'It also voids the open requests and approvals of these logins. --since is required if they have made tokens, grants or logins of others.',
   );
-  setAction<ConfirmFlags>(revoke, state, async (invocation, { one }, flags) =>
-    (await import('./people.ts')).endCredential(invocation, one(0), true, flags),
+  setAction<RevocationFlags>(revoke, state, async (invocation, { one }, flags) =>
+    (await import('./people.ts')).revokeCredential(invocation, one(0), flags),
   );
 }

@@ -1,6 +1,6 @@
 import type { Client, Person } from '@env-cli/client';
 
-import { type ConfirmFlags, confirm, isConfirmed } from '../../arguments/confirm.ts';
+import { isConfirmed } from '../../arguments/confirm.ts';
 import { requireNoToken } from '../../arguments/misplaced-token.ts';
 import { CliError, exitCodes, usageError } from '../../errors/cli-error.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
@@ -11,6 +11,8 @@ import { formatTime, oneLine } from '../../output/text.ts';
 import { formatCredential } from '../access/credential-text.ts';
 import { formatGrant } from '../access/scope.ts';
 import { explainEarlierVersion } from '../access/people-level.ts';
+import type { RevocationFlags } from './revocation-options.ts';
+import { confirmRevocation, endsMadeAccess, revocationFields, revocationLines, stepsAfterRevocation } from './revocation.ts';
 
 const peopleColumns: readonly Column[] = [
   { title: 'NAME' },
@@ -96,36 +98,46 @@ export async function showPerson(invocation: Invocation, given: string | undefin
   await printData(invocation.io, `${facts.map(oneLine).join('\n')}\n\n${formatTable(credentialColumns, rows, invocation)}`);
 }
 
-/** `env-cli people end ID` and `env-cli people revoke ID`. */
-export async function endCredential(invocation: Invocation, given: string, revoke: boolean, flags: ConfirmFlags): Promise<void> {
-  const { io } = invocation;
+function idIn(given: string): string {
   // After a leak, the user can have a whole login link.
   const id = /envcli_[\dA-Za-z]{60}/.exec(given)?.[0] ?? given;
   if (id === '') throw usageError("the id is empty. To find it, run 'env-cli people show NAME'");
+  return id;
+}
+
+const unknownId = (): CliError =>
+  new CliError(
+    exitCodes.notFound,
+    "you can end no login, login link or passkey with this id. To find the id, run 'env-cli people show NAME'",
+  );
+
+/** `env-cli people end ID`. */
+export async function endCredential(invocation: Invocation, given: string): Promise<void> {
+  const [{ io }, id] = [invocation, idIn(given)];
   invocation.attempt = { checkCommand: 'env-cli people list' };
-  const isDryRun = flags.dryRun === true;
-  const ended = await withClient(invocation, async ({ people }) => {
-    if (revoke && !isConfirmed(flags) && !isDryRun) {
-      const planned = (await people.end(id, { revoke, dryRun: true }).catch(explainEarlierVersion)) ?? [];
-      if (planned.length > 1) {
-        for (const each of planned) await printMessage(io, `This ends the ${formatCredential(each)}.`);
-        await confirm(io, 'Continue?');
-      }
-    }
-    return await people.end(id, { revoke, dryRun: isDryRun }).catch(explainEarlierVersion);
-  });
-  if (ended === null)
-    throw new CliError(
-      exitCodes.notFound,
-      "you can end no login, login link or passkey with this id. To find the id, run 'env-cli people show NAME'",
-    );
-  if (await printAsData(invocation, { ended, done: !isDryRun })) return;
+  const ended = await withClient(invocation, ({ people }) => people.end(id).catch(explainEarlierVersion));
+  if (ended === null) throw unknownId();
+  if (await printAsData(invocation, { ended, done: true })) return;
   await printData(io, ended.map((each) => `end  ${formatCredential(each)}\n`).join(''));
-  if (isDryRun) await printMessage(io, 'Nothing was changed.');
-  else if (ended.length === 0) await printMessage(io, 'It had already ended.');
-  if (revoke && !isDryRun)
-    await printMessage(
-      io,
-      "Tokens and grants that a thief has made stay. Find them with 'env-cli audit search --verb grant --who NAME'.",
-    );
+  if (ended.length === 0) await printMessage(io, 'It had already ended.');
+}
+
+/** `env-cli people revoke ID`. */
+export async function revokeCredential(invocation: Invocation, given: string, flags: RevocationFlags): Promise<void> {
+  const [{ io }, id] = [invocation, idIn(given)];
+  const { since, keepTokens: keepTokensMs, dryRun: isDryRun = false } = flags;
+  invocation.attempt = { checkCommand: 'env-cli people list', fields: revocationFields };
+  const result = await withClient(invocation, async ({ people }) => {
+    const revoke = (dryRun: boolean) => people.revoke(id, { since, keepTokensMs, dryRun }).catch(explainEarlierVersion);
+    const plan = isConfirmed(flags) || isDryRun ? null : await revoke(true);
+    if (plan !== null && (plan.ended.length > 1 || endsMadeAccess(plan))) await confirmRevocation(io, plan, flags);
+    return await revoke(isDryRun);
+  });
+  if (result === null) throw unknownId();
+  if (await printAsData(invocation, { ...result, done: !isDryRun })) return;
+  const lines = revocationLines(result, flags);
+  await printData(io, lines.map((line) => `${line}\n`).join(''));
+  if (isDryRun) return await printMessage(io, 'Nothing was changed.');
+  if (lines.length === 0) await printMessage(io, 'It had already ended.');
+  for (const step of stepsAfterRevocation(result.effects, result.ended[0]?.person ?? 'NAME')) await printMessage(io, step);
 }

@@ -1,6 +1,12 @@
 import { fromBinary } from '@bufbuild/protobuf';
 import { subjectBytesMax } from '@env-cli/access';
-import { type People, PeopleAddPasskeyResponseSchema, PeopleEndResponseSchema, PeopleInviteResponseSchema } from '@env-cli/wire';
+import {
+  type People,
+  type PeopleRevocation,
+  PeopleAddPasskeyResponseSchema,
+  PeopleEndResponseSchema,
+  PeopleInviteResponseSchema,
+} from '@env-cli/wire';
 
 import { idOfToken } from '../rights/issuer-messages.ts';
 import type { Recordings } from './recording.ts';
@@ -9,6 +15,15 @@ import type { Recordings } from './recording.ts';
 const nameIn = (text: string): string => (text.includes('envcli_') ? '***' : text.slice(0, subjectBytesMax).toWellFormed());
 
 const grantsRecordedMax = 100;
+
+function madeIn(revocation: PeopleRevocation | undefined): string[] {
+  const { credentials = [], tokens = [], grants = [] } = revocation?.made ?? {};
+  return [
+    ...credentials.map(({ kind, id, person }) => `${kind} ${id} of ${person}`),
+    ...tokens.map(({ id }) => `token ${id}`),
+    ...grants.map(({ role, subject }) => `grant ${role} of ${subject}`),
+  ];
+}
 
 /** `LogIn` records itself, because only its handler learns who the caller is. */
 export const peopleRecordings: Recordings<typeof People> = {
@@ -22,9 +37,11 @@ export const peopleRecordings: Recordings<typeof People> = {
         object: `give ${nameIn(role)} ${nameIn(name)}`,
       })),
     ],
-    aboutResult: ({ name, reset }, response) => ({
-      object: `${reset ? 'reset' : 'invite'} ${name} with the login link ${fromBinary(PeopleInviteResponseSchema, response).id}`,
-    }),
+    aboutResult: ({ name, reset }, response) => {
+      const { id, revocation } = fromBinary(PeopleInviteResponseSchema, response);
+      const made = madeIn(revocation).slice(0, grantsRecordedMax).join(', ');
+      return { object: `${reset ? 'reset' : 'invite'} ${name} with the login link ${id}${made && `, and revoke ${made}`}` };
+    },
   },
   list: null,
   end: {
@@ -32,9 +49,8 @@ export const peopleRecordings: Recordings<typeof People> = {
     applies: ({ dryRun }) => !dryRun,
     about: ({ id, revoke }) => ({ object: `${revoke ? 'revoke' : 'end'} ${idOfToken(id) || 'the own login'}` }),
     aboutResult: ({ revoke }, response) => {
-      const ended = fromBinary(PeopleEndResponseSchema, response).ended.map(
-        ({ kind, id, person }) => `${kind} ${id} of ${person}`,
-      );
+      const result = fromBinary(PeopleEndResponseSchema, response);
+      const ended = [...result.ended.map(({ kind, id, person }) => `${kind} ${id} of ${person}`), ...madeIn(result.revocation)];
       return ended.length === 0 ? {} : { object: `${revoke ? 'revoke' : 'end'} ${ended.slice(0, grantsRecordedMax).join(', ')}` };
     },
   },

@@ -1,4 +1,5 @@
 import type { LoginObstacle } from '@env-cli/access';
+import { shellWord } from '@env-cli/support';
 
 import type { Rows } from './refusal-row.ts';
 
@@ -23,6 +24,9 @@ const problemsOfOptions = {
   'no-host-name': 'passkeys need a host name. Set http.public_url to https://HOST',
 } as const;
 
+const grantsText = (grants: readonly string[], count: number): string =>
+  `${grants.join('; ')}${count > grants.length ? `; and ${count - grants.length} more` : ''}`;
+
 /** The refusals about the cluster's own people. */
 export const peopleRows = {
   'login-refused': {
@@ -34,9 +38,11 @@ export const peopleRows = {
   'person-limit': {
     reason: 'TOO_MANY_PROOFS',
     problem: ({ what, max }) =>
-      what === 'people'
-        ? `the cluster has ${max} people, which is the maximum. Remove some, or use an identity provider`
-        : `you have ${max} passkeys, which is the maximum. Delete one`,
+      ({
+        people: `the cluster has ${max} people, which is the maximum. Remove some, or use an identity provider`,
+        passkeys: `you have ${max} passkeys, which is the maximum. Delete one`,
+        invitations: `your login came through ${max} invitations within 90 days, which is the maximum. Ask another administrator, or run 'env-cli-server invite' on the machine of a member`,
+      })[what],
     namesNextStep: true,
     metadata: ({ what, max }) => ({ what, max }),
   },
@@ -50,8 +56,35 @@ export const peopleRows = {
   'name-has-grants': {
     reason: 'NAME_HAS_GRANTS',
     problem: ({ name, grants, count }) =>
-      `the name ${name} already has grants: ${grants.join('; ')}${count > grants.length ? `; and ${count - grants.length} more` : ''}. The person would get them, and certificates with this name would end`,
+      `the name ${name} already has grants: ${grantsText(grants, count)}. The person would get them, and certificates with this name would end`,
     metadata: ({ name }) => ({ name }),
+  },
+  'person-exists': {
+    reason: 'PERSON_EXISTS',
+    problem: ({ name, grants, count }) =>
+      `${name} already exists, and the login link would give all rights of that person: ${grantsText(grants, count) || 'none at present'}`,
+    metadata: ({ name, grants, count }) => ({ name, rights: grantsText(grants, count) }),
+  },
+  'since-required': {
+    reason: 'SINCE_REQUIRED',
+    problem: ({ name, firstMs }) =>
+      `${name} has made tokens, grants or logins of other people, the first at ${new Date(firstMs).toISOString()}. Only those after the theft must end`,
+    metadata: ({ firstMs }) => ({ first: new Date(firstMs).toISOString() }),
+  },
+  'identity-unknown': {
+    reason: 'IDENTITY_UNKNOWN',
+    problem: ({ name, meant }) =>
+      `no person, grant or token has the name ${name}. ${meant && `Did you mean ${meant}? `}To lock out an identity that the cluster has not seen, such as a member of a group, run 'env-cli access block ${shellWord(name)}'`,
+    namesNextStep: true,
+    metadata: ({ name, meant }) => ({ name, meant }),
+  },
+  'passkey-unproven': {
+    reason: 'PASSKEY_UNPROVEN',
+    problem: () => 'this login cannot add a passkey, because a thief could keep access with one',
+  },
+  'token-shortened': {
+    reason: 'TOKEN_SHORTENED',
+    problem: () => 'this token works only until it is replaced, and cannot change tokens, grants or people',
   },
   'logins-unavailable': {
     reason: 'LOGINS_UNAVAILABLE',

@@ -149,6 +149,12 @@ export type ApiOnlyRefusal =
   | { readonly code: 'name-claimed'; readonly principal: string }
   /** `grants` describe some of them, with their authors. */
   | { readonly code: 'name-has-grants'; readonly name: string; readonly grants: readonly string[]; readonly count: number }
+  | { readonly code: 'person-exists'; readonly name: string; readonly grants: readonly string[]; readonly count: number }
+  /** `firstMs`: when the first access that would end was made, in milliseconds since 1970. */
+  | { readonly code: 'since-required'; readonly name: string; readonly firstMs: number }
+  /** `meant` is a similar known name, or empty. */
+  | { readonly code: 'identity-unknown'; readonly name: string; readonly meant: string }
+  | { readonly code: 'passkey-unproven' }
   | { readonly code: 'logins-unavailable'; readonly cause: 'off' | 'no-tls' | 'certificates-required' | 'no-host-name' }
   /** The access token has ended. */
   | { readonly code: 'token-expired' }

@@ -31,6 +31,7 @@ import { loginIdOf } from '../../calls/rights/token-proofs.ts';
 import { Writes } from '../../calls/writes/writes.ts';
 import { MEMBER, type Member } from '../../member/member.ts';
 import { mirrorsStoppedBy } from '../mirrors/mirror-rights.ts';
+import { accessChangeOf } from './access-change.ts';
 import { requireEditRights } from './edit-rights.ts';
 import { editOf, grantMessageOf, modeNumberOf } from './grant-messages.ts';
 import { revealingDependents } from './revealing-dependents.ts';
@@ -153,7 +154,7 @@ export class AccessController {
       // The tokens that were checked can be older than the version that the caller requires.
       if (checkedVersion !== 0 && version > checkedVersion)
         throw new Refused({ code: 'access-changed', version: checkedVersion, asked: version });
-      const body = { kind: 'change-access', version: version || checkedVersion || null, edits } as const;
+      const body = accessChangeOf(member, context, edits, version || checkedVersion || null);
       const metadata = { namespace: defaultNamespace, session: null, reason: request.reason };
       const done = await writes.propose(context, body, metadata, required);
       // The next request of the caller to this member is checked by the new rules.

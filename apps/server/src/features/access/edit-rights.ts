@@ -13,6 +13,12 @@ export function requireEditRights(rights: CallerRights, edits: readonly AccessEd
   }
 }
 
+export function canRevoke({ isLimited, granted }: CallerRights, grant: GrantKey): boolean {
+  if (!isLimited) return true;
+  if (isClusterRole(grant.role)) return granted.allowsCluster('administer');
+  return (['grant', ...verbsOf(grant.role)] as const).every((verb) => granted.allowsScope(verb, grant));
+}
+
 /** `untilMs` is the end of a new grant, 0 for a permanent one, or null for a revocation. */
 function requireGrantRights(
   rights: CallerRights,

@@ -40,6 +40,7 @@ import { demandsOfPipelineToken } from '../../calls/rights/policy-demands.ts';
 import { TokenProofs } from '../../calls/rights/token-proofs.ts';
 import { Writes } from '../../calls/writes/writes.ts';
 import { MEMBER, type Member } from '../../member/member.ts';
+import { accessChangeOf } from './access-change.ts';
 import { tokenMessageOf, tokenPage } from './token-page.ts';
 import { placeOfService, requireRightsOfService, whileRulesChange } from './token-rights.ts';
 
@@ -209,7 +210,7 @@ export class TokensController {
     version: number | null = null,
   ): Promise<{ readonly header: Header; readonly changed: boolean }> {
     const { access, member, writes } = this;
-    const body = { kind: 'change-access', version, edits: [edit] } as const;
+    const body = accessChangeOf(member, context, [edit], version);
     const done = await writes.propose(context, body, { namespace: defaultNamespace, session: null, reason }, required);
     // The next request to this member is checked by the new rules.
     await access.refresh('any', done.appliedIndex);

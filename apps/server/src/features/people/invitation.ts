@@ -68,6 +68,16 @@ export function planInvitation(
   return { edits, notes: notes.filter((note) => note !== false) };
 }
 
+/** Throws `Refused` if a person has the name. The author of the login link could become that person without knowing it. */
+export function requireNewPerson(rules: AccessRules, name: string): void {
+  if (!rules.claims.has(name)) return;
+  const { grants } = rules.rightsOf({ principal: name, groups: [] }, Date.now());
+  // The role admin must be among those that are shown.
+  const sorted = grants.toSorted((one, other) => Number(other.role === 'admin') - Number(one.role === 'admin'));
+  const shown = sorted.slice(0, grantsShownMax).map((grant) => `${grant.role} for ${scopeText(grant)}`);
+  throw new Refused({ code: 'person-exists', name, grants: shown, count: grants.length });
+}
+
 function requireFreeName(rules: AccessRules, { name, claim }: Invitation): void {
   if (name.includes('envcli_')) throw invalid('name', 'must be a name, and not a token');
   if (name.startsWith('-')) throw invalid('name', 'cannot begin with -, because commands would take it for an option');

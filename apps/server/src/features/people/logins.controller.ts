@@ -2,6 +2,7 @@ import { hash } from 'node:crypto';
 
 import { timestampFromMs } from '@bufbuild/protobuf/wkt';
 import {
+  canAddPasskey,
   loginFor,
   type LoginLink,
   type LoginObstacle,
@@ -149,6 +150,7 @@ export class LoginsController {
       0,
       (snapshot) => [snapshot.header, readPerson(snapshot.tables, context.principal)] as const,
     );
+    requirePasskeyProof(person, loginId);
     const existing =
       person?.credentials.filter((each): each is Passkey => each.kind === 'passkey' && each.state === 'valid') ?? [];
     const options = await this.#passkeys.creationOptions(context.principal, loginId, existing);
@@ -162,6 +164,11 @@ export class LoginsController {
     const response = parsePasskeyResponse(request.response);
     const passkey = response && (await this.#passkeys.verifyCreation(response, parent));
     if (passkey === null) throw invalid('response', 'is invalid or too old, or the device has not verified you. Try again');
+    const person = await this.reads.readLocal(context, { freshness: { kind: 'strong' }, appliedIndex: 0 }, ({ tables }) =>
+      readPerson(tables, name),
+    );
+    // The response to an earlier attempt can have been lost.
+    if (!person?.credentials.some(({ id }) => id === passkey.id)) requirePasskeyProof(person, parent);
     const header = await this.changes
       .propose(context, [{ kind: 'add-passkey', name, parent, label: request.label, ...passkey }])
       .catch((error: unknown) => {
@@ -229,6 +236,10 @@ export class LoginsController {
   #read<T>(context: CallContext, appliedIndex: number, work: (snapshot: Snapshot) => T): Promise<T> {
     return this.reads.readLocal(context, { freshness: { kind: 'any' }, appliedIndex }, work);
   }
+}
+
+function requirePasskeyProof(person: Person | null, loginId: string): void {
+  if (person === null || !canAddPasskey(person, loginId, Date.now())) throw new Refused({ code: 'passkey-unproven' });
 }
 
 function requireLogin(context: CallContext): string {

@@ -13,6 +13,7 @@ import type { Demands } from '../../calls/rights/demand.ts';
 import { type ProposalResult, proposalResultOf } from '../../calls/writes/proposal-result.ts';
 import { Writes } from '../../calls/writes/writes.ts';
 import { MEMBER, type Member } from '../../member/member.ts';
+import { accessChangeOf } from '../access/access-change.ts';
 
 /** Each change makes all members read the rules again, and a person needs no right for it. */
 export const changesPerMinuteMax = 60;
@@ -53,10 +54,12 @@ export class PeopleChanges {
   ): Promise<Header> {
     const required = (): void => this.access.rightsOf(context.identity).require(demands);
     const metadata = { namespace: defaultNamespace, session: null, reason };
-    return await this.#follow(await this.writes.propose(context, { kind: 'change-access', version, edits }, metadata, required));
+    return await this.#follow(
+      await this.writes.propose(context, accessChangeOf(this.member, context, edits, version), metadata, required),
+    );
   }
 
-  /** For an author that has no identity in a call. */
+  /** For an author that has no identity in a call, or whose rights were checked before. */
   async proposeAs(
     principal: string,
     edits: readonly AccessEdit[],

@@ -49,10 +49,11 @@ export function validAmong(view: PeopleView, person: Person, credentials: readon
   return credentials.map((each) => credentialMessageOf(view, person, each)).filter(({ state }) => state === 'valid');
 }
 
-function credentialMessageOf(view: PeopleView, person: Person, credential: PersonCredential): CredentialMessage {
+export function credentialMessageOf(view: PeopleView, person: Person, credential: PersonCredential): CredentialMessage {
   const { id, kind, parent, label, madeAtMs, untilMs } = credential;
   const link =
     kind === 'login-link' ? credential : person.credentials.find((each) => each.id === parent && each.kind === 'login-link');
+  const hasLostLink = kind === 'login' && person.credentials.every((each) => each.id !== parent);
   const obstacle =
     obstacleOfCredential(person, credential, view) ?? (hasLostAuthor(view.tables, view.rules, credential) ? 'ended' : 'valid');
   const usedMs = lastUseMsOf(view, person, credential);
@@ -65,7 +66,7 @@ function credentialMessageOf(view: PeopleView, person: Person, credential: Perso
     label: kind === 'login-link' ? '' : label,
     client: credential.kind === 'login' ? credential.client : '',
     host: credential.kind === 'passkey' ? credential.host : '',
-    invitedBy: link?.label ?? '',
+    invitedBy: link?.label ?? (hasLostLink ? credential.origin?.at(-1)?.principal : undefined) ?? '',
     createTime: timestampFromMs(madeAtMs),
     ...(untilMs > 0 && { expireTime: timestampFromMs(untilMs) }),
     ...(usedMs > 0 && { lastUseDay: timestampFromMs(usedMs) }),

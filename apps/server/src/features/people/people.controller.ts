@@ -1,4 +1,4 @@
-import { durationMs, timestampFromMs } from '@bufbuild/protobuf/wkt';
+import { timestampFromMs } from '@bufbuild/protobuf/wkt';
 import {
   type AccessEdit,
   editsOfRemoval,
@@ -13,6 +13,7 @@ import {
   removedTokensMax,
   rulesAfter,
 } from '@env-cli/access';
+import { refusalOfPersonEdit } from '@env-cli/environments';
 import { formatLoginLink, storedSubject } from '@env-cli/support';
 import {
   type PeopleEndRequest,
@@ -31,7 +32,7 @@ import { OPTIONS, type OptionValues } from '../../base/options/table.ts';
 import { TLS, type TlsIdentity } from '../../base/tls/tls-identity.ts';
 import type { CallContext } from '../../calls/admission/call-context.ts';
 import { decodePageToken, encodePageToken, type PageScope } from '../../calls/cursors/page-token.ts';
-import { invalid } from '../../calls/errors/refusal.ts';
+import { invalid, Refused } from '../../calls/errors/refusal.ts';
 import { Reads } from '../../calls/reads/reads.ts';
 import { issuerOf, type Snapshot } from '../../calls/reads/snapshot.ts';
 import type { Encoded } from '../../calls/requests/service-definition.ts';
@@ -44,16 +45,17 @@ import { grantMessageOf, inputOf } from '../access/grant-messages.ts';
 import { tokenMessageOf } from '../access/token-page.ts';
 import { whileRulesChange } from '../access/token-rights.ts';
 import { mirrorsStoppedBy } from '../mirrors/mirror-rights.ts';
-import { newLoginLink, planInvitation } from './invitation.ts';
+import { newLoginLink, planInvitation, requireNewPerson } from './invitation.ts';
+import { requireKnownIdentity } from './known-identity.ts';
 import { loginWayOf } from './login-way.ts';
 import { tokensMadeBy } from './made-tokens.ts';
 import { PeopleChanges } from './people-changes.ts';
 import { type PeopleView, personMessageOf, validAmong } from './people-messages.ts';
+import { keptUntilMsOf, requireNoRevocationOptions, Revocation } from './revocation.ts';
 
 const service = 'envcli.v1.People';
 const pageRows = 50;
 const invitedGrantsMax = 90;
-const keptTokensDaysMax = 7;
 
 const administer: Demands = () => forCluster('administer');
 const toInvite: Demands = () =>
@@ -88,16 +90,18 @@ export class PeopleController {
         'name',
         'is your own, so the login link can only be for another device. For other options, ask another administrator',
       );
+    if (!reset) requireNoRevocationOptions(request, 'reset');
     if (isOwn) this.changes.count(name);
     return await whileRulesChange(async () => {
-      const plan = await this.#read(context, ({ tables, rights }) => {
+      const plan = await this.#read(context, (snapshot, view) => {
+        const { tables, rights } = snapshot;
         const { rules, version } = rights;
         if (!isOwn) rights.require(toInvite);
         const common = { way: loginWayOf(this.options, this.tls), created: !rules.claims.has(name) };
         if (isOwn) {
           const { allowsCertificate } = rules.claims.get(name)!;
           const edits: AccessEdit[] = [{ ...stored, name, startsTerm: false, allowsCertificate, resets: false }];
-          return { ...common, edits, notes: [], options: {} };
+          return { ...common, edits, notes: [], options: {}, revocation: null };
         }
         const grants = request.grants.map((grant, at) => inputOf({ ...grant, subject: name }, `grants[${at}]`));
         const { edits, notes } = planInvitation(tables, rules, { name, grants, reset, claim, allowCertificate }, stored);
@@ -107,17 +111,22 @@ export class PeopleController {
             'name',
             'is that of your certificate, which would lose its rights. Add --allow-certificate, and --grant admin if you have no such grant',
           );
-        return { ...common, edits, notes, options: { version: version || null, reason, demands: toInvite } };
+        if (!reset && !request.existing) requireNewPerson(rules, name);
+        const revocation = reset ? new Revocation(snapshot, view, { name, id: null }, request) : null;
+        revocation?.requireSince();
+        return { ...common, edits, notes, revocation, options: { version: version || null, reason, demands: toInvite } };
       });
       const expireTime = timestampFromMs(Date.now() + loginLinkMs[isOwn ? 'own' : 'ofAdministrator']);
       const header = await this.changes.propose(context, plan.edits, plan.options);
-      const { way, created, notes } = plan;
+      const { way, created, notes, revocation } = plan;
+      await revocation?.finish(this.member, this.changes, context.deadline);
       return responseOf(PeopleInviteResponseSchema, header, {
         url: formatLoginLink({ ...way, secret }),
         id: stored.id,
         expireTime,
         created,
         notes,
+        ...(revocation && { revocation: revocation.message }),
       });
     });
   }
@@ -140,57 +149,70 @@ export class PeopleController {
   }
 
   @GrpcMethod(service, 'End')
-  async end({ id: given, revoke: revokes, dryRun }: PeopleEndRequest, context: CallContext): Promise<Encoded> {
+  async end(request: PeopleEndRequest, context: CallContext): Promise<Encoded> {
+    const { id: given, revoke: revokes, dryRun } = request;
+    const isReset = request.person !== '';
+    if (isReset && !(revokes && dryRun && given === '')) throw invalid('person', 'needs revoke and dry_run, and no id');
+    if (!revokes) requireNoRevocationOptions(request, 'revoke');
     const id = given === '' ? loginIdOf(context) : idOfToken(given);
-    const { header, plan } = await this.#read(context, ({ header: ofRead, tables, rights }, view) => {
-      const { person, credential } = readCredential(tables, id) ?? {};
-      const isOwn = person?.name === context.principal;
-      if (person === undefined || !(isOwn || rights.allowsAll(administer))) return { header: ofRead, plan: null };
-      const family = revokes ? familyOf(person, id) : new Set([id]);
+    const { header, plan } = await this.#read(context, (snapshot, view) => {
+      const { tables, rights } = snapshot;
+      const person = isReset
+        ? rights.rules.claims.has(request.person) && readPerson(tables, request.person)
+        : readCredential(tables, id)?.person;
+      if (!person || !(person.name === context.principal || rights.allowsAll(administer)))
+        return { header: snapshot.header, plan: null };
+      const { name, credentials } = person;
+      const family = isReset ? new Set(credentials.map((each) => each.id)) : revokes ? familyOf(person, id) : new Set([id]);
+      const own = credentials.filter((each) => family.has(each.id));
       const ended = [
-        ...validAmong(
-          view,
-          person,
-          person.credentials.filter((each) => family.has(each.id)),
-        ),
+        ...validAmong(view, person, own),
         ...(revokes ? readPeople(tables) : []).flatMap((other) =>
-          other.name === person.name ? [] : validAmong(view, other, loginLinksFrom(other, family)),
+          other.name === name ? [] : validAmong(view, other, loginLinksFrom(other, family)),
         ),
       ];
-      return { header: ofRead, plan: { name: person.name, isOwn, ended, isDone: !revokes && credential!.state !== 'valid' } };
+      const revocation = revokes ? new Revocation(snapshot, view, { name, id: isReset ? null : id }, request) : null;
+      return { header: snapshot.header, plan: { name, ended, revocation, isDone: !revokes && own[0]!.state !== 'valid' } };
     });
     if (plan === null) return responseOf(PeopleEndResponseSchema, header, {});
-    const { name, isOwn, ended, isDone } = plan;
-    if (dryRun || isDone) return responseOf(PeopleEndResponseSchema, header, { found: true, ended });
+    const { name, ended, revocation, isDone } = plan;
+    const result = { found: true, ended, ...(revocation && { revocation: revocation.message }) };
+    if (dryRun || isDone) return responseOf(PeopleEndResponseSchema, header, result);
+    revocation?.requireSince();
+    const isOwn = name === context.principal;
     if (isOwn) this.changes.count(name);
     const after = await this.changes.propose(
       context,
       [{ kind: 'end-credential', name, id, revokes }],
       isOwn ? {} : { demands: administer },
     );
-    return responseOf(PeopleEndResponseSchema, after, { found: true, ended });
+    await revocation?.finish(this.member, this.changes, context.deadline);
+    return responseOf(PeopleEndResponseSchema, after, result);
   }
 
   @GrpcMethod(service, 'Remove')
-  async remove({ subject, keepTokens, dryRun, reason }: PeopleRemoveRequest, context: CallContext): Promise<Encoded> {
+  async remove(request: PeopleRemoveRequest, context: CallContext): Promise<Encoded> {
+    const { subject, dryRun, reason } = request;
     const name = storedSubject(subject);
-    const keptMs = keepTokens === undefined ? 0 : durationMs(keepTokens);
-    if (keptMs < 0 || keptMs > keptTokensDaysMax * 86_400_000)
-      throw invalid('keep_tokens', `must be at most ${keptTokensDaysMax} days`);
+    const tokensUntilMs = keptUntilMsOf(request);
     // The block would store it.
     if (name.includes('envcli_')) throw invalid('subject', 'must be a name, and not a token or a login link');
     if (name === context.principal) throw invalid('subject', 'is your own name. Ask another administrator');
+    const malformed = refusalOfPersonEdit({ kind: 'remove-identity', name, tokenIds: [], tokensUntilMs });
+    if (malformed?.code === 'invalid') throw new Refused(malformed);
     // The version makes sure that the person has made no further token meanwhile.
     return await whileRulesChange(async () => {
       const { header, version, tokenIds, result } = await this.#read(context, (snapshot, view) => {
         const { tables, rights } = snapshot;
         const { rules } = rights;
+        requireKnownIdentity(snapshot, name);
         const [tokens, people] = [tokensMadeBy(tables, name).slice(0, removedTokensMax), readPeople(tables)];
         const ids = new Set(tokens.map(({ id }) => id));
         const isByToken = ({ parent }: PersonCredential): boolean => ids.has(parent);
         const endedOf = ({ name: owner, credentials }: Person): PersonCredential[] =>
           credentials.filter(
-            (each) => owner === name || (each.kind === 'login-link' && each.label === name) || (keptMs === 0 && isByToken(each)),
+            (each) =>
+              owner === name || (each.kind === 'login-link' && each.label === name) || (tokensUntilMs === 0 && isByToken(each)),
           );
         const isInvited = (person: Person): boolean =>
           person.madeBy === name || hasUsedLoginLinkOf(person, name) || person.credentials.some(isByToken);
@@ -209,12 +231,7 @@ export class PeopleController {
         };
       });
       if (dryRun) return responseOf(PeopleRemoveResponseSchema, header, result);
-      const edit = {
-        kind: 'remove-identity',
-        name,
-        tokenIds,
-        tokensUntilMs: keptMs > 0 ? Math.ceil(Date.now() + keptMs) : 0,
-      } as const;
+      const edit = { kind: 'remove-identity', name, tokenIds, tokensUntilMs } as const;
       return responseOf(
         PeopleRemoveResponseSchema,
         await this.changes.propose(context, [edit], { version: version || null, reason }),
@@ -234,7 +251,9 @@ export class PeopleController {
 
 /** The author of a login link can have used it itself. */
 function hasUsedLoginLinkOf({ credentials }: Person, author: string): boolean {
-  return credentials.some(
-    ({ id, kind, label }) => kind === 'login-link' && label === author && credentials.some(({ parent }) => parent === id),
+  return credentials.some(({ id, kind, label, origin }) =>
+    kind === 'login-link'
+      ? label === author && credentials.some(({ parent }) => parent === id)
+      : origin?.at(-1)?.principal === author,
   );
 }

@@ -1,0 +1,140 @@
+import type { MessageInitShape } from '@bufbuild/protobuf';
+import { durationMs } from '@bufbuild/protobuf/wkt';
+import {
+  accessEditsMax,
+  type AccessEdit,
+  editsToEndMadeAccess,
+  type MadeAccess,
+  type OwnedCredential,
+  readMadeAccess,
+  type Theft,
+} from '@env-cli/access';
+import type { MadeAccessSchema, PeopleEndRequest, PeopleRevocationSchema } from '@env-cli/wire';
+
+import { invalid, Refused } from '../../calls/errors/refusal.ts';
+import type { Snapshot } from '../../calls/reads/snapshot.ts';
+import { timeMs } from '../../calls/requests/time.ts';
+import type { CallerRights } from '../../calls/rights/caller-rights.ts';
+import { forCluster } from '../../calls/rights/demand.ts';
+import type { Member } from '../../member/member.ts';
+import { canRevoke } from '../access/edit-rights.ts';
+import { grantMessageOf } from '../access/grant-messages.ts';
+import { tokenMessageOf } from '../access/token-page.ts';
+import { placeOfService } from '../access/token-rights.ts';
+import { mirrorsStoppedBy } from '../mirrors/mirror-rights.ts';
+import type { PeopleChanges } from './people-changes.ts';
+import { credentialMessageOf, type PeopleView } from './people-messages.ts';
+
+const keptTokensDaysMax = 7;
+/** Each round ends all that exists, so a further one finds only what a thief has made meanwhile. */
+const roundsMax = 20;
+/** A client computes `since` from its own clock. */
+const clockDifferenceMsMax = 60_000;
+
+type RevocationOptions = Pick<PeopleEndRequest, 'since' | 'keepTokens'>;
+
+/** The end of kept tokens in milliseconds since 1970, or 0 if they are deleted. */
+export function keptUntilMsOf({ keepTokens }: Pick<RevocationOptions, 'keepTokens'>): number {
+  const keptMs = keepTokens === undefined ? 0 : durationMs(keepTokens);
+  if (keptMs < 0 || keptMs > keptTokensDaysMax * 86_400_000)
+    throw invalid('keep_tokens', `must be at most ${keptTokensDaysMax} days`);
+  return keptMs > 0 ? Math.ceil(Date.now() + keptMs) : 0;
+}
+
+/** For a request that revokes nothing. `neededField` would make it a revocation. */
+export function requireNoRevocationOptions({ since, keepTokens }: RevocationOptions, neededField: string): void {
+  if (since ?? keepTokens) throw invalid(since ? 'since' : 'keep_tokens', `needs ${neededField}`);
+}
+
+/** Ends the access that a stolen credential has given to other identities. The credential itself must end first. */
+export class Revocation {
+  readonly message: MessageInitShape<typeof PeopleRevocationSchema>;
+  readonly #theft: Theft;
+  readonly #keptUntilMs: number;
+  /** They stay as they were at the start, because the caller can revoke its own login. */
+  readonly #rights: CallerRights;
+  /** When the first of the made access was made, if the request has no `since`. */
+  readonly #undecidedMs: number | null;
+
+  constructor(snapshot: Snapshot, view: PeopleView, stolen: Omit<Theft, 'sinceMs'>, options: RevocationOptions) {
+    const { tables, rights } = snapshot;
+    this.#theft = { ...stolen, sinceMs: options.since === undefined ? 0 : timeMs(options.since, 'since') };
+    if (this.#theft.sinceMs > view.nowMs + clockDifferenceMsMax) throw invalid('since', 'must not be in the future');
+    this.#keptUntilMs = keptUntilMsOf(options);
+    this.#rights = rights;
+    const found = readMadeAccess(tables, this.#theft, view.nowMs);
+    const allowed = this.#allowedOf(found.made);
+    // The open login links that the person has made end with the credential, whatever their age.
+    const isShown = ({ person, credential: { kind, state, label } }: OwnedCredential): boolean =>
+      kind === 'login-link' ? state === 'valid' && label !== stolen.name && label !== person.name : true;
+    const made = { ...allowed, credentials: allowed.credentials.filter(isShown) };
+    const firstMs = [
+      ...made.credentials.map(({ credential }) => credential.madeAtMs),
+      ...made.tokens.map(({ madeAtMs }) => madeAtMs),
+      ...made.grants.map(({ givenAtMs }) => givenAtMs),
+    ].reduce((one, other) => Math.min(one, other), Infinity);
+    this.#undecidedMs = options.since === undefined && firstMs < Infinity ? firstMs : null;
+    this.message = {
+      made: madeMessageOf(view, made),
+      left: madeMessageOf(view, this.#isAdministrator ? found.left : ownPartOf(found, allowed, stolen.name)),
+      stoppedMirrors: mirrorsStoppedBy(snapshot, rights.rules, editsToEndMadeAccess(allowed, 0)),
+    };
+  }
+
+  /** Throws `Refused` if the revocation would end the person's own earlier work, such as the tokens of production. */
+  requireSince(): void {
+    if (this.#undecidedMs !== null)
+      throw new Refused({ code: 'since-required', name: this.#theft.name, firstMs: this.#undecidedMs });
+  }
+
+  /** It names no version of the rules, because a thief could then delay it for ever. A repeated request completes an interrupted one. */
+  async finish(member: Member, changes: PeopleChanges, deadline: number): Promise<void> {
+    const read = (): Promise<AccessEdit[]> =>
+      member.read({ freshness: { kind: 'strong' }, appliedIndex: 0, deadline }, (tables) =>
+        editsToEndMadeAccess(this.#allowedOf(readMadeAccess(tables, this.#theft, Date.now()).made), this.#keptUntilMs),
+      );
+    for (let round = 0; round < roundsMax; round++) {
+      const edits = await read();
+      if (edits.length === 0) return;
+      for (let at = 0; at < edits.length; at += accessEditsMax)
+        await changes.proposeAs(this.#rights.identity.principal, edits.slice(at, at + accessEditsMax), null, deadline);
+    }
+    throw new Refused({ code: 'too-busy', problem: 'further tokens or grants are still being made. Repeat the revocation' });
+  }
+
+  get #isAdministrator(): boolean {
+    return this.#rights.allowsAll(() => forCluster('administer'));
+  }
+
+  /** A former administrator must not be able to log out the team by revoking an old login. */
+  #allowedOf(made: MadeAccess): MadeAccess {
+    const rights = this.#rights;
+    if (this.#isAdministrator) return made;
+    return {
+      credentials: made.credentials.filter(({ person }) => person.name === rights.identity.principal),
+      tokens: made.tokens.filter((token) => rights.allows('grant', placeOfService(token))),
+      grants: made.grants.filter((grant) => canRevoke(rights, grant)),
+    };
+  }
+}
+
+/** What stays, as far as a person has made it directly, and so knows of it. */
+function ownPartOf({ made, left }: Record<'made' | 'left', MadeAccess>, ended: MadeAccess, name: string): MadeAccess {
+  const endedRows = new Set<unknown>([...ended.tokens, ...ended.grants]);
+  return {
+    credentials: [...made.credentials, ...left.credentials].filter(
+      ({ person, credential: { kind, id, label } }) =>
+        kind === 'login-link' && label === name && person.credentials.some(({ parent }) => parent === id),
+    ),
+    tokens: [...made.tokens, ...left.tokens].filter((token) => token.madeBy === name && !endedRows.has(token)),
+    grants: [...made.grants, ...left.grants].filter((grant) => grant.givenBy === name && !endedRows.has(grant)),
+  };
+}
+
+function madeMessageOf(view: PeopleView, { credentials, tokens, grants }: MadeAccess): MessageInitShape<typeof MadeAccessSchema> {
+  return {
+    credentials: credentials.map(({ person, credential }) => credentialMessageOf(view, person, credential)),
+    tokens: tokens.map((token) => tokenMessageOf(view.tables, view.rules, token)),
+    grants: grants.map(grantMessageOf),
+  };
+}
