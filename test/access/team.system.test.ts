@@ -69,9 +69,9 @@ test('protect, doctor and each command that takes rights name an approver who ca
   expect(await doctor()).toContain(misspelt);
   expect(await protect('lea,leo')).not.toContain('has a problem');
   expect(await doctor()).toContain('ok environments');
-  await root.run('access grant robot viewer --namespace *');
+  await root.run('access grant robot viewer / --namespace *');
   expect(await doctor(robot)).toContain('Protections need the right');
-  await root.run('access grant robot maintainer --namespace *');
+  await root.run('access grant robot maintainer / --namespace *');
   expect(await doctor(robot)).toContain('ok environments');
 
   const [blocked, withoutGrant] = ['is blocked', 'has no grant to read there'].map(

@@ -135,7 +135,7 @@ test('access apply --prune names a mirror that stops because its owner loses a r
 
 test('access revoke warns that a certificate keeps all rights while access control is not on', async () => {
   const revoke = async (subject: string): Promise<string> => {
-    await root.run(`access grant ${subject} viewer`);
+    await root.run(`access grant ${subject} viewer /`);
     return await root.output(`access revoke ${subject}`);
   };
   expect(await revoke('zoe')).not.toContain('not on');

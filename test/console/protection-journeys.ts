@@ -76,7 +76,7 @@ export function protectionJourneys(stage: Stage): void {
     ]);
 
     await visitor.push('Change the protection of vault/');
-    await stage.admin.protections.put([{ scope: 'vault/', approvers: [leo] }]);
+    await stage.admin.protections.put([{ scope: 'vault/', approvers: [lea, leo] }]);
     await visitor.push('Save protection');
     await visitor.sees('was changed or removed meanwhile');
     await visitor.press('Escape');

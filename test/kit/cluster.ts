@@ -64,6 +64,8 @@ export interface Cluster extends Site {
   readonly restore: (backup: string, ...flags: readonly string[]) => Promise<string>;
 }
 
+const roleWithoutScope = /^(?:viewer|consumer|editor|developer|maintainer)(?=$| -)/;
+
 /** Starts a cluster that ends with the running test, block or file. A failed test shows the last lines of the members' logs. */
 export async function useCluster(options: KitOptions = {}): Promise<Cluster> {
   const { members = 1, spareCount = 0, access = false, tls = access, admin: adminName = 'admin', users = {} } = options;
@@ -87,7 +89,7 @@ export async function useCluster(options: KitOptions = {}): Promise<Cluster> {
   const admin = as(adminName);
   const client = await admin.client();
   const grant = (subject: string, grants: readonly string[]): Promise<void> =>
-    admin.runAll(...grants.map((each) => `access grant ${subject} ${each}`));
+    admin.runAll(...grants.map((each) => `access grant ${subject} ${each.replace(roleWithoutScope, '$& /')}`));
   const addUser = async (name: string, ...grants: readonly string[]): Promise<User> => {
     await home.run(['certs', 'user', name, '--directory', certs]);
     await grant(name, grants);

@@ -63,7 +63,7 @@ describeKubernetes('an external Store at an https:// address', {}, () => {
       `issuer create k8s --preset kubernetes --url https://kubernetes.default.svc --audience env-cli --keys ${keys}`,
       'access grant k8s:shop/default maintainer shop/',
       'access grant service:default/operator auditor',
-      'access grant service:default/operator editor',
+      'access grant service:default/operator editor /',
     );
     await kube.installDefinitions();
     await kube.createNamespace('shop');
@@ -144,7 +144,7 @@ describeKubernetes('an external Store at an https:// address', {}, () => {
   test('while access control is off, the operator delivers with its own token, which needs a grant', async () => {
     await site.cluster.client.access.change([{ setMode: 'off' }]);
     expect((await kube.condition('Environment', 'shop/web', 'Ready=Unknown/AccessDenied')).message).toContain('default/operator');
-    await site.cluster.admin.run('access grant service:default/operator maintainer');
+    await site.cluster.admin.run('access grant service:default/operator maintainer /');
     await delivers('fifth');
   });
 

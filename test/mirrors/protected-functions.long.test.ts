@@ -38,8 +38,8 @@ const released = (): string => serverOf('level-5-5b21c1f');
     const target = `--aws-lambda --account ${aws.account} --region eu-west-1 --restart-interval 0s`;
     await team.root.runAll(
       'delete payments/dev --yes',
-      'access grant robot editor',
-      'access grant leo maintainer',
+      'access grant robot editor /',
+      'access grant leo maintainer /',
       'protect payments/prod --approvers lea,leo --authors dev',
       `mirror create functions ${target} --prefix payments`,
       'mirror wait functions',

@@ -107,14 +107,14 @@ test('under a protection, a rotator is refused before any change, unless it is e
   rotation.env = (await addUser('rotator', 'developer guarded/')).env;
   await admin.run('protect guarded/db --approvers lea --exempt rotator');
   expect(await rotation.failure()).toMatch(/^1 .*guarded\/db-state needs the same protection/);
-  await admin.run('protect guarded/db guarded/db-state --approvers lea');
+  await admin.run('protect guarded/db guarded/db-state --approvers lea --authors dev');
   const before = await revision();
   expect(await rotation.failure()).toMatch(/^1 .*is protected, and the rotator is not exempt/);
   expect([await revision(), rotation.enabled]).toEqual([before, '']);
   await admin.run('protect guarded/db guarded/db-state --approvers lea --exempt rotator');
   await rotation.step();
   await rotation.due();
-  await admin.run('protect guarded/db guarded/db-state --approvers lea');
+  await admin.run('protect guarded/db guarded/db-state --approvers lea --authors dev');
   expect(await rotation.failure('--retire')).toMatch(/^1 .*not exempt/);
   expect(rotation.enabled).toBe('ab');
   await admin.run('protect guarded/db guarded/db-state --self-approval --exempt rotator');

@@ -34,7 +34,7 @@ test('env-cli-run has fewer than 500 lines, and imports only the standard librar
 });
 
 test('env-cli run and env-cli-run have the same list of variables that load code', () => {
-  const table = /= \{\n(.*?)^\};/ms.exec(readFileSync('apps/cli/src/consuming/code-variable-names.ts', 'utf8'))![1]!;
+  const table = /= \{\n(.*?)^\};/ms.exec(readFileSync('libs/editing/src/code-variable-names.ts', 'utf8'))![1]!;
   const names = table.replace(/^ {2}(?:'[^']*'|\w+):|^ *\/\/.*/gm, '').match(/[\w*]+/g);
   expect(
     /`(.*?)`\)/s.exec(readFileSync(join(folder, 'code_variables.go'), 'utf8').split('Fields(')[1]!)![1]!.match(/\S+/g),
@@ -42,9 +42,7 @@ test('env-cli run and env-cli-run have the same list of variables that load code
 });
 
 test('env-cli run and env-cli-run take the same values for harmless', () => {
-  const [, pattern] = /harmlessPattern =\s+\/(.*)\/;/.exec(
-    readFileSync('apps/cli/src/consuming/code-variable-names.ts', 'utf8'),
-  )!;
+  const [, pattern] = /harmlessPattern =\s+\/(.*)\/;/.exec(readFileSync('libs/editing/src/code-variable-names.ts', 'utf8'))!;
   expect(readFileSync(join(folder, 'code_variables.go'), 'utf8')).toContain(`MustCompile(\`${pattern}\`)`);
 });
 

@@ -178,7 +178,7 @@ export function rareCases(): void {
 
   test('a protected environment refuses an apply with the cause, and leaves nothing in the state', async () => {
     const workspace = await machine.workspace('guarded', 'editor');
-    await cli('protect guarded/ --approvers lea');
+    await cli('protect guarded/ --approvers lea --authors dev');
     expect(await workspace.refused(environment('guarded/a'))).toMatch(/PROTECTED.*guarded\/a is protected/);
     await cli('unprotect guarded/ --yes');
     expect(await workspace.apply(environment('guarded/a'))).toContain('1 added');

@@ -1,4 +1,5 @@
 export { type CellRelation, type ComparedRow, compareStages, isEmptyValue } from './comparison.ts';
+export { loadsCode } from './code-variable-names.ts';
 export { canRebase, isConflict, rebased } from './conflict.ts';
 export { type DefinedEnvironment, type DefinedVariable, type PlannedOperation, type Update } from './definition.ts';
 export { deletionOrder } from './deletion-order.ts';

@@ -162,3 +162,4 @@ export type { Redaction } from './redactions/redaction.ts';
 export { movesAmong } from './changes/moves.ts';
 export type { LinkGrant } from './links/link-properties.ts';
 export { refusalOfPersonEdit } from './access/person-rules.ts';
+export { allowsRequests } from './protections/protection-rules.ts';

@@ -112,6 +112,9 @@ describeWhere('tokens, grants and proposals in the console', chromiumMissing, ()
     await visitor.fill('Service', 'ci/build');
     await visitor.sees('present grants of this service: viewer for ci/');
     await visitor.sees('also reaches 1 existing token');
+    await visitor.sees('Choose another service, or accept its grants');
+    await visitor.tick('Give the token these grants too');
+    await visitor.page.getByText('Choose another service').waitFor({ state: 'detached' });
     const developer = await stage.holder('developer', 'ci/');
     await developer.visit('/environments/ci/prod?tab=use');
     expect(await developer.button('New token').getAttribute('title')).toBe('You need the “grant” right for ci/prod.');

@@ -114,7 +114,7 @@ describeWhere('the undo of one author in the console', chromiumMissing, () => {
     const [{ environments, protections }, ci] = [stage.admin, await authorIn('urgent/')];
     await environments.create('urgent/prod', { variables: { POOL: '8', KEY: { value: 'open', secret: false } } });
     const { revision } = await ci.set('urgent/prod', { POOL: '9', KEY: secret('new') });
-    await protections.put([{ scope: 'urgent/prod', approvers: ['alice'] }]);
+    await protections.put([{ scope: 'urgent/prod', approvers: ['alice'], authors: ['bob'] }]);
     const visitor = await stage.person('/');
     await openUndo(visitor, 'urgent/prod', revision);
     await changeOf(visitor, 'urgent/prod').waitFor();

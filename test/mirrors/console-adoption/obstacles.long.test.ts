@@ -240,7 +240,7 @@ async function repeat(visitor: Visitor, scope: string): Promise<void> {
     test('a maintainer learns each missing right, and leaves a protected environment out', async () => {
       const folder = `${scene.name}/`;
       await scene.seed('dev/PORT', 'prod/PORT');
-      await scene.cli(`protect ${folder}prod --approvers alice`);
+      await scene.cli(`protect ${folder}prod --approvers alice --authors bob`);
       const viewer = await stage.holder('viewer', folder);
       await viewer.visit('/mirrors');
       expect(await viewer.button('Adopt a store').getAttribute('title')).toBe('You need the “mirror” right.');

@@ -8,6 +8,6 @@ const cli = new OperatedRegions(regions);
 afterAll(() => regions.close());
 
 test.each(['revoke bob', 'revoke bob --and-made --yes', 'block bob'])('access %s names the other regions', async (words) => {
-  await cli.run('eu', 'access grant bob viewer');
+  await cli.run('eu', 'access grant bob viewer /');
   expect(await cli.run('eu', `access ${words}`)).toContain('If bob also has access in us, repeat the command there.');
 });

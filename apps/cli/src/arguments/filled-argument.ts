@@ -7,3 +7,8 @@ import { usageError } from '../errors/cli-error.ts';
 export function requireFilled(name: string, text: string | false | undefined, next: string): void {
   if (typeof text === 'string' && text.trim() === '') throw usageError(`${name} is empty. ${next}`);
 }
+
+/** `/` names the whole namespace on purpose. The API has an empty string for it. */
+export function namesOfScope(scope: string): string {
+  return scope === '/' ? '' : scope;
+}

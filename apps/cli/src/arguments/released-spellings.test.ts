@@ -31,7 +31,7 @@ test('each hidden option is another spelling of a visible one', () => {
 });
 
 test.each([
-  ['grant bob viewer --why x', 'access grant bob viewer --reason x', { reason: 'x' }],
+  ['grant bob viewer / --why x', 'access grant bob viewer / --reason x', { reason: 'x' }],
   ['unblock bob --why=x', 'access unblock bob --reason x', { reason: 'x' }],
   ['get a --token t', 'get a --consistency-token t', { token: 't' }],
   ['certs user bob --days 90', 'certs user bob --for 90d', { days: 90 }],

@@ -1,8 +1,8 @@
+import { loadsCode } from '@env-cli/editing';
 import type { RevealedVariable } from '@env-cli/formats';
 import { shellWord } from '@env-cli/support';
 
 import { CliError, refusedError } from '../errors/cli-error.ts';
-import { loadsCode } from './code-variable-names.ts';
 import type { CodeVariableFlags } from './code-variable-options.ts';
 
 /** The options, and their names for messages. */

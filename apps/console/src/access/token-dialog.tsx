@@ -13,7 +13,7 @@ import { isFolder, namespace } from '../base/place.ts';
 import { counted } from '../base/wording.ts';
 import { Button } from '../controls/button.tsx';
 import { Dialog, openDialog } from '../controls/dialog.tsx';
-import { type FormFields, Input, Select } from '../controls/fields.tsx';
+import { Checkbox, type FormFields, Input, Select } from '../controls/fields.tsx';
 import { NameInput } from '../controls/name-input.tsx';
 import { Callout } from '../controls/states.tsx';
 import { CertificateWarning, CreatedToken } from './created-token.tsx';
@@ -61,6 +61,8 @@ function TokenDialog({ proposed }: { readonly proposed: string }): ReactNode {
   const known = useKnownGrants();
   const present = known?.filter((grant) => appliesTo(grant, subject));
   const others = present?.filter((grant) => !isWanted(grant)) ?? [];
+  const [acceptedSubject, setAcceptedSubject] = useState('');
+  const isWider = role !== '' && others.length > 0;
   const { data: tokens = [] } = useQuery({
     queryKey: ['access', 'tokens', service],
     queryFn: async () => (await api.access.tokens({ namespace, service })).tokens,
@@ -96,7 +98,12 @@ function TokenDialog({ proposed }: { readonly proposed: string }): ReactNode {
     openDialog(<CreatedToken connection={{ ...connection, token }} subject={subject} role={role} scope={scope} />);
   };
   return (
-    <Dialog title={proposed === '' ? 'New token' : `New token for ${proposed}`} action="Create" onSubmit={submit}>
+    <Dialog
+      title={proposed === '' ? 'New token' : `New token for ${proposed}`}
+      action="Create"
+      blocked={isWider && acceptedSubject !== subject ? 'Choose another service, or accept its grants.' : null}
+      onSubmit={submit}
+    >
       <CertificateWarning />
       {proposed === '' && (
         <NameInput
@@ -126,6 +133,13 @@ function TokenDialog({ proposed }: { readonly proposed: string }): ReactNode {
           The token gets the present grants of this service:{' '}
           {others.map((grant) => `${grant.role} for ${scopeOf(grant)}`).join(', ')}.
         </Callout>
+      )}
+      {isWider && (
+        <Checkbox
+          label="Give the token these grants too"
+          checked={acceptedSubject === subject}
+          onChange={({ target }) => setAcceptedSubject(target.checked ? subject : '')}
+        />
       )}
       {role !== '' && tokens.length > 0 && present?.some(isWanted) === false && (
         <Callout tone="warn">The role also reaches {counted(tokens.length, 'existing token')} of this service.</Callout>

@@ -70,7 +70,7 @@ export interface Grant extends Required<NewGrant> {
 
 /** A change of the access rules. */
 export type AccessEdit =
-  /** Adds a grant, or replaces the one with the same subject, role and scope. */
+  /** Adds a grant. One with the same subject, role and scope keeps a later end and its targets, unless the change has a `version`. */
   | { readonly give: NewGrant }
   /** Removes a grant. Changes nothing if there is none. */
   | { readonly revoke: GrantKey }

@@ -68,6 +68,12 @@ export function refusalOfProtection(protection: Protection, field: string, limit
   );
 }
 
+/** Whether a request of any author can get its approvals. An approver cannot approve its own, and an unlisted author needs one more. */
+export function allowsRequests({ isSelfApproved, approvals, approvers, authors, pipelines = [] }: Protection): boolean {
+  const hasOtherAuthor = [...authors, ...pipelines].some((name) => !approvers.includes(name));
+  return isSelfApproved || approvers.some(isGroup) || approvers.length >= approvals + Number(!hasOtherAuthor);
+}
+
 export function isGroup(subject: string): boolean {
   return subject.startsWith('group:');
 }

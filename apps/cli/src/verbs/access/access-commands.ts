@@ -12,7 +12,7 @@ import { rights, roles } from './roles.ts';
 import type { ScopeFlags } from './scope.ts';
 
 const subjectText = 'who gets the rights: the name in a certificate, or one of the forms below';
-const scopeText = 'environments: payments/prod for one, payments/ for all below it (default: all of the namespace)';
+const scopeText = 'environments: payments/prod for one, payments/ for all below it, / for all of the namespace';
 
 const extendTokensText = 'allow a grant to a service even if a token of the service was created by a user without these rights';
 
@@ -92,7 +92,7 @@ function addGrantVerb(parent: Command, state: ProgramState, options: CommandOpti
       'env-cli access grant alice admin',
       'env-cli access grant bob editor payments/ -n prod',
       "env-cli access grant carol consumer payments/prod --for 2h --reason 'incident 4711'",
-      "env-cli access grant 'service:prod/*' viewer --all-namespaces",
+      "env-cli access grant 'service:prod/*' viewer / --all-namespaces",
     ],
     `${subjectsNote}
 

@@ -68,7 +68,7 @@ const changes = (): readonly unknown[] =>
 describe('the scope of a grant', () => {
   const cases = [
     // arguments                                        scope in the request
-    ['grant bob viewer', { namespace: 'default' }],
+    ['grant bob viewer /', { namespace: 'default' }],
     ['grant bob viewer payments/ -n prod', { namespace: 'prod', environments: 'payments/' }],
     ['grant bob viewer payments/ --all-namespaces', { namespace: '*', environments: 'payments/' }],
     ['grant bob operator', { namespace: '*' }],
@@ -81,10 +81,10 @@ describe('the scope of a grant', () => {
   test.each([
     ['grant bob admin payments/', 'the role admin applies to the whole cluster'],
     ['grant bob backup -n prod', 'the role backup applies to the whole cluster'],
-    ['grant bob viewer -n prod --all-namespaces', '--all-namespaces cannot be used with --namespace'],
+    ['grant bob viewer / -n prod --all-namespaces', '--all-namespaces cannot be used with --namespace'],
     ['can-i operate payments/', 'the right operate applies to the whole cluster'],
     ['grant bob editr', 'Allowed choices are viewer, consumer, editor'],
-    ['grant bob viewer --target aws/', '--target requires the role maintainer'],
+    ['grant bob viewer / --target aws/', '--target requires the role maintainer'],
     ['revoke bob -n prod', 'name the role too'],
     ['block group:corp/shop', 'not a group or a pattern'],
     ['access remove corp:*', 'not a group or a pattern'],
@@ -205,7 +205,7 @@ describe('grant', () => {
   });
 
   test.each([
-    ['grant alcie viewer', [editor, { ...editor, subject: 'alcie' }], "If you meant alice, run 'env-cli access revoke alcie'."],
+    ['grant alcie viewer /', [editor, { ...editor, subject: 'alcie' }], "If you meant alice, run 'env-cli access revoke alcie'."],
     ['grant bob viewer payments', [], "To include them, run 'env-cli access grant bob viewer payments/'."],
     ['grant bob viewer shop/', [], 'Namespace default has no environment below shop/ yet.'],
   ])('"%s" succeeds with a hint at a probable typing error', async (line, grants, hint) => {
@@ -493,7 +493,7 @@ test.each([
   expect(similarWord(word, ['bob', 'alice', 'cd'])).toBe(meant);
 });
 
-test.each(['can-i read app --as $', 'access grant $ viewer', 'access block $', 'access remove $ --yes', 'access status $'])(
+test.each(['can-i read app --as $', 'access grant $ viewer /', 'access block $', 'access remove $ --yes', 'access status $'])(
   '%s neither sends nor prints a token or a connection',
   async (line) => {
     const token = `envcli_${'z'.repeat(60)}`;

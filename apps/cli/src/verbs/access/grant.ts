@@ -28,7 +28,10 @@ export async function grant(
 ): Promise<void> {
   const { for: durationMs, reason = '', target: targets = [], extendTokens = false } = flags;
   requireNoToken(subject);
-  requireFilled('the scope', scope, 'To grant the role for all environments of the namespace, omit the scope');
+  const next = 'Name an environment, a folder that ends in /, or / for all environments of the namespace';
+  // An unset variable without quotes gives no argument.
+  if (scope === undefined && !isClusterRole(role)) throw usageError(`the scope is missing. ${next}`);
+  requireFilled('the scope', scope, next);
   if (targets.length > 0 && role !== 'maintainer') throw usageError('--target requires the role maintainer');
   const given: NewGrant = {
     subject: storedSubject(subject),
@@ -47,7 +50,9 @@ export async function grant(
   if (await printAsData(invocation, response)) return;
   await printMessage(
     invocation.io,
-    `${oneLine(subject)} ${response.changed ? 'now has' : 'already had'} the role ${formatGrant(given)}.`,
+    response.changed
+      ? `${oneLine(subject)} now has the role ${formatGrant(given)}.`
+      : `${oneLine(subject)} already had the role ${formatGrant({ ...given, expireTime: null })}${durationMs === undefined ? '' : ', for at least that time. To shorten it, revoke it first'}.`,
   );
   for (const note of notes) await printMessage(invocation.io, note);
 }

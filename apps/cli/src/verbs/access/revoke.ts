@@ -43,7 +43,7 @@ export async function revoke(invocation: Invocation, selection: Selection, flags
   const { role, scope } = selection;
   const subject = storedSubject(selection.subject);
   requireFilled('the subject', subject, 'Name the user, the service or the group whose grants you want to revoke');
-  requireFilled('the scope', scope, 'To revoke the grant for all environments of the namespace, omit the scope');
+  requireFilled('the scope', scope, 'To revoke the grant for all environments of the namespace, write /');
   const isForCluster = role !== undefined && isClusterRole(role);
   const place = scopeOf(invocation, scope, flags, { what: `the role ${role}`, isForCluster });
   const isLimited = flags.allNamespaces === true || invocation.settings.origins.namespace.kind === 'flag';

@@ -1,6 +1,7 @@
 import type { Grant, GrantKey, Role } from '@env-cli/client';
 import { shellWord } from '@env-cli/support';
 
+import { namesOfScope } from '../../arguments/filled-argument.ts';
 import { usageError } from '../../errors/cli-error.ts';
 import type { Invocation } from '../../invocation.ts';
 import { cell, type Column } from '../../output/table.ts';
@@ -25,7 +26,8 @@ export function scopeOf(
 ): Scope {
   const hasNamespaceFlag = settings.origins.namespace.kind === 'flag';
   if (allNamespaces && hasNamespaceFlag) throw usageError('--all-namespaces cannot be used with --namespace');
-  if (!isForCluster) return { namespace: allNamespaces ? everyNamespace : settings.namespace, environments: environments ?? '' };
+  if (!isForCluster)
+    return { namespace: allNamespaces ? everyNamespace : settings.namespace, environments: namesOfScope(environments ?? '') };
   if (environments !== undefined || hasNamespaceFlag)
     throw usageError(`${what} applies to the whole cluster. Omit the environments and --namespace`);
   return { namespace: everyNamespace, environments: '' };
@@ -61,5 +63,5 @@ export function grantCells({ role, namespace, environments, targets, expireTime 
 export function scopeArguments({ role, namespace, environments }: GrantKey): string {
   if (isClusterRole(role)) return '';
   const where = namespace === everyNamespace ? ' --all-namespaces' : namespace === 'default' ? '' : ` -n ${shellWord(namespace)}`;
-  return `${environments === '' ? '' : ` ${shellWord(environments)}`}${where}`;
+  return ` ${shellWord(environments || '/')}${where}`;
 }

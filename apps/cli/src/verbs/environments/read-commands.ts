@@ -6,6 +6,7 @@ import { addCodeVariableOptions } from '../../consuming/code-variable-options.ts
 import { usageError } from '../../errors/cli-error.ts';
 import { dotAdvice } from '../../errors/name-advice.ts';
 import { loadApply, loadExport, type ManifestFlags } from '../../programs/manifests/index.ts';
+import { namesOfScope } from '../../arguments/filled-argument.ts';
 import { setAction, type ProgramState } from '../../verb-action.ts';
 import { fileOption } from '../manifests/manifest-commands.ts';
 import type { ExportFlags } from './export.ts';
@@ -53,7 +54,8 @@ export function addListVerb(program: Command, state: ProgramState): void {
   setAction<ListFlags>(
     list,
     state,
-    async (invocation, { optional }, flags) => (await import('./list.ts')).list(invocation, optional(0) ?? '', flags),
+    async (invocation, { optional }, flags) =>
+      (await import('./list.ts')).list(invocation, namesOfScope(optional(0) ?? ''), flags),
     { paged: true },
   );
 }

@@ -153,6 +153,7 @@ function addTokenVerbs(token: Command, state: ProgramState): void {
       'also grant the role consumer for an environment, or a folder that ends in /; can be repeated',
       repeatedArgument,
     )
+    .option('--with-grants', 'with --read: accept that the token also has the other grants of the service')
     .option('--extend-tokens', 'allow that --read reaches tokens of the service whose creators lack this right')
     .option('--for <duration>', 'time until the token ends, at most 365d (default: 30d)', durationArgument)
     .option('--reason <text>', 'reason that lists of tokens show')

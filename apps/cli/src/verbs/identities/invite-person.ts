@@ -2,6 +2,7 @@ import { EnvCliError, type NewGrant, parseAddresses } from '@env-cli/client';
 import { formatLoginLink, loginLinkAdvice, parseLoginLink } from '@env-cli/support';
 
 import { confirm, hasUser } from '../../arguments/confirm.ts';
+import { namesOfScope } from '../../arguments/filled-argument.ts';
 import { requireNoToken } from '../../arguments/misplaced-token.ts';
 import { usageError } from '../../errors/cli-error.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
@@ -84,15 +85,17 @@ function withOwnWay(url: string, own: { readonly endpoint: string; readonly ca: 
   return isSameWay ? formatLoginLink({ ...link, ...own }) : url;
 }
 
-/** `ROLE:SCOPE`, or `ROLE` for the whole namespace or cluster. */
+/** `ROLE:SCOPE`, or `ROLE` for a role of the whole cluster. */
 function grantIn(text: string, namespace: string): Omit<NewGrant, 'subject'> {
   const [, name, environments] = /^([^:]*)(?::(.*))?$/s.exec(text)!;
   const role = roles.find((known) => known === name);
   if (role === undefined)
     throw usageError(`--grant must be ROLE:SCOPE, such as developer:shop/dev. The roles are ${roles.join(', ')}`);
-  // A variable of the shell can be empty by mistake.
-  if (environments === '') throw usageError(`--grant ${role}: names no environment. For all of the namespace, omit the colon`);
-  if (!isClusterRole(role)) return { role, namespace, environments: environments ?? '' };
+  if (!isClusterRole(role)) {
+    if (!environments)
+      throw usageError(`--grant ${role} names no environment. For all of the namespace, write --grant ${role}:/`);
+    return { role, namespace, environments: namesOfScope(environments) };
+  }
   if (environments !== undefined) throw usageError(`the role ${role} applies to the whole cluster. Write --grant ${role}`);
   return { role, namespace: '*', environments: '' };
 }

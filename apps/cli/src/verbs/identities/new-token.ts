@@ -1,11 +1,12 @@
 import type { Client, Grant, NewGrant } from '@env-cli/client';
 import { durationUnitsMs, formatConnection, shellWord } from '@env-cli/support';
 
-import { requireFilled } from '../../arguments/filled-argument.ts';
+import { namesOfScope, requireFilled } from '../../arguments/filled-argument.ts';
+import { refusedError } from '../../errors/cli-error.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { printData, printMessage } from '../../output/io.ts';
-import { formatTime } from '../../output/text.ts';
+import { formatTime, oneLine } from '../../output/text.ts';
 import { printWarnings } from '../../output/warnings.ts';
 import { scopeHints } from '../access/grant.ts';
 import { formatGrant, scopeArguments } from '../access/scope.ts';
@@ -18,6 +19,7 @@ export interface NewTokenFlags extends TokenFlags, ConnectionFlags {
   readonly for?: number;
   readonly read?: readonly string[];
   readonly extendTokens?: true;
+  readonly withGrants?: true;
 }
 
 /** The default of the members. */
@@ -31,7 +33,7 @@ export async function createToken(invocation: Invocation, service: string, flags
   const consumer = { subject: `service:${namespace}/${service}`, role: 'consumer', namespace } as const;
   const grants = [...new Set(flags.read?.flatMap((each) => each.split(',')))].map((environments): NewGrant => {
     requireFilled('--read', environments, 'Name an environment, or a folder that ends in /');
-    return { ...consumer, environments };
+    return { ...consumer, environments: namesOfScope(environments) };
   });
   const made = await newConnection(invocation, flags);
   if (made?.connection.tls === false) {
@@ -43,6 +45,7 @@ export async function createToken(invocation: Invocation, service: string, flags
   const fields = { service: `'${service}'`, expire_time: '--for' };
   invocation.attempt = { checkCommand: `env-cli token list ${shellWord(service)}`, fields, grants };
   await withClient(invocation, async (client) => {
+    if (grants.length > 0 && !flags.withGrants) await requireNoWiderGrants(client, grants);
     const created = await createWithGrants(invocation, client, { service, grants }, flags);
     if (await printAsData(invocation, created)) return;
     const { id, token, expireTime } = created;
@@ -54,6 +57,31 @@ export async function createToken(invocation: Invocation, service: string, flags
     await printWarnings(io, [...hints, ...use, ...(settings.tls === null ? [withoutTls] : [])]);
   });
   await noteIfCertificateRequired(invocation);
+}
+
+/** The grants that a service has by its name or by a pattern, as far as the user can see them. */
+async function grantsOf({ access }: Client, subject: string): Promise<Grant[]> {
+  const grants: Grant[] = [];
+  for await (const each of access.show())
+    if (each.subject.endsWith('*') ? subject.startsWith(each.subject.slice(0, -1)) : each.subject === subject) grants.push(each);
+  return grants;
+}
+
+/** A token has all grants of its service, so it can have more rights than `--read` says. */
+async function requireNoWiderGrants(client: Client, named: readonly NewGrant[]): Promise<void> {
+  const { subject } = named[0]!;
+  const isNamed = (grant: Grant): boolean =>
+    ['viewer', 'consumer'].includes(grant.role) &&
+    named.some(
+      ({ namespace, environments: scope }) =>
+        namespace === grant.namespace &&
+        (scope === '' || scope.endsWith('/') ? grant.environments.startsWith(scope) : grant.environments === scope),
+    );
+  const wider = (await grantsOf(client, subject)).filter((grant) => !isNamed(grant));
+  if (wider.length > 0)
+    throw refusedError(
+      `the token would also get the other grants of ${oneLine(subject)}: ${wider.map(formatGrant).join(', and ')}. No token was created. Use another service name, or add --with-grants.`,
+    );
 }
 
 /** The token comes first. If its grants fail, no program has seen it, while grants alone could reach other tokens of the service. */
@@ -101,9 +129,7 @@ async function withEnds(access: Client['access'], grants: readonly NewGrant[], t
 
 async function hintsFor(client: Client, consumer: Omit<NewGrant, 'environments'>, given: readonly NewGrant[]): Promise<string[]> {
   const { subject } = consumer;
-  const grants: Grant[] = [];
-  for await (const each of client.access.show())
-    if (each.subject.endsWith('*') ? subject.startsWith(each.subject.slice(0, -1)) : each.subject === subject) grants.push(each);
+  const grants = await grantsOf(client, subject);
   const command = `env-cli access grant ${shellWord(subject)} consumer${scopeArguments({ ...consumer, environments: 'ENVIRONMENT' })}`;
   return [
     grants.length === 0

@@ -3,6 +3,7 @@ import { type Command, Option } from 'commander';
 import { durationArgument } from '../../arguments/argument-parsers.ts';
 import { addExamples } from '../../arguments/command-options.ts';
 import type { NotifyFlags } from '../../programs/notifier/index.ts';
+import { namesOfScope } from '../../arguments/filled-argument.ts';
 import { setAction, type ProgramState } from '../../verb-action.ts';
 
 export function addNotifyVerb(program: Command, state: ProgramState): void {
@@ -30,6 +31,6 @@ export function addNotifyVerb(program: Command, state: ProgramState): void {
 Messages contain names, principals and reasons, but no values. See docs/notifications.md.`,
   );
   setAction<NotifyFlags>(notify, state, async (invocation, { optional }, flags) => {
-    await (await import('../../programs/notifier/index.ts')).notify(invocation, optional(0) ?? '', flags);
+    await (await import('../../programs/notifier/index.ts')).notify(invocation, namesOfScope(optional(0) ?? ''), flags);
   });
 }

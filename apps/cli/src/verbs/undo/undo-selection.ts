@@ -16,7 +16,13 @@ export interface UndoFlags extends WriteFlags {
 export function undoOptionsOf(scopes: readonly string[], { since, until, revisions, except = [] }: UndoFlags): UndoOptions {
   if (since === undefined && revisions === undefined)
     throw usageError('the period is missing. Add --since, such as --since 2h, or --revisions');
-  return { scopes, excluded: except, ...(since && { since }), ...(until && { until }), ...revisions };
+  return {
+    scopes: scopes.includes('/') ? [] : scopes,
+    excluded: except,
+    ...(since && { since }),
+    ...(until && { until }),
+    ...revisions,
+  };
 }
 
 /** A command that runs this plan. It names revisions, because a period such as `--since 2h` moves. */

@@ -1,4 +1,5 @@
 import type { Verb } from '@env-cli/access';
+import { loadsCode } from '@env-cli/editing';
 import { defaultLimits } from '@env-cli/environments';
 import {
   type BatchGetRequest,
@@ -6,13 +7,14 @@ import {
   type Operation,
   type PreviewRequest,
   type ReadOptions,
+  type VariableUpdate,
   View,
   type WriteRequest,
 } from '@env-cli/wire';
 
 import { invalid, Refused } from '../errors/refusal.ts';
 import { batchNamesMax } from '../requests/list-limits.ts';
-import { environmentName, namespaceOf, writtenName } from '../requests/requested-names.ts';
+import { environmentName, namespaceOf, variableName, writtenName } from '../requests/requested-names.ts';
 import { updatesOf } from '../requests/variable-inputs.ts';
 import { type Demand, forOne } from './demand.ts';
 import type { ChangedLabels, MirrorSelections } from './mirror-selections.ts';
@@ -75,6 +77,12 @@ export function demandsOfWrite(request: WriteRequest, mirrors: MirrorSelections)
       });
     const selects = mirrors.selectsBy({ namespace, name: environment }, changedLabelsOf(operation));
     if (selects || readsKeptValue(operation) || movesValues(operation)) demands.push(forOne('reveal', namespace, environment));
+    const loader = updatesOf(operation).find(setsCode);
+    if (loader !== undefined)
+      demands.push({
+        ...forOne('reveal', namespace, environment),
+        neededFor: `a value of ${variableName(loader.name, `operations[${at}].variables`)}, which can make a program load code and hand over its secrets`,
+      });
   }
   for (const [at, { environment, demand }] of conditions.entries()) {
     const verb = demand.case !== 'variable' ? 'list' : demand.value.demand.case === 'value' ? 'reveal' : 'read';
@@ -106,6 +114,11 @@ export function demandsOfPreview(request: PreviewRequest, mirrors: MirrorSelecti
 /** Whether an operation shows something about a value that it keeps: it removes the mark as a secret, or it tests a type. */
 function readsKeptValue(operation: Operation): boolean {
   return updatesOf(operation).some(({ keepValue, secret, type }) => keepValue && (secret === false || type !== undefined));
+}
+
+/** A sealed value and one from the history are unknown here, so only their names count. */
+function setsCode({ name, value, keepValue, sealed, fromRevision }: VariableUpdate): boolean {
+  return !keepValue && loadsCode(name, sealed === undefined && fromRevision === undefined ? value : null);
 }
 
 /** Links let a caller move a secret into a URL, into another environment, or under a rule that tests it. */

@@ -32,6 +32,7 @@ import { Writes } from '../../calls/writes/writes.ts';
 import { MEMBER, type Member } from '../../member/member.ts';
 import { mirrorsStoppedBy } from '../mirrors/mirror-rights.ts';
 import { accessChangeOf } from './access-change.ts';
+import { addedToPresentGrants } from './added-grants.ts';
 import { requireEditRights } from './edit-rights.ts';
 import { editOf, grantMessageOf, modeNumberOf } from './grant-messages.ts';
 import { revealingDependents } from './revealing-dependents.ts';
@@ -140,12 +141,15 @@ export class AccessController {
     const checksTokens = !request.extendTokens && givesToServices(edits);
     let isCounted = false;
     const attempt = async (): Promise<Encoded> => {
-      const { stoppedMirrors, header, checkedVersion } = await this.#read(context, 'strong', (snapshot) => {
+      const { added, stoppedMirrors, header, checkedVersion } = await this.#read(context, 'strong', (snapshot) => {
         if (checksTokens) requireTokensUnextended(snapshot.tables, access.rules, snapshot.rights, edits);
+        // A caller that names a version has seen the present grants, and means to replace them.
+        const effective = version === 0 ? addedToPresentGrants(snapshot.rights.rules, edits, 'edits') : edits;
         return {
-          stoppedMirrors: mirrorsStoppedBy(snapshot, access.rules, edits),
+          added: effective,
+          stoppedMirrors: mirrorsStoppedBy(snapshot, access.rules, effective),
           header: snapshot.header,
-          checkedVersion: checksTokens ? snapshot.progress.accessVersion : 0,
+          checkedVersion: checksTokens || effective !== edits ? snapshot.progress.accessVersion : 0,
         };
       });
       if (request.dryRun) return responseOf(AccessChangeResponseSchema, header, { stoppedMirrors });
@@ -154,7 +158,7 @@ export class AccessController {
       // The tokens that were checked can be older than the version that the caller requires.
       if (checkedVersion !== 0 && version > checkedVersion)
         throw new Refused({ code: 'access-changed', version: checkedVersion, asked: version });
-      const body = accessChangeOf(member, context, edits, version || checkedVersion || null);
+      const body = accessChangeOf(member, context, added, version || checkedVersion || null);
       const metadata = { namespace: defaultNamespace, session: null, reason: request.reason };
       const done = await writes.propose(context, body, metadata, required);
       // The next request of the caller to this member is checked by the new rules.

@@ -1,6 +1,7 @@
 import type { MessageInitShape } from '@bufbuild/protobuf';
 import { timestampFromMs } from '@bufbuild/protobuf/wkt';
 import {
+  allowsRequests,
   hasLevel6Lists,
   isInScope,
   isSchemaHead,
@@ -80,6 +81,15 @@ export class ProtectionsController {
         throw invalid(
           `protections[${at}].scope`,
           'has a protection with names for emergencies or with pipelines, which this call would remove. Use a client of version 0.6.0 or newer, and repeat the names or set clear_lists',
+        );
+      const isUseless = (each: Protection): boolean =>
+        !allowsRequests(each) && each.exempt.length + (each.emergency?.length ?? 0) === 0;
+      // A stored one can be repeated, so that a manifest or a plan still converges.
+      const useless = put.findIndex((each) => isUseless(each) && JSON.stringify(each) !== JSON.stringify(presentOf(each)));
+      if (useless >= 0)
+        throw invalid(
+          `protections[${useless}].approvers`,
+          'cannot approve any request: an approver cannot approve an own one, and an unlisted author needs one more approval. Name the authors, or one more approver',
         );
       return put.some((each) => ![undefined, JSON.stringify(each)].includes(JSON.stringify(presentOf(each))));
     });

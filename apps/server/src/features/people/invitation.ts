@@ -4,6 +4,7 @@ import { createServiceToken, secretHashOf } from '@env-cli/identity';
 import type { ReadTables } from '@env-cli/keyspace';
 
 import { invalid, Refused } from '../../calls/errors/refusal.ts';
+import { addedToPresentGrants } from '../access/added-grants.ts';
 import { scopeText } from '../access/edit-rights.ts';
 
 const grantsShownMax = 4;
@@ -53,7 +54,11 @@ export function planInvitation(
     ...(unblocks
       ? [{ kind: 'limit-identity', limit: { principal: name, blocked: false, issuedAfterMs: limit.issuedAfterMs } } as const]
       : []),
-    ...grants.map((grant) => ({ kind: 'give', grant }) as const),
+    ...addedToPresentGrants(
+      rules,
+      grants.map((grant) => ({ kind: 'give', grant })),
+      'grants',
+    ),
     { ...link, name, startsTerm: true, allowsCertificate, resets: reset },
   ];
   const hasGrants = rulesAfter(rules, edits).rightsOf({ principal: name, groups: [] }, Date.now()).grants.length > 0;

@@ -48,6 +48,7 @@ const namePattern = new RegExp(`^(${Object.values(namesByReader).join('|').repla
 const harmlessPattern =
   /^(?:ENV=[\w-]*|BROWSER=none|NODE_OPTIONS=(?: *--max[-_](?:old|semi)[-_]space[-_]size=\d+)* *|\w*(?:JAVA|JVM|MAVEN|GRADLE)\w*_OPT(?:ION)?S=(?: *-X(?:mx|ms|ss)\d+[kmgKMG]?)* *)$/;
 
-export function loadsCode(name: string, value: string): boolean {
-  return namePattern.test(name) && !harmlessPattern.test(`${name.toUpperCase()}=${value}`);
+/** `value` is null if it is unknown. */
+export function loadsCode(name: string, value: string | null): boolean {
+  return namePattern.test(name) && (value === null || !harmlessPattern.test(`${name.toUpperCase()}=${value}`));
 }
