@@ -53,22 +53,11 @@ const readFor = (event_name: string): Promise<string> => {
   return cli('get payments/prod', envOf('github'));
 };
 
-test("doctor's command ends the access of jobs for forks at a stored issuer, and keeps its other settings", async () => {
-  const own = `--audience env-cli --audience other --require repository_owner_id=1234,99 --keys ${folder}/keys.json`;
-  const create = `issuer create github --preset github ${own} --token-age-max 20m --issuer-ca ${pem('ca')}`;
-  await admin.run(create);
-  const { issuers } = await client.identities.issuers();
-  expect(await issuerFindings()).toEqual([]);
-
+test('an issuer with the templates of 0.7.0 gives a job for a fork no principal of production', async () => {
+  const create = `issuer create github --preset github --audience env-cli --require repository_owner_id=1234 --keys ${folder}/keys.json`;
   await admin.run(`${create} --subject {repository_id}/environment/{environment} --subject {repository_id}/ref/{ref}`);
-  expect(await readFor('pull_request_target')).toMatch(/^0: /);
-  const findings = await issuerFindings();
-  expect(findings).toMatchObject([{ id: 'issuer-admits-forks', state: 'warning' }]);
-  expect(await runProposal(findings[0]!.next)).toMatch(/^0: /);
-
   expect(await readFor('pull_request_target')).toMatch(/^1: .*github:pull_request_target\/5678\/environment\/production/);
   expect(await readFor('push')).toMatch(/^0: /);
-  expect((await client.identities.issuers()).issuers).toEqual(issuers);
   expect(await issuerFindings()).toEqual([]);
 });
 

@@ -1,4 +1,5 @@
 import type { IssuerSettings } from './issuer.ts';
+import { claimsOfTemplate } from './subject.ts';
 
 /** The settings that all tokens of a platform have in common. */
 export interface IssuerPreset extends Pick<IssuerSettings, 'algorithms' | 'subjects' | 'tokenAgeMaxS'> {
@@ -23,7 +24,7 @@ interface CiSystem {
   readonly ownEvents: readonly string[];
 }
 
-export const ciSystems = {
+const ciSystems = {
   /**
    * `pull_request_target`, `workflow_run`, `issue_comment` and others have the default branch in `ref`, also for a fork.
    * https://docs.github.com/en/actions/reference/workflows-and-actions/events-that-trigger-workflows
@@ -47,8 +48,28 @@ export const ciSystems = {
 } as const satisfies Readonly<Record<string, CiSystem>>;
 
 /** Adds templates for all other events. The event comes first, so that a grant for `ISSUER:REPOSITORY/*` does not include them. */
-export function withEventSubjects({ subjects, eventClaim, ownEvents }: CiSystem): readonly string[] {
+function withEventSubjects({ subjects, eventClaim, ownEvents }: CiSystem): readonly string[] {
   return [...subjects.map((template) => `{${eventClaim}!=${ownEvents.join(',')}}/${template}`), ...subjects];
+}
+
+/** The templates by which members name a token. The issuer of a CI system gets the rule for events, unless it has one of its own. */
+export function effectiveSubjects({
+  url,
+  subjects,
+  requiredClaims,
+  clientId,
+}: Pick<IssuerSettings, 'url' | 'subjects' | 'requiredClaims' | 'clientId'>): readonly string[] {
+  // Only its templates show that an issuer at an own address is such a system.
+  const system: CiSystem | undefined = Object.values(ciSystems).find(
+    (each) => `${url}/`.startsWith(`${each.url}/`) || each.subjects.some((template) => subjects.includes(template)),
+  );
+  // GitLab is also an issuer for people.
+  if (system === undefined || clientId !== '') return subjects;
+  const { eventClaim, ownEvents } = system;
+  const hasRule =
+    subjects.flatMap(claimsOfTemplate).includes(eventClaim) ||
+    requiredClaims.some(({ claim, values }) => claim === eventClaim && values.every((value) => ownEvents.includes(value)));
+  return hasRule ? subjects : withEventSubjects({ ...system, subjects });
 }
 
 export const issuerPresets = {

@@ -1,6 +1,7 @@
 import { type Claims, claimIn, hasRequiredValue, isUnverified } from './claims.ts';
 import { groupsIn } from './groups.ts';
 import type { IssuerSettings } from './issuer.ts';
+import { effectiveSubjects } from './issuer-presets.ts';
 import { claimsOfTemplate, principalBytesMax, subjectOf } from './subject.ts';
 import type { TokenVerdict } from './token-verdict.ts';
 
@@ -20,7 +21,7 @@ export function verifyClaims(claims: Claims, issuer: IssuerSettings, nowMs: numb
   const missing = requiredClaims.find((required) => !hasRequiredValue(claims, required));
   if (missing !== undefined)
     return rejected(unverifiedIn(claims, [missing.claim]) ?? `the claim ${missing.claim} must be ${missing.values.join(' or ')}`);
-  const subject = subjectOf(claims, subjects);
+  const subject = subjectOf(claims, effectiveSubjects(issuer));
   if (subject === null) {
     const unverified = unverifiedIn(claims, subjects.flatMap(claimsOfTemplate));
     return rejected(unverified ?? `the token has no claims for the subject ${subjects.join(' or ')}`);

@@ -4,7 +4,7 @@ import { ConsulKvTargetSchema, NomadVariablesTargetSchema } from '@env-cli/wire'
 
 import { openConsulTarget, openNomadTarget } from './hashicorp-provider.ts';
 import { consulDefinition, nomadDefinition } from './hashicorp-target.ts';
-import { addressOf, exposesToken, type MemberEnvironment, variablesOf } from './server-access.ts';
+import { addressOf, type MemberEnvironment, tokenExposure, variablesOf } from './server-access.ts';
 import { consulOptions, nomadOptions } from './target-options.ts';
 
 /** The part of a member's configuration that mirrors to Consul and Nomad use. */
@@ -64,13 +64,8 @@ function assertKnown(program: 'consul' | 'nomad', server: string, env: MemberEnv
   }
 }
 
-/** Existing mirrors are exempt, so that an upgrade does not stop their deliveries. The member warns about them at its start. */
+/** An existing mirror can still be changed. Its calls fail with the same remedy. */
 function assertTokenProtected(program: 'consul' | 'nomad', server: string, env: MemberEnvironment): void {
-  const variables = variablesOf(program, server);
-  if (!exposesToken(variables, env) || env[variables.allowUnencrypted] === 'true') return;
-  throw new InvalidTarget(
-    'server',
-    `would get its token without encryption: on all members, start ${variables.address} with https://, ` +
-      `or set ${variables.allowUnencrypted}=true if the network protects the token`,
-  );
+  const exposure = tokenExposure(variablesOf(program, server), env);
+  if (exposure !== null) throw new InvalidTarget('server', exposure);
 }

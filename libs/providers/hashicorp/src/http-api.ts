@@ -2,7 +2,7 @@ import { HttpClient, type HttpError, type HttpResponse, retryAfterMsOf } from '@
 import { TargetDenial, TargetError } from '@env-cli/outbox';
 import { unansweredCall } from '@env-cli/provider-common';
 
-import { addressOf, type MemberEnvironment, type ServerVariables, tlsOf, tokenOf } from './server-access.ts';
+import { addressOf, type MemberEnvironment, type ServerVariables, tlsOf, tokenExposure, tokenOf } from './server-access.ts';
 
 /** A response with a status below 500, except 401, 403 and 429. */
 export interface ApiResponse {
@@ -96,6 +96,8 @@ export class HttpApi {
   /** Reads the token and the certificates for every call, so that new ones need no restart. */
   async #exchange({ method, path, body, doing }: ApiRequest, signal: AbortSignal): Promise<HttpResponse> {
     const { tokenHeader, variables, env } = this.#access;
+    const exposure = tokenExposure(variables, env);
+    if (exposure !== null) throw new TargetError('refused', `the server ${exposure}`);
     const token = tokenOf(variables, env);
     const headers = {
       ...this.#access.headers,

@@ -1,4 +1,3 @@
 export type { HashicorpProviderSettings } from './adapter.ts';
 export { vaultTransit } from './key-service.ts';
 export { consulKv, nomadVariables } from './providers.ts';
-export { unencryptedServers } from './server-access.ts';

@@ -12,7 +12,7 @@ import {
   type ServerName,
 } from '../../../../test/support/hashicorp-servers.ts';
 import { HttpApi } from './http-api.ts';
-import { addressOf, type MemberEnvironment, unencryptedServers, variablesOf } from './server-access.ts';
+import { addressOf, type MemberEnvironment, variablesOf } from './server-access.ts';
 
 test.each<[ServerName, MemberEnvironment, string]>([
   ['consul', { CONSUL_HTTP_ADDR: 'a.test:1' }, 'http://a.test:1'],
@@ -37,19 +37,13 @@ test.each([
   expect(() => addressOf(variablesOf('consul', 'eu'), env)).toThrow(problem);
 });
 
-test('the servers on other machines that get a token without TLS are named', () => {
-  const env = {
-    ...Object.fromEntries(
-      ['CONSUL_HTTP_TOKEN', 'CONSUL_HTTP_TOKEN_EU_1_FILE', 'NOMAD_TOKEN', 'NOMAD_TOKEN_BAD'].map((name) => [name, 'x']),
-    ),
-    CONSUL_HTTP_ADDR: 'a.test',
-    CONSUL_HTTP_SSL: 'true',
-    CONSUL_HTTP_ADDR_EU_1: 'a.test',
-    NOMAD_ADDR: '127.0.0.1:4646',
-    NOMAD_ADDR_OPEN: 'a.test',
-    NOMAD_ADDR_BAD: '/',
-  };
-  expect(unencryptedServers(env)).toEqual(['CONSUL_HTTP_ADDR_EU_1']);
+test.each(['consul', 'nomad'] as const)('no call sends a token of %s to another machine without TLS', async (program) => {
+  const variables = variablesOf(program, '');
+  // The address counts as that of another machine, but a call to it would stay on this one.
+  const env = { [variables.address]: '0.0.0.0:1', [variables.token]: 'x' };
+  const api = new HttpApi({ variables, env, tokenHeader: 'token', indexHeader: '', help: '' });
+  const sent = api.send({ method: 'GET', path: '/', doing: 'reading' }, new AbortController().signal);
+  await expect(sent).rejects.toThrow(`set ${variables.allowUnencrypted}=true`);
 });
 
 const folder = mkdtempSync(join(tmpdir(), 'env-cli-mutual-tls-'));

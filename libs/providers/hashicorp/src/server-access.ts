@@ -18,7 +18,7 @@ export interface ServerVariables {
   readonly certFile: string;
   readonly keyFile: string;
   readonly serverName: string;
-  /** Not a variable of the vendor: allows new mirrors to send the token to another machine without TLS. */
+  /** Not a variable of the vendor: allows mirrors to send the token to another machine without TLS. */
   readonly allowUnencrypted: string;
 }
 
@@ -57,24 +57,12 @@ export function isPrivate(address: string): boolean {
   return address.startsWith('https:') || /^(localhost|127\.[\d.]+|\[::1\])$/.test(new URL(address).hostname);
 }
 
-/** Whether calls would send a token to another machine without TLS. Throws as {@link addressOf}. */
-export function exposesToken(variables: ServerVariables, env: MemberEnvironment): boolean {
-  return Boolean(env[variables.token] || env[`${variables.token}_FILE`]) && !isPrivate(addressOf(variables, env));
-}
-
-/** The variables with addresses of other machines to which mirrors would send a token without TLS. */
-export function unencryptedServers(env: MemberEnvironment): string[] {
-  return Object.keys(env).filter((name) => {
-    const [, prefix, server = ''] = /^(CONSUL_HTTP|NOMAD)_ADDR(?:_(.+))?$/.exec(name) ?? [];
-    if (prefix === undefined) return false;
-    const variables = variablesOf(prefix === 'NOMAD' ? 'nomad' : 'consul', server);
-    try {
-      return exposesToken(variables, env);
-    } catch {
-      // A mirror refuses an address that is not valid.
-      return false;
-    }
-  });
+/** The remedy if calls would send a token to another machine without TLS, and otherwise null. Throws as {@link addressOf}. */
+export function tokenExposure(variables: ServerVariables, env: MemberEnvironment): string | null {
+  const { token, address, allowUnencrypted } = variables;
+  if (!(env[token] || env[`${token}_FILE`]) || env[allowUnencrypted] === 'true' || isPrivate(addressOf(variables, env)))
+    return null;
+  return `would get its token without encryption: on all members, start ${address} with https://, or set ${allowUnencrypted}=true if the network protects the token`;
 }
 
 /** `authority` is the address if it has no scheme. The switch also overrides `http://`, as for the command line of Consul. */

@@ -11,7 +11,6 @@ export { targetKinds } from './kinds.ts';
 export { optionsTables, providersIn, withOptionsTables } from './options-table.ts';
 export { mirrorProviders, type MirrorProviders } from './providers.ts';
 export { type ProviderSettings, type RequestedTarget, TargetAdapters } from './target-adapters.ts';
-export { unencryptedServers } from '@env-cli/provider-hashicorp';
 export {
   backupOfMark,
   comparePositions,

@@ -137,21 +137,6 @@ describe('issuer create', () => {
     expect([exitCode, stderr.includes('does not confirm e-mail addresses')]).toEqual([0, isWarned]);
   });
 
-  test.each([
-    ['--preset github', false],
-    ['--preset gitlab', false],
-    ['--preset github --subject {sub}', true],
-    ['--url https://token.actions.githubusercontent.com/acme', true],
-    ['--url https://git.example.com --subject {project_id}/{ref_type}/{ref}', true],
-    ['--preset github --subject {sub} --require event_name=push', false],
-    ['--preset github --subject {sub} --require event_name=push,workflow_run', true],
-    ['--preset github --subject {repository_id}/{event_name}', false],
-    ['--url https://gitlab.com --client-id people', false],
-  ])('an issuer with "%s" gets a warning about jobs for forks: %s', async (words, isWarned) => {
-    const { exitCode, stderr } = await cli(`issuer create ci --audience a ${words}`);
-    expect([exitCode, stderr.includes('env-cli issuer update ci --subject')]).toEqual([0, isWarned]);
-  });
-
   test('below feature level 8, the presets stay usable, and a warning says that earlier members admit forks', async () => {
     member.handlers['Cluster.Status'] = () => ({ featureLevel: 7 });
     expect((await cli('issuer create ci --preset github --audience a')).stderr).toMatch(/^Members before version 0\.8\.0 .*fork/);

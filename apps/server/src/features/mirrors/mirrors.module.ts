@@ -1,4 +1,3 @@
-import { unencryptedServers } from '@env-cli/provider-registry';
 import { Inject, Module, type OnApplicationBootstrap } from '@nestjs/common';
 
 import { LOG, type Log } from '../../base/observability/log.ts';
@@ -57,9 +56,6 @@ export class MirrorsModule implements OnApplicationBootstrap {
   ) {}
 
   onApplicationBootstrap(): void {
-    for (const variable of this.options['cloud.enabled'] ? unencryptedServers(process.env) : []) {
-      this.log.warn({ variable }, 'mirrors send a token to this server without encryption. Use an address with https://');
-    }
     if (this.isBootstrapping) this.#createDefaultMirror();
   }
 
