@@ -26,6 +26,9 @@ test('a grant needs a scope, and / is the whole namespace', async () => {
   expect(await grantsOf('carl')).toEqual([]);
   expect(await admin.output('list / --names')).toContain('shop/prod');
   expect(await admin.output('undo / --by admin --since 1h --dry-run')).toContain('shop/prod');
+  expect(await admin.output('export / --manifest')).toContain('shop/prod');
+  await admin.waitFor('audit search --environment /', 'shop/prod');
+  await admin.spawn('watch --prefix / --from-revision 1').waitFor(/shop\/prod/);
 });
 
 test('a further grant neither shortens an equal one nor removes its targets, but a file of rules does', async () => {
@@ -57,8 +60,14 @@ test('an editor cannot write a variable that loads code, unless its value is har
     },
   );
   await editor.runAll('set shop/prod NODE_OPTIONS=--max-old-space-size=512 ENV=production');
+  const harmless = (await client.environments.get('shop/prod')).environment.modifyRevision;
   await cluster.as('dev').run(line);
+  await editor.run('set shop/prod ENV=test');
+  const planted = (await client.environments.get('shop/prod')).environment.modifyRevision;
   await editor.run('unset shop/prod NODE_OPTIONS');
+  for (const again of [`rollback shop/prod ${planted} --yes`, `undo --by ed --revisions ${planted + 1}- --yes`])
+    expect((await editor.attempt(again)).stderr).toContain('a value of NODE_OPTIONS');
+  await editor.runAll(`undo --by ed --revisions ${planted}-${planted} --yes`, `rollback shop/prod ${harmless} --yes`);
 });
 
 test.each(['--approvers dev', '--approvers dev --authors dev', '--approvers dev,ed --approvals 2'])(

@@ -72,7 +72,10 @@ export class Notifier {
     const { isChat, isProcess } = this.#options;
     const secretFile = writeIn(this.#folder, 'secret.txt', signingSecret);
     const format = isChat ? ['--format=slack'] : ['--format=webhook', `--secret-file=${secretFile}`];
-    const files = [`--url-file=${writeIn(this.#folder, 'hook.txt', this.receiver.url)}`, `--state=${this.stateFile}`];
+    const files = [
+      `--url-file=${writeIn(this.#folder, 'hook.txt', this.receiver.url)}`,
+      ...(flags.some((flag) => flag.startsWith('--state=')) ? [] : [`--state=${this.stateFile}`]),
+    ];
     const words = ['notify', 'payments/', ...format, ...files, '--probe-listen=127.0.0.1:0', ...flags];
     this.#run = isProcess ? this.#user.start([process.execPath, this.program, ...words]) : runHere(this.#user, words);
   }

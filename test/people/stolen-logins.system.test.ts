@@ -57,12 +57,31 @@ test('a reset with --keep-tokens leaves a token its rights for a while, but the 
   await cat.user.run('access grant service:default/shop/ci maintainer shop/');
   const ci = await tokenOf(cat, 'shop/ci');
   expect((await admin.attempt('invite cat --reset --yes')).stderr).toContain('Add --since');
-  expect((await admin.run('invite cat --reset --since 1h --keep-tokens 1h --yes')).stderr).toMatch(/shorten token/);
+  expect((await admin.attempt('invite cat --reset --since 1h')).stderr).toMatch(
+    /delete +token[^]*admin for the whole cluster.*--yes/,
+  );
+  const { stderr } = await admin.run('invite cat --reset --since 1h --keep-tokens 1h --yes');
+  expect(Date.parse(/shorten token .* until (.*?),/.exec(stderr)![1]!)).toBeLessThanOrEqual(Date.now() + 3_600_000);
   expect(await ci.user.output('get shop/prod LEVEL')).toContain('info');
   for (const line of ['token create shop/more --for 10m', 'access grant eve viewer shop/ --for 10m'])
     expect((await ci.user.attempt(line)).stderr).toContain('works only until it is replaced');
   await admin.run('invite cat --reset --since 1h --yes');
-  expect(await standingOf(ci)).toBe('TOKEN_REJECTED');
+  expect([await standingOf(ci), await admin.output('access status')]).toEqual([
+    'TOKEN_REJECTED',
+    expect.not.stringContaining('shop/ci'),
+  ]);
+  const [create, grant] = [/'env-cli token create (.*)'/, /'env-cli (access grant .*)'/].map(
+    (pattern) => pattern.exec(stderr)![1]!,
+  );
+  const replaced = await tokenOf({ user: admin }, create!);
+  await admin.run(grant!);
+  expect(await replaced.user.output('get shop/prod LEVEL')).toContain('info');
+});
+
+test('a reset is refused if it would end the access of its own author', async () => {
+  const colleague = await invitedBy(await join('founder --admin'), 'second --admin');
+  expect((await colleague.user.attempt('invite founder --reset --since 1h --yes')).stderr).toContain('Name a later time');
+  expect(await standingOf(colleague)).toBe('second');
 });
 
 test('a token that a removal has shortened creates no longer one', async () => {

@@ -60,7 +60,7 @@ test("a stolen login link: the person learns of its use, and a reset ends the th
   expect((await team.machine().attempt(['login', url, '--yes'])).stderr).toMatch(
     /already used.*If you did not use it, tell an administrator/,
   );
-  const ann = await joinAs('ann --reset');
+  const ann = await joinAs('ann --reset --yes');
   expect([await thief.page.principal(), await passkeyLogin(thief.key), await standingOf(ann)]).toEqual([
     '401 TOKEN_REJECTED',
     'ended',
@@ -229,7 +229,7 @@ describe('protections', () => {
   test('a person who has become exempt can be invited again, which raises the alarm', async () => {
     await invite('max --grant developer:ops/');
     await admin.runAll('protect ops/ --approvers admin --exempt max', 'cluster alarms --clear protected-person-invited');
-    expect(await outcomeOf(await invite('max --reset'))).toBe('max');
+    expect(await outcomeOf(await invite('max --reset --yes'))).toBe('max');
     expect((await admin.attempt('cluster alarms')).stdout).toContain('protected-person-invited');
   });
 });

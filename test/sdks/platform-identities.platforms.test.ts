@@ -8,7 +8,7 @@ import type { Env } from './driver.ts';
 import { platformScene, resultOf } from './platform-scene.ts';
 import { pythonEnv, sdksMissing } from './tools.ts';
 
-const { admin, client, folder, pem, platforms, envOf } = await platformScene();
+const { admin, client, folder, platforms, envOf } = await platformScene();
 const cli = (words: string, env: Env): Promise<string> => resultOf([...cliCommand, ...words.split(' ')], env);
 
 test.each([

@@ -149,7 +149,7 @@ export function rulesAfter(rules: AccessRules, edits: readonly AccessEdit[]): Ac
   for (const edit of edits) {
     if (edit.kind === 'set-mode') ({ mode } = edit);
     else if (edit.kind === 'revoke') grants.delete(keyOfGrant(edit.grant));
-    else if (edit.kind === 'give')
+    else if (edit.kind === 'give' || edit.kind === 'narrow-grant')
       grants.set(keyOfGrant(edit.grant), { ...edit.grant, givenBy: '', reason: '', givenAtMs: 0, version });
     else if (edit.kind === 'limit-identity')
       limits.set(edit.limit.principal, { ...edit.limit, madeBy: '', reason: '', madeAtMs: 0 });

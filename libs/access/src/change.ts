@@ -12,6 +12,8 @@ export type AccessEdit =
   | { readonly kind: 'set-mode'; readonly mode: AccessMode }
   /** Lets a token end at this time or earlier, and marks it as shortened. Feature level 9. */
   | { readonly kind: 'shorten-token'; readonly id: string; readonly untilMs: number }
+  /** Limits a grant to this end and these targets. It keeps its author and its origin. Feature level 9. */
+  | { readonly kind: 'narrow-grant'; readonly grant: GrantInput }
   | ProofEdit
   | PersonEdit;
 

@@ -9,7 +9,8 @@ import { roles } from './verbs.ts';
 
 /** Kinds in the order of their codes, from 1. Append new kinds, with a new feature level. */
 const ruleKinds = ['give', 'revoke', 'set-mode'] as const;
-const kinds: readonly AccessEdit['kind'][] = [...ruleKinds, ...proofEditKinds, ...personEditKinds, 'shorten-token'];
+const kindsOfLevel9 = ['shorten-token', 'narrow-grant'] as const;
+const kinds: readonly AccessEdit['kind'][] = [...ruleKinds, ...proofEditKinds, ...personEditKinds, ...kindsOfLevel9];
 
 /** Writes the kind (u8), then the fields of that kind. */
 export function writeEdit(writer: ByteWriter, edit: AccessEdit): void {
@@ -18,6 +19,7 @@ export function writeEdit(writer: ByteWriter, edit: AccessEdit): void {
   if (isPersonEdit(edit)) return writePersonEdit(writer, edit);
   switch (edit.kind) {
     case 'give':
+    case 'narrow-grant':
       writeKey(writer, edit.grant);
       writer.varint(edit.grant.untilMs).varint(edit.grant.targets.length);
       for (const target of edit.grant.targets) writer.text(target);
@@ -43,9 +45,10 @@ export function readEdit(reader: ByteReader): AccessEdit {
   if (proofKind !== undefined) return readProofEdit(reader, proofKind);
   const personKind = personEditKinds[code - ruleKinds.length - proofEditKinds.length];
   if (personKind !== undefined) return readPersonEdit(reader, personKind);
-  const kind = kinds[code] as (typeof ruleKinds)[number] | 'shorten-token' | undefined;
+  const kind = kinds[code] as (typeof ruleKinds | typeof kindsOfLevel9)[number] | undefined;
   switch (kind) {
     case 'give':
+    case 'narrow-grant':
       return { kind, grant: readInput(reader) };
     case 'revoke':
       return { kind, grant: readKey(reader) };

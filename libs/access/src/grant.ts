@@ -22,6 +22,12 @@ export interface GrantInput extends GrantKey {
   readonly targets: readonly string[];
 }
 
+/** The end and the targets that a grant had before a later one replaced it. */
+export type EarlierGrant = Pick<GrantInput, 'untilMs' | 'targets'> & WithOrigin;
+
+/** Earlier forms of one grant. The oldest ones stay, so that a thief cannot displace them. */
+export const earlierGrantsMax = 4;
+
 /** A stored grant. Rights only add up; there are no rules that deny. */
 export interface Grant extends GrantInput, WithOrigin {
   /** The principal that gave it, the reason, and the time in milliseconds since 1970. */
@@ -30,6 +36,8 @@ export interface Grant extends GrantInput, WithOrigin {
   readonly givenAtMs: number;
   /** The version of the rules that changed this grant last. */
   readonly version: number;
+  /** The oldest is first. A revocation returns to the last one that no thief has made. Feature level 9. */
+  readonly earlier?: readonly EarlierGrant[];
 }
 
 const format = 1;
@@ -45,7 +53,12 @@ export function encodeGrant(grant: Grant): Uint8Array {
   const writer = new ByteWriter().u8(format).varint(version).varint(untilMs).varint(givenAtMs).text(givenBy).text(reason);
   writer.varint(targets.length);
   for (const target of targets) writer.text(target);
-  if (grant.origin !== undefined) writeOrigin(writer, grant);
+  if (grant.origin === undefined && grant.earlier === undefined) return writer.take();
+  writeOrigin(writer, grant).varint(grant.earlier?.length ?? 0);
+  for (const each of grant.earlier ?? []) {
+    writeOrigin(writer, each).varint(each.untilMs).varint(each.targets.length);
+    for (const target of each.targets) writer.text(target);
+  }
   return writer.take();
 }
 
@@ -69,6 +82,19 @@ export function decodeGrant(key: string, value: Uint8Array): Grant {
   };
   const targets = Array.from({ length: reader.varint() }, () => reader.text());
   const origin = readOrigin(reader);
+  const readEarlier = (): EarlierGrant => ({
+    ...readOrigin(reader),
+    untilMs: reader.varint(),
+    targets: reader.list(() => reader.text()),
+  });
+  const earlier = reader.remaining > 0 ? reader.list(readEarlier) : [];
   reader.end();
-  return { ...row, targets, ...origin };
+  return { ...row, targets, ...origin, ...(earlier.length > 0 && { earlier }) };
+}
+
+/** The grant with no later end and no further targets than `limit`. The same object if it has none. */
+export function narrowed<G extends GrantInput>(grant: G, limit: Pick<GrantInput, 'untilMs' | 'targets'>): G {
+  const untilMs = (limit.untilMs || Infinity) < (grant.untilMs || Infinity) ? limit.untilMs : grant.untilMs;
+  const targets = grant.targets.filter((target) => limit.targets.includes(target));
+  return untilMs === grant.untilMs && targets.length === grant.targets.length ? grant : { ...grant, untilMs, targets };
 }

@@ -46,7 +46,14 @@ export {
   type Moment,
   obstacleOfCredential,
 } from './people/credential-rules.ts';
-export { editsToEndMadeAccess, type MadeAccess, type OwnedCredential, readMadeAccess, type Theft } from './people/made-access.ts';
+export {
+  editsToEndMadeAccess,
+  type EndingAccess,
+  type MadeAccess,
+  type OwnedCredential,
+  readMadeAccess,
+  type Theft,
+} from './people/made-access.ts';
 export type { PersonRefusal } from './people/people-editor.ts';
 export {
   type Login,

@@ -5,7 +5,16 @@ import { type Author, originOfChange } from './author.ts';
 import type { AccessEdit } from './change.ts';
 import { deletedTokensLevel, rowOfDeletedToken } from './deleted-tokens.ts';
 import { accessTimeMs, endKey, isEnded, keptEndsLevel, readEndedKeys, readNextEndMs, type TimedState } from './ends.ts';
-import { decodeGrant, encodeGrant, type Grant, type GrantInput, grantPrefix, keyOfGrant } from './grant.ts';
+import {
+  decodeGrant,
+  earlierGrantsMax,
+  encodeGrant,
+  type Grant,
+  type GrantInput,
+  grantPrefix,
+  keyOfGrant,
+  narrowed,
+} from './grant.ts';
 import { type AccessHead, decodeHead, emptyHead, encodeHead, headKey } from './head.ts';
 import { adminGrantsReserved, grantsMax, readAccessRules, readGrants } from './access-rules.ts';
 import { originOf, originsLevel, type WithOrigin } from './origin.ts';
@@ -193,7 +202,17 @@ export class RuleEditor {
         result.isChanged = true;
         result.removes ||= before !== null && isNarrower(edit.grant, before);
         if (before !== null) this.#remove(rows, keyOfGrant(before));
-        this.#add(rows, edit.grant, author);
+        this.#add(rows, this.#given(edit.grant, before, author));
+        return;
+      }
+      case 'narrow-grant': {
+        const before = this.#grant(rows, keyOfGrant(edit.grant));
+        const after = before && narrowed(before, edit.grant);
+        if (after === null || after === before) return;
+        result.isChanged = true;
+        result.removes = true;
+        this.#remove(rows, keyOfGrant(after));
+        this.#add(rows, { ...after, version: author.version });
         return;
       }
       case 'revoke': {
@@ -306,10 +325,25 @@ export class RuleEditor {
     return value === undefined ? null : decodeGrant(key, value);
   }
 
-  #add(rows: Map<string, Uint8Array | undefined>, grant: GrantInput, author: PlannedAuthor): void {
+  #given(grant: GrantInput, before: Grant | null, author: PlannedAuthor): Grant {
     const { principal: givenBy, reason, version } = author;
+    const earlier = (before === null || author.origin === undefined ? [] : [...(before.earlier ?? []), before])
+      .filter((each) => !isEnded(each, this.#state.entryStampMs))
+      .slice(0, earlierGrantsMax);
+    return {
+      ...grant,
+      givenBy,
+      reason,
+      givenAtMs: accessTimeMs(this.#state),
+      version,
+      ...originOf(author),
+      ...(earlier.length > 0 && { earlier }),
+    };
+  }
+
+  #add(rows: Map<string, Uint8Array | undefined>, grant: Grant): void {
     const key = keyOfGrant(grant);
-    rows.set(key, encodeGrant({ ...grant, givenBy, reason, givenAtMs: accessTimeMs(this.#state), version, ...originOf(author) }));
+    rows.set(key, encodeGrant(grant));
     if (grant.untilMs > 0) {
       rows.set(endKey(grant.untilMs, key), new Uint8Array(1));
       this.#endNextAt(grant.untilMs);

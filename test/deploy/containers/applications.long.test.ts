@@ -93,9 +93,7 @@ describeWhere('applications in Node.js and Python, by docs/containers.md', shopM
     const prepare =
       'export ENV_CLI_CONNECTION=$(cat line) npm_config_prefix=~/npm PATH=~/npm/bin:$PATH; cd job; mkdir ci; cp "$SLIM" ci';
     const variables = { SLIM: await packedFile('slim'), npm_config_offline: 'true' };
-    expect(await engine.sh(`${prepare}\n${examplesOf('Any CI', ['job']).job}`, variables)).toContain(
-      `*** [] ${secret.length}\n`,
-    );
+    expect(await engine.sh(`${prepare}\n${examplesOf('Any CI', ['job']).job}`, variables)).toContain(`*** [] ${secret.length}\n`);
   });
 
   test('an application goes from its .env file through the trial to a container', async () => {

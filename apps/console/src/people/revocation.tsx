@@ -36,8 +36,8 @@ export function usePlannedEnd(what: Partial<Pick<PeopleEndRequest, 'id' | 'perso
     enabled: what !== null,
   });
   if (what === null) return { options: {}, blocked: null, content: null };
-  const made = query.data?.revocation?.made;
-  const lacksSince = sinceTime === '' && rowsOf(made).length > 0;
+  const { made, narrowedGrants = [] } = query.data?.revocation ?? {};
+  const lacksSince = sinceTime === '' && rowsOf(made).length + narrowedGrants.length > 0;
   const content = (
     <>
       {(lacksSince || sinceTime !== '') && (
@@ -88,7 +88,7 @@ function rowsOf(access: Pick<MadeAccess, 'credentials' | 'tokens' | 'grants'> | 
 }
 
 function Effects({ plan: { ended, revocation } }: { readonly plan: PeopleEndResponse }): ReactNode {
-  const { made, left, stoppedMirrors = [] } = revocation ?? {};
+  const { made, left, narrowedGrants = [], stoppedMirrors = [] } = revocation ?? {};
   const credentials = [...ended, ...(made?.credentials ?? [])];
   const [rows, leftRows] = [rowsOf({ tokens: [], grants: [], ...made, credentials }), rowsOf(left)];
   return (
@@ -96,6 +96,12 @@ function Effects({ plan: { ended, revocation } }: { readonly plan: PeopleEndResp
       <ul className="card stack tight" aria-label="What ends">
         {rows.length > 0 ? rows : <li className="muted">Nothing that came from it is still valid.</li>}
       </ul>
+      {narrowedGrants.length > 0 && (
+        <Callout tone="neutral">
+          These grants return to their earlier end and targets:{' '}
+          <strong>{narrowedGrants.map((grant) => `${grant.role} for ${scopeOf(grant)} to ${grant.subject}`).join(', ')}</strong>
+        </Callout>
+      )}
       {leftRows.length > 0 && (
         <Callout tone="neutral">
           <p>These stay. Check them with an administrator.</p>

@@ -84,8 +84,10 @@ export interface MadeAccess {
 export interface RevocationEffects {
   /** What ends. */
   readonly made: MadeAccess;
-  /** What stays and needs a review: the last administrator, what you cannot end, and what was made below feature level 9. */
+  /** What stays and needs a review: the last administrator, what you cannot end, and what may have come from the thief. */
   readonly left: MadeAccess;
+  /** Grants that stay in this narrower form: they are kept for a while, or were only extended since the theft. */
+  readonly narrowedGrants: readonly Grant[];
   /** As `NAMESPACE/NAME`. */
   readonly stoppedMirrors: readonly string[];
 }
@@ -330,6 +332,7 @@ function effectsOf(revocation: PeopleRevocation | undefined): RevocationEffects 
   return {
     made: madeAccessOf(revocation.made!),
     left: madeAccessOf(revocation.left!),
+    narrowedGrants: revocation.narrowedGrants.map(grantOf),
     stoppedMirrors: revocation.stoppedMirrors,
   };
 }

@@ -42,6 +42,7 @@ function refusalOfEdit(edit: AccessEdit, place: string, limits: Limits): Refusal
     case 'shorten-token':
       return refusalOfProofEdit({ kind: 'delete-token', id: edit.id }, place, limits);
     case 'give':
+    case 'narrow-grant':
       return refusalOfGrant(edit.grant, `${place}.grant`, limits) ?? refusalOfTargets(edit.grant, `${place}.grant.targets`);
     case 'revoke':
       return refusalOfGrant(edit.grant, `${place}.grant`, limits);

@@ -122,7 +122,10 @@ export function commandLevel(body: CommandBody): number {
   if (body.kind === 'delete-mirror' && body.release) return adoptionLevel;
   if (body.kind === 'change-regions' && (body.event.kind.endsWith('-reservation') || containsFailover(body.event)))
     return correctionsLevel;
-  if (body.kind === 'change-access' && ('via' in body || body.edits.some(({ kind }) => kind === 'shorten-token')))
+  if (
+    body.kind === 'change-access' &&
+    ('via' in body || body.edits.some(({ kind }) => kind === 'shorten-token' || kind === 'narrow-grant'))
+  )
     return originsLevel;
   if (body.kind === 'change-access' && body.edits.some(isPersonEdit)) return peopleLevel;
   if ('alarm' in body && body.alarm === 'protected-person-invited') return peopleLevel;

@@ -88,7 +88,13 @@ const bodiesOfLevel9: Record<string, CommandBody> = {
   'change-access with a credential': {
     kind: 'change-access',
     version: null,
-    edits: [{ kind: 'shorten-token', id: 'd4', untilMs: 1_800_000_000_000 }],
+    edits: [
+      { kind: 'shorten-token', id: 'd4', untilMs: 1_800_000_000_000 },
+      {
+        kind: 'narrow-grant',
+        grant: { subject: 'bob', role: 'maintainer', namespace: 'a', names: 'b/', untilMs: 300, targets: ['c/'] },
+      },
+    ],
     via: 'b2',
   },
 };
@@ -223,6 +229,7 @@ function rowsWithOrigins(): Record<string, Uint8Array> {
       { kind: 'invite', name: 'bob', id: 'a1', parent: '', secretHash: fill(32, 1), ...invitation },
       { kind: 'create-token', token: { id: 'd4', service: 'a/web', secretHash: fill(32, 2), untilMs: 1_900_000_000_000 } },
       { kind: 'shorten-token', id: 'd4', untilMs: 1_800_000_000_000 },
+      { kind: 'give', grant: { ...grant, untilMs: 1_900_000_000_000 } },
       { kind: 'give', grant },
     ],
   });

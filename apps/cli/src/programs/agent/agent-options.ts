@@ -4,6 +4,7 @@ import type { LiveCacheOptions } from '@env-cli/client';
 import { isLoopbackHost, shownPath } from '@env-cli/support';
 import { randomFileCommand } from '@env-cli/system';
 
+import { namesOfScope } from '../../arguments/filled-argument.ts';
 import { ageMsMaxDefault, type CacheFlags, cacheOptionsOf } from '../../consuming/cache-options.ts';
 import type { CodeVariableFlags } from '../../consuming/code-variable-options.ts';
 import { CliError, refusedError, usageError } from '../../errors/cli-error.ts';
@@ -81,7 +82,7 @@ export function agentOptionsOf(names: readonly string[], flags: AgentFlags): Age
     );
   return {
     environments,
-    prefixes,
+    prefixes: prefixes.map(namesOfScope),
     certificate: certFile === undefined || keyFile === undefined ? null : { certFile, keyFile },
     listen,
     probeListen: probeListen === undefined ? null : parseAddress(probeListen, '--probe-listen'),

@@ -1,6 +1,7 @@
 import { type Client, type Environment, seal } from '@env-cli/client';
 import { writeYaml } from '@env-cli/formats/yaml';
 
+import { namesOfScope } from '../../arguments/filled-argument.ts';
 import { CliError, exitCodes, usageError } from '../../errors/cli-error.ts';
 import { type Invocation, readOptions, withClient } from '../../invocation.ts';
 import { printData, printMessage } from '../../output/io.ts';
@@ -55,7 +56,7 @@ async function selected({ environments }: Client, invocation: Invocation, select
     ];
   }
   const masked: Environment[] = [];
-  for await (const page of environments.list({ ...options, prefix: selection }).pages()) {
+  for await (const page of environments.list({ ...options, prefix: namesOfScope(selection) }).pages()) {
     masked.push(...page.items);
     ({ revision } = page);
   }

@@ -40,7 +40,11 @@ export async function grant(
     targets,
     expireTime: durationMs === undefined ? null : new Date(invocation.io.now().getTime() + durationMs),
   };
-  invocation.attempt = { checkCommand: `env-cli access status ${shellWord(subject)}`, grants: [given] };
+  invocation.attempt = {
+    checkCommand: `env-cli access status ${shellWord(subject)}`,
+    grants: [given],
+    fields: { 'edits[0]': 'the grant' },
+  };
   const { response, notes } = await withClient(invocation, async (client) => {
     const done = await client.access.change([{ give: given }], { reason, extendTokens });
     // The grant is made, so an error in a hint does not matter.

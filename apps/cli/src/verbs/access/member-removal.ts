@@ -12,7 +12,7 @@ export function plannedRemoval({ people }: Client, subject: string): Promise<Ide
 
 export async function isPersonOfCluster({ people }: Client, subject: string): Promise<boolean> {
   try {
-    for await (const _person of people.list(subject)) return true;
+    for await (const { name } of people.list(subject)) return name === subject;
   } catch (error) {
     if (!lacksPeople(error)) throw error;
   }

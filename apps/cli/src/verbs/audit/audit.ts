@@ -1,5 +1,6 @@
 import type { AuditPage, AuditRecord } from '@env-cli/client';
 
+import { namesOfScope } from '../../arguments/filled-argument.ts';
 import { CliError, exitCodes } from '../../errors/cli-error.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
 import { formatDataLine } from '../../output/data-output.ts';
@@ -43,7 +44,7 @@ export async function search(invocation: Invocation, flags: AuditFlags): Promise
     ...(who === undefined ? {} : { principal: who }),
     ...(verb === undefined ? {} : { verb }),
     // A name belongs to a namespace.
-    ...(environment === undefined ? {} : { environment, namespace: invocation.settings.namespace }),
+    ...(environment === undefined ? {} : { environment: namesOfScope(environment), namespace: invocation.settings.namespace }),
     ...(since === undefined ? {} : { since }),
     ...(until === undefined ? {} : { until }),
   };

@@ -1,5 +1,6 @@
 import type { Change, EnvCliError, WatchEvent } from '@env-cli/client';
 
+import { namesOfScope } from '../../arguments/filled-argument.ts';
 import { UpdateNotices } from '../../consuming/update-notices.ts';
 import { withClient, type Invocation } from '../../invocation.ts';
 import { formatDataLine } from '../../output/data-output.ts';
@@ -24,7 +25,7 @@ export async function watch(invocation: Invocation, environment: string | undefi
     let resumeToken = '';
     for (;;) {
       const events = client.environments.watch({
-        ...(environment === undefined ? { prefix: flags.prefix ?? '' } : { name: environment }),
+        ...(environment === undefined ? { prefix: namesOfScope(flags.prefix ?? '') } : { name: environment }),
         selector,
         startRevision,
         resumeToken,

@@ -13,13 +13,7 @@ import { usesUrl } from '../../settings/settings.ts';
 import { isClusterRole, roles } from '../access/roles.ts';
 import { formatGrant } from '../access/scope.ts';
 import type { RevocationFlags } from '../people/revocation-options.ts';
-import {
-  confirmRevocation,
-  endsMadeAccess,
-  revocationFields,
-  revocationLines,
-  stepsAfterRevocation,
-} from '../people/revocation.ts';
+import { printRevocationPlan, revocationFields, revocationLines, stepsAfterRevocation } from '../people/revocation.ts';
 import { trustedCaOf } from './new-connection.ts';
 import { explainEarlierVersion } from '../access/people-level.ts';
 
@@ -53,14 +47,14 @@ export async function invitePerson(invocation: Invocation, name: string, flags: 
   const { header: _header, ...made } = await withClient(invocation, async ({ people }) => {
     const options = { grants, reset, claim, allowCertificate, reason, since, keepTokensMs };
     const plan = reset && !yes ? await people.planReset(name, options).catch(explainEarlierVersion) : null;
-    if (plan !== null && endsMadeAccess(plan)) await confirmRevocation(io, plan, flags);
+    if (plan !== null) await printRevocationPlan(io, plan, flags);
     return await people.invite(name, { ...options, existing: yes }).catch(async (error: unknown) => {
       if (!(error instanceof EnvCliError && error.reason === 'PERSON_EXISTS' && hasUser(io))) return explainEarlierVersion(error);
       await printMessage(
         io,
         oneLine(`${name} already exists, with these rights: ${error.details.metadata['rights'] || 'none'}.`),
       );
-      await confirm(io, `Create a login link for this person?`);
+      await confirm(io, `${reset ? 'Reset this person, and create a login link' : 'Create a login link for this person'}?`);
       return await people.invite(name, { ...options, existing: true });
     });
   });
@@ -71,7 +65,7 @@ export async function invitePerson(invocation: Invocation, name: string, flags: 
     `This login link works once, until ${formatTime(made.expireTime)}. ${loginLinkAdvice(url, name)}`,
     ...grants.map((grant) => `${name} has the role ${formatGrant(grant)}.`),
     ...made.notes,
-    ...(reset
+    ...(reset && !made.created
       ? [...revocationLines({ ended: [], effects: made.effects }, flags), ...stepsAfterRevocation(made.effects, name)]
       : []),
   ];

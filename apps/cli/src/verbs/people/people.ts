@@ -1,6 +1,6 @@
 import type { Client, Person } from '@env-cli/client';
 
-import { isConfirmed } from '../../arguments/confirm.ts';
+import { confirm, isConfirmed } from '../../arguments/confirm.ts';
 import { requireNoToken } from '../../arguments/misplaced-token.ts';
 import { CliError, exitCodes, usageError } from '../../errors/cli-error.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
@@ -12,7 +12,7 @@ import { formatCredential } from '../access/credential-text.ts';
 import { formatGrant } from '../access/scope.ts';
 import { explainEarlierVersion } from '../access/people-level.ts';
 import type { RevocationFlags } from './revocation-options.ts';
-import { confirmRevocation, endsMadeAccess, revocationFields, revocationLines, stepsAfterRevocation } from './revocation.ts';
+import { endsMadeAccess, printRevocationPlan, revocationFields, revocationLines, stepsAfterRevocation } from './revocation.ts';
 
 const peopleColumns: readonly Column[] = [
   { title: 'NAME' },
@@ -130,7 +130,11 @@ export async function revokeCredential(invocation: Invocation, given: string, fl
   const result = await withClient(invocation, async ({ people }) => {
     const revoke = (dryRun: boolean) => people.revoke(id, { since, keepTokensMs, dryRun }).catch(explainEarlierVersion);
     const plan = isConfirmed(flags) || isDryRun ? null : await revoke(true);
-    if (plan !== null && (plan.ended.length > 1 || endsMadeAccess(plan))) await confirmRevocation(io, plan, flags);
+    if (plan !== null && (plan.ended.length > 1 || endsMadeAccess(plan))) {
+      await printRevocationPlan(io, plan, flags);
+      // Otherwise the member refuses the revocation, and names --since.
+      if (since !== undefined || !endsMadeAccess(plan)) await confirm(io, 'Continue?');
+    }
     return await revoke(isDryRun);
   });
   if (result === null) throw unknownId();
@@ -139,5 +143,5 @@ export async function revokeCredential(invocation: Invocation, given: string, fl
   await printData(io, lines.map((line) => `${line}\n`).join(''));
   if (isDryRun) return await printMessage(io, 'Nothing was changed.');
   if (lines.length === 0) await printMessage(io, 'It had already ended.');
-  for (const step of stepsAfterRevocation(result.effects, result.ended[0]?.person ?? 'NAME')) await printMessage(io, step);
+  for (const step of stepsAfterRevocation(result.effects, result.ended[0]?.person)) await printMessage(io, step);
 }

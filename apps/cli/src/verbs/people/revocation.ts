@@ -1,12 +1,11 @@
 import type { MadeAccess, Revocation, RevocationEffects } from '@env-cli/client';
 import { shellWord } from '@env-cli/support';
 
-import { confirm } from '../../arguments/confirm.ts';
 import { type Io, printMessage } from '../../output/io.ts';
 import { formatTime, oneLine } from '../../output/text.ts';
 import { formatCredential } from '../access/credential-text.ts';
 import { formatToken } from '../access/made-tokens.ts';
-import { formatGrant } from '../access/scope.ts';
+import { formatGrant, scopeArguments } from '../access/scope.ts';
 import type { RevocationFlags } from './revocation-options.ts';
 
 export const revocationFields = { since: '--since', keep_tokens: '--keep-tokens' } as const;
@@ -14,18 +13,14 @@ export const revocationFields = { since: '--since', keep_tokens: '--keep-tokens'
 const line = (action: string, text: string, made: Date | null = null): string =>
   oneLine(`${action.padEnd(8)}${text}${made === null ? '' : `, made ${formatTime(made)}`}`);
 
-function madeLines({ credentials, tokens, grants }: MadeAccess, actions: readonly [string, string, string, string]): string[] {
-  const [ofCredential, ofToken, ofGrant, ofServiceGrant] = actions;
+function madeLines(
+  { credentials, tokens, grants }: MadeAccess,
+  [ofCredential, ofToken, ofGrant]: readonly [string, string, string],
+): string[] {
   return [
     ...credentials.map((each) => line(ofCredential, formatCredential(each), each.createTime)),
     ...tokens.map((each) => line(ofToken, formatToken(each), each.createTime)),
-    ...grants.map((each) =>
-      line(
-        each.subject.startsWith('service:') ? ofServiceGrant : ofGrant,
-        `${each.subject}: ${formatGrant(each)}`,
-        each.giveTime,
-      ),
-    ),
+    ...grants.map((each) => line(ofGrant, `${each.subject}: ${formatGrant(each)}`, each.giveTime)),
   ];
 }
 
@@ -35,9 +30,10 @@ export function revocationLines({ ended, effects }: Revocation, { keepTokens }: 
   if (effects === null) return own;
   return [
     ...own,
-    ...madeLines(effects.made, keepTokens ? ['end', 'shorten', 'revoke', 'shorten'] : ['end', 'delete', 'revoke', 'revoke']),
+    ...madeLines(effects.made, ['end', keepTokens ? 'shorten' : 'delete', 'revoke']),
+    ...effects.narrowedGrants.map((each) => line('narrow', `${each.subject}: to ${formatGrant(each)}`)),
     ...effects.stoppedMirrors.map((mirror) => line('stop', `mirror ${mirror}`)),
-    ...madeLines(effects.left, ['review', 'review', 'review', 'review']),
+    ...madeLines(effects.left, ['review', 'review', 'review']),
   ];
 }
 
@@ -45,22 +41,21 @@ const isEmpty = ({ credentials, tokens, grants }: MadeAccess): boolean =>
   credentials.length + tokens.length + grants.length === 0;
 
 /** Whether a revocation ends the access of other identities. */
-export const endsMadeAccess = ({ effects }: Revocation): boolean => effects !== null && !isEmpty(effects.made);
+export const endsMadeAccess = ({ effects }: Revocation): boolean =>
+  effects !== null && (!isEmpty(effects.made) || effects.narrowedGrants.length > 0);
 
-/** Shows the plan, and asks. Without `--since`, the member refuses the revocation and names that option, so no question is needed. */
-export async function confirmRevocation(io: Io, plan: Revocation, flags: RevocationFlags): Promise<void> {
+/** Shows what a revocation would do, before a question. */
+export async function printRevocationPlan(io: Io, plan: Revocation, flags: RevocationFlags): Promise<void> {
   for (const each of revocationLines(plan, flags)) await printMessage(io, each);
-  if (flags.since === undefined && endsMadeAccess(plan)) return;
   if (plan.effects?.made.tokens.length && !flags.keepTokens)
     await printMessage(
       io,
       'Programs with these tokens lose their access at once. To give them a day for new ones, add --keep-tokens 24h.',
     );
-  await confirm(io, 'Continue?');
 }
 
 /** What the user must do after a revocation. */
-export function stepsAfterRevocation(effects: RevocationEffects | null, name: string): string[] {
+export function stepsAfterRevocation(effects: RevocationEffects | null, name: string | undefined): string[] {
   if (effects === null)
     return [
       'This member runs version 0.8.0, so tokens and grants that a thief has made stay. Repeat the command after the upgrade.',
@@ -72,7 +67,13 @@ export function stepsAfterRevocation(effects: RevocationEffects | null, name: st
     ...[...services].map(
       (service) => `If one of these tokens was yours, give its program a new one: 'env-cli token create ${service}'.`,
     ),
+    ...[...effects.made.grants, ...effects.narrowedGrants.filter(({ expireTime }) => expireTime !== null)]
+      .filter(({ subject }) => subject.startsWith('service:'))
+      .map(
+        (grant) =>
+          `If ${grant.subject} needs its role for longer, run 'env-cli access grant ${shellWord(grant.subject)} ${grant.role}${scopeArguments(grant)}'.`,
+      ),
     ...(isEmpty(effects.left) ? [] : ['The lines marked with review stay. Check them with an administrator.']),
-    `A thief can also have read secrets, or changed values, mirrors and issuers. See 'env-cli audit search --who ${shellWord(name)}'.`,
+    `A thief can also have read secrets, or changed values, mirrors and issuers. See 'env-cli audit search${name === undefined ? '' : ` --who ${shellWord(name)}`}'.`,
   ].map(oneLine);
 }

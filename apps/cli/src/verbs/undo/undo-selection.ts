@@ -16,6 +16,7 @@ export interface UndoFlags extends WriteFlags {
 export function undoOptionsOf(scopes: readonly string[], { since, until, revisions, except = [] }: UndoFlags): UndoOptions {
   if (since === undefined && revisions === undefined)
     throw usageError('the period is missing. Add --since, such as --since 2h, or --revisions');
+  if (except.includes('/')) throw usageError('--except / leaves nothing to undo. Name an environment or a folder');
   return {
     scopes: scopes.includes('/') ? [] : scopes,
     excluded: except,

@@ -21,7 +21,7 @@ function madeIn(revocation: PeopleRevocation | undefined): string[] {
   return [
     ...credentials.map(({ kind, id, person }) => `${kind} ${id} of ${person}`),
     ...tokens.map(({ id }) => `token ${id}`),
-    ...grants.map(({ role, subject }) => `grant ${role} of ${subject}`),
+    ...[...grants, ...(revocation?.narrowedGrants ?? [])].map(({ role, subject }) => `grant ${role} of ${subject}`),
   ];
 }
 

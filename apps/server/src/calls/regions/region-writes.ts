@@ -41,11 +41,13 @@ export class RegionWrites extends Writes {
   readonly homeSessions: HomeSessions;
   readonly #parts: RegionWriteParts;
   readonly #forwarded: ForwardedWrites;
+  readonly #secrets: Secrets;
   readonly #secretHistory = new SecretHistory();
 
   constructor(parts: RegionWriteParts) {
     const { member, secrets, access, known, reads, calls } = parts;
     super(member, secrets, access, parts.reserve);
+    this.#secrets = secrets;
     this.#parts = parts;
     this.#forwarded = new ForwardedWrites(parts);
     this.atHome = new HomeWrites(known, reads, { write: this.#writeHere.bind(this), propose: this.propose.bind(this) });
@@ -140,7 +142,7 @@ export class RegionWrites extends Writes {
     if (route.kind === 'forward' && restores(request))
       rights.require(() =>
         request.home === undefined
-          ? demandsOfRestores(request, tables, this.#secretHistory.in(tables))
+          ? demandsOfRestores(request, tables, this.#secretHistory.in(tables), this.#secrets)
           : demandsOfUnseenRestores(request),
       );
     return route;

@@ -79,10 +79,7 @@ export function demandsOfWrite(request: WriteRequest, mirrors: MirrorSelections)
     if (selects || readsKeptValue(operation) || movesValues(operation)) demands.push(forOne('reveal', namespace, environment));
     const loader = updatesOf(operation).find(setsCode);
     if (loader !== undefined)
-      demands.push({
-        ...forOne('reveal', namespace, environment),
-        neededFor: `a value of ${variableName(loader.name, `operations[${at}].variables`)}, which can make a program load code and hand over its secrets`,
-      });
+      demands.push(demandOfCodeVariable(namespace, environment, variableName(loader.name, `operations[${at}].variables`)));
   }
   for (const [at, { environment, demand }] of conditions.entries()) {
     const verb = demand.case !== 'variable' ? 'list' : demand.value.demand.case === 'value' ? 'reveal' : 'read';
@@ -116,9 +113,16 @@ function readsKeptValue(operation: Operation): boolean {
   return updatesOf(operation).some(({ keepValue, secret, type }) => keepValue && (secret === false || type !== undefined));
 }
 
-/** A sealed value and one from the history are unknown here, so only their names count. */
+export function demandOfCodeVariable(namespace: string, environment: string, variable: string): Demand {
+  return {
+    ...forOne('reveal', namespace, environment),
+    neededFor: `a value of ${variable}, which can make a program load code and hand over its secrets`,
+  };
+}
+
+/** For a sealed value, only the name counts. One from the history is checked when it is read. */
 function setsCode({ name, value, keepValue, sealed, fromRevision }: VariableUpdate): boolean {
-  return !keepValue && loadsCode(name, sealed === undefined && fromRevision === undefined ? value : null);
+  return !keepValue && fromRevision === undefined && loadsCode(name, sealed === undefined ? value : null);
 }
 
 /** Links let a caller move a secret into a URL, into another environment, or under a rule that tests it. */

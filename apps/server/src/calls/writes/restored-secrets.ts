@@ -1,19 +1,30 @@
+import { loadsCode } from '@env-cli/editing';
 import { definitionOf, getEnvironment, hasLinks, type LaterSecrets, parentsOf } from '@env-cli/environments';
 import { type EnvironmentReader, type ReadTables, toRevision } from '@env-cli/keyspace';
-import { hexOf } from '@env-cli/support';
+import { decodeUtf8, hexOf } from '@env-cli/support';
 import type { WriteRequest } from '@env-cli/wire';
 
 import { natural } from '../requests/integers.ts';
 import { isEnvironmentName, namespaceOf } from '../requests/requested-names.ts';
 import { type Demand, forOne } from '../rights/demand.ts';
+import { demandOfCodeVariable } from '../rights/environment-demands.ts';
+import { type Secrets, storedTextOf } from '../secrets/secrets.ts';
 
 /** Whether the write restores an environment. {@link demandsOfRestores} then needs the newest state. */
 export function restores({ operations }: WriteRequest): boolean {
   return operations.some(({ action }) => action.case === 'restore');
 }
 
-/** A restore needs the right `reveal` if it returns to a plain value that has become a secret since. Every viewer can then read it. */
-export function demandsOfRestores(request: WriteRequest, tables: ReadTables, later: LaterSecrets): readonly Demand[] {
+/**
+ * A restore needs the right `reveal` if it returns to a plain value that has become a secret since. Every viewer can then read it.
+ * It also needs that right for the values and links that need it in any write.
+ */
+export function demandsOfRestores(
+  request: WriteRequest,
+  tables: ReadTables,
+  later: LaterSecrets,
+  secrets: Secrets,
+): readonly Demand[] {
   const namespace = namespaceOf(request);
   return request.operations.flatMap(({ environment: name, action }, at) => {
     // Apply refuses invalid names and revisions.
@@ -21,12 +32,16 @@ export function demandsOfRestores(request: WriteRequest, tables: ReadTables, lat
     const revision = toRevision(natural(action.value.revision, `operations[${at}].revision`));
     const past = getEnvironment(tables, { namespace, name, revision });
     if (past.kind !== 'found') return [];
-    const present = getEnvironment(tables, { namespace, name, revision: null });
-    if (restoresLinks(past.environment, present.kind === 'found' ? present.environment : null))
-      return [forOne('reveal', namespace, name)];
+    const newest = getEnvironment(tables, { namespace, name, revision: null });
+    const present = newest.kind === 'found' ? newest.environment : null;
+    if (restoresLinks(past.environment, present)) return [forOne('reveal', namespace, name)];
     const isLaterSecret = later.at({ namespace, name }, revision, 'possible');
-    for (const cursor = past.environment.variables(); cursor.next();)
+    for (const cursor = past.environment.variables(); cursor.next();) {
       if (!cursor.secret && isLaterSecret(cursor)) return [forOne('reveal', namespace, name)];
+      if (!loadsCode(cursor.name, null) || present?.cursorAt(cursor.name)?.changedRevision === cursor.changedRevision) continue;
+      const value = decodeUtf8(storedTextOf(secrets, { namespace, environment: name }, cursor.variable()));
+      if (loadsCode(cursor.name, value)) return [demandOfCodeVariable(namespace, name, cursor.name)];
+    }
     return [];
   });
 }

@@ -243,7 +243,8 @@ export class Writes {
       const rights = this.#access.rightsIn(tables, accessVersion, context.identity);
       // A caller without rights must learn nothing about the restored states.
       if (rights.isLimited) rights.require((mirrors) => demandsOfWrite(request, mirrors));
-      if (restores(request)) rights.require(() => demandsOfRestores(request, tables, this.#secretHistory.in(tables)));
+      if (restores(request))
+        rights.require(() => demandsOfRestores(request, tables, this.#secretHistory.in(tables), this.#secrets));
       requireEmergency(tables, rights, request);
     } catch (error) {
       callbacks.failed(at, error);

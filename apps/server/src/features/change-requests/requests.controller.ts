@@ -160,11 +160,14 @@ export class RequestsController {
 
   /** Throws if the caller lacks a right that depends on the restored states. */
   #neededRights(
-    { tables, rights, laterSecrets }: Snapshot,
+    { tables, rights, laterSecrets, secrets }: Snapshot,
     request: ChangeRequestsSubmitRequest,
     write: WriteRequest,
   ): NeededRight[] {
-    const demands = [...demandsOfSubmission(request, this.access.mirrors), ...demandsOfRestores(write, tables, laterSecrets)];
+    const demands = [
+      ...demandsOfSubmission(request, this.access.mirrors),
+      ...demandsOfRestores(write, tables, laterSecrets, secrets),
+    ];
     rights.require(() => demands);
     return [...new Map(demands.map(({ verb, name }) => [`${verb} ${name}`, { verb, environment: name }])).values()];
   }

@@ -52,7 +52,7 @@ export class PreviewController {
     return await this.previews.run(context, write, (preview) =>
       this.#serve(forwarded, context, (snapshot, requirements) => {
         const { tables, rights } = snapshot;
-        if (warningsOnly) rights.require(() => demandsOfRestores(write, tables, snapshot.laterSecrets));
+        if (warningsOnly) rights.require(() => demandsOfRestores(write, tables, snapshot.laterSecrets, snapshot.secrets));
         const tried = { ...preview(snapshot, this.#isAtCopy(snapshot, write)), namespace: namespaceOf(write) };
         // A caller that needs no approval can write at once, and then read the result.
         const needsApproval =

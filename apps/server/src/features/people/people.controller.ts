@@ -111,9 +111,16 @@ export class PeopleController {
             'name',
             'is that of your certificate, which would lose its rights. Add --allow-certificate, and --grant admin if you have no such grant',
           );
-        if (!reset && !request.existing) requireNewPerson(rules, name);
-        const revocation = reset ? new Revocation(snapshot, view, { name, id: null }, request) : null;
+        if (common.created) requireNoRevocationOptions(request, 'a person who exists');
+        const revocation = reset && !common.created ? new Revocation(snapshot, view, { name, id: null }, request) : null;
         revocation?.requireSince();
+        // The new login link would end with its author.
+        if (revocation?.endsCaller)
+          throw invalid(
+            'since',
+            `is before ${name} gave you your own access, which would end. Name a later time, or ask another administrator`,
+          );
+        if (!request.existing) requireNewPerson(rules, name);
         return { ...common, edits, notes, revocation, options: { version: version || null, reason, demands: toInvite } };
       });
       const expireTime = timestampFromMs(Date.now() + loginLinkMs[isOwn ? 'own' : 'ofAdministrator']);

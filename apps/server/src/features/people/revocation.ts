@@ -4,6 +4,7 @@ import {
   accessEditsMax,
   type AccessEdit,
   editsToEndMadeAccess,
+  type EndingAccess,
   type MadeAccess,
   type OwnedCredential,
   readMadeAccess,
@@ -49,32 +50,39 @@ export function requireNoRevocationOptions({ since, keepTokens }: RevocationOpti
 /** Ends the access that a stolen credential has given to other identities. The credential itself must end first. */
 export class Revocation {
   readonly message: MessageInitShape<typeof PeopleRevocationSchema>;
+  /** Whether the caller's own credential or role came from the stolen one. */
+  readonly endsCaller: boolean;
   readonly #theft: Theft;
-  readonly #keptUntilMs: number;
   /** They stay as they were at the start, because the caller can revoke its own login. */
   readonly #rights: CallerRights;
   /** When the first of the made access was made, if the request has no `since`. */
   readonly #undecidedMs: number | null;
 
-  constructor(snapshot: Snapshot, view: PeopleView, stolen: Omit<Theft, 'sinceMs'>, options: RevocationOptions) {
-    const { tables, rights } = snapshot;
-    this.#theft = { ...stolen, sinceMs: options.since === undefined ? 0 : timeMs(options.since, 'since') };
+  constructor(snapshot: Snapshot, view: PeopleView, stolen: Pick<Theft, 'name' | 'id'>, options: RevocationOptions) {
+    const [{ tables, rights }, keptUntilMs] = [snapshot, keptUntilMsOf(options)];
+    this.#theft = { ...stolen, sinceMs: options.since === undefined ? 0 : timeMs(options.since, 'since'), keptUntilMs };
     if (this.#theft.sinceMs > view.nowMs + clockDifferenceMsMax) throw invalid('since', 'must not be in the future');
-    this.#keptUntilMs = keptUntilMsOf(options);
     this.#rights = rights;
     const found = readMadeAccess(tables, this.#theft, view.nowMs);
     const allowed = this.#allowedOf(found.made);
     // The open login links that the person has made end with the credential, whatever their age.
     const isShown = ({ person, credential: { kind, state, label } }: OwnedCredential): boolean =>
       kind === 'login-link' ? state === 'valid' && label !== stolen.name && label !== person.name : true;
-    const made = { ...allowed, credentials: allowed.credentials.filter(isShown) };
+    const tokens = allowed.tokens.map((token) => ({ ...token, untilMs: Math.min(token.untilMs, keptUntilMs || Infinity) }));
+    const made = { ...allowed, tokens, credentials: allowed.credentials.filter(isShown) };
     const firstMs = [
       ...made.credentials.map(({ credential }) => credential.madeAtMs),
       ...made.tokens.map(({ madeAtMs }) => madeAtMs),
-      ...made.grants.map(({ givenAtMs }) => givenAtMs),
+      ...[...made.grants, ...made.narrowedGrants].map(({ givenAtMs }) => givenAtMs),
     ].reduce((one, other) => Math.min(one, other), Infinity);
     this.#undecidedMs = options.since === undefined && firstMs < Infinity ? firstMs : null;
+    const { principal } = rights.identity;
+    this.endsCaller =
+      made.credentials.some(({ credential }) => credential.id === view.loginId) ||
+      made.tokens.some(({ service }) => `service:${service}` === principal) ||
+      made.grants.some(({ subject, role }) => subject === principal && role === 'admin');
     this.message = {
+      narrowedGrants: made.narrowedGrants.map(grantMessageOf),
       made: madeMessageOf(view, made),
       left: madeMessageOf(view, this.#isAdministrator ? found.left : ownPartOf(found, allowed, stolen.name)),
       stoppedMirrors: mirrorsStoppedBy(snapshot, rights.rules, editsToEndMadeAccess(allowed, 0)),
@@ -91,7 +99,7 @@ export class Revocation {
   async finish(member: Member, changes: PeopleChanges, deadline: number): Promise<void> {
     const read = (): Promise<AccessEdit[]> =>
       member.read({ freshness: { kind: 'strong' }, appliedIndex: 0, deadline }, (tables) =>
-        editsToEndMadeAccess(this.#allowedOf(readMadeAccess(tables, this.#theft, Date.now()).made), this.#keptUntilMs),
+        editsToEndMadeAccess(this.#allowedOf(readMadeAccess(tables, this.#theft, Date.now()).made), this.#theft.keptUntilMs),
       );
     for (let round = 0; round < roundsMax; round++) {
       const edits = await read();
@@ -107,27 +115,30 @@ export class Revocation {
   }
 
   /** A former administrator must not be able to log out the team by revoking an old login. */
-  #allowedOf(made: MadeAccess): MadeAccess {
+  #allowedOf(made: EndingAccess): EndingAccess {
     const rights = this.#rights;
     if (this.#isAdministrator) return made;
     return {
       credentials: made.credentials.filter(({ person }) => person.name === rights.identity.principal),
       tokens: made.tokens.filter((token) => rights.allows('grant', placeOfService(token))),
       grants: made.grants.filter((grant) => canRevoke(rights, grant)),
+      narrowedGrants: made.narrowedGrants.filter((grant) => canRevoke(rights, grant)),
     };
   }
 }
 
 /** What stays, as far as a person has made it directly, and so knows of it. */
-function ownPartOf({ made, left }: Record<'made' | 'left', MadeAccess>, ended: MadeAccess, name: string): MadeAccess {
-  const endedRows = new Set<unknown>([...ended.tokens, ...ended.grants]);
+function ownPartOf({ made, left }: ReturnType<typeof readMadeAccess>, ended: EndingAccess, name: string): MadeAccess {
+  const endedRows = new Set<unknown>([...ended.tokens, ...ended.grants, ...ended.narrowedGrants]);
   return {
     credentials: [...made.credentials, ...left.credentials].filter(
       ({ person, credential: { kind, id, label } }) =>
         kind === 'login-link' && label === name && person.credentials.some(({ parent }) => parent === id),
     ),
     tokens: [...made.tokens, ...left.tokens].filter((token) => token.madeBy === name && !endedRows.has(token)),
-    grants: [...made.grants, ...left.grants].filter((grant) => grant.givenBy === name && !endedRows.has(grant)),
+    grants: [...made.grants, ...made.narrowedGrants, ...left.grants].filter(
+      (grant) => grant.givenBy === name && !endedRows.has(grant),
+    ),
   };
 }
 

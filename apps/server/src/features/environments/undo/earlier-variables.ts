@@ -1,4 +1,5 @@
 import { timestampFromMs } from '@bufbuild/protobuf/wkt';
+import { loadsCode } from '@env-cli/editing';
 import { isInherited, linksLevel, positionOf, refusalOfRedacted, templateText } from '@env-cli/environments';
 import { type EnvironmentReader, toRevision, type VariableContent, variableTypes } from '@env-cli/keyspace';
 import { decodeUtf8 } from '@env-cli/support';
@@ -12,7 +13,7 @@ import { natural } from '../../../calls/requests/integers.ts';
 import { namespaceOf, writtenName } from '../../../calls/requests/requested-names.ts';
 import { updatesOf } from '../../../calls/requests/variable-inputs.ts';
 import { forOne } from '../../../calls/rights/demand.ts';
-import { demandsOfWrite } from '../../../calls/rights/environment-demands.ts';
+import { demandOfCodeVariable, demandsOfWrite } from '../../../calls/rights/environment-demands.ts';
 import { storedTextOf } from '../../../calls/secrets/secrets.ts';
 import { fillFromHistory } from '../../../calls/writes/earlier-updates.ts';
 import { EnvironmentStates, stateBytesMax } from './environment-states.ts';
@@ -75,6 +76,7 @@ class EarlierVariables {
     const variable = cursor.variable();
     const text = storedTextOf(snapshot.secrets, { namespace, environment }, variable);
     if ((this.#bytes += text.length) > valueBytesMax) throw tooLarge('writeBytesMax', valueBytesMax);
+    if (loadsCode(name, decodeUtf8(text))) snapshot.rights.require(() => [demandOfCodeVariable(namespace, environment, name)]);
     // The fields must not depend on the present state, because a retry would then count as another write.
     const expires = positionOf(snapshot.tables).featureLevel >= linksLevel;
     return {

@@ -11,8 +11,9 @@ import {
   type Theft,
 } from '@env-cli/access';
 import { readProgress } from '@env-cli/keyspace';
+import { assert } from '@env-cli/support';
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 import { commandLevel } from '../commands/feature-levels.ts';
 import { TestMember } from '../testing/test-member.ts';
@@ -122,8 +123,9 @@ class Team {
   /** The steps of a member for `People.End`. */
   revoke({ owner: name, id }: Thing, sinceMs: number, keptUntilMs = 0): void {
     this.change(null, { kind: 'end-credential', name, id, revokes: true });
-    for (const edit of editsToEndMadeAccess(this.madeBy({ name, id, sinceMs }).made, keptUntilMs)) this.change(null, edit);
-    expect(editsToEndMadeAccess(this.madeBy({ name, id, sinceMs }).made, keptUntilMs)).toEqual([]);
+    const edits = (): AccessEdit[] => editsToEndMadeAccess(this.madeBy({ name, id, sinceMs, keptUntilMs }).made, keptUntilMs);
+    for (const edit of edits()) this.change(null, edit);
+    assert(edits().length === 0, 'a second round finds nothing');
   }
 
   madeBy(theft: Theft): ReturnType<typeof readMadeAccess> {
@@ -237,7 +239,7 @@ test('a revocation leaves the last administrator, and lists it', () => {
   for (const name of ['bob', 'eve']) team.makeAdmin(ann, name);
   team.change(ann, { kind: 'set-mode', mode: 'on' });
   team.revoke(ann, 0);
-  const { left } = team.madeBy({ name: 'ann', id: ann.id, sinceMs: 0 });
+  const { left } = team.madeBy({ name: 'ann', id: ann.id, sinceMs: 0, keptUntilMs: 0 });
   expect([team.stateOf(bob), team.stateOf(eve)]).toEqual(['valid', 'revoked']);
   expect([left.grants.map(({ subject }) => subject), left.credentials.map(({ credential }) => credential.id)]).toEqual([
     ['bob'],
@@ -253,7 +255,7 @@ test('a revocation lists the rows of feature level 8, and does not end them', ()
   team.member.apply({ kind: 'change-access', version: null, edits }, { principal: 'ann', level: 3, authorisationRevision });
   team.member.apply({ kind: 'raise-level', featureLevel: originsLevel });
   team.revoke(ann, 0);
-  expect(team.madeBy({ name: 'ann', id: ann.id, sinceMs: 0 }).left.tokens.map(({ id }) => id)).toEqual(['old']);
+  expect(team.madeBy({ name: 'ann', id: ann.id, sinceMs: 0, keptUntilMs: 0 }).left.tokens.map(({ id }) => id)).toEqual(['old']);
 });
 
 test('a kept token and the grants of its service end together, and the token makes nothing meanwhile', () => {
@@ -269,6 +271,29 @@ test('a kept token and the grants of its service end together, and the token mak
     make();
     expect(team.refusal).toBe('token-shortened');
   }
+  team.revoke(ann, 0);
+  expect([team.stateOf(token), readAccessRules(tables, 0).grants]).toEqual(['revoked', []]);
+});
+
+test('a grant that a thief has extended, however often, returns to its earlier end and targets', () => {
+  const team = new Team();
+  const [ann, bob] = [team.join(null, 'ann'), team.join(null, 'bob')];
+  const grant = { subject: 'cem', role: 'maintainer', namespace: 'a', names: '', untilMs: 8e12, targets: ['a/1'] } as const;
+  team.change(bob, { kind: 'give', grant });
+  for (let n = 1; n <= 10; n++)
+    team.change(ann, { kind: 'give', grant: { ...grant, untilMs: 8e12 + n, targets: ['a/1', 'a/2'] } });
+  team.revoke(ann, 0);
+  expect(readAccessRules(team.member.tables, 0).grants).toMatchObject([grant]);
+});
+
+test('what a colleague made after a grant of the thief stays, and is listed', () => {
+  const team = new Team();
+  const [ann, bob] = [team.join(null, 'ann'), team.join(null, 'bob')];
+  team.createToken(bob);
+  team.give(ann, 'bob');
+  const later = team.createToken(bob);
+  const { made, left } = team.madeBy({ name: 'ann', id: ann.id, sinceMs: 0, keptUntilMs: 0 });
+  expect([made.tokens, left.tokens.map(({ id }) => id)]).toEqual([[], [later.id]]);
 });
 
 test("a login link stays ended when its author's role returns", () => {
