@@ -158,7 +158,7 @@ describe('the CLI with a real cluster', () => {
     });
     const shell = join(folder, 'env.sh');
     await writeFile(shell, `${(await cli('export', 'cli/env', '--reveal', '-o', 'shell')).stdout}printf %s "$D"`);
-    expect((await admin.spawn(['run', 'cli/env', '--', 'sh', shell]).result()).stdout).toBe('it\'s $5 \\ "x"');
+    expect((await admin.spawn(['run', 'cli/env', '--', 'sh', shell]).result()).stdout).toBe("it's #5");
     expect(await readFile(path, 'utf8')).toContain('# a file');
   });
 

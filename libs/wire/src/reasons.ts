@@ -905,7 +905,7 @@ export const clusterReasons = {
     remedy: 'never',
     meaning:
       'A revocation ends the tokens, grants and logins of other people that a thief has made, and needs the time of the theft for that.',
-    next: 'Add --since with the earliest time of the theft, such as --since 2d. --dry-run lists what would end.',
+    next: 'Add --since with the earliest time of the theft, such as --since 2d, and check the effects with --dry-run.',
   },
   IDENTITY_UNKNOWN: {
     code: 'NOT_FOUND',

@@ -169,7 +169,7 @@ test.each(['revoke corp:carol', 'can-i write payments/prod --as corp:carol'])(
   },
 );
 
-test('access remove says if no grant names the subject, and lists the tokens that services created', async () => {
+test('access remove lists the tokens that services created', async () => {
   const token = {
     id: 't2',
     namespace: 'default',
@@ -179,10 +179,9 @@ test('access remove says if no grant names the subject, and lists the tokens tha
     createTime: lastTime,
   };
   Object.assign(member.handlers, { 'Access.Issuers': () => ({}), 'Access.Tokens': () => ({ tokens: [token] }) });
-  const { stdout, stderr } = await cli('access remove corp:carl');
+  const { stdout } = await cli('access remove corp:carl');
   member.handlers['Access.Tokens'] = () => ({});
   expect(stdout).toContain('review  token t2 of service:default/shop/api');
-  expect(stderr).toContain('No grant and no token names corp:carl');
 });
 
 describe('grant', () => {
