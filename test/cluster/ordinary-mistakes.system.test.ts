@@ -162,7 +162,7 @@ describe('searches of the audit log', () => {
     ['--environment bank/prd', 'There are records of the environment bank/prod.'],
     ['--environment bnak/x/', 'No event matches for bnak/x/ in the namespace default.'],
     ['--environment vault', 'There are records of the environment vault in the namespace other.'],
-    ['--environment /', 'To search all environments, name none.'],
+    ['--environment *', 'To search all environments, name none.'],
     ['--who admn --verb reveal', 'There are records of the principal admin.'],
     ['--who Admin', 'There are records of the principal admin.'],
     ['--who group:leads', 'no group or pattern'],

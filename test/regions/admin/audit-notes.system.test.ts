@@ -67,6 +67,7 @@ test('a search and the removal of a person say that a restored cluster lacks the
   const gap = 'ember 1 has no records from before 2026-03-01 00:00:00Z, because the cluster was restored from a backup.\n';
   expect(await cli.run('restored', 'audit search --verb reveal')).toContain(`M${gap}`);
   expect(await cli.run('restored', 'audit search --verb reveal --since 2026-03-02Z')).not.toContain('restored');
+  await cli.run('restored', 'access block bob');
   expect(await cli.run('restored', 'access remove bob --dry-run')).toContain(`revealed secrets is incomplete: m${gap}`);
 });
 

@@ -175,5 +175,6 @@ test('a stopped copy and a removed region raise alarms', async () => {
 });
 
 test.each(['access remove mallory', 'token delete unknown'])('%s names the other regions', async (command) => {
+  await cli.run('eu', 'access block mallory');
   expect((await cli.attempt('eu', command)).stderr).toContain('in ap, us too');
 });

@@ -217,7 +217,7 @@ test.each([
 test('a client that does not know the lists for emergencies and pipelines neither removes nor keeps them unseen', async () => {
   await app.protect('app/prod', { emergency: ['eve'] });
   expect(await app.refused(() => app.protect('app/prod', { approvers: ['leo'] }))).toContain('which this call would remove');
-  const protections = [{ scope: 'app/prod', approvers: ['leo'] }];
+  const protections = [{ scope: 'app/prod', approvers: ['lea', 'leo'] }];
   await app.api.calls.call(Protections.method.put, { protections, clearLists: true }, 'root');
   expect(await mayWrite('eve')).toBe(false);
 });
@@ -226,7 +226,7 @@ test('at feature level 5, the lists are refused, and a protection changes no oth
   const old = await GuardedApi.start([], FakeMember.alone({}, 5));
   try {
     const put = (fields: object) =>
-      old.calls.call(Protections.method.put, { protections: [{ scope: 'a', approvers: ['lea'], ...fields }] }, 'root');
+      old.calls.call(Protections.method.put, { protections: [{ scope: 'a', approvers: ['lea', 'leo'], ...fields }] }, 'root');
     await expect(put({ emergency: ['eve'] })).rejects.toMatchObject({ refusal: { code: expect.stringContaining('level') } });
     const { accessVersion } = readProgress(old.member.tables);
     await put({});
@@ -252,7 +252,7 @@ describe('the check of protections', () => {
       'the approver group:crop/leads belongs to no issuer of this cluster, so no request can get its approvals',
     ],
   ])('names the misspelt one of the approvers %j for %i approvals', async (approvers, approvals, problem) => {
-    await app.protect('app/', { approvers, approvals, authors: [] });
+    await app.protect('app/', { approvers, approvals, authors: approvers.length > approvals ? [] : ['eve'] });
     expect(await problems()).toEqual([problem]);
   });
 
