@@ -93,12 +93,11 @@ class Consumers {
   }
 
   startAgents(program = cliProgram): void {
+    // Released agents lack this option.
+    const listen = ['--listen=127.0.0.1:0', ...(program === cliProgram ? ['--no-password'] : [])];
     this.agents = [
-      this.cli(
-        ['agent', this.name, '--listen=127.0.0.1:0', '--no-password', `--file=${this.file}`, ...this.cache('name')],
-        program,
-      ),
-      this.cli(['agent', `${this.service}/`, '--listen=127.0.0.1:0', '--no-password', ...this.cache('prefix')], program),
+      this.cli(['agent', this.name, ...listen, `--file=${this.file}`, ...this.cache('name')], program),
+      this.cli(['agent', `${this.service}/`, ...listen, ...this.cache('prefix')], program),
     ];
   }
 

@@ -70,7 +70,7 @@ describeWhere('clients that have nothing but ENV_CLI_CONNECTION', sdksMissing, (
 
     test.each([
       ['env-cli run shop/prod -- printenv LEVEL', 'connected'],
-      ['env-cli agent shop/prod --once --file app.env && grep LEVEL app.env && rm app.env', 'connected'],
+      ['env-cli agent shop/prod --once --file app.json && grep LEVEL app.json && rm app.json', 'connected'],
       ['env-cli-run shop/prod -- printenv LEVEL', 'connected'],
       ['node --conditions=@env-cli/source main.mjs', 'connected'],
       ['tofu init && tofu plan -no-color', 'Open complete'],

@@ -32,6 +32,8 @@ describeWhere('docs/leak.md', postgresMissing(15), () => {
     const env = {
       ...user.env,
       PATH: `${user.env['PATH']}:${server.bin}`,
+      // A job gets no questions.
+      CI: '',
       PGPORT: String(server.port),
       ENV_CLI_ENDPOINT: cluster.addresses,
       ENV_CLI_CA: 'certs/ca.pem',

@@ -257,6 +257,7 @@ export function rareCases(): void {
     await cli('revoke bob viewer rights/');
     expect(await workspace.run('tofu apply plan', 1)).toContain('PLAN_OUTDATED');
     expect(await workspace.apply()).toContain('1 added');
+    await cli('revoke bob viewer rights/');
     await cli('grant bob viewer rights/ --for 1h');
     expect(await workspace.apply()).toContain('1 changed');
     await cli('revoke service:default/rights maintainer rights/');

@@ -29,14 +29,16 @@ function accepts(command: Command, { long }: Option, text: string): boolean {
 
 test('each repeated option of each verb keeps both values, or is refused', () => {
   const messages: string[] = [];
-  const silent = new Set<string>();
+  const [silent, refusedLists] = [new Set<string>(), new Set<string>()];
   for (const command of commandsOf(messages)) {
     for (const option of command.options.filter(({ required, optional }) => required || optional)) {
       messages.length = 0;
       const pair = [option.argChoices ?? samples[0]!, ...samples].find(([first]) => accepts(command, option, first!));
       if (pair !== undefined) accepts(command, option, pair[1]!);
       // The first value is refused too if the option is another spelling of an earlier one.
-      if (messages.some((text) => text.includes('takes one value'))) continue;
+      const isRefused = messages.some((text) => text.includes('takes one value'));
+      if (isRefused && /can be repeated|repeat the option|repeatable/.test(option.description)) refusedLists.add(option.name());
+      if (isRefused) continue;
       if (pair === undefined) throw new Error(`add a sample for ${option.flags}: ${messages.at(-2)}`);
       const value = JSON.stringify(command.getOptionValue(option.attributeName())) ?? '';
       const hasBoth = pair.slice(0, 2).every((text) => value.includes(text.split('=')[0]!));
@@ -44,6 +46,7 @@ test('each repeated option of each verb keeps both values, or is refused', () =>
     }
   }
   expect([...silent].toSorted()).toEqual(['color', 'output', 'timeout']);
+  expect([...refusedLists]).toEqual([]);
 });
 
 test.each([

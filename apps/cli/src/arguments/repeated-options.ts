@@ -29,7 +29,7 @@ function repeatableParser(command: Command, option: Option, lastTexts: Map<strin
     if (earlierText === undefined || before === false) return value;
     // A relative time differs between two parses.
     const isCollected =
-      typeof value === 'object' && !(value instanceof Date) && !isDeepStrictEqual(value, parse(text, undefined));
+      typeof value !== 'number' && !(value instanceof Date) && !isDeepStrictEqual(value, parse(text, undefined));
     if (isCollected || overridable.has(name)) return value;
     if (earlierText === text) return before;
     if (Array.isArray(value)) return [...new Set([before, value].flat())];
