@@ -13,7 +13,7 @@ updates:
       # Each major update of another package has its own pull request.
       npm:
         update-types: [minor, patch]
-    # tools/README.md, "Pinned versions", explains Node.js 24 and TypeScript 6.
+    # tools/README.md, "Pinned versions", explains Node.js 26 and TypeScript 6.
     ignore:
       - { dependency-name: 'node-bin-*', update-types: ['version-update:semver-major'] }
       - { dependency-name: 'node-darwin-*', update-types: ['version-update:semver-major'] }

@@ -17,7 +17,7 @@ jobs:
     # control groups, because cgroup v2 gives no controllers to the children of a group with processes, and a /tmp that is no overlay.
     # Crash tests keep their data and a library in /dev/shm, which is otherwise small and not executable.
     container:
-      { image: 'golang:1.26-bookworm', options: '--privileged --init --cgroupns=host --volume /tmp --tmpfs /dev/shm:exec' }
+      { image: 'golang:1.27-bookworm', options: '--privileged --init --cgroupns=host --volume /tmp --tmpfs /dev/shm:exec' }
     steps:
       - uses: actions/checkout@v6
         with: { persist-credentials: false, fetch-depth: 0 }
@@ -37,7 +37,7 @@ jobs:
       - uses: actions/checkout@v6
         with: { persist-credentials: false }
       - uses: actions/setup-node@v6
-        with: { node-version: 24 }
+        with: { node-version: 26 }
       - run: npm test
 
   # Windows cannot build a clone, so it gets the packages from Linux.
@@ -48,7 +48,7 @@ jobs:
       - uses: actions/checkout@v6
         with: { persist-credentials: false }
       - uses: actions/setup-node@v6
-        with: { node-version: 24 }
+        with: { node-version: 26 }
       - run: npm run pack
       - uses: actions/upload-artifact@v6
         with: { name: packages, path: dist/*.tgz, if-no-files-found: error, retention-days: 1 }
@@ -61,7 +61,7 @@ jobs:
       - uses: actions/checkout@v6
         with: { persist-credentials: false }
       - uses: actions/setup-node@v6
-        with: { node-version: 24 }
+        with: { node-version: 26 }
       - uses: actions/download-artifact@v7
         with: { name: packages, path: '${{ runner.temp }}/user' }
       - run: npm install ./env-cli-[0-9]*.tgz ./env-cli-client-*.tgz

@@ -16,7 +16,7 @@ jobs:
     # control groups, because cgroup v2 gives no controllers to the children of a group with processes, and a /tmp that is no overlay.
     # Crash tests keep their data and a library in /dev/shm, which is otherwise small and not executable.
     container:
-      { image: 'golang:1.26-bookworm', options: '--privileged --init --cgroupns=host --volume /tmp --tmpfs /dev/shm:exec' }
+      { image: 'golang:1.27-bookworm', options: '--privileged --init --cgroupns=host --volume /tmp --tmpfs /dev/shm:exec' }
     steps:
       - uses: actions/checkout@v6
         with: { persist-credentials: false, fetch-depth: 0 }

@@ -15,9 +15,9 @@ jobs:
       - uses: actions/checkout@v6
         with: { persist-credentials: false }
       - uses: actions/setup-node@v6
-        with: { node-version: 24 }
+        with: { node-version: 26 }
       - uses: actions/setup-go@v6
-        with: { go-version: '1.26', check-latest: true, cache: false }
+        with: { go-version: '1.27', check-latest: true, cache: false }
       - run: npm run release -- "$GITHUB_REF_NAME"
       - uses: actions/upload-artifact@v6
         with: { name: release, path: dist/release, if-no-files-found: error }

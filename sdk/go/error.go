@@ -32,8 +32,7 @@ func (e *Error) Unwrap() error { return e.cause }
 
 // Reason returns the reason of the [Error] in the chain of err, or "".
 func Reason(err error) string {
-	var own *Error
-	if errors.As(err, &own) {
+	if own, ok := errors.AsType[*Error](err); ok {
 		return own.Reason
 	}
 	return ""

@@ -1,3 +1,3 @@
 module env-cli.invalid/sdk/go
 
-go 1.23
+go 1.27

@@ -34,7 +34,7 @@ func (c *Config) selectHeaders() *Error {
 	}
 	if c.Headers == nil {
 		source = "ENV_CLI_HEADERS"
-		for _, part := range strings.Split(os.Getenv(source), ",") {
+		for part := range strings.SplitSeq(os.Getenv(source), ",") {
 			if name, value, isPair := strings.Cut(part, "="); isPair {
 				pairs = append(pairs, [2]string{name, value})
 			} else if strings.TrimSpace(part) != "" {

@@ -6,11 +6,11 @@ import { go, goMissing } from '../support/go-checks.ts';
 
 /** The variable `PYTHON` selects another version for the scenarios. */
 const pythonProgram = process.env['PYTHON'] ?? 'python3';
-const pythonFound = spawnSync(pythonProgram, ['-c', 'import sys; assert sys.version_info >= (3, 10); print(sys.executable)'], {
+const pythonFound = spawnSync(pythonProgram, ['-c', 'import sys; assert sys.version_info >= (3, 13); print(sys.executable)'], {
   encoding: 'utf8',
 });
 
-export const sdksMissing: string | null = pythonFound.status === 0 ? goMissing : 'it needs Python 3.10 or newer';
+export const sdksMissing: string | null = pythonFound.status === 0 ? goMissing : 'it needs Python 3.13 or newer';
 
 /** Python compiles each module once, and writes nothing beside the sources. */
 export const pythonEnv = { PYTHONPATH: resolve('sdk/python/src'), PYTHONPYCACHEPREFIX: resolve('.cache/python') } as const;
@@ -18,10 +18,10 @@ export const pythonEnv = { PYTHONPATH: resolve('sdk/python/src'), PYTHONPYCACHEP
 /** A Python with the tools that check and build the SDK. */
 export function pythonTools(): Tool {
   return python('python-sdk', [
-    'ruff==0.17.8',
+    'ruff==0.17.9',
     'mypy==2.5.0',
     'pydantic==2.14.4',
-    'pydantic-settings==2.16.4',
+    'pydantic-settings==2.17.1',
     'flit_core==4.2.0',
   ]);
 }

@@ -31,7 +31,7 @@ const [node, ca] = [flags.node ?? process.execPath, flags.ca].map(
 const program = readFileSync(node);
 // The field `e_machine` of the ELF header.
 const architecture = program.toString('latin1', 1, 4) === 'ELF' && { 62: 'x86_64', 183: 'arm64' }[program[18]];
-if (!architecture) fail(`${node} is not a program for Lambda. Unpack Node.js 24 for Linux, and pass its bin/node with --node.`);
+if (!architecture) fail(`${node} is not a program for Lambda. Unpack Node.js 26 for Linux, and pass its bin/node with --node.`);
 const pem = ca && readFileSync(ca, 'utf8');
 if (ca && (!pem.includes('BEGIN CERTIFICATE') || pem.includes('PRIVATE KEY')))
   fail(`${ca} must contain only certificates (PEM). Use ca.pem.`);

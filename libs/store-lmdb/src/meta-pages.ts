@@ -4,7 +4,7 @@ import { assert } from '@env-cli/support';
  * LMDB's two meta pages. They are the first two pages of its file, and each refers to a root page and names the transaction that
  * wrote it.
  *
- * Transaction n writes page n mod 2, and the newer page is valid. The layout is that of the LMDB version in lmdb 3.5.9
+ * Transaction n writes page n mod 2, and the newer page is valid. The layout is that of the LMDB version in lmdb 3.5.12
  * (`MDB_meta` in dependencies/lmdb/libraries/liblmdb/mdb.c, data version 2, 64 bit, little-endian): a page header of 24 bytes
  * {page number u64, transaction u64, flags}, then {magic u32, version u32, address u64, map size u64, free-page tree of 48 bytes
  * that begins with the page size u32, main tree of 48 bytes, last page u64, transaction u64, boot id u64}.

@@ -42,7 +42,7 @@ let member: EngineMember;
 
 /** The engine reaches no registry, so these substitutes have the real interpreters on packages of Debian. */
 async function importInterpreters(): Promise<void> {
-  const [base, conda] = [debianPrograms('image-base', basePackages), condaPrograms('python=3.13')];
+  const [base, conda] = [debianPrograms('image-base', basePackages), condaPrograms('python=3.15')];
   if ('missing' in base || 'missing' in conda) throw new Error(JSON.stringify([base, conda]));
   const prefix = realpathSync(dirname(conda.bin));
   const wheels = cachedTool('image-wheels', [server], (folder) => {

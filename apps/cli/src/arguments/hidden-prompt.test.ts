@@ -12,7 +12,7 @@ function typing(keys: string, screen = new PassThrough()): Promise<string> {
 test('the prompt returns the corrected line and does not show it', async () => {
   const screen = new PassThrough();
   expect(await typing('hunter3\x7F2\r', screen)).toBe('hunter2');
-  expect(String(screen.read())).toBe('Value: \n');
+  expect((await screen.end().toArray()).join('')).toBe('Value: \n');
 });
 
 test.each([

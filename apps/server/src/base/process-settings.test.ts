@@ -39,9 +39,9 @@ test.each([
 const bare = { execArgv: [], env: {} };
 
 test.each([
-  ['all settings', withMemberSettings(bare), 'linux', '13.6.1', /^$/],
-  ['no settings', bare, 'linux', '13.6.1', /--max-semi-space-size=32.* MALLOC_ARENA_MAX=2 /],
-  ['no settings on Windows', bare, 'win32', '13.6.1', /^(?!.*MALLOC).*--max-semi-space-size=32/],
+  ['all settings', withMemberSettings(bare), 'linux', '14.6.1', /^$/],
+  ['no settings', bare, 'linux', '14.6.1', /--max-semi-space-size=32.* MALLOC_ARENA_MAX=2 /],
+  ['no settings on Windows', bare, 'win32', '14.6.1', /^(?!.*MALLOC).*--max-semi-space-size=32/],
   ['another version of V8', withMemberSettings(bare), 'linux', '12.4.1', /^this member keeps the default flags of V8 12.4.1/],
 ])('a member with %s logs what it lacks', (_case, start, platform, v8, expected) => {
   const lines: unknown[] = [];

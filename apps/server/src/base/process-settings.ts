@@ -19,12 +19,10 @@ const mallocVariables = { MALLOC_ARENA_MAX: '2', MALLOC_MMAP_THRESHOLD_: '419430
  */
 const small = { semiSpaceMib: 4, variables: { MALLOC_MMAP_THRESHOLD_: '16384', MALLOC_TRIM_THRESHOLD_: '1048576' } } as const;
 
-/** The version of V8 in Node.js 24. Its flags are not a stable interface, so other versions keep their defaults. */
-const testedVersion = '13.6.';
+/** The version of V8 in Node.js 26. Its flags are not a stable interface, so other versions keep their defaults. */
+const testedVersion = '14.6.';
 
 const engineFlags = [
-  // V8 collects new buffers at four times this size. With the default, those of large reads and writes cause full collections first.
-  '--scavenger-max-new-space-capacity-mb=4',
   // Calls that wait for the disk look long-lived. V8 would create all later ones in the old generation, and need full collections.
   '--no-allocation-site-pretenuring',
   // The threads of a member need the cores more than a collection of a few milliseconds does.
@@ -111,6 +109,6 @@ export function logMissingSettings(
     );
   if (!versions.v8.startsWith(testedVersion))
     log.info(
-      `this member keeps the default flags of V8 ${versions.v8}, so its speed and memory can differ from the manual. Its own flags need Node.js 24`,
+      `this member keeps the default flags of V8 ${versions.v8}, so its speed and memory can differ from the manual. Its own flags need Node.js 26`,
     );
 }

@@ -54,7 +54,7 @@ func candidates(file string, variables map[string]string) (paths []string) {
 	if !isSet {
 		folders = pathDefault
 	}
-	for _, folder := range strings.Split(folders, ":") {
+	for folder := range strings.SplitSeq(folders, ":") {
 		paths = append(paths, cmp.Or(folder, ".")+"/"+file)
 	}
 	return paths

@@ -25,7 +25,7 @@ func (c awsCredentials) sign(r *http.Request, body, region string, now time.Time
 	canonical := strings.Join([]string{r.Method, cmp.Or(r.URL.EscapedPath(), "/"), r.URL.RawQuery, headers, names, hashOf(body)}, "\n")
 	scope := stamp[:8] + "/" + region + "/sts/aws4_request"
 	key := []byte("AWS4" + c.SecretAccessKey)
-	for _, part := range strings.Split(scope, "/") {
+	for part := range strings.SplitSeq(scope, "/") {
 		key = macOf(key, part)
 	}
 	signature := macOf(key, strings.Join([]string{algorithm, stamp, scope, hashOf(canonical)}, "\n"))

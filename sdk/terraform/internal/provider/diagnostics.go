@@ -26,12 +26,11 @@ var hints = map[string]string{
 
 // failed reports an error, if there is one. It names no attribute, because Terraform would print the source of that attribute.
 func failed(err error, diags *diag.Diagnostics) bool {
-	var refusal *envcli.Error
 	if joined, ok := err.(interface{ Unwrap() []error }); ok {
 		for _, part := range joined.Unwrap() {
 			failed(part, diags)
 		}
-	} else if errors.As(err, &refusal) {
+	} else if refusal, ok := errors.AsType[*envcli.Error](err); ok {
 		diags.AddError(cmp.Or(refusal.Reason, "OTHER"), strings.TrimSpace(refusal.Message+"\n\n"+hints[refusal.Reason]))
 	} else if err != nil {
 		diags.AddError("OTHER", err.Error())

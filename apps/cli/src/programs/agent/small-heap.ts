@@ -1,7 +1,7 @@
 import { setFlagsFromString } from 'node:v8';
 
-/** The version of V8 in Node.js 24. Flags are not a stable interface, so other versions keep their defaults. */
-const testedVersion = '13.6.';
+/** The version of V8 in Node.js 26. Flags are not a stable interface, so other versions keep their defaults. */
+const testedVersion = '14.6.';
 
 /** The load of a prefix would make V8 enlarge its young generation, which an idle agent does not need. V8 reads the flag at each growth. */
 export function keepHeapSmall(): void {
