@@ -79,8 +79,8 @@ test('a reset with --keep-tokens leaves a token its rights for a while, but the 
 });
 
 test('a reset is refused if it would end the access of its own author', async () => {
-  const colleague = await invitedBy(await join('founder --admin'), 'second --admin');
-  expect((await colleague.user.attempt('invite founder --reset --since 1h --yes')).stderr).toContain('Name a later time');
+  const colleague = await invitedBy(await join('first --admin'), 'second --admin');
+  expect((await colleague.user.attempt('invite first --reset --since 1h --yes')).stderr).toContain('Name a later time');
   expect(await standingOf(colleague)).toBe('second');
 });
 

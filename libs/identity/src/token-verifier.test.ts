@@ -1,4 +1,4 @@
-import { createHmac, createPublicKey, type JsonWebKey } from 'node:crypto';
+import { createHmac, createPublicKey, type webcrypto } from 'node:crypto';
 import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
@@ -95,7 +95,7 @@ describe('a token that breaks one rule proves nothing', () => {
     const issuer = await TestIssuer.start();
     const [, payload] = (await issuer.sign({}, nowMs)).split('.');
     const header = Buffer.from('{"alg":"HS256","kid":"first"}').toString('base64url');
-    const publicKey = createPublicKey({ key: issuer.keySet.keys[0] as JsonWebKey, format: 'jwk' });
+    const publicKey = createPublicKey({ key: issuer.keySet.keys[0] as webcrypto.JsonWebKey, format: 'jwk' });
     const pem = publicKey.export({ type: 'spki', format: 'pem' });
     const signature = createHmac('sha256', pem).update(`${header}.${payload}`).digest('base64url');
     expect(await judged(await verifierOf(issuer), `${header}.${payload}.${signature}`)).toBe(

@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
-import { connect, createSecureServer, type Http2Session, type OutgoingHttpHeaders } from 'node:http2';
+import { connect, createSecureServer, type Http2Session, type OutgoingHttpHeaders, type ServerHttp2Stream } from 'node:http2';
 import type { AddressInfo } from 'node:net';
 
 import { atEnd } from '../../kit/lifetime.ts';
@@ -29,7 +29,7 @@ export async function startLosingRelay(
       return;
     }
     let trailers: OutgoingHttpHeaders = {};
-    call.on('response', (response) => client.respond(response, { waitForTrailers: true }));
+    call.on('response', (response) => (client as ServerHttp2Stream).respond(response, { waitForTrailers: true }));
     call.on('trailers', (received) => (trailers = received));
     call.pipe(client).on('wantTrailers', () => client.sendTrailers(trailers));
   });

@@ -26,7 +26,7 @@ beforeEach(async () => {
   leader.on('session', (session) => sessions.add(session));
   leader.on('stream', (stream) => {
     stream.on('error', () => undefined);
-    stream.resume().once('end', () => onRequest(stream));
+    stream.resume().once('end', () => onRequest(stream as ServerHttp2Stream));
   });
   leader.listen(0, '127.0.0.1');
   await once(leader, 'listening');

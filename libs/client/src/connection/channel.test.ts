@@ -27,7 +27,7 @@ beforeEach(async () => {
   proxy.on('session', (session) => sessions.add(session));
   proxy.on('stream', (stream) => {
     stream.on('error', () => undefined);
-    onStream(stream);
+    onStream(stream as ServerHttp2Stream);
   });
   proxy.listen(0, '127.0.0.1');
   await once(proxy, 'listening');

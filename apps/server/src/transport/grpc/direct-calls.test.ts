@@ -110,7 +110,7 @@ test('a direct call with the flag "compressed" and without an encoding fails wit
 test('a closed stream does not keep its call in memory', async () => {
   received = (call) => call.respond(Buffer.from('done'));
   const { promise: closed, resolve } = Promise.withResolvers<ServerHttp2Stream>();
-  http2ServersOf(server)[0]!.once('stream', (stream) => stream.once('close', () => resolve(stream)));
+  http2ServersOf(server)[0]!.once('stream', (stream) => stream.once('close', () => resolve(stream as ServerHttp2Stream)));
   await start('/test/Direct').outcome;
   const stream = await closed;
   expect(['data', 'end', 'wantTrailers', 'close'].filter((event) => stream.listenerCount(event) > 0)).toEqual([]);
