@@ -26,7 +26,11 @@ function call<Method extends DescMethodUnary>(
 ): Promise<MessageShape<Method['output']>> {
   const place = `${user} ${address}`;
   const client =
-    clients.get(place) ?? new Client(address, credentials.createSsl(file('ca'), file(`user-${user}-key`), file(`user-${user}`)));
+    clients.get(place) ??
+    new Client(
+      address.replace('127.0.0.1', 'localhost'),
+      credentials.createSsl(file('ca'), file(`user-${user}-key`), file(`user-${user}`)),
+    );
   clients.set(place, client);
   return new Promise((resolve, reject) => {
     client.makeUnaryRequest<MessageInitShape<Method['input']>, MessageShape<Method['output']>>(

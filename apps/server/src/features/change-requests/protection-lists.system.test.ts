@@ -252,7 +252,11 @@ describe('the check of protections', () => {
       'the approver group:crop/leads belongs to no issuer of this cluster, so no request can get its approvals',
     ],
   ])('names the misspelt one of the approvers %j for %i approvals', async (approvers, approvals, problem) => {
-    await app.protect('app/', { approvers, approvals, authors: approvers.length > approvals ? [] : ['eve'] });
+    await app.protect('app/', {
+      approvers,
+      approvals,
+      authors: approvers[0] === 'lae' && approvers.length === approvals ? ['eve'] : [],
+    });
     expect(await problems()).toEqual([problem]);
   });
 
