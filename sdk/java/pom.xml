@@ -76,7 +76,8 @@
         <version>3.16.0</version>
         <configuration>
           <compilerArgs>
-            <arg>-Xlint:all</arg>
+            <!-- The code that protoc generates has these two kinds of warnings. -->
+            <arg>-Xlint:all,-fallthrough,-serial</arg>
           </compilerArgs>
         </configuration>
       </plugin>

@@ -42,8 +42,7 @@ export class SettingReader {
         return value as Page;
       });
       yield page.items;
-      // The SDK decodes the token of the link and does not encode it again, so that a + would arrive as a space.
-      continuationToken = page.nextLink ? /[?&]after=([^&]*)/.exec(page.nextLink)![1] : undefined;
+      continuationToken = page.nextLink ? decodeURIComponent(/[?&]after=([^&]*)/.exec(page.nextLink)![1]!) : undefined;
     } while (continuationToken !== undefined);
   }
 
@@ -86,9 +85,9 @@ function labelFilterOf(environment: string): string {
   return escaped(environment === noLabel ? '\0' : environment);
 }
 
-/** Escapes the special characters of a filter, and those of a URL, which the SDK sends as they are. */
+/** Escapes the special characters of a filter. */
 function escaped(text: string): string {
-  return encodeURIComponent(text.replaceAll(/[*,\\]/g, String.raw`\$&`));
+  return text.replaceAll(/[*,\\]/g, String.raw`\$&`);
 }
 
 function isNotFound(error: unknown): boolean {
