@@ -1,4 +1,5 @@
 // Installs the packages that a member needs beside its programs. Reasons: docs/decisions/0138-locked-packages.md.
+import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, realpathSync, renameSync, writeFileSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 
@@ -51,6 +52,12 @@ async function installLocked(root, wanted) {
     await npm('ci', work, wanted);
     if (!hasExactly(work, wanted))
       throw new Error('npm did not install the locked packages. Check its configuration, and run the command again');
+    // An upgrade must fail here, and not after it has stopped the member.
+    const { stderr } = spawnSync(`${work}/node_modules/.bin/node`, ['--version'], { encoding: 'utf8' });
+    if (/libatomic/.test(stderr))
+      throw new Error(
+        'Node.js needs libatomic. Install the package libatomic1 or libatomic on this machine, and run the command again',
+      );
     remove(`${root}/node_modules`);
     renameSync(`${work}/node_modules`, `${root}/node_modules`);
   } finally {

@@ -13,7 +13,7 @@ import { debianPrograms } from '../support/debian-programs.ts';
 const startMsMax = 400_000;
 jest.setTimeout(3 * startMsMax);
 
-const libraries = ['libc6', 'libgcc-s1', 'libstdc++6'].map((name) => `${name}-arm64-cross`);
+const libraries = ['libatomic1', 'libc6', 'libgcc-s1', 'libstdc++6'].map((name) => `${name}-arm64-cross`);
 
 describeWhere('a member with the packages for arm64 under qemu-user', missingOf('dpkg'), () => {
   let root: string;

@@ -32,6 +32,13 @@ const program = readFileSync(node);
 // The field `e_machine` of the ELF header.
 const architecture = program.toString('latin1', 1, 4) === 'ELF' && { 62: 'x86_64', 183: 'arm64' }[program[18]];
 if (!architecture) fail(`${node} is not a program for Lambda. Unpack Node.js 26 for Linux, and pass its bin/node with --node.`);
+// Node.js needs this library, which the runtimes of Lambda can lack. ldd knows only programs of this machine.
+const library = [
+  join(node, '../libatomic.so.1'),
+  /libatomic\S* => (\/\S+)/.exec(spawnSync('ldd', [node], { encoding: 'utf8' }).stdout)?.[1],
+].find((path) => path !== undefined && existsSync(path));
+if (library === undefined && program.includes('libatomic.so.1'))
+  fail(`${node} needs libatomic.so.1. Copy that file for ${architecture} beside it, such as from Debian's package libatomic1.`);
 const pem = ca && readFileSync(ca, 'utf8');
 if (ca && (!pem.includes('BEGIN CERTIFICATE') || pem.includes('PRIVATE KEY')))
   fail(`${ca} must contain only certificates (PEM). Use ca.pem.`);
@@ -56,6 +63,7 @@ for (const [from, to, mode] of [
   ['deploy/lambda/extension.sh', 'extensions/env-cli', 0o755],
   ['deploy/lambda/wrapper.sh', 'env-cli/wrapper', 0o755],
   [node, 'env-cli/node', 0o755],
+  ...(library ? [[library, 'env-cli/libatomic.so.1', 0o644]] : []),
   ['LICENSE', 'env-cli/LICENSE', 0o644],
   ...(existsSync(nodeLicence) ? [[nodeLicence, 'env-cli/NODE-LICENSE', 0o644]] : []),
   ...(ca ? [[ca, 'env-cli/ca.pem', 0o644]] : []),

@@ -79,6 +79,8 @@ await once(installedStamp, lock(), () => {
       'check that the npm registry is reachable and that the disk has free space, then try again',
     );
   }
+  if (/libatomic/.test(spawnSync('node_modules/.bin/node', ['--version'], { encoding: 'utf8' }).stderr))
+    fail('the Node.js of this project needs libatomic', 'install the package libatomic1 or libatomic, then try again');
   process.stderr.write(`setup: installed in ${Math.round((performance.now() - began) / 1000)} s\n`);
 });
 

@@ -14,7 +14,7 @@ import { replaced } from '../../support/examples.ts';
 import { packedFile } from '../../support/packed.ts';
 import { blocksOf } from '../../support/page-blocks.ts';
 import { cachedTool } from '../../support/tool-cache.ts';
-import { basePackages } from '../image/base-images.ts';
+import { basePackages, nodeLibraries } from '../image/base-images.ts';
 import { type EngineMember, startMemberIn } from '../image/engine-member.ts';
 import { importStandIn } from '../image/stand-in.ts';
 import { commandOf, examplesOf } from './page.ts';
@@ -53,10 +53,10 @@ async function importInterpreters(): Promise<void> {
     `cp -a "$BASE" base; cd base; mkdir -p usr/local; cp -a "$PYTHON/." usr/local; chmod 755 usr/local
     sed -i '1c #!/usr/local/bin/python' usr/local/bin/pip
     tar -c . -C "$WHEELS" wheels | docker import --change 'ENV PIP_NO_INDEX=1 PIP_FIND_LINKS=/wheels' - ${pythonImage}
-    rm -r usr/local; install -D "$NODE" usr/local/bin/node
+    rm -r usr/local; install -D "$NODE" usr/local/bin/node; cp -a "$LIBRARIES/usr/lib" usr
     cp -RL "$(dirname "$(realpath "$(command -v npm)")")/.." usr/local/npm; ln -s ../npm/bin/npm-cli.js usr/local/bin/npm
     tar -c . | docker import --change 'ENV npm_config_offline=true' - ${nodeImage}`,
-    { BASE: base.root, PYTHON: prefix, WHEELS: wheels, NODE: process.execPath },
+    { BASE: base.root, LIBRARIES: nodeLibraries(), PYTHON: prefix, WHEELS: wheels, NODE: process.execPath },
   );
 }
 

@@ -15,6 +15,14 @@ export const basePackages: readonly string[] = [
   ...'base-files dash coreutils findutils grep gzip sed tar libc6 libgcc-s1 libstdc++6'.split(' '),
   ...'libacl1 libattr1 libgmp10 libpcre2-8-0 libselinux1'.split(' '),
 ];
+
+/** What the images of Node.js add to those packages. */
+export function nodeLibraries(): string {
+  const found = debianPrograms('image-node', ['libatomic1']);
+  if ('missing' in found) throw new Error(found.missing);
+  return found.root;
+}
+
 const baseVariables = [
   'PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin',
   'AWS_EC2_METADATA_DISABLED=true',
@@ -43,6 +51,7 @@ export async function importBaseImages(engine: DockerEngine, sources: string): P
     ln -s ../go/bin/go usr/local/bin/go
     tar -c . -C "$GO" go-cache usr/local/go | docker import --change 'ENV ${baseVariables} GOCACHE=/go-cache' - ${goImage}
     rm usr/local/bin/go
+    cp -a "$LIBRARIES/usr/lib" usr
     cp "$NODE" usr/local/bin/node
     cp -RL "$(dirname "$(realpath "$(command -v npm)")")/.." usr/local/lib/npm
     ln -s ../lib/npm/bin/npm-cli.js usr/local/bin/npm
@@ -52,6 +61,7 @@ export async function importBaseImages(engine: DockerEngine, sources: string): P
     rm -r base`,
     {
       BASE: base.root,
+      LIBRARIES: nodeLibraries(),
       NODE: process.execPath,
       REGISTRY: registry,
       CACHE: folderWithNpmCache(sources, registry),

@@ -109,7 +109,8 @@ function sdkClientOf(http: HttpClient): IHttpClient {
       const headers = request.headers.clone();
       for (const name of headers.headerNames()) headers.remove(name);
       for (const [name, value] of Object.entries(received)) headers.set(name, String(value));
-      const isStream = request.streamResponseStatusCodes?.has(status) === true;
+      // Infinity stands for each status.
+      const isStream = [status, Infinity].some((each) => request.streamResponseStatusCodes?.has(each));
       return {
         request,
         status,
