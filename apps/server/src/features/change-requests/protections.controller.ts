@@ -82,8 +82,6 @@ export class ProtectionsController {
           `protections[${at}].scope`,
           'has a protection with names for emergencies or with pipelines, which this call would remove. Use a client of version 0.6.0 or newer, and repeat the names or set clear_lists',
         );
-      const isUseless = (each: Protection): boolean =>
-        !allowsRequests(each) && each.exempt.length + (each.emergency?.length ?? 0) === 0;
       // A stored one can be repeated, so that a manifest or a plan still converges.
       const useless = put.findIndex((each) => isUseless(each) && JSON.stringify(each) !== JSON.stringify(presentOf(each)));
       if (useless >= 0)
@@ -183,6 +181,10 @@ export class ProtectionsController {
       return responseOf(method.check.output, header, { problems: problems.slice(0, problemsMax) });
     });
   }
+}
+
+function isUseless(protection: Protection): boolean {
+  return !allowsRequests(protection) && protection.exempt.length + (protection.emergency?.length ?? 0) === 0;
 }
 
 function messageOf(protection: Protection): MessageInitShape<typeof ProtectionSchema> {

@@ -95,7 +95,7 @@ test('UTF-16 is found after text in UTF-8, as PowerShell appends it', () => {
 });
 
 const newKey = (): string =>
-  String(generateKeyPairSync('ec', { namedCurve: 'P-384' }).privateKey.export({ type: 'pkcs8', format: 'pem' })).trim();
+  generateKeyPairSync('ec', { namedCurve: 'P-384' }).privateKey.export({ type: 'pkcs8', format: 'pem' }).trim();
 
 test.each<[string, (key: string) => string]>([
   ['LF', (key) => key],
