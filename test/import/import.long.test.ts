@@ -184,9 +184,10 @@ test('a folder contributes its .properties files only with --format properties',
   expect(await valuesOf('java/b')).toEqual({ 'db.url': 'pg://db' });
 });
 
-test('import prints the warnings of a file with their lines', async () => {
-  const { stderr } = await cli(`import ${writeIn(folder, 'a.ini', 'A=1\nOPTS="-a \\\n-b"')} warned --create`);
-  expect(stderr).toMatch(/does not read INI.*\n.*a\.ini, line 2 \(OPTS\): a line ends with a backslash/);
+test('import names the line of an ambiguous value, and warns about a format that it does not read', async () => {
+  const line = `import ${writeIn(folder, 'a.ini', 'A=1\nOPTS="-a \\\n-b"')} warned --create`;
+  expect((await cli(line)).stderr).toMatch(/a\.ini, line 2 \(OPTS\): a line ends with a backslash/);
+  expect((await cli(`${line} --keep-text`)).stderr).toContain('does not read INI');
 });
 
 test.each([
@@ -257,7 +258,7 @@ test('the options that the root of a monorepo proposes import only its environme
 
 test('--comments keeps the comments of a file, also for a value that contains a secret', async () => {
   const text = `# The login\nKEY=${secret}\n# The address\nURL=pg://\${KEY}@db\nPORT=1`;
-  await cli('import - commented --create', text);
+  await cli('import - commented --create --keep-text', text);
   expect(await variablesOf('commented')).toMatchObject([{ comment: '' }, { comment: '' }, { comment: '' }]);
   await cli('import - commented --comments --resolve-references --secret-names KEY', text);
   expect(await variablesOf('commented')).toMatchObject([
