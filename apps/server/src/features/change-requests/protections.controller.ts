@@ -83,10 +83,10 @@ export class ProtectionsController {
           'has a protection with names for emergencies or with pipelines, which this call would remove. Use a client of version 0.6.0 or newer, and repeat the names or set clear_lists',
         );
       // A stored one can be repeated, so that a manifest or a plan still converges.
-      const useless = put.findIndex((each) => isUseless(each) && JSON.stringify(each) !== JSON.stringify(presentOf(each)));
-      if (useless >= 0)
+      const locked = put.findIndex((each) => hasNoWriters(each) && JSON.stringify(each) !== JSON.stringify(presentOf(each)));
+      if (locked >= 0)
         throw invalid(
-          `protections[${useless}].approvers`,
+          `protections[${locked}].approvers`,
           'cannot approve any request: an approver cannot approve an own one, and an unlisted author needs one more approval. Name the authors, or one more approver',
         );
       return put.some((each) => ![undefined, JSON.stringify(each)].includes(JSON.stringify(presentOf(each))));
@@ -183,7 +183,7 @@ export class ProtectionsController {
   }
 }
 
-function isUseless(protection: Protection): boolean {
+function hasNoWriters(protection: Protection): boolean {
   return !allowsRequests(protection) && protection.exempt.length + (protection.emergency?.length ?? 0) === 0;
 }
 
