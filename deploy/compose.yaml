@@ -18,6 +18,7 @@ x-member: &member
     ENV_CLI_SERVER_CLUSTER_ID: ${ENV_CLI_SERVER_CLUSTER_ID:-}
     ENV_CLI_SECURITY_MASTER_KEY_FILE: /keys/master.key
     ENV_CLI_SECURITY_TLS_CA_FILE: /keys/ca.pem
+    ENV_CLI_SECURITY_FIRST_ADMIN: admin
     # Programs can present a token in place of a certificate. A token has only the rights that you grant.
     ENV_CLI_SECURITY_CLIENT_CERTIFICATES: optional
     ENV_CLI_HTTP_LISTEN: 0.0.0.0:7391

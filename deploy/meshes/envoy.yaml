@@ -1,4 +1,4 @@
-# Envoy as an HTTP/2 proxy in front of one member without TLS. Set server.advertise of the member to the address of the listener.
+# Envoy as an HTTP/2 proxy in front of one member with --insecure. Set server.advertise of the member to the address of the listener.
 static_resources:
   listeners:
     - address: { socket_address: { address: 127.0.0.1, port_value: 8371 } }

@@ -10,5 +10,8 @@ http_port = 7391
 
 image = "registry.example.com/env-cli:0.9.0"
 
+# The user name in your certificate. In a new cluster, only this user has rights.
+first_admin = "admin"
+
 # After the first start: the id that 'env-cli cluster status' prints. Members then never bootstrap another, empty cluster.
 cluster_id = ""

@@ -13,6 +13,11 @@ variable "cluster_id" {
   default = ""
 }
 
+variable "first_admin" {
+  description = "The user name in the certificate of the administrator. A new cluster needs it."
+  default     = ""
+}
+
 variable "http_port" {
   description = "The port of the HTTP API. 0 keeps it closed."
   type        = number
@@ -141,6 +146,7 @@ job "env-cli" {
         ENV_CLI_HTTP_LISTEN                = var.http_port == 0 ? "" : "${local.self.host}:${var.http_port}"
         ENV_CLI_OBSERVABILITY_METRICS_HOST = local.self.host
         ENV_CLI_OBSERVABILITY_METRICS_PORT = local.self.metrics
+        ENV_CLI_SECURITY_FIRST_ADMIN       = var.first_admin
         ENV_CLI_SECURITY_MASTER_KEY_FILE   = "${NOMAD_SECRETS_DIR}/master_key"
         ENV_CLI_SECURITY_TLS_CA_FILE       = "${NOMAD_SECRETS_DIR}/ca"
         ENV_CLI_SECURITY_TLS_CERT_FILE     = "${NOMAD_SECRETS_DIR}/cert"

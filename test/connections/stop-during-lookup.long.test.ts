@@ -29,7 +29,7 @@ test('a member that stops while DNS is down names the lookup that it waits for, 
   );
   const [api, peers, metrics] = await freePorts(3);
   const addresses = [`--listen=127.0.0.1:${api}`, `--peer-listen=127.0.0.1:${peers}`, `--metrics-port=${metrics}`];
-  const flags = [`--data-dir=${join(folder, 'data')}`, '--plain-secrets', '--bootstrap', ...addresses];
+  const flags = [`--data-dir=${join(folder, 'data')}`, '--plain-secrets', '--bootstrap', '--insecure', ...addresses];
   const member = new Program(flags, { NODE_OPTIONS: `--require=${preload}` });
   const client = new TestClient(`127.0.0.1:${api}`);
   try {

@@ -63,6 +63,7 @@ const email = 'env-cli@test-project.iam.gserviceaccount.com';
       const flags = [
         `--config=${file('member.toml', configuration)}`,
         '--bootstrap',
+        '--insecure',
         '--cloud-budget-usd=100',
         `--master-key-file=${file('master.key', `${randomBytes(32).toString('base64')}\n`)}`,
         `--data-dir=${join(folder, 'data')}`,

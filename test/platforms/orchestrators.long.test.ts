@@ -51,6 +51,7 @@ describeWhere('members and the agent on real orchestrators', rootMissing ?? goMi
   /** Returns the id of the cluster. */
   async function firstWrite(): Promise<string> {
     await machine.until('env-cli set payments/prod LOG_LEVEL=info --create');
+    await machine.until('env-cli access grant payments consumer payments/prod');
     return /Cluster (\w+),/.exec(await machine.until('env-cli cluster status'))![1]!;
   }
 
@@ -64,7 +65,7 @@ describeWhere('members and the agent on real orchestrators', rootMissing ?? goMi
   }
 
   test('Swarm runs three members and the agent, and deploy roll updates the members', async () => {
-    const settings = 'export IMAGE=env-cli:test MEMBERS=1=127.0.0.1:7381,2=127.0.0.2:7381,3=127.0.0.3:7381';
+    const settings = 'export IMAGE=env-cli:test FIRST_ADMIN=admin MEMBERS=1=127.0.0.1:7381,2=127.0.0.2:7381,3=127.0.0.3:7381';
     await expect(machine.sh(`${settings}; ${deployStack('1')}`)).rejects.toThrow('Exactly one node');
     await machine.sh(`${settings}
       docker secret create env-cli-master-key master.key
@@ -96,7 +97,10 @@ describeWhere('members and the agent on real orchestrators', rootMissing ?? goMi
         'driver.hcl',
         isDocker ? 'image = "env-cli:test"\n' : `home = "${resolve('.')}"\nuser = { name = "nobody", id = 65534 }\n`,
       );
-      write('cluster.hcl', `members = { ${members.join(', ')} }\n${isDocker ? '' : `data_root = "${machine.folder}/volume"\n`}`);
+      write(
+        'cluster.hcl',
+        `first_admin = "admin"\nmembers = { ${members.join(', ')} }\n${isDocker ? '' : `data_root = "${machine.folder}/volume"\n`}`,
+      );
       await machine.sh(`install -d -m 700 -o ${isDocker ? 10_001 : 65_534} volume
       env -i PATH="$PATH" nomad agent -config nomad.hcl > nomad.log 2>&1 &`);
       await machine.until(`nomad var put -force nomad/jobs/payments ca=@certs/ca.pem cert=@certs/user-payments.pem key=@certs/user-payments-key.pem \

@@ -54,8 +54,8 @@ test('a member with TLS reports an untrusted proxy, but not because of a strange
   expect(await proxyCheckOf(direct.admin)).toMatch(/^warning proxy-untrusted: Member 1: The proxy at 127.0.0.1 is not trusted/);
 });
 
-test('a member that is open to other machines without TLS serves a proxy, and reports that everyone has all rights', async () => {
-  const open = await useCluster({ http: true, flags: ['--insecure'] });
+test('a member with --insecure serves a proxy, and reports that everyone has all rights', async () => {
+  const open = await useCluster({ http: true });
   const list = (headers: Record<string, string>): Promise<unknown> =>
     sendPlain(`${open.origins[0]}/envcli.v1.Environments/List`, headers, { body: '{}' });
   // The sidecar of a service mesh.

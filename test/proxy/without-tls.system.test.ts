@@ -11,8 +11,8 @@ forbidFailedAttempts();
 
 const proxied = forwardedFor('203.0.113.7');
 
-const { cluster } = await useProxiedCluster({ access: false });
-const trial = await useCluster({ http: true });
+const { cluster, addService } = await useProxiedCluster({ access: false });
+const trial = await useCluster({ http: true, flags: ['--http-local-only'] });
 const origin = cluster.origins[0]!;
 await cluster.client.environments.create('shop/dev', { variables: { LEVEL: 'info' } });
 
@@ -49,6 +49,11 @@ test('a member without TLS and without the option refuses a WebSocket, and names
   proxy.upstreamPort = Number(new URL(trial.origins[0]!).port);
   const { stderr } = await userAt(proxy.url, { ENV_CLI_CA: proxy.caFile }).attempt('list');
   expect(stderr).toContain('Set http.plain_from_proxy');
+});
+
+test('doctor reports a member without TLS also through its proxy', async () => {
+  const ops = await addService('ops', 'admin');
+  expect((await ops.attempt('doctor -o json')).stdout).toContain('tls-off');
 });
 
 const list = (sent: object): Promise<unknown> =>

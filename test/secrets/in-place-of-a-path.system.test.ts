@@ -65,7 +65,7 @@ const errorOf = (work: () => unknown): Promise<string> =>
 const optionsOf = (args: readonly string[], env = {}): Options =>
   readOptions({ args, env, readFile: (path) => readFileSync(path, 'utf8') });
 const refusalOf = (args: readonly string[], env = {}): Promise<string> =>
-  errorOf(() => checkOptions(optionsOf(args, env).values));
+  errorOf(() => checkOptions(optionsOf(['--insecure', ...args], env).values));
 
 /** Matches an output that has the sign, and no secret. */
 const hidden = (sign = /\*\*\*/): RegExp => new RegExp(`^(?!.*${mark}).*(?:${sign.source})`, 's');

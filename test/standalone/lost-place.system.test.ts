@@ -86,7 +86,13 @@ describeWhere('the place for backups of a lone member', process.platform === 'wi
   test('a member that was set up with --bootstrap does not start empty beside its backups, and the printed command restores it', async () => {
     const server = await Server.prepare();
     const [api, peers] = await freePorts(2);
-    const own = [`--data-dir=${server.dataDir}`, `--backup-dir=${server.backupDir}`, '--bootstrap', '--observability=false'];
+    const own = [
+      `--data-dir=${server.dataDir}`,
+      `--backup-dir=${server.backupDir}`,
+      '--bootstrap',
+      '--insecure',
+      '--observability=false',
+    ];
     const start = (): Program =>
       new Program([process.execPath, bundledMember, ...own, `--listen=127.0.0.1:${api}`, `--peer-listen=127.0.0.1:${peers}`]);
     const user = userAt(`127.0.0.1:${api}`);

@@ -230,7 +230,8 @@ export class LocalCluster {
         `--peer-listen=${member.listens.peer}`,
         `--metrics-port=${member.metricsPort}`,
         ...(member.apiAddress === member.listens.api ? [] : [`--advertise=${member.apiAddress}`]),
-        ...(member.metricsHost === loopbackHost ? [] : [`--metrics-host=${member.metricsHost}`, '--insecure']),
+        ...(member.metricsHost === loopbackHost ? [] : [`--metrics-host=${member.metricsHost}`]),
+        '--insecure',
         ...membershipFlags,
         ...(this.#options.masterKeyFlags?.(id) ?? [
           this.#options.plainSecrets === true ? '--plain-secrets' : `--master-key-file=${this.masterKeyFile}`,
@@ -263,7 +264,14 @@ export class LocalCluster {
   #startOf(id: number): Start {
     const { node, nodeFlags, shortLived = false, memberEnv } = this.#options;
     const execArgv = nodeFlags?.(id) ?? [];
-    const env = { ...process.env, ...this.#options.env, ...memberEnv?.(id), NODE_OPTIONS: '' };
+    // Earlier versions ignore this variable, and would refuse the flag.
+    const env = {
+      ...process.env,
+      ENV_CLI_BOOTSTRAP_ACCESS_OFF: 'true',
+      ...this.#options.env,
+      ...memberEnv?.(id),
+      NODE_OPTIONS: '',
+    };
     if (!shortLived || isFullRun || node !== undefined) return { execArgv, env };
     return withMemberSettings({ execArgv: ['--efficiency-mode', ...execArgv], env });
   }

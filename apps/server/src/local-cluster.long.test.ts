@@ -8,6 +8,7 @@ import { until } from '@env-cli/support/testing';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { Environments, Mirrors } from '@env-cli/wire';
 
+import { sendPlain } from '../../../test/proxy/raw-callers.ts';
 import { freePorts } from './testing/free-ports.ts';
 import { setOperation } from './testing/operations.ts';
 import { Program } from './testing/program.ts';
@@ -53,6 +54,22 @@ test('npm start runs three members, prints their addresses and stops them on Ctr
   expect((await client.call(Environments, 'get', { name: 'a' })).environment?.variables[0]?.value).toBe('1');
   client.close();
   expect(await second.stop('SIGTERM')).toBe(0);
+});
+
+async function statusOf(headers: Record<string, string>): Promise<number> {
+  return (await sendPlain(`http://127.0.0.1:${bases[3]}/envcli.v1.Environments/List`, headers, { body: '{}' })).status;
+}
+
+test('the trial says that it is open, and refuses a foreign host and the headers of a proxy', async () => {
+  const program = start(join(folder, 'guards'));
+  try {
+    await program.waitForOutput('every user of this machine can read and change everything');
+    expect(await statusOf({})).toBe(200);
+    expect(await statusOf({ host: 'env.example.com' })).toBe(403);
+    expect(await statusOf({ 'x-forwarded-for': '203.0.113.7' })).toBe(400);
+  } finally {
+    await program.stop();
+  }
 });
 
 test('npm start --example serves and mirrors the examples, and does not bring back a deleted one', async () => {

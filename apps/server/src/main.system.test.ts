@@ -26,6 +26,7 @@ function alone(name: string, [api, peers, metrics] = ports): string[] {
   return [
     `--data-dir=${join(folder, name)}`,
     '--plain-secrets',
+    '--insecure',
     `--listen=127.0.0.1:${api}`,
     `--peer-listen=127.0.0.1:${peers}`,
     `--metrics-port=${metrics}`,
@@ -65,12 +66,6 @@ describe('a member that cannot start prints the problem, the place and the next 
       ['member.toml, line 5', 'storage.map_sise', 'did you mean storage.map_size?'],
     ],
     [
-      'an address that other machines can reach',
-      () => [...alone('a'), '--listen=0.0.0.0:1'],
-      2,
-      ['server.listen is 0.0.0.0:1', 'neither encrypted nor authenticated', '--insecure'],
-    ],
-    [
       'an incomplete set of TLS files',
       () => [...alone('a'), '--tls-cert=/none.pem'],
       2,
@@ -89,7 +84,7 @@ describe('a member that cannot start prints the problem, the place and the next 
       5,
       ['/none does not exist', 'head -c 32 /dev/urandom'],
     ],
-    ['an address that clients cannot use', () => [...alone('a'), '--listen=0.0.0.0:1', '--insecure'], 2, ['--advertise']],
+    ['an address that clients cannot use', () => [...alone('a'), '--listen=0.0.0.0:1'], 2, ['--advertise']],
     ['a list of members without this one', () => [...alone('a'), '--members=2=127.0.0.1:1'], 2, ['does not contain member 1']],
     [
       'the API’s port in use',
@@ -111,7 +106,7 @@ describe('a member that cannot start prints the problem, the place and the next 
     ],
     [
       'an address of another machine',
-      () => [...alone('a'), '--listen=192.0.2.1:7371', '--insecure'],
+      () => [...alone('a'), '--listen=192.0.2.1:7371'],
       3,
       ['192.0.2.1:7371', 'is not an address of this machine'],
     ],
@@ -175,7 +170,7 @@ describe('options that print and exit', () => {
       ['--election-ticks=1', 'election_ticks must be'],
     ] as const)
       expect(await outcome(['--check-config', flag])).toEqual([2, expect.stringContaining(word)]);
-    expect(await outcome(['--check-config', '--bootstrap', '--members=2=127.0.0.1:1'])).toEqual([
+    expect(await outcome(['--check-config', '--insecure', '--bootstrap', '--members=2=127.0.0.1:1'])).toEqual([
       2,
       expect.stringContaining('does not contain member 1'),
     ]);

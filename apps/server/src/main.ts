@@ -11,6 +11,7 @@ import { logMissingSettings, restartWithMemberSettings, setEngineFlags } from '.
 import { softwareVersion } from './base/version.ts';
 import { framesOf } from './calls/errors/faults.ts';
 import { checkOptions } from './lifecycle/check-options.ts';
+import { refuseOpenBootstrap } from './lifecycle/open-access.ts';
 import {
   readRecoverArgs,
   readRepairArgs,
@@ -67,7 +68,11 @@ async function isAccepted(work: () => Promise<void> | void): Promise<boolean> {
 
 async function checkConfig({ values }: Options): Promise<void> {
   // The addresses are not probed: a member with the same options may be running.
-  if (await isAccepted(() => checkOptions(values))) process.stdout.write('The configuration is accepted.\n');
+  const accepted = await isAccepted(async () => {
+    await checkOptions(values);
+    refuseOpenBootstrap(values);
+  });
+  if (accepted) process.stdout.write('The configuration is accepted.\n');
 }
 
 async function run({ values, origins }: Options): Promise<void> {

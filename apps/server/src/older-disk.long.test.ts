@@ -29,6 +29,7 @@ function start(id: number): Program {
     `--peer-listen=127.0.0.1:${port(id, 1)}`,
     `--metrics-port=${port(id, 2)}`,
     '--bootstrap',
+    '--insecure',
     `--members=${ids.map((each) => `${each}=127.0.0.1:${port(each, 1)}`).join(',')}`,
   ]);
   running.set(id, program);

@@ -27,7 +27,7 @@ describeWhere('docs/container-recipes.md with the real image and the trial clust
     expect(await shop.sh(start)).toContain('LOG_LEVEL is info');
   });
 
-  test('the trial cluster refuses a container without a token, although access control is off', async () => {
+  test('the trial cluster refuses a container without a token', async () => {
     await inClone('env-cli invite -o connection >~/public');
     const variables = '-e ENV_CLI_CONNECTION_FILE= -e ENV_CLI_CONNECTION=$(cat ~/public)';
     const output = await shop.sh(`docker compose run --rm ${variables} web sh -c "echo started" 2>&1 || echo $?`);

@@ -15,7 +15,7 @@ import { atEnd } from '../../kit/lifetime.ts';
 const trial = parse(readFileSync('deploy/compose.yaml', 'utf8')) as { 'x-member': { environment: Record<string, string> } };
 const methods = apiServices.flatMap((service) => service.methods);
 const certificates = trial['x-member'].environment['ENV_CLI_SECURITY_CLIENT_CERTIFICATES'];
-// Like the members of deploy/compose.yaml, this one has TLS, and access control is off.
+// Like the members of deploy/compose.yaml, this one has TLS. Its ports stay closed even with access control off.
 const {
   client: admin,
   addresses,

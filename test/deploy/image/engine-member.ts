@@ -28,10 +28,9 @@ export async function startMemberIn(engine: DockerEngine): Promise<EngineMember>
     `env-cli certs create certs --members 1
     (umask 077; head -c 32 /dev/urandom | base64 >master.key)
     env -i NODE_COMPILE_CACHE="$NODE_COMPILE_CACHE" $SIZES "$NODE" "$MEMBER" --member-id=1 --bootstrap --members=1=127.0.0.1:7381 --data-dir=member --master-key-file=master.key \\
-      --listen=127.0.0.1:7371 --peer-listen=127.0.0.1:7381 --http-listen=127.0.0.1:7391 --client-certificates=optional \\
+      --listen=127.0.0.1:7371 --peer-listen=127.0.0.1:7381 --http-listen=127.0.0.1:7391 --client-certificates=optional --first-admin=admin \\
       --tls-ca=certs/ca.pem --tls-cert=certs/member-1.pem --tls-key=certs/member-1-key.pem >member.log 2>&1 &
-    env-cli access grant admin admin --timeout 2m || { cat member.log; exit 1; }
-    env-cli access on --force`,
+    env-cli list --timeout 2m || { cat member.log; exit 1; }`,
     {
       NODE: process.execPath,
       MEMBER: resolve(bundledMember),

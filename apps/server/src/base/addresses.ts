@@ -4,7 +4,6 @@ import { StartRefused } from './options/exit-codes.ts';
 import { type Address, showAddress } from './options/kinds.ts';
 import { isHttpOnly } from './options/standalone.ts';
 import type { OptionValues } from './options/table.ts';
-import { tlsPathsOf } from './tls/tls-options.ts';
 
 /** Whether only this machine can reach an address. */
 export function isLoopback(host: string): boolean {
@@ -17,8 +16,6 @@ function isUnspecified(host: string): boolean {
 
 /** An address and the option that sets it. */
 interface ListenAddress {
-  /** Whether the address needs the certificate of the member. Metrics contain no values, and regions have their own TLS. */
-  readonly needsTls: boolean;
   readonly key: string;
   readonly flag: string;
   readonly address: Address;
@@ -30,46 +27,19 @@ function listenAddresses(options: OptionValues): ListenAddress[] {
     ...(isHttpOnly(options)
       ? []
       : [
-          { needsTls: true, key: 'server.listen', flag: 'listen', address: options['server.listen'] },
-          { needsTls: true, key: 'server.peer_listen', flag: 'peer-listen', address: options['server.peer_listen'] },
+          { key: 'server.listen', flag: 'listen', address: options['server.listen'] },
+          { key: 'server.peer_listen', flag: 'peer-listen', address: options['server.peer_listen'] },
         ]),
-    ...(options['http.listen'] === null
-      ? []
-      : [
-          {
-            needsTls: !options['http.plain_from_proxy'],
-            key: 'http.listen',
-            flag: 'http-listen',
-            address: options['http.listen'],
-          },
-        ]),
+    ...(options['http.listen'] === null ? [] : [{ key: 'http.listen', flag: 'http-listen', address: options['http.listen'] }]),
     ...(options['distributed.region'] === ''
       ? []
-      : [
-          {
-            needsTls: false,
-            key: 'distributed.region_listen',
-            flag: 'region-listen',
-            address: options['distributed.region_listen'],
-          },
-        ]),
-    ...(options['observability.enabled']
-      ? [{ needsTls: false, key: 'observability.metrics_port', flag: 'metrics-port', address: http }]
-      : []),
+      : [{ key: 'distributed.region_listen', flag: 'region-listen', address: options['distributed.region_listen'] }]),
+    ...(options['observability.enabled'] ? [{ key: 'observability.metrics_port', flag: 'metrics-port', address: http }] : []),
   ];
 }
 
-/** Refuses addresses that expose the cluster without TLS, and an advertised address that clients cannot use. */
+/** Refuses an advertised address that clients cannot use. */
 export function checkAddresses(options: OptionValues): void {
-  const hasTls = tlsPathsOf(options) !== null;
-  for (const { needsTls, key, address } of listenAddresses(options)) {
-    if (!needsTls || isLoopback(address.host) || options['server.insecure'] || hasTls) continue;
-    throw new StartRefused(
-      'options',
-      `${key} is ${showAddress(address)}. Other machines can reach this address, and without certificates calls are neither encrypted nor authenticated: ` +
-        'anyone who can connect can read every secret. Set --tls-ca, --tls-cert and --tls-key (docs/security.md), listen on 127.0.0.1, or set --insecure if the network itself is protected',
-    );
-  }
   if (options['server.advertise'] === null && isUnspecified(options['server.listen'].host)) {
     throw new StartRefused(
       'options',

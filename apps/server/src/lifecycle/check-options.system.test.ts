@@ -8,7 +8,7 @@ import { readOptions } from '../base/options/read.ts';
 import { checkOptions } from './check-options.ts';
 
 function check(...args: readonly string[]): Promise<void> {
-  return checkOptions(readOptions({ args, env: {}, readFile: () => '' }).values);
+  return checkOptions(readOptions({ args: ['--insecure', ...args], env: {}, readFile: () => '' }).values);
 }
 
 describe('an election timeout above 10 seconds is refused unless it is confirmed', () => {
@@ -73,6 +73,6 @@ test('a member accepts all keys of deploy/cloud-member.toml', async () => {
     '00000000-0000-0000-0000-000000000001',
   );
   await expect(
-    checkOptions(readOptions({ args: ['--config=file'], env: {}, readFile: () => file }).values),
+    checkOptions(readOptions({ args: ['--config=file', '--insecure'], env: {}, readFile: () => file }).values),
   ).resolves.toBeUndefined();
 });

@@ -15,13 +15,15 @@ import { regionCertificateOf } from '../base/tls/region-certificate.ts';
 import { checkTls } from '../base/tls/tls-options.ts';
 import { masterKeySourcesOf } from '../calls/secrets/master-key-options.ts';
 import { httpOptionsOf } from '../transport/http/http-options.ts';
+import { refuseAnonymousCallers } from './open-access.ts';
 
 /** Refuses options that contradict each other. Needs no open file and no port. */
 export async function checkOptions(options: OptionValues): Promise<void> {
   checkStandalone(options);
   checkSize(options);
-  checkAddresses(options);
   checkTls(options);
+  refuseAnonymousCallers(options);
+  checkAddresses(options);
   httpOptionsOf(options);
   regionCertificateOf(options);
   checkMasterKey(options);

@@ -35,6 +35,7 @@ import { dataRefusalOf } from './data-refusal.ts';
 import { ensureHomeDirectory } from './home-directory.ts';
 import { apiListenerService, httpService } from './listeners.ts';
 import { memberService } from './member-service.ts';
+import { refuseOpenBootstrap } from './open-access.ts';
 import { ServerModule } from './server.module.ts';
 import { checkAgainstBackups } from './backup-checks.ts';
 import { prepareStandalone } from './standalone-start.ts';
@@ -106,6 +107,8 @@ export class MemberServer {
     const { 'server.data_dir': dataDir } = options;
     if (options['server.standalone']) await prepareStandalone(options, services.stopping, log);
     else await checkAgainstBackups(options, services.stopping);
+    // After the check above, because a member that has lost its data needs a restore, and no new cluster.
+    refuseOpenBootstrap(options);
     const isFirstStart = !existsSync(join(dataDir, 'identity'));
     const isBootstrapping = options['server.bootstrap'] && isFirstStart;
 

@@ -66,9 +66,17 @@ export function* tls(facts: Facts): Check {
     yield problem('ca-ended', `The CA that you trust ended on ${formatDay(ca)}.`, renewAll);
   if (failures.length > 0) return undefined;
   if (!isConnected(facts)) return yield noConnection;
-  if (!facts.hasTls && !facts.hasToken)
-    yield warning('tls-off', 'The connection is not encrypted. That suits only a trial.', 'env-cli cluster init --help');
+  if ((!facts.hasTls && !facts.hasToken) || hasOpenMember(facts)) {
+    const message = 'A member has no TLS, which suits only a trial. From version 0.9.0 on, it starts only with --insecure.';
+    yield warning('tls-off', message, 'env-cli cluster init --help');
+  }
   return 'The connection is encrypted and verified.';
+}
+
+/** Behind a proxy that ends TLS, only the status shows a member whose other ports are open. */
+function hasOpenMember({ members }: Facts): boolean {
+  const healths = members.value?.reports.flatMap(({ status }) => status?.health ?? []) ?? [];
+  return healths.some(({ certificates, details }) => certificates.length === 0 && !details?.standalone);
 }
 
 /** The way through a reverse proxy: that of this client, that of the cluster's public URL, and what the members have noticed. */

@@ -63,12 +63,15 @@ export async function create({ io }: Invocation, directory: string, flags: Certs
   );
   const plans = members.map((id) => planOf(folder, id, flags.host ?? (folder.has(`member-${id}`) ? undefined : hostsDefault)));
   folder.createHiddenFromGit();
-  const authority = folder.has('ca') ? folder.authority() : await folder.createAuthority();
+  const isNew = !folder.has('ca');
+  const authority = isNew ? await folder.createAuthority() : folder.authority();
   await writeMembers(folder, authority, plans, flags.days);
   if (user !== null) folder.write(`user-${user}`, await issue(folder.authorityOfUsers(), { user }, flags.days));
   const holders = `members ${members.join(', ')}${user === null ? '' : ` and user ${user}`}`;
   await printMessage(io, `Created certificates for ${holders} in ${folder.path}. They are valid for ${flags.days} days.`);
-  await printMessage(io, `  a member  --tls-ca ca.pem --tls-cert member-N.pem --tls-key member-N-key.pem`);
+  // In an existing cluster without rules, the option would switch access control on.
+  const firstAdmin = isNew && user !== null ? ` --first-admin ${shellWord(user)}` : '';
+  await printMessage(io, `  a member  --tls-ca ca.pem --tls-cert member-N.pem --tls-key member-N-key.pem${firstAdmin}`);
   if (user !== null) await printMessage(io, `  a client  --ca ca.pem --cert user-${user}.pem --key user-${user}-key.pem`);
   await printHosts(io, plans);
   if (user === null && flags.renew === true)

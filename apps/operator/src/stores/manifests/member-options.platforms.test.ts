@@ -29,6 +29,10 @@ test('the command line in the pod of a member needs no DNS to reach it', () => {
   expect(memberEnv(exampleStore(), 2)).toContainEqual({ name: 'ENV_CLI_ENDPOINT', value: 'localhost:7371' });
 });
 
+test('a new Store may start with access control off', () => {
+  expect(memberEnv(exampleStore(), 1)).toContainEqual({ name: 'ENV_CLI_BOOTSTRAP_ACCESS_OFF', value: 'true' });
+});
+
 test.each([
   ['10m', '10m'],
   ['1h30m', '1h30m'],

@@ -73,6 +73,8 @@ function fixedOptions(store: Store, id: number): Strings {
     'server.peer_listen': `0.0.0.0:${ports.peer}`,
     'server.advertise': memberAddress(store.metadata, id, 'api'),
     'server.level_raise_after': wholeDurationOf(store.spec.upgrade.soak),
+    // Only the operator issues certificates, and it keeps namespaces apart. Earlier versions ignore this variable.
+    'bootstrap.access_off': 'true',
     'security.tls_ca_file': `${tlsMount}/ca.crt`,
     'security.tls_cert_file': `${tlsMount}/tls.crt`,
     'security.tls_key_file': `${tlsMount}/tls.key`,

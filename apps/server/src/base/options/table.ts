@@ -118,7 +118,7 @@ export const optionTable = {
     'insecure',
     flag,
     false,
-    'Allows the member to listen on addresses other than loopback without TLS. Calls are then neither encrypted nor authenticated.',
+    'Allows the member to run without TLS, on any address. Calls are then neither encrypted nor authenticated. Without this option, a member needs certificates or `standalone`.',
   ),
   'server.default_deadline': option(
     'default-deadline',
@@ -162,6 +162,13 @@ export const optionTable = {
     600_000,
     'Delay before the leader raises the feature level (docs/upgrading.md). During this time all members must be connected and support the higher level. After a raise, no member can return to an earlier version. The value must be the same on all members.',
   ),
+  // The variables of this section must stay outside the prefixes of version 0.8.0, because the operator also sets them for its members.
+  'bootstrap.access_off': option(
+    'access-off',
+    flag,
+    false,
+    'Allows a new cluster with TLS to start without `security.first_admin`. Every certificate then has all rights until you switch access control on (docs/access.md). It has no effect on an existing or restored cluster, or together with `security.first_admin`.',
+  ),
   'http.listen': option(
     'http-listen',
     optionalAddress,
@@ -185,6 +192,12 @@ export const optionTable = {
     flag,
     false,
     'The HTTP port has no TLS, because a proxy ends it (docs/reverse-proxy.md). The member then serves only requests that come from `http.trusted_proxies` with `X-Forwarded-Proto: https`, and each caller needs a token. `security.client_certificates` does not apply to this port.',
+  ),
+  'http.local_only': option(
+    'http-local-only',
+    flag,
+    false,
+    'With `server.insecure`, the HTTP port without TLS refuses requests that have the headers of a reverse proxy (docs/http.md). The trial sets this option.',
   ),
   'http.client_secret_file': option(
     'http-client-secret-file',
@@ -476,7 +489,7 @@ export const optionTable = {
     'first-admin',
     optionalString(/^[A-Za-z0-9._@+-]{1,128}$/, 'the name in a client certificate'),
     '',
-    'Starts a new cluster with access control on and this user as its administrator. Set it on all members. Needs TLS. It has no effect on a cluster that has had access rules.',
+    'Starts a new cluster with access control on and this user as its administrator. Set it on all members. Needs TLS. A new cluster with TLS needs this option or `bootstrap.access_off`. It has no effect on a cluster that has had access rules.',
   ),
   'security.people': option(
     'people',

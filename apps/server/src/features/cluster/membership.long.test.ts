@@ -30,6 +30,7 @@ function start(memberId: number, ...flags: string[]): Program {
     `--peer-listen=${peerOf(memberId)}`,
     '--metrics-port=0',
     '--plain-secrets',
+    '--insecure',
     '--log-level=info',
     ...flags,
   ]);

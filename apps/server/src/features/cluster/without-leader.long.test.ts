@@ -21,6 +21,7 @@ function start(memberId: number, ...flags: string[]): Program {
     `--peer-listen=127.0.0.1:${ports[memberId + 3]}`,
     '--metrics-port=0',
     '--plain-secrets',
+    '--insecure',
     ...flags,
   ]);
 }

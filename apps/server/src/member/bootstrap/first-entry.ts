@@ -20,7 +20,7 @@ import { MemberRefused } from '../member-refused.ts';
 import type { RestoredMark } from './restored-mark.ts';
 
 /** The file with the data of the first entry, as the coordinator composed it. */
-const firstEntryFile = 'founding';
+export const firstEntryFile = 'founding';
 /** The file with the disk id of the coordinator that this member follows. */
 const coordinatorFile = 'founder';
 

@@ -34,6 +34,7 @@ function args(memberId: number, dataDir = dirOf(memberId)): string[] {
     `--peer-listen=${peers[memberId - 1]}`,
     `--metrics-port=${metrics[memberId - 1]}`,
     '--plain-secrets',
+    '--insecure',
     '--scrub-interval=1s',
     '--hash-check-interval=200ms',
   ];

@@ -34,6 +34,7 @@ function member(place: number, dataDir: string, ...flags: string[]): Program {
     `--peer-listen=${peers[place]}`,
     '--metrics-port=0',
     '--plain-secrets',
+    '--insecure',
     ...flags,
   ]);
 }

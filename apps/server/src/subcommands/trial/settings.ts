@@ -225,6 +225,8 @@ export function memberFlags(memberId: number, settings: TrialSettings): readonly
     `--http-listen=127.0.0.1:${settings.httpPort + memberId - 1}`,
     `--metrics-port=${settings.metricsPort + memberId - 1}`,
     '--bootstrap',
+    '--insecure',
+    '--http-local-only',
     // The SDKs reconnect within 2 s, and local clients have no slow network.
     '--reconnect-time=5s',
     `--members=${members.join(',')}`,

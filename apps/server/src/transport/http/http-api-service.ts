@@ -87,8 +87,7 @@ function listenerOf(get: Providers, isReady: () => boolean): ApiListener {
     ],
     tls: plainFromProxy ? null : tls && { options: tls.serverOptions, onReloaded: (listener) => tls.onServerReloaded(listener) },
     plainFromProxy,
-    // Each of the three options shows that the administrator expects callers from other machines.
-    isLocalOnly: !isEncrypted && !options['server.insecure'] && http.publicUrl === null && trustedProxies.length === 0,
+    isLocalOnly: !isEncrypted && options['http.local_only'],
     onProxied: get(ProxyWarnings).note,
     grpc: { backend, serve: (webSocket) => grpc.serveWebSocket(webSocket) },
     admission: get(ClientConnections),
