@@ -52,19 +52,20 @@ function withEventSubjects({ subjects, eventClaim, ownEvents }: CiSystem): reado
   return [...subjects.map((template) => `{${eventClaim}!=${ownEvents.join(',')}}/${template}`), ...subjects];
 }
 
-/** The templates by which members name a token. The issuer of a CI system gets the rule for events, unless it has one of its own. */
+/**
+ * The templates by which members name a token. The issuer of a CI system gets the rule for events, unless it has one of its own.
+ * The token of a person at GitLab names no event, and keeps its principal.
+ */
 export function effectiveSubjects({
   url,
   subjects,
   requiredClaims,
-  clientId,
-}: Pick<IssuerSettings, 'url' | 'subjects' | 'requiredClaims' | 'clientId'>): readonly string[] {
+}: Pick<IssuerSettings, 'url' | 'subjects' | 'requiredClaims'>): readonly string[] {
   // Only its templates show that an issuer at an own address is such a system.
   const system: CiSystem | undefined = Object.values(ciSystems).find(
     (each) => `${url}/`.startsWith(`${each.url}/`) || each.subjects.some((template) => subjects.includes(template)),
   );
-  // GitLab is also an issuer for people.
-  if (system === undefined || clientId !== '') return subjects;
+  if (system === undefined) return subjects;
   const { eventClaim, ownEvents } = system;
   const hasRule =
     subjects.flatMap(claimsOfTemplate).includes(eventClaim) ||
