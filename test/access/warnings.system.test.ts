@@ -108,7 +108,7 @@ test('the reads for warnings record no denial for an editor, or for a maintainer
     'create team/base A=1 B=2 C=3',
     'link grant team/base other/',
     'create other/app --parents team/base',
-    `mirror create plain --file ${join(folder, 'plain')} --variables plain`,
+    `mirror create plain --scope / --file ${join(folder, 'plain')} --variables plain`,
   );
   await leo.runAll(
     'unset team/a B',
@@ -129,7 +129,7 @@ test('the reads for warnings record no denial for an editor, or for a maintainer
 test('access apply --prune names a mirror that stops because its owner loses a right', async () => {
   const rules = writeIn(folder, 'rules.yaml', (await root.attempt('access export')).stdout);
   await root.run('access grant leo admin');
-  await leo.run(`mirror create owned --file ${join(folder, 'owned')} --prefix payments/dev`);
+  await leo.run(`mirror create owned --file ${join(folder, 'owned')} --scope payments/dev`);
   expect(await root.output(`access apply ${rules} --prune`)).toContain('Mirror default/owned delivers nothing');
 });
 

@@ -115,6 +115,7 @@ describeWhere("the Lambda layer in AWS's runtime interface emulator", rootMissin
 
     await cluster.client.mirrors.create({
       name: 'params',
+      scope: '/',
       target: { provider: 'aws-ssm', accountId: aws.account, region: 'eu-west-1', layout: 'blob' },
     });
     await cluster.client.mirrors.wait({ names: ['params'] });

@@ -106,7 +106,7 @@ test.each([
 
 test('a drill does not check the target of a new mirror', async () => {
   const target = { provider: 'file', directory: path('member.toml/below-a-file'), format: 'json' } as const;
-  await expect(client.mirrors.create({ name: 'more', target })).resolves.toMatchObject({ mirror: { name: 'more' } });
+  await expect(client.mirrors.create({ name: 'more', scope: '/', target })).resolves.toMatchObject({ mirror: { name: 'more' } });
 });
 
 test('the drill of a region becomes the home of its placements without a call', async () => {

@@ -20,7 +20,7 @@ test('the original cluster has an alarm after a restored one wrote to its target
   const [backup, target] = [join(folder, 'backup'), join(folder, 'target')];
   const set = (name: string, value: string) => admin.run(`set ${name} K=${value} --create --wait mirrored`);
   const pathOf = (name: string): string => join(target, `${name}.env`);
-  await admin.run(`mirror create files --file ${target} --drift report --delete-brake 100`);
+  await admin.run(`mirror create files --scope / --file ${target} --drift report --delete-brake 100`);
   for (const name of ['app', 'gone']) await set(name, 'old');
   await admin.run(`backup ${backup}`);
   await admin.run('delete gone');

@@ -118,7 +118,7 @@ test('doctor finds a leader that delivers to no mirror, and keeps the endpoint i
   const spy = jest.spyOn(health, 'report').mockReturnValue(report);
   try {
     expect((await examine(env)).ok).toContain('mirrors');
-    await run(['mirror', 'create', 'certs', '--file', folder], { env });
+    await run(['mirror', 'create', 'certs', '--scope', '/', '--file', folder], { env });
     await run(['mirror', 'pause', 'certs'], { env });
     const { found, findings } = await examine({}, '--endpoint', address, '--timeout', '30s');
     expect(found['mirrors']).toBe('mirrors-off mirror-paused');

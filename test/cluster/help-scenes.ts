@@ -85,7 +85,7 @@ export const preparations: readonly (readonly [RegExp, ...string[]])[] = [
   [/^request (?!wait)/, 'set payments/prod POOL_SIZE=40 --request'],
   [/^request wait/, 'set payments/dev POOL_SIZE=40 --at 2s'],
   [/^run --|^set \./, 'setup payments/dev'],
-  [/^mirror (?!create)|--wait mirrored/, 'mirror create files --file /srv/mirrored --prefix payments/', 'mirror wait'],
+  [/^mirror (?!create)|--wait mirrored/, 'mirror create files --file /srv/mirrored --scope payments/', 'mirror wait'],
   [/^context |--context/, ...['prod', 'staging', 'old'].map((name) => `context set ${name} --timeout 30s`)],
   [/^backup verify/, 'backup monday.backup'],
   [/^certs (?!create)|^certs .*--renew/, 'certs create'],

@@ -12,7 +12,7 @@ let firstLeaderId: number;
 
 const { admin, client, folder, processes: cluster } = await useCluster({ members: 3, needs: 'disks' });
 const directory = join(folder, 'mirrored');
-await client.mirrors.create({ name: 'files', target: { provider: 'file', directory, format: 'dotenv' } });
+await client.mirrors.create({ name: 'files', scope: '/', target: { provider: 'file', directory, format: 'dotenv' } });
 
 /** Runs the built command line, and returns its standard output. */
 const cli = async (line: string, stdin = ''): Promise<string> =>

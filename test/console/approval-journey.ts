@@ -11,6 +11,7 @@ export function approvalJourney(stage: Stage): void {
     await environments.create(name, { variables: { DB_POOL_SIZE: '32', STRIPE_KEY: { value: 'old-not-real', secret: true } } });
     await mirrors.create({
       name: 'hosts',
+      scope: '/',
       target: { provider: 'file', format: 'json', directory: `${stage.site.folder}/hosts` },
     });
     await protections.put([{ scope: name, approvers: [carol, person], exempt: ['alice'] }]);

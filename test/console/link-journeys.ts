@@ -69,7 +69,12 @@ export function linkJourneys(stage: Stage): void {
     const { mirrors } = stage.admin;
     await family('reach');
     const directory = join(stage.site.folder, 'reach');
-    await mirrors.create({ name: 'prod-json', prefix: 'reach/prod', target: { provider: 'file', format: 'json', directory } });
+    await mirrors.create({
+      name: 'prod-json',
+      prefix: 'reach/prod',
+      confirmPrefix: true,
+      target: { provider: 'file', format: 'json', directory },
+    });
     await mirrors.wait({ names: ['prod-json'] });
     await mirrors.pause('prod-json');
     const visitor = await stage.holder('developer', 'reach/');

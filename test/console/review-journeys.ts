@@ -79,7 +79,7 @@ export function reviewJourneys(stage: Stage): void {
     const variables = { ...Object.fromEntries(Array.from({ length: 24 }, (_, at) => [`FLAG_${at}`, 'on'])), KEY: secret('key') };
     await environments.create('app/production', { variables });
     const target = { provider: 'file', format: 'json', directory: `${stage.site.folder}/app` } as const;
-    await mirrors.create({ name: 'files', prefix: 'app/production', target });
+    await mirrors.create({ name: 'files', prefix: 'app/production', confirmPrefix: true, target });
     await access.change([
       { give: { subject: dev, role: 'maintainer', namespace: 'default', environments: 'app/' } },
       { give: { subject: 'service:default/app/ci', role: 'viewer', namespace: 'default', environments: 'app/production' } },

@@ -52,6 +52,7 @@ describeWhere('warnings in the console', chromiumMissing, () => {
     await visitor.visit('/mirrors');
     await visitor.push('New mirror');
     await visitor.fill('Name', 'consul');
+    await visitor.page.getByRole('dialog').getByLabel('Environments', { exact: true }).fill('/');
     await visitor.page.getByLabel('Target', { exact: true }).selectOption('consul-kv');
     await visitor.push('Review');
     await visitor.sees('The mirror consul writes secrets as ordinary values');

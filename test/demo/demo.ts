@@ -140,10 +140,10 @@ async function allClouds(cluster: LocalCluster, directory: string, clouds: DemoC
   await cli(cluster, 'create', 'web');
   if (aws !== null) {
     const account = ['--account', aws.account, '--region', 'eu-west-1'];
-    await cli(cluster, 'mirror', 'create', 'web-aws', '--aws-ssm', ...account, '--prefix', 'web', '--target-prefix', 'web');
+    await cli(cluster, 'mirror', 'create', 'web-aws', '--aws-ssm', ...account, '--scope', 'web', '--target-prefix', 'web');
   }
-  await cli(cluster, 'mirror', 'create', 'web-azure', '--azure-key-vault', '--prefix', 'web');
-  await cli(cluster, 'mirror', 'create', 'web-google', '--gcp-secret-manager', '--prefix', 'web');
+  await cli(cluster, 'mirror', 'create', 'web-azure', '--azure-key-vault', '--scope', 'web');
+  await cli(cluster, 'mirror', 'create', 'web-google', '--gcp-secret-manager', '--scope', 'web');
   const valuesEverywhere = async (): Promise<string> => {
     const file = /^DB_URL=(.*)$/m.exec(readFileSync(join(directory, 'web.env'), 'utf8'))?.[1];
     const parameter = aws === null ? file : (await new EmulatedStore(aws).parameters('/web/web')).get('DB_URL');
@@ -198,6 +198,8 @@ async function awsMirrors(cluster: LocalCluster, aws: RunningEmulator): Promise<
     'mirror',
     'create',
     'twice',
+    '--scope',
+    'shop/',
     '--aws-ssm',
     ...account,
     '--target-prefix',
@@ -223,7 +225,7 @@ try {
   const directory = join(cluster.directory, 'mirrored');
   mkdirSync(directory, { mode: 0o700 });
   const client = await connect(cluster.addresses);
-  await client.mirrors.create({ name: 'files', target: { provider: 'file', directory, format: 'dotenv' } });
+  await client.mirrors.create({ name: 'files', scope: '/', target: { provider: 'file', directory, format: 'dotenv' } });
   check('the cluster has a leader', (await leaderOf(client)) > 0);
   await client.close();
   await imports(cluster);

@@ -87,7 +87,7 @@ const email = 'env-cli@test-project.iam.gserviceaccount.com';
     });
 
     test('[cloud] gives mirrors their provider, their places and their credentials', async () => {
-      await cli(`mirror create default --account ${aws.account}`);
+      await cli(`mirror create default --scope / --account ${aws.account}`);
       const vault = azure.vault('env-cli-vault');
       const app = azure.management.app('shop', 'shop-app', {});
       for (const target of [
@@ -96,7 +96,7 @@ const email = 'env-cli@test-project.iam.gserviceaccount.com';
         { provider: 'azure-functions', resourceGroup: 'shop', nameTemplate: 'shop-app' },
         { provider: 'gcp-secret-manager' },
       ] as const)
-        await client.mirrors.create({ name: target.provider, target });
+        await client.mirrors.create({ name: target.provider, scope: '/', target });
       await client.environments.create('shop', { variables: { PORT: { value: '80', secret: false } } });
       expect(await client.mirrors.wait()).toMatchObject({ behind: [], stuck: [] });
 

@@ -10,7 +10,7 @@ jest.setTimeout(testMsMax);
 const entryOf = (name: string, repository: string) => ({
   name,
   kind: 'github-actions',
-  prefix: 'shop/ci',
+  scope: 'shop/ci',
   options: { repository },
 });
 
@@ -74,9 +74,9 @@ describeKubernetes('the mirrors of a Store', { nodes: true }, () => {
     const entry = entryOf('ci', 'acme/shop');
     await store.change({ mirrors: [{ ...entry, options: { ...entry.options, colour: 'red' } }] });
     expect(await refusal()).toContain('github-actions has no option colour');
-    await store.change({ mirrors: [{ ...entry, prefix: 'shop/c', options: { ...entry.options, empty_values: 'skip' } }] });
+    await store.change({ mirrors: [{ ...entry, scope: 'shop/', options: { ...entry.options, empty_values: 'skip' } }] });
     await store.reaches('MirrorsDefined');
-    expect(await mirrors()).toMatchObject([{ prefix: 'shop/c', drift: 'report', target: { options: { empty_values: 'skip' } } }]);
+    expect(await mirrors()).toMatchObject([{ prefix: 'shop/', drift: 'report', target: { options: { empty_values: 'skip' } } }]);
   });
 
   test('a removed entry deletes its mirror, also in another namespace, and leaves the values at the target', async () => {
@@ -93,7 +93,7 @@ describeKubernetes('the mirrors of a Store', { nodes: true }, () => {
   });
 
   test('the operator neither takes over nor deletes a mirror that it did not define, even an equal one', async () => {
-    await store.cli('mirror create blog --to github-actions --option repository=acme/blog --prefix shop/ci');
+    await store.cli('mirror create blog --to github-actions --option repository=acme/blog --scope shop/ci');
     await store.change({ mirrors: [{ ...entryOf('blog', 'acme/blog'), drift: 'report' }] });
     expect(await refusal()).toContain('the operator did not define the mirror');
     await store.change({ mirrors: [] });

@@ -79,6 +79,7 @@ const runtime = /^env_cli_(process|nodejs)_(?!anonymous)/;
     cluster = processes;
     await client.mirrors.create({
       name: 'files',
+      scope: '/',
       target: { provider: 'file', directory: join(cluster.directory, 'files'), format: 'dotenv' },
     });
     await client.environments.create('a', { variables: { A: '1' } });

@@ -60,7 +60,7 @@ const everything: Statement = { Effect: 'Allow', Action: '*', Resource: '*' };
     expect(await cli('cloud import shop PLACE --yes', 1)).toContain('--skip-unfit');
     const pulled = await cli('cloud sync pull PLACE --yes --skip-unfit');
     expect(pulled).toMatch(/shop\/2fa has no valid name[^]*\/region/);
-    await cli('mirror create m PLACE');
+    await cli('mirror create m --scope / PLACE');
     await cli('set shop NEW=1 --wait mirrored');
     expect(await cli('mirror delete m --yes')).toContain('is deleted');
     expect(await inspect()).toEqual(before);
@@ -184,7 +184,7 @@ const everything: Statement = { Effect: 'Allow', Action: '*', Resource: '*' };
     await cli('cloud adopt m PLACE --prefix a --no-probe --yes');
     for (const flags of ['--into other', '--layout blob', '--prefix b'])
       expect((await attempt(`cloud adopt m PLACE ${flags} --dry-run`)).stderr).toMatch(
-        /differs from the existing mirror|mirror update m --prefix/,
+        /differs from the existing mirror|mirror update m --scope/,
       );
     await cli('mirror update m --no-prefix');
     expect(await cli('cloud adopt m PLACE --prefix b --dry-run')).toContain('would adopt 1 object');
@@ -212,7 +212,7 @@ const everything: Statement = { Effect: 'Allow', Action: '*', Resource: '*' };
     await seed({ 'shop/PORT': '80' });
     expect((await attempt('cloud adopt m PLACE --exclude shpo')).stderr).toContain('no object or environment shpo');
     expect(await refused(' --exclude shop')).toContain('is excluded');
-    await cli('mirror create other PLACE');
+    await cli('mirror create other --scope / PLACE');
     expect((await attempt('cloud adopt m PLACE --yes')).stderr).toContain('would overlap with mirror other');
   });
 });

@@ -38,7 +38,7 @@ const variables = Object.fromEntries(Array.from({ length: 24 }, (_, i) => [`KEY_
   });
 
   test('after the leader fails during a burst, all values are written exactly once', async () => {
-    await client.mirrors.create({ name: 'params', target: { provider: 'aws-ssm' } });
+    await client.mirrors.create({ name: 'params', scope: '/', target: { provider: 'aws-ssm' } });
     await client.environments.set('shop/prod', variables, { createIfAbsent: true });
     await until(async () => (await store.parameters('/env-cli/shop/prod')).size >= 6);
     const { leaderId } = await client.cluster.status();

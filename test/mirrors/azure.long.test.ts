@@ -19,7 +19,7 @@ const { client, processes } = await useCluster({ members: 3, needs: 'mirrors', e
 describe('mirrors of real members to Azure (our own fake)', () => {
   test('a write arrives in the vault, and a change of another program is replaced', async () => {
     const vault = azure.vault('payments-prod');
-    const { mirror } = await client.mirrors.create({ name: 'vault', target: { provider: 'azure-key-vault' } });
+    const { mirror } = await client.mirrors.create({ name: 'vault', scope: '/', target: { provider: 'azure-key-vault' } });
     expect(mirror.target).toMatchObject({ vault: 'payments-prod.vault.azure.net', tenantId: azure.entra.tenant, prefix: '' });
     const wanted = { 'shop-prod--db-url': 'postgres://a', 'shop-prod--port': '1' };
     await client.environments.set(
@@ -52,6 +52,7 @@ describe('mirrors of real members to Azure (our own fake)', () => {
     const store = azure.store('payments');
     await client.mirrors.create({
       name: 'settings',
+      scope: '/',
       target: { provider: 'azure-app-configuration', store: 'payments', secrets: 'reference', sentinel: 'ready' },
     });
     const secret = { value: 'hunter2', secret: true };
@@ -96,7 +97,7 @@ describe('mirrors of real members to Azure (our own fake)', () => {
   test('with the policy report, a key-value that another program deleted is reported and stays deleted', async () => {
     const store = azure.store('reporting');
     const target = { provider: 'azure-app-configuration', store: 'reporting' } as const;
-    await client.mirrors.create({ name: 'reporting', target, prefix: 'reported', drift: 'report' });
+    await client.mirrors.create({ name: 'reporting', target, prefix: 'reported', confirmPrefix: true, drift: 'report' });
     const awaitMirrors = { names: ['reporting'], timeoutMs: 60_000 };
     await client.environments.set('reported', { A: '1', B: '1' }, { createIfAbsent: true, awaitMirrors });
     store.remove('reported', 'A');
@@ -111,6 +112,7 @@ describe('mirrors of real members to Azure (our own fake)', () => {
       name: 'apps',
       target: { provider: 'azure-functions', resourceGroup: 'payments', nameTemplate: 'shop-app', restartIntervalMs: 0 },
       prefix: 'shop/app',
+      confirmPrefix: true,
     });
     const { subscription } = azure.management;
     expect(mirror.target).toMatchObject({ subscriptionId: subscription, slot: '', onFailure: 'rollback', restartIntervalMs: 0 });
@@ -129,7 +131,7 @@ describe('mirrors of real members to Azure (our own fake)', () => {
       container: 'web',
       plainValues: true,
     } as const;
-    const { mirror } = await client.mirrors.create({ name: 'containers', target, prefix: 'no/environment' });
+    const { mirror } = await client.mirrors.create({ name: 'containers', target, scope: 'no/environment' });
     expect(mirror.target).toMatchObject({ ...target, nameTemplate: '{environment}', existingVariables: 'refuse' });
     await client.mirrors.delete('containers');
   });
@@ -138,7 +140,7 @@ describe('mirrors of real members to Azure (our own fake)', () => {
     const vault = azure.vault('guarded');
     vault.policyDaysMax = 90;
     const target = { provider: 'azure-key-vault', vault: 'guarded', validityMs: 90 * 86_400_000 } as const;
-    const definition = { name: 'guarded', target, prefix: 'guarded' };
+    const definition = { name: 'guarded', target, prefix: 'guarded', confirmPrefix: true };
     await expect(client.mirrors.create({ ...definition, target: { ...target, validityMs: 1_000 } })).rejects.toThrow(
       '1 to 3,650 days',
     );
@@ -156,7 +158,9 @@ describe('mirrors of real members to Azure (our own fake)', () => {
 
   test('an invalid vault is rejected with an example', async () => {
     const target = { provider: 'azure-key-vault', vault: 'a' } as const;
-    await expect(client.mirrors.create({ name: 'other', target })).rejects.toThrow('the name of a vault such as payments-prod');
+    await expect(client.mirrors.create({ name: 'other', scope: '/', target })).rejects.toThrow(
+      'the name of a vault such as payments-prod',
+    );
   });
 
   test('a mirror that is deleted deletes its secrets', async () => {

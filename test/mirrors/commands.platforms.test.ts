@@ -27,7 +27,7 @@ const names = async () => (await client.mirrors.list()).mirrors.map(({ name }) =
 const cli = (line: string, exitCode = 0): Promise<string> => admin.output(`${line} --timeout 30s`, { exitCode });
 
 async function mirror(name: string, drift = 'overwrite'): Promise<void> {
-  await cli(`mirror create ${name} --file ${path(name)} --format json --drift ${drift}`);
+  await cli(`mirror create ${name} --scope / --file ${path(name)} --format json --drift ${drift}`);
   await cli(`mirror wait ${name}`);
 }
 
@@ -81,13 +81,13 @@ test('dry runs count the objects of a directory in use, and the deletion does wh
   mkdirSync(path('used'), { mode: 0o700 });
   writeFileSync(path('used/a.json'), readFileSync(path('model/a.json')), { mode: 0o600 });
   change('used/b.json');
-  const create = `mirror create used --file ${path('used')} --format json`;
+  const create = `mirror create used --scope / --file ${path('used')} --format json`;
   expect(await cli(`${create} --dry-run`)).toMatch(/1 to create, 1 to adopt, 1 blocked, 0 to delete.\n {2}b.json: /);
   expect([(await names()).includes('used'), existsSync(path('used/c.json'))]).toEqual([false, false]);
   await cli(create);
   await cli('cloud sync push --mirrors used', 1);
-  expect(await cli(`mirror create second --file ${path('used')} --dry-run`, 4)).toContain('would overlap');
-  expect(await cli('mirror update used --prefix b --dry-run')).toContain('1 blocked, 1 to release, 1 to delete');
+  expect(await cli(`mirror create second --scope / --file ${path('used')} --dry-run`, 4)).toContain('would overlap');
+  expect(await cli('mirror update used --scope b --dry-run')).toContain('1 blocked, 1 to release, 1 to delete');
   expect(await cli('mirror delete used --release --dry-run')).toContain('2 to release, 0 to delete');
   expect(await cli('mirror delete used --dry-run')).toContain('1 to release, 1 to delete');
   expect(await cli('mirror delete used --yes')).toContain('Mirror used is deleted.');
@@ -111,12 +111,16 @@ test('mirror delete says what keeps the mirror, and --release ends a failed dele
 test('after --abandon, a mirror with another name adopts the objects, as the message says', async () => {
   await mirror('left');
   expect(await cli('mirror delete left --abandon --yes')).toMatch(/is deleted.*with any name, adopts/s);
-  expect(await cli(`mirror create later --file ${path('left')} --format json --dry-run`)).toContain(': 3 to adopt, 0 to delete');
+  expect(await cli(`mirror create later --scope / --file ${path('left')} --format json --dry-run`)).toContain(
+    ': 3 to adopt, 0 to delete',
+  );
 });
 
 test('a target that denies calls or is silent stops no command, and its failed scan is in the status and the log', async () => {
-  expect(await cli('mirror create denied --consul --dry-run')).toMatch(/numbers of objects are unknown: .*no permission/);
-  await cli('mirror create denied --consul');
+  expect(await cli('mirror create denied --scope / --consul --dry-run')).toMatch(
+    /numbers of objects are unknown: .*no permission/,
+  );
+  await cli('mirror create denied --scope / --consul');
   await cli('cloud sync push --mirrors denied', 1);
   expect(await cli('mirror status denied')).toMatch(/The last scan failed at .*no permission/);
   await until(() => /"scanning the target".*"why":"[^"]*no permission/.test(log()));
@@ -156,7 +160,7 @@ test('a manifest sets the adoption of a mirror, and one without the field keeps 
 
 test('an import warns if it undoes changes that the mirror has not delivered, and not if it takes drift', async () => {
   await cli('set late PORT=80 HOST=db --create');
-  await cli(`mirror create late --file ${path('late')} --format json --drift report --prefix late`);
+  await cli(`mirror create late --file ${path('late')} --format json --drift report --prefix late --yes`);
   await cli('mirror wait late');
   change('late/late.json');
   await cli('cloud sync push --mirrors late', 1);
@@ -177,7 +181,7 @@ test('the plan of a manifest has the warnings of mirror create', async () => {
       apiVersion: 'env-cli.io/v1',
       kind: 'Mirror',
       metadata: { name: 'exposed' },
-      spec: { target: { provider: 'consul-kv' } },
+      spec: { scope: '/', target: { provider: 'consul-kv' } },
     }),
   );
   expect(await cli(`apply -f ${path('exposed.json')} --dry-run`)).toContain('Consul does not encrypt them');

@@ -94,7 +94,7 @@ interface Trial {
     'fewer old versions cost less, and the two newest stay',
     async () => {
       const store = clouds.open['Secret Manager']('old-versions');
-      await cli('versions', `mirror create google ${store.flags} --target-prefix old --keep-versions 10`);
+      await cli('versions', `mirror create google --scope / ${store.flags} --target-prefix old --keep-versions 10`);
       await write('versions', 'shop', { SC: 'c' });
       for (const value of '12345678') await write('versions', 'shop', { SA: value, ...(value < '5' && { SB: value }) });
       const { stderr } = await cli('versions', 'mirror update google --keep-versions 2 --dry-run');
@@ -110,10 +110,10 @@ interface Trial {
     'a longer scan interval costs less, and the scans stop',
     async () => {
       const store = clouds.open['Secret Manager']('scan-interval');
-      await cli('scans', `mirror create google ${store.flags} --target-prefix often --scan-interval 2s`);
+      await cli('scans', `mirror create google --scope / ${store.flags} --target-prefix often --scan-interval 2s`);
       await write('scans', 'shop', { SA: 'a', SB: 'b', SC: 'c' });
       // The scans of this mirror show whether the other one still scans, whatever the load of the machine is.
-      await cli('clock', `mirror create google ${store.flags} --target-prefix clock --scan-interval 2s`);
+      await cli('clock', `mirror create google --scope / ${store.flags} --target-prefix clock --scan-interval 2s`);
       await write('clock', 'shop', { SA: 'a' });
       const accessesOf = (start: string) =>
         clouds.google.calls.filter(
@@ -140,7 +140,7 @@ interface Trial {
     'standard parameters cost less, and a large one stays: %s',
     async (title, region, tier, earlier) => {
       const store = clouds.open['Parameter Store'](region);
-      await cli(region, `mirror create params ${store.flags} --target-prefix /acme/ ${tier} --scan-interval 1h`);
+      await cli(region, `mirror create params --scope / ${store.flags} --target-prefix /acme/ ${tier} --scan-interval 1h`);
       await write(region, 'shop', { A: earlier, SB: earlier, SC: earlier, LARGE: large });
       await write(region, 'shop', { A: '1', SB: '2', SC: '3' });
       const before = await valuesIn(store);
@@ -203,7 +203,10 @@ interface Trial {
     'plain values cost less in Parameter Store, and the secrets stay',
     async () => {
       const [secrets, parameters] = [clouds.open['Secrets Manager']('eu-west-3'), clouds.open['Parameter Store']('eu-west-3')];
-      await cli('plain', `mirror create vault ${secrets.flags} --target-prefix acme --delete-brake 20 --scan-interval 1d`);
+      await cli(
+        'plain',
+        `mirror create vault --scope / ${secrets.flags} --target-prefix acme --delete-brake 20 --scan-interval 1d`,
+      );
       await write('plain', 'shop', variables);
       const { SA, SB, ...plain } = variables;
       const moved = Object.fromEntries(Object.entries(plain).map(([name, value]) => [`/acme/shop/${name}`, value]));

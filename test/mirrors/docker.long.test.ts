@@ -18,7 +18,7 @@ const root = dockerOrSkip();
 
   test('a committed environment arrives as secrets, and only members choose the engine', async () => {
     const target = { provider: 'docker-swarm', updateServices: true, rolloutTimeoutMs: 90_000 } as const;
-    const { mirror } = await client.mirrors.create({ name: 'swarm', target });
+    const { mirror } = await client.mirrors.create({ name: 'swarm', scope: '/', target });
     expect(mirror.target).toMatchObject({ ...target, server: '', layout: 'per-variable', configs: false, onFailure: 'rollback' });
     const { revision, mirrorsStuck } = await client.environments.set(
       'shop/prod',
@@ -29,7 +29,7 @@ const root = dockerOrSkip();
     const secrets = await engine.call<readonly { readonly Spec: { readonly Name: string } }[]>('GET', '/secrets');
     expect(secrets?.map(({ Spec }) => Spec.Name)).toEqual([`shop-prod--db_url-r${revision}`]);
     await expect(
-      client.mirrors.create({ name: 'other', target: { provider: 'docker-swarm', server: 'unknown' } }),
+      client.mirrors.create({ name: 'other', scope: '/', target: { provider: 'docker-swarm', server: 'unknown' } }),
     ).rejects.toThrow('DOCKER_HOST_UNKNOWN is not set');
   });
 });

@@ -22,13 +22,17 @@ test('the SDK gets the kinds, and a released kind returns with its own type', as
   const { kinds } = await client.mirrors.kinds();
   expect(kinds.find(({ name }) => name === 'github-actions')).toMatchObject({ vendor: 'GitHub', adoptable: false });
   const options = { directory: join(folder, 'files'), format: 'json' };
-  const { mirror } = await client.mirrors.preview({ name: 'files', target: { provider: 'generic', kind: 'file', options } });
+  const { mirror } = await client.mirrors.preview({
+    name: 'files',
+    scope: '/',
+    target: { provider: 'generic', kind: 'file', options },
+  });
   expect(mirror.target).toEqual({ provider: 'file', ...options });
 });
 
 test('the preview, the plan and the status of a mirror have the notes of the member', async () => {
   github.place('repos/acme/notes').set('KEY', 'older', { isSecret: true });
-  const create = 'mirror create notes --to github-actions --option repository=acme/notes --prefix shop/ci';
+  const create = 'mirror create notes --to github-actions --option repository=acme/notes --scope shop/ci';
   expect(await admin.output(`${create} --existing-variables replace --dry-run`)).toContain(
     'replaces the existing values of: KEY.',
   );
@@ -72,7 +76,7 @@ test('after a restore, doctor proposes a pull only for the values that the targe
   github.place('repos/acme/restored');
   const backup = join(folder, 'backup');
   await admin.runAll(
-    'mirror create restored --to github-actions --option repository=acme/restored --prefix shop/ci',
+    'mirror create restored --to github-actions --option repository=acme/restored --scope shop/ci',
     'mirror wait --timeout 1m',
     `backup ${backup}`,
     'set shop/ci KEY=lost --wait mirrored',
@@ -90,7 +94,7 @@ test('doctor names the expired token of idle mirrors, also of one without enviro
   for (const [name, prefix] of Object.entries({ idle: 'shop/ci', empty: 'none/' })) {
     github.place(`repos/acme/${name}`);
     await admin.run(
-      `mirror create ${name} --to github-actions --option repository=acme/${name} --prefix ${prefix} --scan-interval 1s`,
+      `mirror create ${name} --to github-actions --option repository=acme/${name} --prefix ${prefix} --yes --scan-interval 1s`,
     );
   }
   await admin.run('mirror wait --timeout 1m');

@@ -109,8 +109,8 @@ describe('a mirror of a real member to Google Cloud (our fakes)', () => {
 
   test('a write of the command line arrives as a secret and a parameter, with the service account of the configuration', async () => {
     await start(serviceAccountKey);
-    await cli('mirror', 'create', 'google', '--gcp-secret-manager');
-    await cli('mirror', 'create', 'config', '--gcp-parameter-manager');
+    await cli('mirror', 'create', 'google', '--scope', '/', '--gcp-secret-manager');
+    await cli('mirror', 'create', 'config', '--scope', '/', '--gcp-parameter-manager');
     await cli('set', 'shop/prod', '--create', 'DB_URL=postgres://prod', '--wait', 'mirrored');
     expect(fake.value('env-cli-shop-prod--DB_URL')).toBe('postgres://prod');
     const [token = '', resource] = writeOf('env-cli-shop-prod--DB_URL');
@@ -129,7 +129,7 @@ describe('a mirror of a real member to Google Cloud (our fakes)', () => {
   test('the tags of a mirror survive an update by 0.6.0, and an empty option removes them', async () => {
     await start(serviceAccountKey);
     const tags = async (): Promise<unknown> => JSON.parse(await cli('mirror', 'list', '-o', 'json')).mirrors[0].target.tags;
-    await cli('mirror', 'create', 'tagged', '--gcp-secret-manager', '--tag', 'team=shop');
+    await cli('mirror', 'create', 'tagged', '--scope', '/', '--gcp-secret-manager', '--tag', 'team=shop');
     const released = [join(folderOf('level-6-b6c5635'), 'dist/cli.js'), 'mirror', 'update', 'tagged', '--drift=report'];
     await runProgram([process.execPath, ...released], { env: cluster.admin.env });
     expect(await tags()).toBe('team=shop');
@@ -144,12 +144,16 @@ describe('a mirror of a real member to Google Cloud (our fakes)', () => {
     const env = [{ name: 'PASSWORD', valueSource: { secretKeyRef } }];
     services.deploy('shop-prod', {}, { template: { containers: [{ image: 'app', env }] } });
     const replicas = ['--gcp-secret-manager', '--replica-locations', 'europe-west1,europe-west4'];
-    await expect(cli('mirror', 'create', 'secrets', ...replicas, '--location', 'eu')).rejects.toThrow('only global secrets');
-    await cli('mirror', 'create', 'secrets', ...replicas, '--tag', 'team=shop', '--tag', 'tier=1');
+    await expect(cli('mirror', 'create', 'secrets', '--scope', '/', ...replicas, '--location', 'eu')).rejects.toThrow(
+      'only global secrets',
+    );
+    await cli('mirror', 'create', 'secrets', '--scope', '/', ...replicas, '--tag', 'team=shop', '--tag', 'tier=1');
     await cli(
       'mirror',
       'create',
       'run',
+      '--scope',
+      '/',
       '--gcp-cloud-run',
       '--location',
       'europe-west1',
@@ -183,8 +187,19 @@ describe('a mirror of a real member to Google Cloud (our fakes)', () => {
       token_url: `${tokenUrl}/v1/token`,
       credential_source: { file: join(folder, 'subject-token') },
     });
-    await cli('mirror', 'create', 'own', '--gcp-secret-manager', '--target-prefix', 'own');
-    await cli('mirror', 'create', 'other', '--gcp-secret-manager', '--target-prefix', 'other', '--service-account', email);
+    await cli('mirror', 'create', 'own', '--scope', '/', '--gcp-secret-manager', '--target-prefix', 'own');
+    await cli(
+      'mirror',
+      'create',
+      'other',
+      '--scope',
+      '/',
+      '--gcp-secret-manager',
+      '--target-prefix',
+      'other',
+      '--service-account',
+      email,
+    );
     await cli('set', 'shop', '--create', 'A=1');
     await until(async () => (await cli('mirror', 'status', 'own')).includes('the credentials could not be renewed'));
     writeFileSync(join(folder, 'subject-token'), 'a token of another identity provider');

@@ -31,8 +31,8 @@ const isMissing = Object.values(bins).includes(null);
   });
 
   test('a committed environment arrives as keys of Consul and as items of a Nomad variable', async () => {
-    await client.mirrors.create({ name: 'keys', target: { provider: 'consul-kv' } });
-    await client.mirrors.create({ name: 'jobs', target: { provider: 'nomad-variables', prefix: 'nomad/jobs' } });
+    await client.mirrors.create({ name: 'keys', scope: '/', target: { provider: 'consul-kv' } });
+    await client.mirrors.create({ name: 'jobs', scope: '/', target: { provider: 'nomad-variables', prefix: 'nomad/jobs' } });
     const { mirrorsStuck } = await client.environments.set(
       'web',
       { DB_URL: 'postgres://db', EMPTY: '' },
@@ -50,6 +50,7 @@ const isMissing = Object.values(bins).includes(null);
   test('a write waits for a mirror as long as requested, also if the client hears nothing meanwhile', async () => {
     await client.mirrors.create({
       name: 'dead',
+      scope: '/',
       target: { provider: 'consul-kv', server: 'dead' },
     });
     const { mirrorsBehind, mirrorsStuck } = await client.environments.set(
@@ -65,13 +66,14 @@ const isMissing = Object.values(bins).includes(null);
   test('a token without permissions fails the delivery, and the status says what to do', async () => {
     await client.mirrors.create({
       name: 'denied',
+      scope: '/',
       target: { provider: 'consul-kv', server: 'no-token' },
     });
     // The server leaves out what the token must not read. That must not count as an empty target.
     await expect(client.clouds.list({ mirror: 'denied' }).pages().next()).rejects.toThrow('the token');
-    await expect(client.mirrors.create({ name: 'x', target: { provider: 'consul-kv', server: 'unknown' } })).rejects.toThrow(
-      'CONSUL_HTTP_ADDR_UNKNOWN is not set',
-    );
+    await expect(
+      client.mirrors.create({ name: 'x', scope: '/', target: { provider: 'consul-kv', server: 'unknown' } }),
+    ).rejects.toThrow('CONSUL_HTTP_ADDR_UNKNOWN is not set');
     const { mirrorsStuck } = await client.environments.set(
       'web',
       { DB_URL: 'postgres://other' },

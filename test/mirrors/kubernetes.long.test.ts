@@ -26,6 +26,7 @@ const programs = kubernetesOrSkip();
     });
     await client.mirrors.create({
       name: 'pods',
+      scope: '/',
       target: {
         provider: 'kubernetes',
         context: 'tests',

@@ -74,7 +74,7 @@ test('no source, temporary value, mark or slower mirror replaces a value that a 
   const admin = user.with({ env: { ENV_CLI_TIMEOUT: '2m' } });
   const path = (name: string): string => join(folder, name);
   const valueOf = async (words: string): Promise<string> => (await admin.run(`get ${words} --reveal`)).stdout.trim();
-  await admin.runAll(...['a', 'b'].map((name) => `mirror create ${name} --file ${path(name)}`));
+  await admin.runAll(...['a', 'b'].map((name) => `mirror create ${name} --scope / --file ${path(name)}`));
   await admin.runAll(...['base', 'timed', 'marked', 'raced'].map((name) => `create s/${name} V=old`), 'link grant s/base s/');
   await admin.runAll(
     'create s/app --parents s/base',

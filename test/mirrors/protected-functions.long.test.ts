@@ -91,7 +91,7 @@ const released = (): string => serverOf('level-5-5b21c1f');
       ]);
     }
     const target = { provider: 'aws-lambda', accountId: aws.account, region: 'eu-west-1', restartIntervalMs: 0 };
-    const spec = { prefix: 'payments/dev', target };
+    const spec = { prefix: 'payments/dev/', target };
     const stdin = JSON.stringify({ apiVersion: 'env-cli.io/v1', kind: 'Mirror', metadata: { name: 'functions' }, spec });
     await root.run(`access grant leo maintainer payments/ --target aws-lambda/`);
     expect((await leo.attempt('apply -f -', { stdin })).stderr).toContain('this change of the mirror functions, which delivers');

@@ -67,8 +67,8 @@ const note = (name: string): RegExp => new RegExp(`become secrets: ${name}\\. Th
   test('two mirrors divide the variables, and a mark moves them whatever the brake and the withdrawal policy are', async () => {
     await createShop();
     await cli('set shop --template URL=db://${KEY}@host --template HOST=${A}.example');
-    await cli('mirror create free SSM --variables plain --delete-brake 0 --withdrawal leave');
-    await settled('mirror create paid MANAGER --variables secret --withdrawal leave');
+    await cli('mirror create free --scope / SSM --variables plain --delete-brake 0 --withdrawal leave');
+    await settled('mirror create paid --scope / MANAGER --variables secret --withdrawal leave');
     expect(await parameters()).toEqual({ A: '1', B: '2', C: '3', HOST: '1.example' });
     expect(await secrets()).toEqual(['KEY', 'URL']);
     expect(await cli('mirror plan free')).toContain('would change 0 of 4 keys');
@@ -90,7 +90,7 @@ const note = (name: string): RegExp => new RegExp(`become secrets: ${name}\\. Th
 
   test('each write that moves a variable between mirrors says so, also in a dry run and in the preview of a member', async () => {
     await createShop();
-    await cli('mirror create files FILES --variables plain');
+    await cli('mirror create files --scope / FILES --variables plain');
     await cli('mirror pause files');
     expect(await cli('set shop A=4 --secret --dry-run -o json')).toMatch(
       /"notes": ?\[\s*"These variables of shop become secrets: A\./,
@@ -122,8 +122,8 @@ const note = (name: string): RegExp => new RegExp(`become secrets: ${name}\\. Th
 
   test('an environment without a selected variable is delivered and equal, and a blob stays as an empty object', async () => {
     await cli('create shop');
-    await cli('mirror create paid MANAGER --variables secret');
-    await cli('mirror create files FILES --variables secret');
+    await cli('mirror create paid --scope / MANAGER --variables secret');
+    await cli('mirror create files --scope / FILES --variables secret');
     await cli('set shop A=1 --wait mirrored');
     expect([await secrets(), file('shop')]).toEqual([[], {}]);
     expect(await cli('cloud sync check')).toContain('All environments are equal (2 environments)');
@@ -131,7 +131,7 @@ const note = (name: string): RegExp => new RegExp(`become secrets: ${name}\\. Th
 
   test('a narrower choice has a forecast and a question, and its deletions wait for a higher brake', async () => {
     await createShop();
-    await settled('mirror create paid MANAGER');
+    await settled('mirror create paid --scope / MANAGER');
     const narrow = 'mirror update paid --variables secret';
     expect(await cli(`${narrow} --dry-run`)).toMatch(/no longer delivers plain variables.*3 to delete.*exceed the delete brake/s);
     const asked = await cli(narrow, 1, { stdinIsTerminal: true, stderrIsTerminal: true, stdin: 'n\n' });
@@ -149,7 +149,7 @@ const note = (name: string): RegExp => new RegExp(`become secrets: ${name}\\. Th
 
   test('a wider choice writes the added variables with the policy report, and a real deletion stays reported', async () => {
     await createShop();
-    await settled('mirror create m SSM --variables secret --drift report');
+    await settled('mirror create m --scope / SSM --variables secret --drift report');
     await settled('mirror update m --variables all');
     expect(await parameters()).toEqual({ A: '1', B: '2', C: '3', KEY: 'k3y' });
 
@@ -162,7 +162,7 @@ const note = (name: string): RegExp => new RegExp(`become secrets: ${name}\\. Th
 
   test('the policy leave keeps plain objects, which are not imported, and never keeps a secret', async () => {
     await createShop();
-    await settled('mirror create m SSM --withdrawal leave');
+    await settled('mirror create m --scope / SSM --withdrawal leave');
     await settled('mirror update m --variables secret');
     await cli('set shop A=new --wait mirrored');
     expect(await parameters()).toEqual({ A: '1', B: '2', C: '3', KEY: 'k3y' });
@@ -200,7 +200,7 @@ const note = (name: string): RegExp => new RegExp(`become secrets: ${name}\\. Th
 
   test('a scan at the interval of the mirror imports plain values, and no secret', async () => {
     await createShop();
-    await settled('mirror create files FILES --variables plain --drift import');
+    await settled('mirror create files --scope / FILES --variables plain --drift import');
     await cli('mirror update files --scan-interval 1s');
     writeFileSync(pathOf('shop'), JSON.stringify({ A: 'imported', B: '2', C: '3' }));
     await until(async () => (await cli('get shop')).includes('imported'), 60_000);
@@ -215,7 +215,7 @@ const note = (name: string): RegExp => new RegExp(`become secrets: ${name}\\. Th
 
   test('a manifest sets both options, and keeps them if it omits them', async () => {
     const apply = (fields: object): Promise<string> => {
-      const spec = { target: { provider: 'file', directory: join(folder, namespace) }, ...fields };
+      const spec = { scope: '/', target: { provider: 'file', directory: join(folder, namespace) }, ...fields };
       const stdin = JSON.stringify({ apiVersion: 'env-cli.io/v1', kind: 'Mirror', metadata: { name: 'm' }, spec });
       return cli('apply -f -', 0, { stdin });
     };
@@ -238,14 +238,16 @@ const note = (name: string): RegExp => new RegExp(`become secrets: ${name}\\. Th
     ['--azure-key-vault --vault shop-vault --version-validity 1d --scan-interval 4h', 'must be at most 3h'],
     ['--kubernetes --kube-context c --kube-namespace n --restart-workloads --variables plain', 'only with --on-failure leave'],
   ])('a mirror with %s is refused', async (flags, problem) => {
-    expect(await cli(`mirror create m ${flags} --dry-run`, 1)).toContain(problem);
+    expect(await cli(`mirror create m --scope / ${flags} --dry-run`, 1)).toContain(problem);
   });
 
   test('a mirror to workloads cannot take its secrets from a mirror of plain variables', async () => {
-    await cli('mirror create m SSM --variables plain');
-    expect(await cli('mirror create tasks --aws-ecs --cluster c --secrets-from m', 1)).toContain('delivers only plain variables');
+    await cli('mirror create m --scope / SSM --variables plain');
+    expect(await cli('mirror create tasks --scope / --aws-ecs --cluster c --secrets-from m', 1)).toContain(
+      'delivers only plain variables',
+    );
     await cli('mirror update m --variables all');
-    await cli('mirror create tasks --aws-ecs --cluster c --secrets-from m');
+    await cli('mirror create tasks --scope / --aws-ecs --cluster c --secrets-from m');
     expect(await cli('mirror update m --variables plain', 1)).toContain('has --secrets-from m');
   });
 });

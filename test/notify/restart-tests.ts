@@ -58,6 +58,7 @@ export function polledEventsTest(
     await client.mirrors.create({
       name: 'files',
       prefix: 'payments/live',
+      confirmPrefix: true,
       target: { provider: 'file', directory, format: 'dotenv' },
     });
     await notifier.until(async () => (await client.mirrors.list()).mirrors[0]!.failedCount > 0);

@@ -65,6 +65,7 @@ async function runLoad(): Promise<void> {
   const client = await connect(cluster.addresses);
   await client.mirrors.create({
     name: 'files',
+    scope: '/',
     target: { provider: 'file', directory: join(cluster.directory, 'files'), format: 'dotenv' },
   });
   for (let at = 0; at < 50; at++) await client.environments.create(`app-${at}`);

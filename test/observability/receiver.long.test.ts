@@ -117,7 +117,7 @@ describeWhere(
 
     test('the alert of a failing mirror reaches a webhook with its name, a link that opens, and commands that end it', async () => {
       await succeed('set payments A=1 --create -n shop');
-      await succeed(`mirror create files --file ${path('files')} --format json --drift report -n shop`);
+      await succeed(`mirror create files --scope / --file ${path('files')} --format json --drift report -n shop`);
       await succeed('mirror wait files -n shop');
       const delivered = readFileSync(path('files/payments.json'));
       writeFileSync(path('files/payments.json'), '{"A": "by hand"}');
@@ -136,7 +136,7 @@ describeWhere(
     });
 
     test('the alert of a late delivery names the paused mirror, and its commands end the pause', async () => {
-      await succeed(`mirror create paused --file ${path('paused')} -n late`);
+      await succeed(`mirror create paused --scope / --file ${path('paused')} -n late`);
       await succeed('mirror pause paused -n late');
       await succeed('set orders A=1 --create -n late');
       const { annotations } = await arrival('EnvCliMirrorLate', 'late/paused');

@@ -91,7 +91,7 @@ describeWhere('traces of three members in Jaeger', 'missing' in found ? found.mi
       members: 3,
       flags: [`--tracing-endpoint=${jaeger.endpoint}`, '--tracing-sample-one-in=0', ...steady],
     });
-    await started.admin.run(`mirror create files --file ${started.folder}/files --format dotenv`);
+    await started.admin.run(`mirror create files --scope / --file ${started.folder}/files --format dotenv`);
     const { leaderId } = await started.client.cluster.status();
     cluster = started.processes;
     leader = cluster.member(leaderId).apiAddress;

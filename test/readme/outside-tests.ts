@@ -88,7 +88,12 @@ export function describeOutsideCalls(way: 'direct' | 'proxied', installedServer:
             const name = `${way}-${index + 10}`;
             const { options: given, read, isWatched = false } = await prepare(servers, name, folder);
             await client.environments.create(name, { variables: { MODE: `value-of-${name}` } });
-            await client.mirrors.create({ name, prefix: name, target: { provider, ...given } as MirrorTarget });
+            await client.mirrors.create({
+              name,
+              prefix: name,
+              confirmPrefix: true,
+              target: { provider, ...given } as MirrorTarget,
+            });
             const hasArrived = async (): Promise<boolean> => JSON.stringify(await read()).includes(`value-of-${name}`);
             let delivery: { readonly state: string; readonly error: string } | undefined;
             // `mirrors.wait` would not end at an error that the mirror retries.

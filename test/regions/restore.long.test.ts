@@ -83,7 +83,7 @@ test('a conflict stays readable after the secrets are encrypted with a new data 
 test('a home that is restored from an older backup rejoins with all writes that a copy has', async () => {
   const cluster = federation.cluster('eu');
   const [backup, directory] = [join(federation.directory, 'eu.backup'), join(federation.directory, 'target')];
-  await eu.mirrors.create({ name: 'files', target: { provider: 'file', directory, format: 'json' } });
+  await eu.mirrors.create({ name: 'files', scope: '/', target: { provider: 'file', directory, format: 'json' } });
   const atTarget = (): unknown =>
     ['a', 'c'].map((name): unknown => JSON.parse(readFileSync(join(directory, 'shop', `${name}.json`), 'utf8')));
   const mirrored = async (): Promise<unknown> => {

@@ -29,7 +29,7 @@ async function expectRetirement(rotation: Rotation): Promise<void> {
 describe('each use alone prevents the retirement, and is named', () => {
   test('a paused mirror', async () => {
     const rotation = await started('mirrored');
-    await admin.run(`mirror create files --file ${folder}/mirror --prefix mirrored/db`);
+    await admin.run(`mirror create files --file ${folder}/mirror --scope mirrored/db`);
     await admin.run('mirror pause files');
     expect(await waitsAfterPublication(rotation)).toEqual(['the mirror files has not delivered mirrored/db']);
     await admin.run('mirror resume files');
@@ -192,7 +192,7 @@ test('a manifest that declares the variables without values and a new data key d
 
 test('an import of drift stops the rotation', async () => {
   const rotation = await started('drift');
-  await admin.run(`mirror create drift --file ${folder}/drift --prefix drift/db --drift import`);
+  await admin.run(`mirror create drift --file ${folder}/drift --scope drift/db --drift import`);
   await admin.run('mirror wait drift');
   const file = join(folder, 'drift/drift/db.env');
   writeFileSync(file, readFileSync(file, 'utf8').replace(generatedPassword, 'edited'));

@@ -52,7 +52,7 @@ test('a copy prevents the retirement without a context, with a wrong one, and wi
   await place('copied/');
   const rotation = await create('copied/db');
   await rotation.step();
-  await cli('us', `mirror create files --file ${federation.directory}/mirror --prefix copied/db --copies`);
+  await cli('us', `mirror create files --file ${federation.directory}/mirror --scope copied/db --copies`);
   await cli('us', 'mirror pause files');
   await rotation.read(us);
   const stop = new AbortController();

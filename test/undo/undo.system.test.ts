@@ -167,7 +167,7 @@ describe('env-cli undo', () => {
     const [target, schema] = [join(cluster.folder, 'mirrored'), join(cluster.folder, 'schema.yaml')];
     await lea.runAll('create rules/a PORT=none', 'create rules/b A=good');
     await admin.run(`access grant service:default/shop/ci maintainer rules/ --target file${target} --extend-tokens`);
-    await ci.runAll('set rules/a PORT=1', 'set rules/b A=bad', `mirror create theirs --file ${target} --prefix rules/b`);
+    await ci.runAll('set rules/a PORT=1', 'set rules/b A=bad', `mirror create theirs --file ${target} --scope rules/b`);
     await ci.run('set rules/b B=later --at 2h');
     const spec = '{ scope: rules/a, variables: { PORT: { type: number } } }';
     writeFileSync(schema, `apiVersion: env-cli.io/v1\nkind: Schema\nmetadata: { name: ports }\nspec: ${spec}\n`);

@@ -40,7 +40,7 @@ const ok = (words: string, ...more: string[]): Promise<string> => project.cli(wo
 const shown = async (program: Program): Promise<unknown> => JSON.parse((await program.ends()).split('\n').at(-1)!);
 const setMode = (MODE: string): Promise<unknown> => client.environments.set('shop/dev', { MODE });
 const mirrorTo = (directory: string): Promise<unknown> =>
-  client.mirrors.create({ name: 'other', target: { provider: 'file', directory, format: 'json' } });
+  client.mirrors.create({ name: 'other', scope: '/', target: { provider: 'file', directory, format: 'json' } });
 
 async function startTrial(): Promise<void> {
   const ports = ['api', 'peer', 'metrics', 'http'].map((kind, at) => `--${kind}-port=${port + 3 * at}`);

@@ -293,7 +293,9 @@ spec:
                         type: object
                         description: Those that 'env-cli mirror kinds KIND' lists. They contain no token.
                         additionalProperties: { type: string }
-                      prefix: { type: string, minLength: 1, description: Only environments whose names start with it. }
+                      scope: { type: string, minLength: 1, description: "One environment, a folder that ends in /, or / for all." }
+                      prefix: { type: string, minLength: 1, description: "In place of a scope: all environments whose names start with it." }
+                      confirmPrefix: { type: boolean, description: Accepts a new prefix without a final /. }
                       selector: { type: string, pattern: '\S', description: Only environments with these labels. }
                       drift: { type: string, enum: [overwrite, report, import] }
                       withdrawal: { type: string, enum: [delete, leave] }

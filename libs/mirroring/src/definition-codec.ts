@@ -11,17 +11,19 @@ const regionPolicies = [undefined, 'copies', 'follow-home'] as const satisfies M
 const variableChoices = [undefined, 'secret', 'plain'] as const satisfies MirrorDefinition['variables'][];
 const adoptionFlag = 0x80;
 const choicesFlag = 0x40;
+const exactFlag = 0x20;
 
 /**
  * Writes name, prefix, selector, provider, target key, number of options, and the key and value of each option. Then follow
  * layout, leave policy and drift policy (one byte each, an index of the lists above), the delete limit in percent and the flags
  * (one byte each). The lowest bit of the flags is `paused`, and the next ones are the index of the region policy. The highest says that
  * an adoption follows. The one below says that the scan interval (0: none) and the index of the choice of variables come last.
+ * The next one is `isExact`.
  */
 export function writeDefinition(writer: ByteWriter, definition: MirrorDefinition): void {
   const { adoption, scanIntervalMs, variables } = definition;
   const hasChoices = scanIntervalMs !== undefined || variables !== undefined;
-  const sections = (adoption ? adoptionFlag : 0) | (hasChoices ? choicesFlag : 0);
+  const sections = (adoption ? adoptionFlag : 0) | (hasChoices ? choicesFlag : 0) | (definition.isExact ? exactFlag : 0);
   writer
     .text(definition.name)
     .text(definition.prefix)
@@ -70,14 +72,15 @@ export function readDefinition(reader: ByteReader): MirrorDefinition {
   };
 }
 
-function readFlags(reader: ByteReader): Pick<MirrorDefinition, 'paused' | 'regions' | 'adoption' | keyof Choices> {
+function readFlags(reader: ByteReader): Pick<MirrorDefinition, 'paused' | 'regions' | 'adoption' | 'isExact' | keyof Choices> {
   const byte = reader.u8();
-  const flags = byte & ~(adoptionFlag | choicesFlag);
+  const flags = byte & ~(adoptionFlag | choicesFlag | exactFlag);
   if (flags >> 1 >= regionPolicies.length) throw new MalformedBytes('an unknown policy of a mirror');
   const regions = regionPolicies[flags >> 1];
   return {
     paused: (flags & 1) === 1,
     ...(regions && { regions }),
+    ...((byte & exactFlag) !== 0 && { isExact: true }),
     ...((byte & adoptionFlag) !== 0 && { adoption: readAdoption(reader) }),
     ...((byte & choicesFlag) !== 0 && readChoices(reader)),
   };

@@ -12,6 +12,9 @@ export const adoptionLevel = 6;
 /** From this level on, mirrors can have their own scan interval, and a choice of variables. */
 export const choicesLevel = 6;
 
+/** From this level on, a mirror can select one environment by its name. */
+export const exactScopeLevel = 9;
+
 /** How a mirror treats a store that was in use before it. */
 export interface Adoption {
   /** Whether it also adopts and writes keys that another system manages. */
@@ -47,6 +50,8 @@ export interface MirrorDefinition {
   readonly name: string;
   /** The mirror selects environments whose name starts with `prefix` (empty: all) and whose labels match `labels`. */
   readonly prefix: string;
+  /** Set if `prefix` is the whole name of the only environment. Needs {@link exactScopeLevel}. */
+  readonly isExact?: true;
   readonly labels: LabelSelector;
   /** The name of the provider: `file`, `aws-ssm`, … */
   readonly provider: string;

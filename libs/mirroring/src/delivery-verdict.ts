@@ -5,6 +5,7 @@ import { type Failed, readDelivery } from './delivery-rows.ts';
 import { custodyOf, type MirrorRow } from './mirror-row.ts';
 import { readOutboxRow } from './outbox-rows.ts';
 import { followedHome, isResponsible, isStandby } from './region-scope.ts';
+import { coversName } from './selection.ts';
 
 /** One state of a cluster. `deliveryFactsOf` of `@env-cli/environments` creates it. */
 export interface DeliveryFacts {
@@ -62,7 +63,7 @@ export function deliveryVerdict(
   const { id, namespace, definition } = mirror;
   const [due, row] = [readOutboxRow(tables, id, environment), readDelivery(tables, id, environment)];
   const isTracked = due !== null || row !== null;
-  if (isStandby(mirror, federation) || (!isTracked && !environment.startsWith(definition.prefix))) return 'unselected';
+  if (isStandby(mirror, federation) || (!isTracked && !coversName(definition, environment))) return 'unselected';
   if (!isResponsible(mirror, federation, environment)) return isTracked ? 'abandoned' : 'unselected';
   if (isTracked && isFenced(facts, mirror)) return 'fenced';
   const waiting = definition.paused ? 'paused' : 'pending';

@@ -5,6 +5,7 @@ export {
   type Adoption,
   adoptionLevel,
   choicesLevel,
+  exactScopeLevel,
   type DriftPolicy,
   type LeavePolicy,
   type MirrorDefinition,
@@ -57,7 +58,7 @@ export {
 export { mirrorRowAfterRestore } from './restored-mirror.ts';
 export { renewingIntervalMsOf, scanIntervalMsOf, validityMsOf } from './scan-interval.ts';
 export { adoptionLabelOf, hasAdoptedStore, otherEnvironmentReason, soleEnvironmentOf } from './adopted-selection.ts';
-export { selects, selectsVariable } from './selection.ts';
+export { coveredNamesOf, coversName, isSameSelection, selects, selectsVariable } from './selection.ts';
 export { leadingSlashLevel, slashTemplateOf } from './leading-slash.ts';
 export { mirrorsCollide, sharePlace } from './shared-places.ts';
 export { clusterSpellingOf, StoredNames, unnamedEnvironment } from './stored-names.ts';

@@ -10,7 +10,7 @@ import { custodyOf, type MirrorPhase, type MirrorRow, withCustody, withPhases } 
 import { type MirrorCache, MirrorRows, mirrorsCeiling } from './mirror-rows.ts';
 import { type OutboxKind, OutboxRows } from './outbox-rows.ts';
 import { canAbandon, isResponsible, mayExistElsewhere, responsibilityChanges } from './region-scope.ts';
-import { selects } from './selection.ts';
+import { coversName, selects } from './selection.ts';
 import { mirrorsCollide } from './shared-places.ts';
 
 /** An outbox row that a change of an environment requires. */
@@ -94,7 +94,7 @@ export class MirrorState {
   ): OutboxChange[] {
     const affected: OutboxChange[] = [];
     for (const mirror of this.#mirrors.all()) {
-      if (mirror.namespace !== namespace || mirror.deleting || !environment.startsWith(mirror.definition.prefix)) continue;
+      if (mirror.namespace !== namespace || mirror.deleting || !coversName(mirror.definition, environment)) continue;
       if (!isResponsible(mirror, this.#caches.federation, environment)) continue;
       if (selects(mirror, environment, after())) affected.push({ mirror, environment, kind: 'deliver' });
       // The old labels matter too: an environment that leaves the mirror must not stay at the target.
@@ -408,9 +408,10 @@ function isBeingDropped(mirror: MirrorRow): boolean {
 
 /** The phases that a new definition requires; null if the definition did not change. */
 function phasesOfUpdate(before: MirrorDefinition, after: MirrorDefinition): MirrorPhase[] | null {
-  const { prefix, labels, provider, options, layout, ...policy } = after;
+  const { prefix, isExact, labels, provider, options, layout, ...policy } = after;
   const {
     prefix: prefixBefore,
+    isExact: isExactBefore,
     labels: labelsBefore,
     provider: providerBefore,
     options: optionsBefore,
@@ -421,7 +422,7 @@ function phasesOfUpdate(before: MirrorDefinition, after: MirrorDefinition): Mirr
     [provider, options, layout, after.adoption, after.variables],
     [providerBefore, optionsBefore, layoutBefore, before.adoption, before.variables],
   );
-  const selection = !same([prefix, labels, after.regions], [prefixBefore, labelsBefore, before.regions]);
+  const selection = !same([prefix, isExact, labels, after.regions], [prefixBefore, isExactBefore, labelsBefore, before.regions]);
   if (!target && !selection) return same(policy, policyBefore) ? null : [];
   return [
     ...(target ? (['redeliver'] as const) : (['select'] as const)),

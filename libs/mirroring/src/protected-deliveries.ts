@@ -5,7 +5,7 @@ import type { Adoption, MirrorDefinition } from './definition.ts';
 import { readDelivery } from './delivery-rows.ts';
 import type { MirrorRow } from './mirror-row.ts';
 import { isFolderScope, selectablePart, trackedNames } from './protected-scopes.ts';
-import { selects } from './selection.ts';
+import { coveredNamesOf, selects } from './selection.ts';
 import { StoredNames } from './stored-names.ts';
 
 /** A change of a mirror that can change what its target has of an environment. The others only deliver what is committed. */
@@ -44,11 +44,11 @@ export function protectedAffectedBy(
 ): string | null {
   const affects = affectedBy(tables, mirror, change);
   if (affects === 'none') return null;
-  const { regions, prefix } = mirror.definition;
+  const { regions } = mirror.definition;
   let rest = examinedMax;
   for (const scope of scopes) {
     // Such a mirror has no rows on standby, but takes over the whole target after a move.
-    if (regions === 'follow-home' && selectablePart(scope, prefix) !== null) return scope;
+    if (regions === 'follow-home' && selectablePart(scope, coveredNamesOf(mirror.definition)) !== null) return scope;
     const names = trackedNames(
       tables,
       mirror.id,
@@ -96,7 +96,7 @@ function affectedByUpdate(tables: ReadTables, mirror: MirrorRow, after: MirrorDe
     after.deleteShareMaxPercent > before.deleteShareMaxPercent
   )
     return 'all';
-  if (!differs(({ prefix, labels, adoption }) => [prefix, labels, adoption])) return 'none';
+  if (!differs(({ prefix, isExact, labels, adoption }) => [prefix, isExact, labels, adoption])) return 'none';
   const [namesBefore, namesAfter] = [before, after].map(({ adoption = noAdoption }) => new StoredNames(adoption));
   return (environment) => {
     const row = tables.get('environments', environmentKeyBytes(mirror.namespace, environment));

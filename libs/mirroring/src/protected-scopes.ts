@@ -14,11 +14,11 @@ export function isFolderScope(scope: string): boolean {
   return scope === '' || scope.endsWith('/');
 }
 
-/** The part of a scope that a mirror with this prefix can select; null if there is none. A folder becomes a prefix of names. */
-export function selectablePart(scope: string, prefix: string): NameRange | null {
+/** The part of a scope that is among the names of a mirror; null if there is none. A folder becomes a prefix of names. */
+export function selectablePart(scope: string, covered: NameRange): NameRange | null {
   const isPrefix = isFolderScope(scope);
-  if (scope.startsWith(prefix)) return { names: scope, isPrefix };
-  return isPrefix && prefix.startsWith(scope) ? { names: prefix, isPrefix } : null;
+  if (covered.isPrefix ? scope.startsWith(covered.names) : scope === covered.names) return { names: scope, isPrefix };
+  return isPrefix && covered.names.startsWith(scope) ? covered : null;
 }
 
 /** One name, or all names with a prefix. */

@@ -15,6 +15,7 @@ import {
 } from '@env-cli/regions';
 
 import type { MirrorRow } from './mirror-row.ts';
+import { coversName } from './selection.ts';
 
 type Mirror = Pick<MirrorRow, 'namespace' | 'definition'>;
 
@@ -37,7 +38,7 @@ function isResponsibleFor({ definition: { regions } }: Mirror, federation: Feder
 
 /** Whether the objects of a name are abandoned if the mirror is not responsible for it. With `follow-home`, the next home owns them. */
 export function canAbandon({ definition, deleting }: MirrorRow, environment: string): boolean {
-  return !deleting && definition.regions !== 'follow-home' && environment.startsWith(definition.prefix);
+  return !deleting && definition.regions !== 'follow-home' && coversName(definition, environment);
 }
 
 /** The placement that contains the prefix of a mirror, or else the last removed one that did. */

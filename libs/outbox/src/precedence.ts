@@ -1,4 +1,5 @@
 import {
+  coveredNamesOf,
   isFolderScope,
   isOwn,
   type MirrorDefinition,
@@ -146,7 +147,7 @@ export class Precedence {
   ): Promise<string | null> {
     const isAtWanted = (name: string): boolean => places.of(name).some((place) => wanted.includes(place));
     for (const each of scopes) {
-      const range = each.namespace === namespace ? selectablePart(each.scope, definition.prefix) : null;
+      const range = each.namespace === namespace ? selectablePart(each.scope, coveredNamesOf(definition)) : null;
       if (range === null) continue;
       if (!(range.isPrefix ? places.canBeAmong(range.names, wanted) : isAtWanted(range.names))) continue;
       // A protected name keeps its place before its environment is created, and after it is deleted.

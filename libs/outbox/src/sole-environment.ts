@@ -4,6 +4,8 @@
  */
 import {
   bindingLevel,
+  coveredNamesOf,
+  coversName,
   type CustodyChange,
   isOwn,
   isOwnFor,
@@ -73,7 +75,7 @@ export async function bindBeforeWithdrawal(
   job: Job,
   { calls, record }: { readonly calls: ReadCalls; readonly record: (change: CustodyChange) => Promise<boolean> },
 ): Promise<void> {
-  if (job.kind !== 'withdraw' || !canBind(context) || !environment.startsWith(context.mirror.definition.prefix)) return;
+  if (job.kind !== 'withdraw' || !canBind(context) || !coversName(context.mirror.definition, environment)) return;
   const snapshot = await snapshotOf(context, environment);
   const bound = boundEnvironmentOf(context.mirror.definition, snapshot);
   if (isShared(context.provider)) {
@@ -145,7 +147,7 @@ async function awaitedSharerOf(context: DeliveryContext, writer: Writer, sharers
   const bound = boundEnvironmentOf(definition, await snapshotOf(context, writer.environment));
   if (bound !== null) return isDelivered(await snapshotOf(context, bound)) ? null : bound;
   for (const { environment } of sharers.filter((stamp) => isOwn(stamp, writer)))
-    if (environment.startsWith(definition.prefix) && isAbsent(await snapshotOf(context, environment))) return environment;
+    if (coversName(definition, environment) && isAbsent(await snapshotOf(context, environment))) return environment;
   return null;
 }
 
@@ -170,7 +172,6 @@ async function evidentHolderOf(
   calls: ReadCalls,
 ): Promise<string | null> {
   const { mirror, provider } = context;
-  const { prefix } = mirror.definition;
   const names = await namesOf(context);
   if (names.every((name) => name === environment) && (job.kind === 'deliver' || job.hasDelivered)) return environment;
   const owned = await ownedBy(provider, calls);
@@ -178,15 +179,14 @@ async function evidentHolderOf(
   for (const name of [...new Set([...[...owned].toSorted(), ...names.toSorted()])].slice(0, rivalsMax)) {
     const snapshot = await snapshotOf(context, name);
     const rank = 4 * Number(owned.has(name)) + 2 * Number(hasHadDelivery(snapshot)) + Number(!isAbsent(snapshot));
-    if (rank <= (best?.rank ?? 0) || !name.startsWith(prefix)) continue;
+    if (rank <= (best?.rank ?? 0) || !coversName(mirror.definition, name)) continue;
     if (!(await isOutranked(context, name, job))) best = { name, rank };
   }
   return best?.name ?? null;
 }
 
 async function namesOf({ source, mirror }: DeliveryContext): Promise<readonly string[]> {
-  return (await source.namesIn(mirror.id, { names: mirror.definition.prefix, isPrefix: true }, namesMax).catch(unavailable))
-    .names;
+  return (await source.namesIn(mirror.id, coveredNamesOf(mirror.definition), namesMax).catch(unavailable)).names;
 }
 
 async function ownedBy(provider: CloudProvider, calls: ReadCalls): Promise<ReadonlySet<string>> {
@@ -199,9 +199,9 @@ async function isOutranked({ precedence }: DeliveryContext, environment: string,
   return (await precedence.superiorOf(environment, protections, []).catch(unavailable)) !== null;
 }
 
-/** A change of the prefix that leaves an environment out ends its binding. */
-function boundEnvironmentOf({ prefix }: MirrorDefinition, { binding }: DeliverySnapshot): string | null {
-  return binding?.environment.startsWith(prefix) ? binding.environment : null;
+/** A change of the scope that leaves an environment out ends its binding. */
+function boundEnvironmentOf(definition: MirrorDefinition, { binding }: DeliverySnapshot): string | null {
+  return binding && coversName(definition, binding.environment) ? binding.environment : null;
 }
 
 function isAbsent({ content }: DeliverySnapshot): boolean {

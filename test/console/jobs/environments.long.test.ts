@@ -209,7 +209,7 @@ describeWhere('the jobs for whole environments in the console', chromiumMissing,
     const { environments, mirrors } = stage.admin;
     await environments.create('sole/app', { variables: { PORT: '80' } });
     const target = { provider: 'file', format: 'dotenv', directory: join(stage.site.folder, 'sole') } as const;
-    await mirrors.create({ name: 'sole', prefix: 'sole/app', target, adoption: { omittedPrefix: 'sole/app' } });
+    await mirrors.create({ name: 'sole', scope: 'sole/app', target, adoption: { omittedPrefix: 'sole/app' } });
     const visitor = await stage.person('/environments/sole/app');
     await choose(visitor, 'Rename or move');
     await visitor.fill('New name', 'sole/other');

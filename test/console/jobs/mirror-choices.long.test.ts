@@ -16,6 +16,7 @@ describeWhere('the choices of a mirror in the console', chromiumMissing, () => {
     await environments.create('shop', { variables: { PORT: '8080', KEY: { value: 'not-real', secret: true } } });
     await mirrors.create({
       name: 'files',
+      scope: '/',
       target: { provider: 'file', format: 'json', directory: join(stage.site.folder, 'files') },
     });
     const visitor = await stage.person('/mirrors/files');

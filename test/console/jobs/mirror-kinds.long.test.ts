@@ -102,7 +102,7 @@ describeWhere('the form for a kind of target that the member describes', chromiu
     const repository = github.place('repos/acme/blog');
     await mirrors.create({
       name: 'blog',
-      prefix: 'blog/ci',
+      scope: 'blog/ci',
       target: { provider: 'generic', kind: 'github-actions', options: { repository: 'acme/blog' } },
     });
     await mirrors.wait({ names: ['blog'], timeoutMs: 60_000 });

@@ -139,6 +139,7 @@ describeWhere('mirrors in the console', chromiumMissing, () => {
     await visitor.push('New mirror');
     await field(visitor, 'Name').fill('team');
     await field(visitor, 'Directory').fill(folder('team'));
+    await field(visitor, 'Environments').fill('/');
     await visitor.push('Review');
     await refusedAt(field(visitor, 'Environments'), 'You need the “mirror” right');
     await field(visitor, 'Environments').fill('team/');

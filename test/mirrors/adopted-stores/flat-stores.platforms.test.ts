@@ -121,7 +121,7 @@ const ministack = emulatorOrSkip('ministack');
 
   test('a pull also skips a disabled secret that the mirror has created', async () => {
     const { place, command } = await storeWith('Key Vault', {});
-    await command('mirror create m STORE --layout per-variable');
+    await command('mirror create m --scope / STORE --layout per-variable');
     await command('create shop LEAKED=1 OTHER=1 --wait mirrored');
     clouds.azure.vault(place).disable('shop--leaked');
     expect(await command('cloud sync pull --mirrors m --overwrite --yes')).toContain('skipped: shop--leaked is disabled');
@@ -180,8 +180,8 @@ const ministack = emulatorOrSkip('ministack');
 
   test('after a restore, kept secrets fail no wait for other variables, and a kept JSON object does', async () => {
     const [single, whole] = [await storeWith('Secret Manager', {}), await storeWith('Secret Manager', {})];
-    await single.command('mirror create m STORE --layout per-variable');
-    await whole.command('mirror create m STORE --layout blob');
+    await single.command('mirror create m --scope / STORE --layout per-variable');
+    await whole.command('mirror create m --scope / STORE --layout blob');
     for (const { command } of [single, whole]) await command('create shop KEY=old OLD=1 OTHER=1 --wait mirrored');
     const backup = join(clouds.cluster.folder, 'night.backup');
     await clouds.admin.run(['backup', backup]);

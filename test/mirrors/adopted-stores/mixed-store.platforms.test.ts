@@ -129,7 +129,7 @@ function commandsIn(output: string): readonly string[] {
     await below('unset prod-flat TOKEN --wait mirrored');
     expect([await store.read('/prod/shop/API_KEY'), await store.read('/staging/db')]).toEqual(['2', json.replace('db', 'new')]);
     expect(await stampedIn(store)).not.toContain('/prod/TOKEN');
-    const create = `mirror create late ${store.flags} --target-prefix / --layout per-variable -n below --name-template`;
+    const create = `mirror create late --scope / ${store.flags} --target-prefix / --layout per-variable -n below --name-template`;
     expect((await clouds.admin.run(`${create} /prod/x/{environment}/{variable}`, { exitCode: 4 })).stderr).toContain(
       'would overlap',
     );

@@ -51,7 +51,7 @@ const moto = emulatorOrSkip('moto');
       );
       await scene.store.tagParameter('/team1/shop/QUEUE', 'aws:cloudformation:stack-name', 'queues');
       await scene.cli('create team1/shop PORT=81 OWN=1');
-      await scene.cli(`mirror create files --prefix team1/shop --file ${join(stage.site.folder, 'files')}`);
+      await scene.cli(`mirror create files --prefix team1/shop --yes --file ${join(stage.site.folder, 'files')}`);
       const before = await scene.objects();
 
       const visitor = await scene.begin();

@@ -13,7 +13,7 @@ async function mirrorProduction(underTest: PlatformUnderTest, options: Parameter
   const { admin } = world.cluster;
   await admin.runAll(
     'set sib/prod --create --secret A=production-a B=production-b',
-    `mirror create ci ${world.target} --prefix sib/prod`,
+    `mirror create ci ${world.target} --prefix sib/prod --yes`,
     'mirror wait ci --timeout 60s',
     'create sib/prod-test A=test B=test',
   );

@@ -13,7 +13,7 @@ const { admin } = cluster;
 
 function manifestOf(name: string, options: Readonly<Record<string, string>>): string {
   const file = join(useFolder(), 'mirror.yaml');
-  const spec = { prefix: 'shop/ci', target: { provider: 'generic', kind: 'vercel', options: { ...vercel.options, ...options } } };
+  const spec = { scope: 'shop/ci', target: { provider: 'generic', kind: 'vercel', options: { ...vercel.options, ...options } } };
   writeFileSync(file, JSON.stringify({ apiVersion: 'env-cli.io/v1', kind: 'Mirror', metadata: { name }, spec }));
   return file;
 }
@@ -34,7 +34,7 @@ test('the preview of a new mirror reports a missing token file', async () => {
 });
 
 test('a plain variable that Vercel keeps encrypted compares as equal until it changes', async () => {
-  await admin.runAll(`mirror create ci ${target} --prefix shop/ci --existing-variables replace`, 'mirror wait ci');
+  await admin.runAll(`mirror create ci ${target} --scope shop/ci --existing-variables replace`, 'mirror wait ci');
   expect(place.entries()).toContainEqual(expect.objectContaining({ name: 'REGION', value: 'eu', type: 'encrypted' }));
   await admin.run('cloud sync check --mirrors ci');
   await admin.runAll('mirror pause ci', 'set shop/ci REGION=ap');
@@ -46,7 +46,7 @@ const user = atGithub.cluster.admin;
 await user.runAll(
   'create shop/ci',
   'set shop/ci --secret api_key=planted-first',
-  `mirror create ci ${atGithub.target} --prefix shop/ci --drift report`,
+  `mirror create ci ${atGithub.target} --scope shop/ci --drift report`,
   'mirror wait ci',
 );
 

@@ -21,7 +21,7 @@ test.each(await platformsUnderTest())(
     const theirs = { THEIRS: 'planted-theirs*' };
     await admin.runAll('create shop/ci LEVEL=info', 'set shop/ci --secret TOKEN=planted-first SAME=planted-same');
 
-    const create = `mirror create ci ${target} --prefix shop/ci`;
+    const create = `mirror create ci ${target} --scope shop/ci`;
     expect(await show(`${create} --dry-run`)).toMatch(/TOKEN: it already exists/);
     const preview = await show(`${create} --existing-variables replace --dry-run`);
     expect(preview).toContain('replaces the existing values of: TOKEN');

@@ -20,7 +20,7 @@ const refusalOf = async (line: string, user = admin): Promise<string> => {
 };
 
 await admin.run('create shop/ci LEVEL=info');
-await bob.run(`mirror create ci ${target} --prefix shop/ci`);
+await bob.run(`mirror create ci ${target} --scope shop/ci`);
 
 describe('a mirror to a platform', () => {
   test('a grant limits a maintainer to one project of one server', async () => {
@@ -28,7 +28,7 @@ describe('a mirror to a platform', () => {
       expect(await refusalOf(`mirror create other --to gitlab-ci --option ${options} --prefix shop/`, bob)).toContain(
         'gitlab-ci/',
       );
-    await bob.run('mirror create other --to gitlab-ci --option project=Acme/Shop --option scope=qa --prefix shop/qa --dry-run');
+    await bob.run('mirror create other --to gitlab-ci --option project=Acme/Shop --option scope=qa --scope shop/qa --dry-run');
   });
 
   test('only a caller with the right mirror sees the project', async () => {
@@ -42,7 +42,7 @@ describe('a mirror to a platform', () => {
     ['a token as an option', '--option project=acme/blog --option token=planted', 'Credentials stay on the members'],
     ['the import of drift', '--option project=acme/blog --drift import', 'GitLab does not return secrets'],
   ])('%s is refused', async (_mistake, flags, problem) => {
-    const refusal = await refusalOf(`mirror create other --to gitlab-ci --prefix shop/ci ${flags}`);
+    const refusal = await refusalOf(`mirror create other --to gitlab-ci --scope shop/ci ${flags}`);
     expect(refusal).toContain(problem);
     expect(refusal).not.toContain('planted');
   });
@@ -52,7 +52,7 @@ describe('a mirror to a platform', () => {
       'mirror create plain --to gitlab-ci --option project=acme/shop --option scope=qa --prefix none/ --drift import --variables plain',
     );
     expect(await refusalOf('mirror update plain --option plain_as=secret')).toContain('does not return secrets');
-    expect(await refusalOf(`mirror create files --file ${tokensDir}`)).toContain('the tokens of mirrors');
+    expect(await refusalOf(`mirror create files --scope / --file ${tokensDir}`)).toContain('the tokens of mirrors');
   });
 
   test('a writer hears at the write which variables the platform refuses, also in a dependent', async () => {
@@ -104,7 +104,7 @@ describe('a mirror to a platform', () => {
 
 test('a new name that GitHub cannot tell from an existing one gets a warning', async () => {
   const { cluster: own, target: repository } = await usePlatformCluster(github);
-  await own.admin.runAll('create shop/ci http_proxy=a', `mirror create ci ${repository} --prefix shop/ci`);
+  await own.admin.runAll('create shop/ci http_proxy=a', `mirror create ci ${repository} --scope shop/ci`);
   expect(await own.admin.output('set shop/ci HTTP_PROXY=a EMPTY= --dry-run')).toMatch(
     /accepts no empty variable[^]*have the same name/,
   );
@@ -126,6 +126,6 @@ test('a cluster with a member of 0.7.0 refuses a new kind and a template with up
   const present = user.with({ env: { ENV_CLI_ENDPOINT: addresses.split(',')[0]! } });
   const upper =
     '--aws-ssm --account 123456789012 --region eu-west-1 --prefix none/ --name-template {environment}/{variable:upper}';
-  for (const flags of ['--to github-actions --option repository=acme/shop', upper])
+  for (const flags of ['--to github-actions --option repository=acme/shop --scope none/', upper])
     expect(await refusalOf(`mirror create ci ${flags}`, present)).toContain('feature level 8');
 });

@@ -7,7 +7,7 @@ import { usePlatformCluster } from './platform-cluster.ts';
 test('each client shows a failing delivery during its next attempt, and a retry through a follower ends the wait', async () => {
   const { cluster, fake, target, values } = await usePlatformCluster(github, { members: 3 });
   const { admin, client } = cluster;
-  await admin.runAll('create shop/ci A=1', `mirror create ci ${target} --prefix shop/ci`, 'mirror wait ci --timeout 60s');
+  await admin.runAll('create shop/ci A=1', `mirror create ci ${target} --scope shop/ci`, 'mirror wait ci --timeout 60s');
   const [hung, released] = [Promise.withResolvers<void>(), Promise.withResolvers<undefined>()];
   let count = 0;
   fake.intercept = () => {
@@ -45,7 +45,7 @@ test('each client shows a failing delivery during its next attempt, and a retry 
 test('each client shows a stuck deletion as a deletion, with what follows a repair and how to leave the objects', async () => {
   const { cluster, fake, target, values } = await usePlatformCluster(github);
   const { admin, client } = cluster;
-  await admin.runAll('create shop/ci A=1', `mirror create ci ${target} --prefix shop/ci`, 'mirror wait ci');
+  await admin.runAll('create shop/ci A=1', `mirror create ci ${target} --scope shop/ci`, 'mirror wait ci');
   fake.token = 'another-token';
   const outputs = [await admin.output('mirror delete ci --yes')];
   await admin.waitFor('mirror list', 'deleting, 1 failed');

@@ -23,9 +23,15 @@ export function pauseWarnings({ target }: Mirror): string[] {
 }
 
 /** Whether an environment can leave the selection, so that the mirror withdraws its objects. */
-export function withdrawsObjects({ definition: { prefix = '', selector = '', withdrawal }, current }: Redefinition): boolean {
+export function withdrawsObjects({
+  definition: { scope, prefix = '', selector = '', withdrawal },
+  current,
+}: Redefinition): boolean {
   if (current === null || withdrawal === 'leave') return false;
-  return !current.prefix.startsWith(prefix) || (selector !== '' && selector !== current.selector);
+  const keepsNames = !scope
+    ? current.prefix.startsWith(prefix)
+    : scope === '/' || scope === current.scope || (scope.endsWith('/') && current.prefix.startsWith(scope));
+  return !keepsNames || (selector !== '' && selector !== current.selector);
 }
 
 /** `forecastError` shows whether the leader runs an earlier version. */

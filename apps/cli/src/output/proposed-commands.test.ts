@@ -21,7 +21,7 @@ test('a message and an error repeat the flag, but not the variable', async () =>
   const messageOf = async (line: string): Promise<string> =>
     (await run(line.split(' '), { env: { ENV_CLI_ENDPOINT: member.address, ENV_CLI_NAMESPACE: 'team' } })).stderr;
   try {
-    expect(await messageOf('mirror list -n shop')).toContain("--file DIRECTORY --namespace shop'");
+    expect(await messageOf('mirror list -n shop')).toContain("--file DIRECTORY --scope SCOPE --namespace shop'");
     expect(await messageOf('mirror update m --drift report -n default')).toContain("'env-cli mirror list --namespace default'");
     expect(await messageOf('mirror update m --drift report')).toContain("'env-cli mirror list'");
   } finally {

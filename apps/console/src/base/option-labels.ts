@@ -30,7 +30,7 @@ const adoptionTerms: Readonly<Record<string, string>> = {
 /** By the verb and the option of a command. */
 const commandTerms = [
   ['edit', '--request', 'a change request'],
-  ['mirror update', '--prefix', '“Change” on the page of the mirror'],
+  ['mirror update', '--scope', '“Change” on the page of the mirror'],
   ['mirror delete', '--abandon', '“Leave objects” on the page of the mirror'],
 ] as const;
 

@@ -104,7 +104,7 @@ export function EnvironmentMirrors({ environment }: { readonly environment: Show
   return (
     <>
       <div className="toolbar">
-        <NewMirrorButton prefix={environment.name} />
+        <NewMirrorButton scope={environment.name} />
       </div>
       <Loaded query={mirrors}>
         {() =>

@@ -29,15 +29,15 @@ import { announce } from '../controls/notice.tsx';
 import { useOwnRegion } from '../regions/region-status.tsx';
 import { useKinds, WithKinds } from './mirror-kinds.tsx';
 import { MirrorReview } from './mirror-review.tsx';
-import { providerOf, valuesOf } from './mirror-state.ts';
+import { providerOf, scopeOf, valuesOf } from './mirror-state.ts';
 import { refusalOfOption, TargetFields, targetOf } from './target-fields.tsx';
 import { TestDialog } from './test-dialog.tsx';
 
-export function NewMirrorButton({ prefix = '' }: { readonly prefix?: string }): ReactNode {
-  // Without a prefix, the user can still enter one within their rights.
-  const blocked = useMissingRight()('mirror', prefix && `${prefix}*`);
+export function NewMirrorButton({ scope = '' }: { readonly scope?: string }): ReactNode {
+  // Without a scope, the user can still enter one within their rights.
+  const blocked = useMissingRight()('mirror', scope && `${scope}*`);
   return (
-    <Button icon={Plus} blocked={blocked} onClick={() => openDialog(<MirrorDialog prefix={prefix} />)}>
+    <Button icon={Plus} blocked={blocked} onClick={() => openDialog(<MirrorDialog scope={scope} />)}>
       New mirror
     </Button>
   );
@@ -56,17 +56,19 @@ export function placed(error: unknown, fields: readonly MirrorKindOption[], isNe
   const { target, verb } = metadata;
   const advice = 'Ask an administrator. A grant through a group does not count.';
   return target === undefined
-    ? new FieldError('prefix', `You need the “${verb}” right for all names with this start. ${advice}`)
+    ? new FieldError('scope', `You need the “${verb}” right for the whole folder. ${advice}`)
     : new FieldError('provider', `You need the role maintainer for these environments, with the target ${target}. ${advice}`);
 }
 
 /** The revision of a mirror rises only with writes to environments, so it does not show each change. */
 export function definitionOf(mirror: Mirror | undefined): string {
   if (mirror === undefined) return '';
-  const { prefix, selector, target, withdrawal, drift, deleteBrakePercent, regions, adoption, scanInterval, variables } = mirror;
+  const { scope, prefix, selector, target, withdrawal, drift, deleteBrakePercent, regions, adoption, scanInterval, variables } =
+    mirror;
   return toJsonString(
     MirrorSchema,
     create(MirrorSchema, {
+      scope,
       prefix,
       selector,
       target,
@@ -82,7 +84,7 @@ export function definitionOf(mirror: Mirror | undefined): string {
 }
 
 interface MirrorDialogProps {
-  readonly prefix?: string;
+  readonly scope?: string;
   readonly current?: Mirror;
 }
 
@@ -97,7 +99,7 @@ export function MirrorDialog(props: MirrorDialogProps): ReactNode {
   );
 }
 
-function MirrorForm({ prefix = '', current }: MirrorDialogProps): ReactNode {
+function MirrorForm({ scope = '', current }: MirrorDialogProps): ReactNode {
   const kinds = useKinds();
   const [provider, setProvider] = useState(current ? providerOf(current) : kinds[0]!.name);
   const [reviewed, setReviewed] = useState<MirrorsPreviewResponse>();
@@ -107,6 +109,7 @@ function MirrorForm({ prefix = '', current }: MirrorDialogProps): ReactNode {
   const followsHome = current?.regions === RegionPolicy.FOLLOW_HOME;
 
   const submit = async (form: FormFields): Promise<unknown> => {
+    const names = form('scope').trim();
     const brake = form('delete_brake_percent');
     const [managed, encrypt] = [form('adopt_managed') !== '', form('encrypt_adopted') !== ''];
     const variables = Number(form('variables')) as VariableChoice;
@@ -115,7 +118,7 @@ function MirrorForm({ prefix = '', current }: MirrorDialogProps): ReactNode {
     const mirror = create(MirrorSchema, {
       namespace,
       name: current?.name ?? form('name').trim(),
-      prefix: form('prefix').trim(),
+      ...(names.endsWith('*') ? { prefix: names.slice(0, -1), confirmPrefix: true } : { scope: names }),
       selector: form('selector'),
       withdrawal: Number(form('withdrawal')) as WithdrawalPolicy,
       drift: Number(form('drift')) as DriftPolicy,
@@ -162,11 +165,12 @@ function MirrorForm({ prefix = '', current }: MirrorDialogProps): ReactNode {
         <div className="pair">
           {!current && <Input label="Name" name="name" required />}
           <NameInput
-            kind="environment"
+            kind="scope"
             label="Environments"
-            name="prefix"
-            defaultValue={current?.prefix ?? prefix}
-            hint="The start of their names. Empty for all."
+            name="scope"
+            required
+            defaultValue={current ? scopeOf(current) : scope}
+            hint="Such as shop/prod, the folder shop/, or / for all"
           />
           <Input label="With labels" name="selector" defaultValue={current?.selector} hint="Optional, such as tier=prod" />
         </div>

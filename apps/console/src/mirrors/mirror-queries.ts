@@ -63,10 +63,12 @@ export function useChecked(mirrors: readonly Mirror[], retryingCount = 0n): Chec
   });
 }
 
-export function selects({ prefix, selector }: Mirror, { name, labels }: Pick<Shown, 'name' | 'labels'>): boolean {
+export function selects({ scope, prefix, selector }: Mirror, { name, labels }: Pick<Shown, 'name' | 'labels'>): boolean {
   const parsed = parseLabelSelector(selector);
   const pairs = Object.entries(labels).map(([key, value]) => ({ key, value }));
-  return name.startsWith(prefix) && parsed.kind === 'selector' && matchesLabels(parsed.selector, pairs);
+  return (
+    (scope ? name === scope : name.startsWith(prefix)) && parsed.kind === 'selector' && matchesLabels(parsed.selector, pairs)
+  );
 }
 
 /** The visible mirrors that select at least one of the environments. */

@@ -47,12 +47,13 @@ interface ReviewProps {
 export function MirrorReview({ preview, current, onBack }: ReviewProps): ReactNode {
   const mirror = preview.mirror!;
   const query = useQuery({
-    queryKey: ['selection', mirror.prefix, mirror.selector],
+    queryKey: ['selection', mirror.scope, mirror.prefix, mirror.selector],
     queryFn: () =>
       Promise.all(
-        (current ? [mirror, current] : [mirror]).map(({ prefix, selector }) =>
-          api.environments.list({ namespace, prefix, selector, pageSize }),
-        ),
+        (current ? [mirror, current] : [mirror]).map(async ({ scope, prefix, selector }) => {
+          const page = await api.environments.list({ namespace, prefix, selector, pageSize });
+          return scope ? { environments: page.environments.filter(({ name }) => name === scope), nextPageToken: '' } : page;
+        }),
       ),
   });
   const withdrawal =

@@ -112,5 +112,9 @@ export function valuesOf(target: MirrorTarget | undefined): Values {
   return Object.fromEntries(values);
 }
 
-export const selectionOf = ({ prefix, selector }: Mirror): string =>
-  [prefix && `${prefix}*`, selector].filter(Boolean).join(' with ') || 'all environments';
+export const selectionOf = ({ scope, prefix, selector }: Mirror): string =>
+  [scope || (prefix && `${prefix}*`), selector].filter(Boolean).join(' with ') || 'all environments';
+
+/** The scope as a form has it. A prefix that also selects longer names ends in `*`. */
+export const scopeOf = ({ scope, prefix }: Mirror): string =>
+  scope || (prefix === '' ? '/' : prefix.endsWith('/') ? prefix : `${prefix}*`);

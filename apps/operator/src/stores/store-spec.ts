@@ -105,7 +105,9 @@ export interface MirrorSpec extends MirrorChoices {
   readonly namespace: string;
   readonly kind: string;
   readonly options?: Strings;
+  readonly scope?: string;
   readonly prefix?: string;
+  readonly confirmPrefix?: boolean;
   readonly selector?: string;
   readonly drift?: 'overwrite' | 'report' | 'import';
   readonly withdrawal?: 'delete' | 'leave';

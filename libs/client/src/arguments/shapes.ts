@@ -920,7 +920,9 @@ const variableChoiceShape: Shape = { values: ['all', 'plain', 'secret'] };
 const mirrorDefinitionShape: Shape = {
   properties: {
     name: 'string',
+    'scope?': 'string',
     'prefix?': 'string',
+    'confirmPrefix?': 'boolean',
     'selector?': 'string',
     target: mirrorTargetShape,
     'withdrawal?': withdrawalPolicyShape,

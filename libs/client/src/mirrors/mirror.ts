@@ -61,8 +61,15 @@ export interface MirrorAdoption {
 export interface MirrorDefinition {
   /** `[a-z0-9][a-z0-9._-]*`, at most 64 bytes. */
   readonly name: string;
-  /** Only environments whose name starts with this prefix. Defaults to the empty string: all. */
+  /**
+   * One environment such as `shop/prod`, a folder such as `shop/`, or `/` for all. A new mirror needs a scope, a prefix or a selector.
+   * One environment needs feature level 9.
+   */
+  readonly scope?: string;
+  /** In place of a scope: only environments whose name starts with this prefix. A new one without a final `/` needs `confirmPrefix`. */
   readonly prefix?: string;
+  /** Accepts a prefix that also selects longer names, as `shop/prod` selects `shop/prod-old`. Defaults to false. */
+  readonly confirmPrefix?: boolean;
   /** Only environments whose labels match. */
   readonly selector?: string;
   readonly target: MirrorTarget;
@@ -86,7 +93,11 @@ export interface MirrorDefinition {
 }
 
 /** A mirror as the cluster stores it. */
-export interface Mirror extends Required<Omit<MirrorDefinition, 'regions' | 'adoption' | 'scanIntervalMs' | 'variables'>> {
+export interface Mirror extends Required<
+  Omit<MirrorDefinition, 'scope' | 'confirmPrefix' | 'regions' | 'adoption' | 'scanIntervalMs' | 'variables'>
+> {
+  /** Set if the mirror selects only the environment `prefix`. A folder is only in `prefix`. */
+  readonly scope?: string;
   /** Absent if the mirror has the interval of the leader. */
   readonly scanIntervalMs?: number;
   /** Absent for `all`. */
@@ -259,7 +270,9 @@ export function wireMirror(namespace: string, mirror: MirrorDefinition): WireMir
   return create(MirrorSchema, {
     namespace,
     name,
+    scope: mirror.scope ?? '',
     prefix,
+    confirmPrefix: mirror.confirmPrefix ?? false,
     selector,
     target: { provider: wireTarget(target) },
     withdrawal: withdrawal === 'leave' ? WireWithdrawal.LEAVE : WireWithdrawal.DELETE,
@@ -276,6 +289,7 @@ export function mirrorOf(mirror: WireMirror): Mirror {
   return {
     namespace: mirror.namespace,
     name: mirror.name,
+    ...(mirror.scope !== '' && { scope: mirror.scope }),
     prefix: mirror.prefix,
     selector: mirror.selector,
     target: targetOf(mirror.target),

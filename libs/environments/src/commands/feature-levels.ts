@@ -3,6 +3,7 @@ import {
   adoptionLevel,
   bindingLevel,
   choicesLevel,
+  exactScopeLevel,
   leadingSlashLevel,
   type MirrorDefinition,
   type MirrorOption,
@@ -159,7 +160,8 @@ function isEditOfLevel4(edit: AccessEdit): boolean {
 export const tagsLevel = 7;
 
 /** A member at a lower level cannot list a mirror with an unknown file format or location, and would ignore the locations of replicas. */
-function levelOfMirror({ provider, options, regions, adoption, scanIntervalMs, variables }: MirrorDefinition): number {
+function levelOfMirror({ provider, options, regions, adoption, scanIntervalMs, variables, isExact }: MirrorDefinition): number {
+  if (isExact) return exactScopeLevel;
   if (options.some(({ key, value }) => key === 'name_template' && value.includes('{variable:upper}'))) return 8;
   if (slashTemplateOf({ provider, options })?.rest === '{variable}') return leadingSlashLevel;
   if (options.some(({ key }) => key === 'tags')) return tagsLevel;

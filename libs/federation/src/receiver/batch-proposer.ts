@@ -1,6 +1,6 @@
 import { entryLimits, rowsOfBytes, type TakeChangesBody, type TakenChange } from '@env-cli/environments';
 import { readProgress, type VariableContent } from '@env-cli/keyspace';
-import { type MirrorRow, readMirrors } from '@env-cli/mirroring';
+import { coversName, type MirrorRow, readMirrors } from '@env-cli/mirroring';
 import { type Placement } from '@env-cli/regions';
 import { encodeUtf8 } from '@env-cli/support';
 
@@ -79,7 +79,7 @@ export class BatchProposer {
     // The rows of the index. An update rarely changes them.
     if (kind !== 'updated' && links?.parents) rows += 2 + links.parents.length;
     for (const { namespace, definition } of this.#mirrors.rows)
-      if (namespace === this.#namespaces.get(placement) && name.startsWith(definition.prefix)) rows++;
+      if (namespace === this.#namespaces.get(placement) && coversName(definition, name)) rows++;
     return rows;
   }
 

@@ -1,15 +1,16 @@
 import {
+  coversName,
+  type CustodyChange,
   deliveredVariablesOf,
   type DeliveryRow,
   encodeStatus,
-  statusCausesLevel,
-  type CustodyChange,
   type MirrorDefinition,
   type NameRange,
   type ProtectedScope,
   reportedContentOf,
   scopesOver,
   type Stamp,
+  statusCausesLevel,
   type StoredBinding,
   type VariableRefusal,
 } from '@env-cli/mirroring';
@@ -370,7 +371,7 @@ export class FakeCluster implements OutboxSource, ReportSink, ImportSink {
 
   #selects(id: number, environment: string): boolean {
     const mirror = this.#mirrors.get(id);
-    return mirror?.deleting === false && environment.startsWith(mirror.definition.prefix) && this.#environments.has(environment);
+    return mirror?.deleting === false && coversName(mirror.definition, environment) && this.#environments.has(environment);
   }
 
   #enqueue(id: number, environment: string): void {

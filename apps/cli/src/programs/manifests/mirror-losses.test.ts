@@ -9,6 +9,6 @@ test.each([
   [{ downgradeTier: false }, { downgradeTier: true }, 'false → true, which deletes advanced parameters for 30 s or more'],
   [{ downgradeTier: true }, { downgradeTier: false }, 'true → false'],
 ])('the plan for a target from %j to %j says what is lost', (before, after, note) => {
-  const [current, wanted] = [before, after].map((target) => ({ name: 'm', target }) as unknown as Mirror);
+  const [current, wanted] = [before, after].map((target) => ({ name: 'm', prefix: '', target }) as unknown as Mirror);
   expect(mirrorDifferences(current!, wanted!)).toMatchObject([{ note }]);
 });

@@ -11,9 +11,8 @@ const percentRule = { pattern: /^(?:\d\d?|100)$/, allowed: 'a whole number from 
 const integerRule = { pattern: /^\d{1,9}$/, allowed: 'a whole number without a unit' };
 const optionRule = { pattern: /^[a-z][a-z0-9_-]{0,31}$/, allowed: "a name that 'env-cli mirror kinds KIND' lists" };
 
-/** The fields of `spec` beside `target` and `adoption`. */
+/** The fields of `spec` beside `target`, `adoption` and those for the names of environments. */
 export const mirrorFields = [
-  'prefix',
   'selector',
   'withdrawal',
   'drift',
@@ -26,7 +25,7 @@ export const mirrorFields = [
 /** Reads an object whose `spec` is a definition of the SDK. Members check the values of the target when they make the plan. */
 export function mirrorManifestOf(object: Field): MirrorManifest {
   const name = object.required('metadata').required('name').name(mirrorRule);
-  const spec = object.required('spec').only('target', 'adoption', ...mirrorFields);
+  const spec = object.required('spec').only('target', 'adoption', 'scope', 'prefix', 'confirmPrefix', ...mirrorFields);
   const brake = spec.optional('deleteBrakePercent')?.name(percentRule);
   const regions = spec.optional('regions')?.oneOf('home', 'copies', 'follow-home');
   const variables = spec.optional('variables')?.oneOf('all', 'secret', 'plain');
@@ -35,7 +34,9 @@ export function mirrorManifestOf(object: Field): MirrorManifest {
   assertNotAllByMistake(spec);
   const definition: MirrorDefinition = {
     name,
+    scope: spec.optional('scope')?.string() ?? '',
     prefix: spec.optional('prefix')?.string() ?? '',
+    confirmPrefix: spec.optional('confirmPrefix')?.boolean() ?? false,
     selector: spec.optional('selector')?.string() ?? '',
     target: targetOf(spec.required('target')),
     withdrawal: spec.optional('withdrawal')?.oneOf('delete', 'leave') ?? 'delete',
@@ -49,11 +50,13 @@ export function mirrorManifestOf(object: Field): MirrorManifest {
   return { kind: 'Mirror', name, source: object.source, definition };
 }
 
-/** A template with an unset variable writes an empty string. Only a mirror without both fields selects all environments. */
+const emptyProblem = 'is empty. To mirror all environments, use the scope /';
+
+/** A template with an unset variable writes an empty string. */
 function assertNotAllByMistake(spec: Field): void {
-  const given = [spec.optional('prefix'), spec.optional('selector')].filter((field) => field !== undefined);
-  if (given.length > 0 && given.every((field) => field.string().trim() === ''))
-    throw given[0]!.refused('is empty. To mirror all environments, omit prefix and selector');
+  const given = ['scope', 'prefix', 'selector'].flatMap((name) => spec.optional(name) ?? []);
+  if (spec.optional('scope')?.string().trim() === '') throw given[0]!.refused(emptyProblem);
+  if (given.length > 0 && given.every((field) => field.string().trim() === '')) throw given[0]!.refused(emptyProblem);
 }
 
 function adoptionOf(adoption: Field): MirrorAdoption {

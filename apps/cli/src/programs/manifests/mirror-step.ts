@@ -1,6 +1,7 @@
 import type { Mirror, MirrorPreview, MirrorTarget } from '@env-cli/client';
 
 import type { MirrorManifest } from '../../manifest-format/manifest.ts';
+import { formatScope } from '../../mirrors/scope.ts';
 import { formatTarget } from '../../mirrors/target.ts';
 import { mirrorFields } from './mirror-manifest.ts';
 import type { MirrorStep, PlanItem } from './plan.ts';
@@ -44,6 +45,7 @@ function fieldsOf(mirror: Mirror): ReadonlyMap<string, string> {
   const fields = { regions: 'home', variables: 'all', scanIntervalMs: 'default', ...mirror };
   const { adoption = { managed: false, encrypt: false, omittedPrefix: '', spellings: [] } } = mirror;
   return new Map([
+    ['scope', formatScope(mirror)],
     ...mirrorFields.map((key) => [key, String(fields[key])] as const),
     ...Object.entries(adoption).map(([key, value]) => [`adoption.${key}`, String(value)] as const),
     ...targetFieldsOf(mirror.target).map(([key, value]) => [`target.${key}`, String(value)] as const),

@@ -105,7 +105,7 @@ describe('empty arguments', () => {
     [['access', 'remove', '', '--yes'], 'the subject is empty'],
     [['mirror', 'create', 'm', '--file', '/srv', '--prefix', ''], '--prefix is empty'],
     [['mirror', 'create', 'm', '--file', '/srv', '-l', ''], '--selector is empty'],
-    [['mirror', 'update', 'm', '--prefix', ''], 'use --no-prefix'],
+    [['mirror', 'update', 'm', '--prefix', ''], 'use --scope /'],
     [['mirror', 'retry', 'm', ''], 'the environment is empty'],
   ])('the empty argument in %j does not mean all', async ([verb, ...rest], message) => {
     expect(await cli(verb!, ...rest)).toMatchObject({ exitCode: 2, stderr: expect.stringContaining(message) });

@@ -53,18 +53,17 @@ export function addMirrorVerbs(program: Command, state: ProgramState): void {
   const create = mirror.command('create <name>').description('Create a mirror');
   addTargetOptions(addOutputOption(addYesOption(addDryRunOption(addPolicyOptions(create)))));
   create.addOption(
-    new Option(
-      '--follow-home',
-      'share the target with the same mirror in other regions; the home of --prefix delivers',
-    ).conflicts('copies'),
+    new Option('--follow-home', 'share the target with the same mirror in other regions; the home of --scope delivers').conflicts(
+      'copies',
+    ),
   );
   addExamples(create, [
-    'env-cli mirror create files --file /srv/mirrored --prefix payments/',
+    'env-cli mirror create files --file /srv/mirrored --scope payments/',
     "env-cli mirror create eu --file /srv/env --format json -l 'region=eu'",
-    'env-cli mirror create ssm --aws-ssm --region eu-west-1 --account 123456789012 --prefix payments/',
-    'env-cli mirror create vault --aws-secrets-manager --role-arn arn:aws:iam::123456789012:role/env-cli --layout blob',
-    'env-cli mirror create azure --azure-key-vault --vault payments-prod --prefix payments/',
-    'env-cli mirror create ci --to github-actions --option repository=acme/shop --prefix shop/ci',
+    'env-cli mirror create ssm --aws-ssm --region eu-west-1 --account 123456789012 --scope payments/',
+    'env-cli mirror create vault --aws-secrets-manager --role-arn arn:aws:iam::123456789012:role/env-cli --layout blob --scope /',
+    'env-cli mirror create azure --azure-key-vault --vault payments-prod --scope payments/',
+    'env-cli mirror create ci --to github-actions --option repository=acme/shop --scope shop/ci',
   ]);
   setAction<MirrorFlags>(create, state, async (invocation, { one }, flags) => {
     await (await import('./mirror-definition.ts')).create(invocation, one(0), flags);
@@ -141,7 +140,7 @@ export function addMirrorVerbs(program: Command, state: ProgramState): void {
   addExamples(addOutputOption(addTargetUpdateOptions(addYesOption(addDryRunOption(addPolicyOptions(update))))), [
     'env-cli mirror update files --drift report',
     'env-cli mirror update files --own',
-    'env-cli mirror update files --no-prefix',
+    'env-cli mirror update files --scope payments/prod',
     'env-cli mirror update vault --write-interval 0s',
     'env-cli mirror update ci --option plain_as=secret',
     'env-cli mirror update vault --variables secret --scan-interval 6h --dry-run',
@@ -230,8 +229,11 @@ export function addMirrorVerbs(program: Command, state: ProgramState): void {
 
 function addPolicyOptions(command: Command): Command {
   return command
-    .option('--prefix <prefix>', 'only environments whose names start with this prefix')
-    .option('--no-prefix', 'environments with any name')
+    .addOption(
+      new Option('--scope <scope>', 'one environment, a folder that ends in /, or / for all environments').conflicts('prefix'),
+    )
+    .option('--prefix <prefix>', 'all environments whose names start with this prefix; without a final /, it needs --yes')
+    .option('--no-prefix', 'the same as --scope /')
     .option('-l, --selector <labels>', 'only environments with these labels')
     .option('--no-selector', 'environments with any labels')
     .addOption(

@@ -32,6 +32,7 @@ import { targetWithDefault } from './default-provider.ts';
 import { awaitPendingWork } from './pending-work.ts';
 
 export interface MirrorFlags extends TargetFlags, ConfirmFlags {
+  readonly scope?: string;
   /** False removes the filter. */
   readonly prefix?: string | false;
   readonly selector?: string | false;
@@ -71,7 +72,7 @@ export async function create(invocation: Invocation, name: string, flags: Mirror
 export async function update(invocation: Invocation, name: string, flags: MirrorFlags): Promise<void> {
   const changes = changesOf(flags);
   if (Object.keys(changes).length === 0 && !changesTarget(flags) && flags.own !== true) {
-    throw usageError('there is nothing to change. Use at least one option, such as --prefix, --selector, --drift or --own');
+    throw usageError('there is nothing to change. Use at least one option, such as --scope, --selector, --drift or --own');
   }
   const changeOf = async (client: Client): Promise<DefinitionChange> => {
     const { mirrors } = await client.mirrors.list({ consistency: 'strong' });
@@ -81,8 +82,15 @@ export async function update(invocation: Invocation, name: string, flags: Mirror
     }
     const adoption = changes.adoption && { adoption: { ...found.adoption, ...changes.adoption } };
     // The members keep these two, also if another client changes them meanwhile.
-    const { scanIntervalMs: _interval, variables, ...kept } = found;
-    const definition = { ...kept, ...changes, ...adoption, target: updatedTargetOf(found, flags) };
+    const { scanIntervalMs: _interval, scope: _scope, variables, ...kept } = found;
+    const selectsAll = flags.selector === false && (changes.scope ?? changes.prefix ?? found.prefix) === '';
+    const definition = {
+      ...kept,
+      ...changes,
+      ...(selectsAll && { scope: '/' }),
+      ...adoption,
+      target: updatedTargetOf(found, flags),
+    };
     const effects = [
       effectOfChoice(variables ?? 'all', changes.variables),
       changes.drift === 'overwrite' && found.drift !== 'overwrite' && overwriteEffect,
@@ -233,6 +241,7 @@ function otherRegionsHint({ regions, prefix, variables }: Mirror): string {
 
 function changesOf(flags: MirrorFlags): Partial<Omit<MirrorDefinition, 'name' | 'target'>> {
   const {
+    scope,
     prefix,
     selector,
     withdrawal,
@@ -242,10 +251,12 @@ function changesOf(flags: MirrorFlags): Partial<Omit<MirrorDefinition, 'name' | 
     encryptAdopted: encrypt,
   } = flags;
   const adoption = { ...(managed !== undefined && { managed }), ...(encrypt !== undefined && { encrypt }) };
-  requireFilled('--prefix', prefix, 'To mirror environments with any name, use --no-prefix');
+  requireFilled('--scope', scope, 'To mirror environments with any name, use --scope /');
+  requireFilled('--prefix', prefix, 'To mirror environments with any name, use --scope /');
   requireFilled('--selector', selector, 'To mirror environments with any labels, use --no-selector');
   return {
-    ...(prefix === undefined ? {} : { prefix: prefix || '' }),
+    ...((scope !== undefined || prefix === false) && { scope: scope ?? '/', prefix: '' }),
+    ...(prefix && { prefix, ...(flags.yes && !prefix.endsWith('/') && { confirmPrefix: true }) }),
     ...(selector === undefined ? {} : { selector: selector || '' }),
     ...(withdrawal === undefined ? {} : { withdrawal }),
     ...(drift === undefined ? {} : { drift }),

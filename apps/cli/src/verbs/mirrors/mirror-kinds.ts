@@ -49,7 +49,7 @@ async function showKind(invocation: Invocation, kind: MirrorKind): Promise<void>
     cell(description),
   ]);
   await printData(invocation.io, formatTable(optionColumns, rows, invocation));
-  const next = `To create such a mirror, run 'env-cli mirror create NAME --to ${shellWord(kind.name)} --option KEY=VALUE'.`;
+  const next = `To create such a mirror, run 'env-cli mirror create NAME --to ${shellWord(kind.name)} --option KEY=VALUE --scope SCOPE'.`;
   await printMessage(invocation.io, [...kind.notes, next].map((line) => oneLine(line)).join('\n'));
 }
 

@@ -10,6 +10,7 @@ import { cell, formatTable, type Column } from '../../output/table.ts';
 import { formatCount } from '../../output/text.ts';
 import { printWarnings } from '../../output/warnings.ts';
 import { pauseWarnings } from '../../mirrors/mirror-warnings.ts';
+import { formatScope } from '../../mirrors/scope.ts';
 import { formatTarget } from '../../mirrors/target.ts';
 import { formatStuckMirrors } from '../../mirrors/stuck-mirrors.ts';
 import type { Style } from '../../output/style.ts';
@@ -17,7 +18,7 @@ import type { Style } from '../../output/style.ts';
 const listColumns: readonly Column[] = [
   { title: 'NAME' },
   { title: 'TARGET', wraps: true },
-  { title: 'PREFIX', optional: true },
+  { title: 'SCOPE' },
   { title: 'SELECTOR', optional: true, wraps: true },
   { title: 'VARIABLES', optional: true },
   { title: 'WITHDRAWAL' },
@@ -96,7 +97,7 @@ export async function list(invocation: Invocation): Promise<void> {
   const rows = response.mirrors.map((mirror) => [
     cell(mirror.name),
     cell(formatTarget(mirror)),
-    cell(mirror.prefix),
+    cell(formatScope(mirror)),
     cell(mirror.selector),
     mirror.variables ?? '',
     mirror.withdrawal,
@@ -110,7 +111,7 @@ export async function list(invocation: Invocation): Promise<void> {
   else
     await printMessage(
       invocation.io,
-      `Namespace ${invocation.settings.namespace} has no mirror. To create one, run 'env-cli mirror create NAME --file DIRECTORY'.`,
+      `Namespace ${invocation.settings.namespace} has no mirror. To create one, run 'env-cli mirror create NAME --file DIRECTORY --scope SCOPE'.`,
     );
 }
 

@@ -65,7 +65,7 @@ async function keepMirror({ record }: Turn, leader: Client, entry: Entry, existi
   const recordOf = (mirror: Mirror): string => `${entry.markOf(mirror)}${hashOf([definition, mirror.modifyRevision])}`;
   if (existing && record.get(recordKey) === recordOf(existing)) return null;
   const { mirror } = await (existing
-    ? leader.mirrors.update({ ...existing, ...definition }, { namespace })
+    ? leader.mirrors.update({ ...existing, scope: '', ...definition }, { namespace })
     : leader.mirrors.create(definition, { namespace }));
   await record.write({ [recordKey]: recordOf(mirror) });
   return null;
@@ -108,7 +108,8 @@ function listedEntries({ store, record }: Turn): Entry[] {
       isOwn: (existing, recorded) =>
         recorded.startsWith(identityOf(existing)) ||
         (recorded.startsWith(`${existing.createRevision} `) &&
-          existing.prefix === definition?.prefix &&
+          definition !== null &&
+          existing.prefix === (definition.scope === '/' ? '' : (definition.scope ?? definition.prefix)) &&
           existing.selector === definition.selector),
       markOf: identityOf,
       foreignProblem:
@@ -126,14 +127,26 @@ function definitionOf({
   name,
   kind,
   options = {},
+  scope,
   prefix = '',
+  confirmPrefix,
   selector = '',
   drift,
   withdrawal,
   ...rest
 }: MirrorSpec): MirrorDefinition {
   const target = { provider: 'generic', kind, options } as const;
-  return { name, prefix, selector, target, ...(drift && { drift }), ...(withdrawal && { withdrawal }), ...choicesOf(rest) };
+  const names = { ...(scope && { scope }), ...(confirmPrefix && { confirmPrefix }) };
+  return {
+    name,
+    prefix,
+    selector,
+    target,
+    ...names,
+    ...(drift && { drift }),
+    ...(withdrawal && { withdrawal }),
+    ...choicesOf(rest),
+  };
 }
 
 /** Without these two fields, the mirror keeps its settings. A reset would write secrets to a store that must not have them. */

@@ -67,7 +67,7 @@ describe('a request with an unknown field is refused, because the field can chan
 
   test('updating a mirror to an unknown provider does not change the mirror', async () => {
     const target = { provider: { case: 'file', value: { directory: '/tmp/m' } } } as const;
-    await client.call(Mirrors, 'create', { mirror: { name: 'm', target } });
+    await client.call(Mirrors, 'create', { mirror: { name: 'm', scope: '/', target } });
     const updated = create(MirrorSchema, { name: 'm', prefix: 'other/', target: withLaterField(MirrorTargetSchema) });
     expect(await refusalOf(client.call(Mirrors, 'update', { mirror: updated }))).toEqual([
       'UNKNOWN_FIELD',

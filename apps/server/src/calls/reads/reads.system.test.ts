@@ -133,7 +133,7 @@ describe('reads at a lagging follower', () => {
   });
 
   test('a follower forwards requests for the status of a mirror to the leader', async () => {
-    const mirror = { name: 'm', target: { provider: { case: 'file', value: { directory: '/tmp/m' } } } } as const;
+    const mirror = { name: 'm', scope: '/', target: { provider: { case: 'file', value: { directory: '/tmp/m' } } } } as const;
     await toLeader.call(Mirrors, 'create', { mirror });
     const { header } = await toFollower.call(Mirrors, 'status', { name: 'm' });
     expect(header?.memberId).toBe(1n);

@@ -1,17 +1,23 @@
 import type { Verb } from '@env-cli/access';
 import { DriftPolicy, type Mirror } from '@env-cli/wire';
 
-import { environmentName, namePrefix, namespaceOf } from '../requests/requested-names.ts';
+import { environmentName, namePrefix, namespaceOf, scopeNames } from '../requests/requested-names.ts';
 import { type Demand, forAll, forOne, forSome } from './demand.ts';
 
 interface InNamespace {
   readonly namespace: string;
 }
 
+/** The start of all names that a requested mirror can select. */
+export function prefixOfMirror({ scope, prefix }: Mirror): string {
+  if (scope === '') return namePrefix(prefix, 'mirror.prefix');
+  return scope === '/' ? '' : scopeNames(scope, 'mirror.scope');
+}
+
 /** The rights for a definition, for all environments that the mirror can select. It can send all of their secrets to its target. */
 export function definesMirror({ mirror }: { readonly mirror?: Mirror | undefined }): readonly Demand[] {
   if (mirror === undefined) return [];
-  const prefix = namePrefix(mirror.prefix, 'mirror.prefix');
+  const prefix = prefixOfMirror(mirror);
   return verbsOfMirror(mirror.drift === DriftPolicy.IMPORT).map((verb) => forAll(verb, namespaceOf(mirror), prefix));
 }
 

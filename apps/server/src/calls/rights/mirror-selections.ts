@@ -1,10 +1,10 @@
 import type { Place } from '@env-cli/access';
-import { type MirrorDefinition, type MirrorRow, sharePlace, targetsOverlap } from '@env-cli/mirroring';
+import { coversName, type MirrorDefinition, type MirrorRow, sharePlace, targetsOverlap } from '@env-cli/mirroring';
 
 /** The keys of labels that a request changes. `any`: they follow from the state. */
 export type ChangedLabels = readonly string[] | 'any';
 
-/** The environments that a mirror can select, whatever their labels are. */
+/** The names for which a mirror needs rights. For the scope of one environment, only a grant for its folder gives them. */
 export function selectionOf({ namespace, definition }: Pick<MirrorRow, 'namespace' | 'definition'>): Place {
   return { namespace, name: definition.prefix };
 }
@@ -12,14 +12,14 @@ export function selectionOf({ namespace, definition }: Pick<MirrorRow, 'namespac
 /** The mirrors of one state, for checks of rights. */
 export class MirrorSelections {
   readonly #mirrors: readonly MirrorRow[];
-  readonly #byLabels: readonly { readonly selection: Place; readonly keys: ReadonlySet<string> }[];
+  readonly #byLabels: readonly { readonly mirror: MirrorRow; readonly keys: ReadonlySet<string> }[];
 
   constructor(mirrors: readonly MirrorRow[]) {
     this.#mirrors = mirrors;
     this.#byLabels = mirrors
       .filter(({ deleting, definition }) => !deleting && definition.labels.length > 0)
       .map((mirror) => ({
-        selection: selectionOf(mirror),
+        mirror,
         keys: new Set(mirror.definition.labels.map(({ key }) => key)),
       }));
   }
@@ -39,9 +39,9 @@ export class MirrorSelections {
   selectsBy({ namespace, name }: Place, labels: ChangedLabels): boolean {
     if (labels.length === 0) return false;
     return this.#byLabels.some(
-      ({ selection, keys }) =>
-        selection.namespace === namespace &&
-        name.startsWith(selection.name) &&
+      ({ mirror, keys }) =>
+        mirror.namespace === namespace &&
+        coversName(mirror.definition, name) &&
         (labels === 'any' || labels.some((key) => keys.has(key))),
     );
   }

@@ -53,7 +53,7 @@ test('grants are read again from the start if the rules change between two pages
 
 test('pages of a mirror name only environments that the caller can read, also after many others', async () => {
   const target = { provider: { case: 'file', value: { directory: '/srv/all' } } } as const;
-  await api.call(Mirrors.method.create, { mirror: { name: 'all', target } }, 'root');
+  await api.call(Mirrors.method.create, { mirror: { name: 'all', scope: '/', target } }, 'root');
   const hidden = Array.from({ length: 5_100 }, (_, at) => `hidden/${at}`);
   const environments = [...hidden, 'shop/a', 'shop/b', 'shop-hidden', 'web', 'web-hidden'];
   while (environments.length > 0) {
@@ -70,7 +70,7 @@ test('pages of a mirror name only environments that the caller can read, also af
 
 test('the status of a mirror for one environment has only that one, and nothing if the caller cannot read it', async () => {
   const target = { provider: { case: 'file', value: { directory: '/srv/all' } } } as const;
-  await api.call(Mirrors.method.create, { mirror: { name: 'all', target } }, 'root');
+  await api.call(Mirrors.method.create, { mirror: { name: 'all', scope: '/', target } }, 'root');
   const operations = ['hidden', 'shop/a', 'shop/b', 'shop/bb'].map((name) => setOperation(name, {}));
   await api.call(Environments.method.write, { operations }, 'root');
   const statusOf = (environment: string) => api.call(Mirrors.method.status, { name: 'all', environment, pageSize: 1 }, 'mia');

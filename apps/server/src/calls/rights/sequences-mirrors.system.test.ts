@@ -32,7 +32,8 @@ const name = 'files';
 const target = { provider: { case: 'file', value: { directory: '/srv/app', format: FileFormat.DOTENV } } } as const;
 
 function call(app: ProtectedApi, { kind, caller, settings: next }: Step): Promise<unknown> {
-  if (kind === 'update') return app.api.calls.call(Mirrors.method.update, { mirror: { name, ...next } }, caller);
+  if (kind === 'update')
+    return app.api.calls.call(Mirrors.method.update, { mirror: { name, ...next, confirmPrefix: true } }, caller);
   if (kind !== 'label') return app.api.calls.call(Mirrors.method[kind], { name }, caller);
   return app.writeAs(caller, [{ environment: 'app/prod', action: { case: 'label', value: { set: { tier: 'dev' } } } }]);
 }

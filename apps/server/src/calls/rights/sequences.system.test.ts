@@ -283,7 +283,7 @@ class Scenario {
       case 'mirror':
         return await calls.call(
           Mirrors.method.create,
-          { mirror: { name: 'own', prefix: step.scope, target: folder('env/own') } },
+          { mirror: { name: 'own', prefix: step.scope, confirmPrefix: true, target: folder('env/own') } },
           caller,
         );
       default:

@@ -1,4 +1,5 @@
 import type { CurrentEnvironment, Refusal } from '@env-cli/environments';
+import { coversName } from '@env-cli/mirroring';
 
 import type { Proposal } from '../../member/member.ts';
 import type { ApiRefusal, ShownEnvironment } from '../errors/refusal.ts';
@@ -38,7 +39,8 @@ export function shownRefusal(
   }
   if (refusal.code !== 'target-overlap') return refusal;
   const other = mirrors.named(refusal.namespace, refusal.mirror);
-  const isVisible = other !== null && rights.rangesOf('read', selectionOf(other)).length > 0;
+  const isVisible =
+    other !== null && rights.rangesOf('read', selectionOf(other)).some(({ names }) => coversName(other.definition, names));
   return isVisible ? refusal : { code: refusal.code };
 }
 

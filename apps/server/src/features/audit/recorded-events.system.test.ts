@@ -171,7 +171,11 @@ describe('while the audit log cannot be written', () => {
 });
 
 describe('calls that change something outside the history are recorded with their outcome', () => {
-  const mirror = { name: 'files', target: { provider: { case: 'file', value: { directory: '/tmp/audited' } } } } as const;
+  const mirror = {
+    name: 'files',
+    scope: '/',
+    target: { provider: { case: 'file', value: { directory: '/tmp/audited' } } },
+  } as const;
   const place = { place: { case: 'target', value: mirror.target } } as const;
 
   test('a change of a mirror', async () => {

@@ -1,5 +1,5 @@
 import { protectedAmong } from '@env-cli/environments';
-import { adoptionLabelOf, adoptionLevel, soleEnvironmentOf } from '@env-cli/mirroring';
+import { adoptionLabelOf, adoptionLevel, coversName, soleEnvironmentOf } from '@env-cli/mirroring';
 import type { ProviderSettings } from '@env-cli/provider-registry';
 import { FederationReader } from '@env-cli/regions';
 import { hexOf, shellWord } from '@env-cli/support';
@@ -134,7 +134,7 @@ export class AdoptionController {
     });
     const { namespace, definition } = mirror;
     const environment = environmentName(request.environment, 'environment');
-    if (!environment.startsWith(definition.prefix)) throw invalid('environment', 'must start with the prefix of the mirror');
+    if (!coversName(definition, environment)) throw invalid('environment', 'must be in the scope or the prefix of the mirror');
     return await withStore(this.mirrorWorker, context, definition, async (objects, { provider }) => {
       const sorted = await sortObjects(objects(environment, true, request.keys), request.keys, {
         provider,

@@ -73,6 +73,7 @@ test('the advice names the right administer as soon as the mirror delivers a pro
 
 test('the layout of secrets stays while workloads refer to them', async () => {
   await create({
+    scope: '/',
     name: 'services',
     target: { provider: { case: 'awsEcs', value: { account, workloads: { secretsFrom: 'vault' } } } },
   });
@@ -90,7 +91,7 @@ test('a paused mirror, and one that leaves its objects, get no advice to move th
 
 test('a second mirror gets a name and a target that no other mirror has, in any namespace', async () => {
   await kinds();
-  await create({ name: 'vault-json', target: secretsAt('other/') });
-  await create({ namespace: 'team', name: 'vault', target: secretsAt('json/') });
+  await create({ name: 'vault-json', scope: '/', target: secretsAt('other/') });
+  await create({ namespace: 'team', name: 'vault', scope: '/', target: secretsAt('json/') });
   expect((await adviceAs('mia'))[1]!.commands[0]).toMatch(/create vault-json2 .* --target-prefix json2\/acme\/ /);
 });

@@ -17,7 +17,7 @@ let client: TestClient;
 beforeEach(async () => {
   serving = await TestServer.of(FakeMember.alone());
   client = new TestClient(serving.address);
-  await client.call(Mirrors, 'create', { mirror: { name: 'apps', target: apps } });
+  await client.call(Mirrors, 'create', { mirror: { name: 'apps', scope: '/', target: apps } });
 });
 afterEach(async () => {
   client.close();

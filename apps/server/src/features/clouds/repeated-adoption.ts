@@ -21,6 +21,6 @@ export function requireSameChoices(
   if (!requested.prefix.startsWith(prefix) && !(adoption?.omittedPrefix ?? '').startsWith(requested.prefix))
     throw invalid(
       'mirror.prefix',
-      `is outside of ${prefix}: first choose one that covers both, with 'env-cli mirror update ${shellWord(name)} --prefix PREFIX'`,
+      `is outside of ${prefix}: first choose one that covers both, with 'env-cli mirror update ${shellWord(name)} --scope FOLDER'`,
     );
 }

@@ -64,7 +64,7 @@ beforeAll(async () => {
     ['secrets', '/{environment}/{variable}', 'blog/'],
   ] as const) {
     await api.call(Mirrors.method.create, { mirror: { name, prefix: 'hr/', target: targets[name]() } }, 'sam');
-    const other = { name: `blog-${name}`, prefix: omittedPrefix, adoption: { omittedPrefix } };
+    const other = { name: `blog-${name}`, scope: omittedPrefix, adoption: { omittedPrefix } };
     await api.call(Mirrors.method.create, { mirror: { ...other, target: targets[name]({ nameTemplate }) } }, 'root');
     await api.call(Environments.method.write, { operations: [setOperation(`hr/${name}`, { A: '1' })] }, 'sam');
   }

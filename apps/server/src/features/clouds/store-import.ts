@@ -1,6 +1,7 @@
 import { refusalOfHome } from '@env-cli/environments';
 import { readProgress } from '@env-cli/keyspace';
 import {
+  coversName,
   hasAdoptedStore,
   isReplaced,
   matchesLabels,
@@ -173,7 +174,7 @@ function stateBefore(state: OpenState, { namespace, environment, stored, definit
     return [[each.key, each.kind === 'in' ? each.values[0]! : 'true'] as const];
   });
   const others = (restore === null ? [] : readMirrors(tables, namespace)).flatMap((other) => {
-    if (other.id === mirror!.id || !environment.startsWith(other.definition.prefix)) return [];
+    if (other.id === mirror!.id || !coversName(other.definition, environment)) return [];
     const lost = lostHistoryOf(tables, federation, other, environment);
     return lost === null ? [] : { mirror: other, history: lost };
   });

@@ -1,11 +1,10 @@
 /** The choice of the environment for a place whose names contain none. */
-import { isDeepStrictEqual } from 'node:util';
-
 import { getEnvironment } from '@env-cli/environments';
 import { readClusterIdentity, type ReadTables } from '@env-cli/keyspace';
 import {
   type Binding,
   bindingLevel,
+  isSameSelection,
   type MirrorDefinition,
   type MirrorRow,
   readDeliveries,
@@ -51,17 +50,17 @@ export function requireBindable(tables: ReadTables, mirror: MirrorRow, environme
     (each) => each !== environment && isSelected(tables, mirror, each),
   );
   if (holder === undefined) return;
-  const next = `Leave it out with --prefix or --selector of 'env-cli mirror update ${name}'`;
+  const next = `Leave it out with --scope or --selector of 'env-cli mirror update ${name}'`;
   throw invalid('environment', `cannot get the target, because the mirror still selects ${holder}, which has it. ${next}`);
 }
 
 /** An update chooses an environment if it selects only that one, and the mirror did not select it before. Null: it chooses none. */
 export function bindingAfterUpdate(tables: ReadTables, current: MirrorRow, definition: MirrorDefinition): Binding | null {
-  const isSameSelection = isDeepStrictEqual(
-    [current.definition.prefix, current.definition.labels],
-    [definition.prefix, definition.labels],
-  );
-  if (isSameSelection || !hasPlaceWithoutNames(definition) || readClusterIdentity(tables)!.featureLevel < bindingLevel)
+  if (
+    isSameSelection(current.definition, definition) ||
+    !hasPlaceWithoutNames(definition) ||
+    readClusterIdentity(tables)!.featureLevel < bindingLevel
+  )
     return null;
   const [environment, second] = selectedPage(tables, { ...current, definition }, null, searchedRowsMax).names;
   if (environment === undefined || second !== undefined || isSelected(tables, current, environment)) return null;

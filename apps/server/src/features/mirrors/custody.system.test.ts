@@ -60,7 +60,7 @@ const holds = (region: TestRegion, kind: Holding['kind']) =>
 
 function define({ client }: TestRegion, method: 'create' | 'update', policy: RegionPolicy): Promise<unknown> {
   const target = { provider: { case: 'file', value: { directory, format: FileFormat.JSON } } } as const;
-  return client.call(Mirrors, method, { mirror: { ...files, prefix: 'p/a', target, regions: policy } });
+  return client.call(Mirrors, method, { mirror: { ...files, prefix: 'p/a', confirmPrefix: true, target, regions: policy } });
 }
 
 /** Starts two regions. `eu` is the home of `p/`, and has a running mirror worker. */

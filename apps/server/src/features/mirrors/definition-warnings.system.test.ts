@@ -45,7 +45,7 @@ test.each([true, false])('the preview of a mirror to Lambda warns of secrets onl
   const api = await InProcessApi.of(FakeMember.alone(), { deadlineMs: 60_000, faults: { unexpected: fail, broken: fail } });
   const account = { accountId: '123456789012', region: 'eu-west-1' };
   const workloads = { existingVariables: ExistingVariablePolicy.REPLACE };
-  const mirror = { name: 'm', target: { provider: { case: 'awsLambda', value: { account, workloads } } } } as const;
+  const mirror = { name: 'm', scope: '/', target: { provider: { case: 'awsLambda', value: { account, workloads } } } } as const;
   const variables = [{ name: 'KEY', value: 'v', secret }];
   try {
     await api.call(Environments.method.write, {

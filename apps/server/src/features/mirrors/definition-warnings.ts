@@ -1,6 +1,6 @@
 import { list } from '@env-cli/environments';
 import type { ReadTables } from '@env-cli/keyspace';
-import { formatLabelSelector, type MirrorDefinition, type MirrorRow } from '@env-cli/mirroring';
+import { coveredNamesOf, isSameSelection, type MirrorDefinition, type MirrorRow } from '@env-cli/mirroring';
 import { optionOf } from '@env-cli/provider-common';
 import { shellWord } from '@env-cli/support';
 
@@ -22,7 +22,7 @@ export function* definitionWarnings(
 ): Iterable<DefinitionWarning> {
   const { name } = wanted;
   // Another selection can bring a known effect to further environments.
-  const sameSelection = current && selectionOf(current.definition) === selectionOf(wanted) ? current.definition : null;
+  const sameSelection = current && isSameSelection(current.definition, wanted) ? current.definition : null;
   const exposure = exposureOf(wanted);
   if (exposure !== null && !(sameSelection && exposureOf(sameSelection)) && selectsSecrets())
     yield {
@@ -63,8 +63,8 @@ export function* definitionWarnings(
 }
 
 /** A caller that can define the mirror has the right `reveal` for all these environments. */
-export function maySelectSecrets(tables: ReadTables, { namespace, definition: { prefix, labels } }: MirrorRow): boolean {
-  const ranges = [{ names: prefix, isPrefix: true }];
+export function maySelectSecrets(tables: ReadTables, { namespace, definition }: MirrorRow): boolean {
+  const [ranges, labels] = [[coveredNamesOf(definition)], definition.labels];
   const page = list(tables, { namespace, ranges, labels, after: null, revision: null, ...searchLimits });
   if (page.kind === 'refused' || page.next !== null) return true;
   for (const environment of page.environments)
@@ -72,7 +72,6 @@ export function maySelectSecrets(tables: ReadTables, { namespace, definition: { 
   return false;
 }
 
-const selectionOf = ({ prefix, labels }: MirrorDefinition): string => `${prefix} ${formatLabelSelector(labels)}`;
 const downgrades = (definition: MirrorDefinition): boolean => optionOf(definition)('downgrade') === 'on';
 const replacesInList = (definition: MirrorDefinition): boolean => optionOf(definition)('existing_variables') === 'replace';
 const replacesVariables = (definition: MirrorDefinition): boolean =>

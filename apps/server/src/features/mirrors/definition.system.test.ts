@@ -10,7 +10,11 @@ describe.each([
   ['consulKv', 'CONSUL_HTTP_ADDR_EU', 'CONSUL_HTTP_TOKEN_EU', 'CONSUL_ALLOW_UNENCRYPTED_TOKEN_EU'],
   ['nomadVariables', 'NOMAD_ADDR_EU', 'NOMAD_TOKEN_EU_FILE', 'NOMAD_ALLOW_UNENCRYPTED_TOKEN_EU'],
 ] as const)('the token of %s', (provider, address, token, allow) => {
-  const mirror = create(MirrorSchema, { name: 'keys', target: { provider: { case: provider, value: { server: 'eu' } } } });
+  const mirror = create(MirrorSchema, {
+    name: 'keys',
+    scope: '/',
+    target: { provider: { case: provider, value: { server: 'eu' } } },
+  });
 
   function definitionWith(changes: Record<string, string>, current: MirrorDefinition | null = null): MirrorDefinition {
     const env = { [address]: 'http://a.test', [token]: 'x', ...changes };
@@ -42,7 +46,7 @@ test('names without an environment need an adoption that names it, and another o
   const settings = { ...testProviderSettings, hashicorp: { enabled: true, env: { CONSUL_HTTP_ADDR: 'https://a.test' } } };
   const definitionWith = (omittedPrefix: string): MirrorDefinition =>
     definitionOf(
-      create(MirrorSchema, { name: 'keys', prefix: 'shop', target, adoption: { managed: true, omittedPrefix } }),
+      create(MirrorSchema, { name: 'keys', scope: 'shop', target, adoption: { managed: true, omittedPrefix } }),
       null,
       settings,
     );

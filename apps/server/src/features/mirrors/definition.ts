@@ -17,6 +17,7 @@ import { requireReadableImports } from './list-targets.ts';
 import { missingRightOfOwner, seesTarget } from './mirror-rights.ts';
 import { regionPolicyOf, wireRegionPolicies } from './region-policy.ts';
 import { scanIntervalOf } from './scan-interval.ts';
+import { requireExplicitSelection, selectedNamesOf } from './scope.ts';
 import { refusingInvalidTarget, targetAdapters } from './target-adapters.ts';
 import { withUpkeep } from './upkeep.ts';
 import { variableChoiceOf, wireVariableChoices } from './variable-choice.ts';
@@ -39,6 +40,7 @@ export function definitionOf(
   const definition = unsurveyedDefinitionOf(mirror, current, settings, allowsUpkeep);
   if (!definition.adoption?.omittedPrefix) requireEnvironmentInNames(definition);
   requireReadableImports(definition);
+  requireExplicitSelection(mirror, definition, current);
   return definition;
 }
 
@@ -51,10 +53,11 @@ export function unsurveyedDefinitionOf(
 ): MirrorDefinition {
   const brake = mirror.deleteBrakePercent ?? deleteBrakePercentDefault;
   if (brake < 0 || brake > 100) throw invalid('mirror.delete_brake_percent', 'must be 0 to 100');
+  const names = selectedNamesOf(mirror, current);
   const target = targetDefinitionFor(mirror.target, current && targetDefinitionOf(current), settings);
   return {
     name: mirror.name,
-    prefix: mirror.prefix,
+    ...names,
     labels: selectorOf(mirror.selector, 'mirror.selector'),
     ...withUpkeep(target, current, allowsUpkeep),
     onLeave: leavePolicyOf(mirror.withdrawal),
@@ -63,7 +66,7 @@ export function unsurveyedDefinitionOf(
     // The commands for creating and updating a mirror ignore this field.
     paused: false,
     ...regionPolicyOf(mirror.regions, current),
-    ...adoptionOf(mirror, current),
+    ...adoptionOf({ ...mirror, ...names }, current),
     ...scanIntervalOf(mirror.scanInterval, target, current),
     ...variableChoiceOf(mirror.variables, target, current),
   };
@@ -87,6 +90,7 @@ export function wireMirrorOf(
     namespace,
     name: definition.name,
     prefix: definition.prefix,
+    ...(definition.isExact && { scope: definition.prefix }),
     selector: formatLabelSelector(definition.labels),
     target: { provider: target as MirrorTarget['provider'] },
     withdrawal: definition.onLeave === 'delete' ? WithdrawalPolicy.DELETE : WithdrawalPolicy.LEAVE,

@@ -20,7 +20,7 @@ beforeEach(async () => {
   serving = await TestServer.of(member);
   client = new TestClient(serving.address);
   const target = { provider: { case: 'file', value: { directory: '/tmp/a' } } } as const;
-  await client.call(Mirrors, 'create', { mirror: { name: 'files', target } });
+  await client.call(Mirrors, 'create', { mirror: { name: 'files', scope: '/', target } });
   await client.call(Environments, 'write', { operations: [setOperation('shop', { PLAIN: 'p', OTHER: 'o' })] });
   const secret = { name: 'SECRET', value: 's', secret: true };
   await client.call(Environments, 'write', {

@@ -1,7 +1,5 @@
-import { isDeepStrictEqual } from 'node:util';
-
 import { readClusterIdentity, type ReadTables } from '@env-cli/keyspace';
-import type { MirrorDefinition, MirrorRow } from '@env-cli/mirroring';
+import { isSameSelection, type MirrorDefinition, type MirrorRow } from '@env-cli/mirroring';
 import { optionOf } from '@env-cli/provider-common';
 
 import { invalid, Refused } from '../../calls/errors/refusal.ts';
@@ -20,11 +18,11 @@ export function requireFitForList(tables: ReadTables, wanted: MirrorRow, current
   const level = readClusterIdentity(tables)!.featureLevel;
   if (level < needed) throw new Refused({ code: 'level-too-low', needed, level });
 
-  const isSameSelection = current?.prefix === definition.prefix && isDeepStrictEqual(current.labels, definition.labels);
-  if (isSameSelection || optionOf(definition)('name_template').includes('{environment}')) return;
+  if ((current && isSameSelection(current, definition)) || optionOf(definition)('name_template').includes('{environment}'))
+    return;
   const [first, second] = selectedPage(tables, wanted, null, searchedRowsMax).names;
   if (second === undefined) return;
   // Otherwise the first by name would win, and values for development could replace those for production.
-  const next = 'Use a longer prefix, or a selector for a label that only one of them has';
-  throw invalid('mirror.prefix', `selects both ${first} and ${second}, but the target holds only one environment. ${next}`);
+  const next = 'Name one of them with --scope';
+  throw invalid('mirror.scope', `selects both ${first} and ${second}, but the target holds only one environment. ${next}`);
 }

@@ -43,7 +43,8 @@ afterEach(async () => {
 });
 
 function mirror(name: string, prefix: string, directory: string, more: { drift?: DriftPolicy; selector?: string } = {}) {
-  return { mirror: { name, prefix, target: { provider: { case: 'file', value: { directory } } }, ...more } } as const;
+  const names = prefix === '' ? { scope: '/' } : { prefix, confirmPrefix: true };
+  return { mirror: { name, ...names, target: { provider: { case: 'file', value: { directory } } }, ...more } } as const;
 }
 
 /** The refusal of a call. Null if it succeeds. */
@@ -132,8 +133,8 @@ describe('a mirror needs rights for all environments that it can select, and a g
 
   test('an update cannot extend a mirror beyond the rights of its author', async () => {
     await as('mia', Mirrors.method.create, mirror('m', 'shop/', '/srv/shop/a'));
-    expect(await resultOf(as('mia', Mirrors.method.update, { mirror: { name: 'm', prefix: '' } }))).toBe('access-denied');
-    expect(await resultOf(as('mia', Mirrors.method.update, { mirror: { name: 'm', prefix: 'shop/b' } }))).toBe('ok');
+    expect(await resultOf(as('mia', Mirrors.method.update, { mirror: { name: 'm', scope: '/' } }))).toBe('access-denied');
+    expect(await resultOf(as('mia', Mirrors.method.update, { mirror: { name: 'm', scope: 'shop/b' } }))).toBe('ok');
   });
 
   test('an update cannot take over a mirror by choosing another selection', async () => {
@@ -143,7 +144,7 @@ describe('a mirror needs rights for all environments that it can select, and a g
 
   test('a command is checked again if the mirror got a larger selection after the first check', async () => {
     await as('mia', Mirrors.method.create, mirror('m', 'shop/', '/srv/shop/a'));
-    before('pause-mirror', () => as('root', Mirrors.method.update, { mirror: { name: 'm', prefix: '' } }));
+    before('pause-mirror', () => as('root', Mirrors.method.update, { mirror: { name: 'm', scope: '/' } }));
     expect(await resultOf(as('mia', Mirrors.method.pause, { name: 'm' }))).toBe('access-denied');
   });
 
@@ -435,7 +436,7 @@ describe('the mirror of one team has no effect on that of another', () => {
   const flat = (team: string) => ({
     mirror: {
       name: 'flat',
-      prefix: `${team}/prod`,
+      scope: `${team}/prod`,
       target: ssm({ nameTemplate: '{variable}' }),
       adoption: { omittedPrefix: `${team}/prod` },
     },

@@ -1,6 +1,6 @@
 import { type AccessEdit, type AccessRules, readMirrorOwner, rulesAfter } from '@env-cli/access';
 import type { ReadTables } from '@env-cli/keyspace';
-import { type MirrorDefinition, type MirrorRow, readMirrors, sharePlace, targetsOverlap } from '@env-cli/mirroring';
+import { coversName, type MirrorDefinition, type MirrorRow, readMirrors, sharePlace, targetsOverlap } from '@env-cli/mirroring';
 
 import { Refused } from '../../calls/errors/refusal.ts';
 import type { Snapshot } from '../../calls/reads/snapshot.ts';
@@ -13,7 +13,7 @@ type Defined = Pick<MirrorRow, 'namespace' | 'definition'>;
 
 /** Whether the caller can read an environment that the mirror can select. Other mirrors look as if they did not exist. */
 export function canSee(rights: CallerRights, mirror: Defined): boolean {
-  return rights.rangesOf('read', selectionOf(mirror)).length > 0;
+  return rights.rangesOf('read', selectionOf(mirror)).some(({ names }) => coversName(mirror.definition, names));
 }
 
 function demandOfControl(mirror: Defined): Demand {

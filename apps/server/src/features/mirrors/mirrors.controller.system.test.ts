@@ -80,7 +80,12 @@ interface More {
 }
 
 function mirror(name: string, directory: string, more: More = {}) {
-  return { name, target: { provider: { case: 'file', value: { directory } } }, ...more } as const;
+  return {
+    name,
+    scope: 'prefix' in more ? '' : '/',
+    target: { provider: { case: 'file', value: { directory } } },
+    ...more,
+  } as const;
 }
 
 function ssmAt(prefix: string, region = '') {
@@ -88,7 +93,7 @@ function ssmAt(prefix: string, region = '') {
 }
 
 function ssmMirror(value: object) {
-  return { name: 'ssm', target: { provider: { case: 'awsSsm', value } } } as const;
+  return { name: 'ssm', scope: '/', target: { provider: { case: 'awsSsm', value } } } as const;
 }
 
 function create(name: string, directory: string, more: More = {}) {
@@ -172,10 +177,10 @@ describe('mirrors in the API', () => {
   test('an update without a target keeps the target, and an update cannot change it', async () => {
     await create('files', '/tmp/a');
     const { mirror: changed } = await client.call(Mirrors, 'update', {
-      mirror: { name: 'files', prefix: 'x', drift: DriftPolicy.REPORT },
+      mirror: { name: 'files', prefix: 'x/', drift: DriftPolicy.REPORT },
     });
     expect(changed).toMatchObject({
-      prefix: 'x',
+      prefix: 'x/',
       drift: DriftPolicy.REPORT,
       target: { provider: { value: { directory: '/tmp/a' } } },
     });
@@ -201,7 +206,9 @@ describe('mirrors in the API', () => {
       case: 'awsSsm',
       value: { nameTemplate: '{environment}/{variable:kebab}', emptyValues: EmptyValuePolicy.SKIP },
     } as const;
-    const { mirror: made } = await client.call(Mirrors, 'create', { mirror: { name: 'ssm', target: { provider: ssm } } });
+    const { mirror: made } = await client.call(Mirrors, 'create', {
+      mirror: { name: 'ssm', scope: '/', target: { provider: ssm } },
+    });
     expect(made?.target?.provider).toMatchObject({
       case: 'awsSsm',
       value: {
@@ -217,7 +224,9 @@ describe('mirrors in the API', () => {
       case: 'awsSecretsManager',
       value: { account: role, layout: MirrorLayout.BLOB, recoveryDays: 7, writeInterval: durationFromMs(90_000) },
     } as const;
-    const { mirror: other } = await client.call(Mirrors, 'create', { mirror: { name: 'vault', target: { provider: secrets } } });
+    const { mirror: other } = await client.call(Mirrors, 'create', {
+      mirror: { name: 'vault', scope: '/', target: { provider: secrets } },
+    });
     expect(other?.target?.provider).toMatchObject({
       value: {
         account: { accountId: '222222222222', ...role },
@@ -230,13 +239,13 @@ describe('mirrors in the API', () => {
   });
 
   test('mirrors to AWS with overlapping prefixes are refused, except in different regions', async () => {
-    await client.call(Mirrors, 'create', { mirror: { name: 'all', target: ssmAt('/env-cli') } });
+    await client.call(Mirrors, 'create', { mirror: { name: 'all', scope: '/', target: ssmAt('/env-cli') } });
     const failure = await failureOf(
-      client.call(Mirrors, 'create', { mirror: { name: 'some', target: ssmAt('/env-cli/payments/') } }),
+      client.call(Mirrors, 'create', { mirror: { name: 'some', scope: '/', target: ssmAt('/env-cli/payments/') } }),
     );
     expect([failure.code, failure.reason]).toEqual(['FAILED_PRECONDITION', 'MIRROR_OVERLAPS']);
     expect(failure.message).toContain('aws-ssm/123456789012/eu-west-1/env-cli');
-    await client.call(Mirrors, 'create', { mirror: { name: 'elsewhere', target: ssmAt('/env-cli', 'us-east-1') } });
+    await client.call(Mirrors, 'create', { mirror: { name: 'elsewhere', scope: '/', target: ssmAt('/env-cli', 'us-east-1') } });
   });
 
   test.each([
@@ -246,7 +255,7 @@ describe('mirrors in the API', () => {
     ['an invalid role', { account: { roleArn: 'nobody' } }, 'the account is unknown'],
   ])('a mirror to AWS with %s is refused with the name of the field', async (_why, value, problem) => {
     const target = { provider: { case: 'awsSsm', value } } as const;
-    const failure = await failureOf(client.call(Mirrors, 'create', { mirror: { name: 'ssm', target } }));
+    const failure = await failureOf(client.call(Mirrors, 'create', { mirror: { name: 'ssm', scope: '/', target } }));
     expect([failure.code, failure.reason]).toEqual(['INVALID_ARGUMENT', 'INVALID_FIELD']);
     expect(failure.message).toContain(problem);
     expect(failure.message).toContain('mirror.target.aws_ssm');
@@ -261,14 +270,14 @@ describe('mirrors in the API', () => {
       const target = {
         provider: { case: 'awsSecretsManager', value: { writeInterval: durationFromMs(intervalMs) } },
       } as const;
-      const failure = await failureOf(client.call(Mirrors, 'create', { mirror: { name: 'vault', target } }));
+      const failure = await failureOf(client.call(Mirrors, 'create', { mirror: { name: 'vault', scope: '/', target } }));
       expect(failure.message).toContain(`mirror.target.aws_secrets_manager.write_interval: ${problem}`);
     },
   );
 
   test('a mirror to Secrets Manager writes a secret once in 10 minutes on average by default', async () => {
     const target = { provider: { case: 'awsSecretsManager', value: {} } } as const;
-    const { mirror: made } = await client.call(Mirrors, 'create', { mirror: { name: 'vault', target } });
+    const { mirror: made } = await client.call(Mirrors, 'create', { mirror: { name: 'vault', scope: '/', target } });
     expect(made?.target?.provider).toMatchObject({ value: { writeInterval: { seconds: 600n, nanos: 0 } } });
   });
 
@@ -287,8 +296,8 @@ describe('mirrors in the API', () => {
   test('a paused mirror delivers nothing until it is resumed, also after an update', async () => {
     await create('files', '/tmp/a');
     expect((await client.call(Mirrors, 'pause', { name: 'files' })).mirror?.paused).toBe(true);
-    const { mirror: updated } = await client.call(Mirrors, 'update', { mirror: { name: 'files', prefix: 'x' } });
-    expect([updated?.paused, updated?.prefix]).toEqual([true, 'x']);
+    const { mirror: updated } = await client.call(Mirrors, 'update', { mirror: { name: 'files', prefix: 'x/' } });
+    expect([updated?.paused, updated?.prefix]).toEqual([true, 'x/']);
     expect((await client.call(Mirrors, 'resume', { name: 'files' })).mirror?.paused).toBe(false);
     const failure = await failureOf(client.call(Mirrors, 'pause', { name: 'nope' }));
     expect(failure.reason).toBe('MIRROR_NOT_FOUND');

@@ -25,7 +25,7 @@ beforeEach(async () => {
   source = new MemberOutboxSource(member, plainSecrets);
   for (const name of ['one', 'other']) {
     const target = { provider: { case: 'file', value: { directory: `/tmp/${name}` } } } as const;
-    await client.call(Mirrors, 'create', { mirror: { name, prefix: 'shop', target } });
+    await client.call(Mirrors, 'create', { mirror: { name, prefix: 'shop', confirmPrefix: true, target } });
   }
 });
 afterEach(async () => {
@@ -83,7 +83,9 @@ test('the worker learns whether a mirror has delivered an environment, and when'
 
 test('the worker learns which variables are delivered and did not change since', async () => {
   const target = { provider: { case: 'file', value: { directory: '/tmp/reporting' } } } as const;
-  await client.call(Mirrors, 'create', { mirror: { name: 'reporting', prefix: 'shop', target, drift: DriftPolicy.REPORT } });
+  await client.call(Mirrors, 'create', {
+    mirror: { name: 'reporting', prefix: 'shop', confirmPrefix: true, target, drift: DriftPolicy.REPORT },
+  });
   const { revision } = await write('shop', { A: '1', B: '1' });
   const contentOf = async () => (await source.snapshots(3, ['shop']))[0]!.content;
   expect(await contentOf()).toMatchObject({ delivered: new Set() });
@@ -123,7 +125,9 @@ test.each([
   ['SECRET', 'PLAIN'],
 ] as const)('the worker of a mirror for %s variables gets no %s value, also from an earlier revision', async (chosen, other) => {
   const target = { provider: { case: 'file', value: { directory: '/tmp/chosen' } } } as const;
-  await client.call(Mirrors, 'create', { mirror: { name: 'chosen', prefix: 'shop', target, variables: VariableChoice[chosen] } });
+  await client.call(Mirrors, 'create', {
+    mirror: { name: 'chosen', prefix: 'shop', confirmPrefix: true, target, variables: VariableChoice[chosen] },
+  });
   const variables = [chosen, other].map((name) => ({ name, value: '1', secret: name === 'SECRET' }));
   const { revision } = await client.call(Environments, 'write', {
     operations: [{ environment: 'shop', action: { case: 'set', value: { variables, createIfAbsent: true } } }],

@@ -2,6 +2,7 @@ import type { MessageInitShape } from '@bufbuild/protobuf';
 import { list } from '@env-cli/environments';
 import type { ReadTables } from '@env-cli/keyspace';
 import {
+  coveredNamesOf,
   isResponsible,
   isStandby,
   type MirrorRow,
@@ -82,7 +83,7 @@ export function selectedPage(
   mirror: MirrorRow,
   after: string | null,
   rowsMax: number,
-  range: NameRange = { names: mirror.definition.prefix, isPrefix: true },
+  range: NameRange = coveredNamesOf(mirror.definition),
 ): NamePage {
   if (mirror.deleting) return { names: [], next: null };
   const selected = list(tables, {

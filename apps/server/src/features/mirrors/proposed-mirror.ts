@@ -14,7 +14,7 @@ import type { Mirror } from '@env-cli/wire';
 
 import { invalid, Refused } from '../../calls/errors/refusal.ts';
 import type { Snapshot } from '../../calls/reads/snapshot.ts';
-import { namePrefix, namespaceOf } from '../../calls/requests/requested-names.ts';
+import { namespaceOf } from '../../calls/requests/requested-names.ts';
 import { forAll, forSome } from '../../calls/rights/demand.ts';
 import { selectionOf } from '../../calls/rights/mirror-selections.ts';
 import { unsurveyedDefinitionOf } from './definition.ts';
@@ -37,7 +37,6 @@ export function requestedMirrorOf(snapshot: Snapshot, mirror: Mirror | undefined
   const [namespace, { name }] = [namespaceOf(mirror), mirror];
   const violation = validateMirrorName(name);
   if (violation?.kind === 'invalid') throw invalid('mirror.name', violation.problem);
-  namePrefix(mirror.prefix, 'mirror.prefix');
   const written = unsurveyedDefinitionOf(mirror, null, settings);
   const current = readMirror(snapshot.tables, namespace, name);
   const folder = slashFolderOf(written);

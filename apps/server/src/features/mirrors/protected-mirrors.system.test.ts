@@ -64,7 +64,8 @@ const guarded: readonly (readonly [string, Action])[] = [
   ['a deletion that releases the objects', remove({ release: true })],
   ['a pause', pause],
   ['a take-back', retry({ takeBack: true })],
-  ['a prefix without the environment', update({ prefix: 'app/d' })],
+  ['a prefix without the environment', update({ prefix: 'app/d', confirmPrefix: true })],
+  ['a scope whose name only starts that of the environment', update({ scope: 'app/p' })],
   ['a selector without the environment', update({ selector: 'tier=dev' })],
   ['another format', update({ target: files(FileFormat.JSON) })],
   ['a higher delete brake', update({ deleteBrakePercent: 100 })],
@@ -100,7 +101,7 @@ test.each(guarded)('%s stays open to a maintainer if the mirror does not select 
 
 test.each<readonly [string, Action]>([
   ['a selector that keeps the environment', update({ selector: 'tier=prod' })],
-  ['a prefix that keeps the environment', update({ prefix: 'app/p' })],
+  ['a prefix that keeps the environment', update({ prefix: 'app/p', confirmPrefix: true })],
   ['a wider selector', update({ selector: '' })],
   ['the same definition', update({ target: files() })],
   ['a lower delete brake', update({ deleteBrakePercent: 10 })],

@@ -34,7 +34,7 @@ async function start(): Promise<readonly [eu: TestRegion, us: TestRegion]> {
 
 test('the mirror of a copy knows the protections of the home, and its deletion raises the alarm in its region', async () => {
   const [eu, us] = await start();
-  await us.client.call(Mirrors, 'create', { mirror: { name: 'm', target, regions: RegionPolicy.COPIES } });
+  await us.client.call(Mirrors, 'create', { mirror: { name: 'm', scope: '/', target, regions: RegionPolicy.COPIES } });
   const source = new MemberOutboxSource(us.member, plainSecrets);
   const protections = async () => (await source.snapshots(1, ['p/a']))[0]!.protections;
   await until(async () => (await mirrorOf(us)).pendingCount === 1n && (await protections()) !== undefined);
@@ -45,7 +45,7 @@ test('the mirror of a copy knows the protections of the home, and its deletion r
 
 test('forgetting the abandoned objects of a protected environment raises the alarm', async () => {
   const [eu, us] = await start();
-  await eu.client.call(Mirrors, 'create', { mirror: { name: 'm', target } });
+  await eu.client.call(Mirrors, 'create', { mirror: { name: 'm', scope: '/', target } });
   await us.client.call(Regions, 'movePlacement', { ...scope, to: 'us' });
   await until(async () => (await mirrorOf(eu)).abandonedCount === 1n);
   await eu.client.call(Mirrors, 'retry', { name: 'm', forgetAbandoned: true });

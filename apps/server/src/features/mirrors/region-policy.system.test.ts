@@ -58,7 +58,7 @@ async function define(
   prefix = `${name}/`,
 ): Promise<Mirror> {
   const target = { provider: { case: 'file', value: { directory: `/srv/${name}` } } } as const;
-  return (await client.call(Mirrors, method, { mirror: { name, prefix, target, regions: policy } })).mirror!;
+  return (await client.call(Mirrors, method, { mirror: { name, prefix, confirmPrefix: true, target, regions: policy } })).mirror!;
 }
 
 /** The pending work of a mirror after its phases. Each log entry runs a step of them. */

@@ -1,5 +1,5 @@
 import { toBinary } from '@bufbuild/protobuf';
-import { isStandby } from '@env-cli/mirroring';
+import { coversName, isStandby } from '@env-cli/mirroring';
 import { type Forecast, newForecast, type RunProgress } from '@env-cli/outbox';
 import type { ProviderSettings } from '@env-cli/provider-registry';
 import { FederationReader } from '@env-cli/regions';
@@ -102,7 +102,7 @@ export class MirrorRunsController {
       if (overwrite) requireDefinition(snapshot.rights, row.namespace, { ...row.definition, onDrift: 'overwrite' });
       return { mirror: row, header: snapshot.header, hasWorker: !isStandby(row, new FederationReader().read(snapshot.tables)) };
     });
-    const environments = names.length === 0 ? null : names.filter((name) => name.startsWith(mirror.definition.prefix));
+    const environments = names.length === 0 ? null : names.filter((name) => coversName(mirror.definition, name));
     const work = async (progress: RunProgress, deleted: DeletedObject[]): Promise<void> => {
       const onDeleted = (environment: string, key: string): void => {
         if (deleted.length < deletedObjectsMax && (environments?.includes(environment) ?? true))

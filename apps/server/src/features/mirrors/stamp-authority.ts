@@ -1,7 +1,7 @@
 /** Any maintainer can choose the name of a mirror and the folder that it omits, so the names in a stamp give no right to its object. */
 import type { Place } from '@env-cli/access';
 import { readChangesAfter, readProgress, type ReadTables, toRevision } from '@env-cli/keyspace';
-import { type MirrorRow, readDelivery, readOutboxRow, type Stamp, StoredNames } from '@env-cli/mirroring';
+import { coversName, type MirrorRow, readDelivery, readOutboxRow, type Stamp, StoredNames } from '@env-cli/mirroring';
 
 import type { CallerRights } from '../../calls/rights/caller-rights.ts';
 
@@ -15,7 +15,7 @@ export interface Claimant {
 /** Whether a mirror may compare and change the objects of an environment. Its author could reveal all that it selects or has selected. */
 export function reachesEnvironment(tables: ReadTables, { mirror, rights }: Claimant, name: string): boolean {
   const { id, namespace, definition } = mirror;
-  if (name.startsWith(definition.prefix) || reveals(rights, namespace, name)) return true;
+  if (coversName(definition, name) || reveals(rights, namespace, name)) return true;
   return readOutboxRow(tables, id, name) !== null || readDelivery(tables, id, name) !== null;
 }
 

@@ -1,5 +1,6 @@
 import { getEnvironment } from '@env-cli/environments';
 import {
+  coversName,
   hasAdoptedStore,
   matchesLabels,
   type MirrorRow,
@@ -23,7 +24,7 @@ export function strayLabelsOf(
     const { namespace, definition } = mirror;
     if (mirror.deleting || !hasAdoptedStore(definition) || !canSee(rights, mirror)) return [];
     const environment = environments.find((name) => {
-      const found = name.startsWith(definition.prefix) ? null : getEnvironment(tables, { namespace, name, revision: null });
+      const found = coversName(definition, name) ? null : getEnvironment(tables, { namespace, name, revision: null });
       if (found?.kind !== 'found') return false;
       const labels = found.environment.labels();
       return matchesLabels(definition.labels, labels) && !mirrors.some((each) => selects(each, name, labels));
@@ -32,7 +33,7 @@ export function strayLabelsOf(
     const sole = seesTarget(rights, mirror) ? soleEnvironmentOf(definition) : null;
     const error =
       sole === null
-        ? `it has the label of the mirror, but its name does not start with ${definition.prefix}. Move it, or remove the label`
+        ? `it has the label of the mirror, but its name ${definition.isExact ? 'is not' : 'does not start with'} ${definition.prefix}. Move it, or remove the label`
         : otherEnvironmentReason(definition, sole, environment);
     return { mirror: definition.name, reason: StuckReason.UNSELECTED, environment, error };
   });

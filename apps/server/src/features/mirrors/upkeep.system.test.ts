@@ -44,6 +44,7 @@ test('a mirror cannot stop its calls during a downgrade, until the option is off
   const mirrorOf = (downgradeTier: boolean) =>
     ({
       name,
+      scope: '/',
       withdrawal: WithdrawalPolicy.LEAVE,
       target: { provider: { case: 'awsSsm', value: { account, downgradeTier } } },
     }) as const;

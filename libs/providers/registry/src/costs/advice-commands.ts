@@ -1,3 +1,4 @@
+import { isFolderScope } from '@env-cli/mirroring';
 import { optionOf, type MirrorProvider, type TargetDefinition } from '@env-cli/provider-common';
 import { durationText, shellWord } from '@env-cli/support';
 
@@ -39,9 +40,11 @@ export function targetWordsOf(target: TargetDefinition): readonly string[] {
 
 /** Creates a mirror with the selection and the policies of another one, and waits for its deliveries. */
 export function creationCommandsOf(store: AdvisedStore, mirror: AdvisedMirror, target: TargetDefinition): readonly string[] {
-  const { name, prefix, selector, onDrift, deleteShareMaxPercent, regions, variables, scanIntervalMs } = mirror;
+  const { name, prefix, isExact, selector, onDrift, deleteShareMaxPercent, regions, variables, scanIntervalMs } = mirror;
+  const isScope = isExact === true || isFolderScope(prefix);
   const policies = {
-    '--prefix': prefix,
+    '--scope': isScope ? prefix || '/' : '',
+    '--prefix': isScope ? '' : prefix,
     '--selector': selector,
     '--variables': variables ?? '',
     '--drift': onDrift === 'overwrite' ? '' : onDrift,
@@ -50,7 +53,16 @@ export function creationCommandsOf(store: AdvisedStore, mirror: AdvisedMirror, t
   };
   const words = Object.entries(policies).flatMap((pair) => (pair[1] === '' ? [] : pair));
   return [
-    commandOf(store, 'mirror', 'create', name, ...targetWordsOf(target), ...words, ...(regions ? [`--${regions}`] : [])),
+    commandOf(
+      store,
+      'mirror',
+      'create',
+      name,
+      ...targetWordsOf(target),
+      ...words,
+      ...(isScope ? [] : ['--yes']),
+      ...(regions ? [`--${regions}`] : []),
+    ),
     waitCommandOf(store, name),
   ];
 }

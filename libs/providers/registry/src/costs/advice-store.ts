@@ -6,6 +6,8 @@ import type { CostInput } from './inventory.ts';
 export interface AdvisedMirror {
   readonly name: string;
   readonly prefix: string;
+  /** Set if the prefix is the name of its only environment. */
+  readonly isExact?: true;
   /** As `--selector` takes it. */
   readonly selector: string;
   readonly onLeave: string;

@@ -142,7 +142,7 @@ test('a second mirror repeats the account, the options and the selection, at a f
   expect(layout.commands).toEqual([
     'env-cli mirror create m-json2 --aws-secrets-manager --account 123456789012 --region eu-west-1 --role-arn arn:aws:iam::123456789012:role/env ' +
       '--external-id x1 --target-prefix json2/acme/ --layout blob --kms-key-id alias/a --write-interval 0s ' +
-      '--prefix shop/ --selector "tier in (a,b)" --drift report --follow-home -n team',
+      '--scope shop/ --selector "tier in (a,b)" --drift report --follow-home -n team',
     'env-cli mirror wait m-json2 --timeout 1h -n team',
     'env-cli mirror delete m -n team',
   ]);

@@ -87,7 +87,11 @@ const write = (operation: ReturnType<typeof setOperation>) =>
   api.call(Environments.method.write, { operations: [operation] }, 'root');
 
 async function create(name: keyof typeof targets, prefix = 'shop'): Promise<void> {
-  await api.call(Mirrors.method.create, { mirror: { name, prefix, target: { provider: targets[name] } } }, 'root');
+  await api.call(
+    Mirrors.method.create,
+    { mirror: { name, scope: prefix === '' ? '/' : '', prefix, confirmPrefix: true, target: { provider: targets[name] } } },
+    'root',
+  );
   await deliver(name);
 }
 
@@ -215,7 +219,7 @@ test('the calls of deliveries count for 30 days, and are not scaled to a month',
 test('the leader lists four stores at a time, and then the others', async () => {
   for (const name of 'abcdef') {
     const provider = { case: 'awsSsm', value: { prefix: `/${name}/`, account } } as const;
-    await api.call(Mirrors.method.create, { mirror: { name, target: { provider } } }, 'root');
+    await api.call(Mirrors.method.create, { mirror: { name, scope: '/', target: { provider } } }, 'root');
   }
   const list = Promise.withResolvers<Record<string, Billing>>();
   listOf = () => list.promise;
