@@ -23,7 +23,7 @@ export class RegionLoad {
     this.region = region;
     this.client = client;
     this.#timer = setInterval(() => {
-      const write = { environment: region, value: `${region}#${ledger.writes.length}`, revision: null };
+      const write = { environment: region, value: `${region} ${ledger.writes.length}`, revision: null };
       ledger.writes.push(write);
       const written = client.environments.set(region, { X: write.value });
       this.#time('write', Promise.all([written, ledger.note(write, written)]));

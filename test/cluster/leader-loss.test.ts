@@ -20,7 +20,7 @@ const cli = async (line: string, stdin = ''): Promise<string> =>
 
 async function writeAndRead(environment: string, afterWrite: (count: number) => Promise<unknown> | null): Promise<void> {
   for (let count = 1; count <= 20; count++) {
-    const write = { environment, value: `${environment}#${count}`, revision: null };
+    const write = { environment, value: `${environment} ${count}`, revision: null };
     ledger.writes.push(write);
     await ledger.note(write, client.environments.set(environment, { X: write.value }, { createIfAbsent: true }));
     await afterWrite(count);

@@ -27,7 +27,7 @@ let loadPauseMs = 0;
 /** Writes unique values in a session and reads each of them, until the test stops it. */
 async function writeAndRead(environment: string): Promise<void> {
   for (let next = 1; !stop.signal.aborted; next++) {
-    const write = { environment, value: `${environment}#${next}`, revision: null };
+    const write = { environment, value: `${environment} ${next}`, revision: null };
     ledger.writes.push(write);
     await ledger.note(write, old.eu.environments.set(environment, { X: write.value }, { createIfAbsent: true }));
     await ledger.read(old.eu, environment, 'strong');

@@ -49,7 +49,7 @@ export function regionsUpgradeTests({ build, protection, protectionLevel, refuse
   async function writeAndRead(name: Region, signal: AbortSignal): Promise<void> {
     const [ledger, own, environment] = [ledgers[name], await federation.connect(name), `load/${name}-${phase}`];
     for (let next = 1; !signal.aborted; next++) {
-      const entry = { environment, value: `${environment}#${next}`, revision: null };
+      const entry = { environment, value: `${environment} ${next}`, revision: null };
       ledger.writes.push(entry);
       await ledger.note(entry, own.environments.set(environment, { X: entry.value }, { createIfAbsent: true }));
       await ledger.read(own, environment, 'strong');

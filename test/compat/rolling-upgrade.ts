@@ -33,7 +33,7 @@ export function rollingUpgradeTests(build: string): void {
    */
   async function writeAndRead(environment: string): Promise<void> {
     for (let next = 1; !stop.signal.aborted; next++) {
-      const write = { environment, value: `${environment}#${next}`, revision: null };
+      const write = { environment, value: `${environment} ${next}`, revision: null };
       ledger.writes.push(write);
       await ledger.note(write, client.environments.set(environment, { X: write.value }, { createIfAbsent: true }));
       await ledger.read(client, environment, 'strong');

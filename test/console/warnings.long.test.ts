@@ -68,10 +68,10 @@ describeWhere('warnings in the console', chromiumMissing, () => {
     const give = { subject: 'corp:new@example.com', role: 'developer', namespace: 'default', environments: 'team/dev' } as const;
     await stage.admin.access.change([{ give }]);
     await newcomer.visit('/environments/team/dev');
-    await newcomer.sees('env-cli import .env team/dev --detect-secrets');
+    await newcomer.sees('env-cli import .env team/dev');
     await newcomer.inspect('no-variables');
     const visitor = await stage.person('/environments/empty/');
-    await visitor.sees('env-cli import .env empty/dev --create --detect-secrets');
+    await visitor.sees('env-cli import .env empty/dev --create');
     await visitor.inspect('no-environments');
   });
 

@@ -1,5 +1,3 @@
-import { readFileSync } from 'node:fs';
-
 import { looksLikeSecret, proposesSecret } from '@env-cli/editing';
 import { expect, test } from '@jest/globals';
 
@@ -8,7 +6,7 @@ import { readSettingsCorpus, type Setting, withRandomParts } from './settings-co
 const corpus = readSettingsCorpus();
 const isProposed = ({ name, value, valueOf }: Setting): boolean => proposesSecret(name, value, valueOf);
 
-// docs/import-formats.md states the figures of the unseen part. The test prints no names, so that this part stays unseen.
+// docs/marks.md states the figures of the unseen part. The test prints no names, so that this part stays unseen.
 test.each([
   ['tuning', { secrets: 137, missed: 0, settings: 256, marked: 11 }],
   ['unseen', { secrets: 146, missed: 0, settings: 279, marked: 10 }],
@@ -31,14 +29,5 @@ test.each(['{alnum:16}', '{hex:16}', '{upper:20}', '{lower:16}', '{base64:12}', 
   (pattern) => {
     const values = Array.from({ length: 500 }, (_, at) => withRandomParts(pattern, String(at)));
     expect(values.filter((value) => !proposesSecret('OTHER', value)).length).toBeLessThanOrEqual(5);
-  },
-);
-
-test.each(['first-steps', 'first-cluster', 'import', 'import-formats', 'moving', 'inheritance', 'cli'])(
-  'each import that the page %s proposes detects secrets',
-  (page) => {
-    const commands = readFileSync(`docs/${page}.md`, 'utf8').match(/env-cli import [^\s`]+ [^`\n]+/g)!;
-    // JSON Lines have their own marks.
-    expect(commands.filter((command) => !/--detect-secrets|jsonl|\[options]/.test(command))).toEqual([]);
   },
 );

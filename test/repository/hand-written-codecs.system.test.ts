@@ -52,6 +52,7 @@ test('the SDK can send every field of the calls in a pipeline', () => {
     A: { value: '1', secret: true, type: 'number', comment: 'c' },
     B: { sealed: 's' },
     C: { keepValue: true },
+    G: { value: 'g', noGuess: true },
     D: { template: 't', expireTime: new Date(1) },
     E: { keepValue: true, fromRevision: 1 },
   } as const;
@@ -99,7 +100,10 @@ test('the SDK can send every field of the calls in a pipeline', () => {
 /** Responses to reads of two environments, one of which has every attribute and a compacted history. */
 async function responsesToReads(client: TestClient): Promise<[DescMessage, Message][]> {
   const write = (environment: string, value: string) => {
-    const variables = [{ name: 'A', value, secret: true, type: wire.VariableType.NUMBER, comment: 'c' }];
+    const variables = [
+      { name: 'A', value, secret: true, type: wire.VariableType.NUMBER, comment: 'c' },
+      { name: 'PASSWORD', value },
+    ];
     const operations = [
       { environment, action: { case: 'set', value: { variables, createIfAbsent: true } } },
       { environment, action: { case: 'label', value: { set: { tier: value } } } },

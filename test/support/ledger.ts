@@ -38,7 +38,7 @@ export class Ledger {
     let next = 0;
     const writer = async (): Promise<void> => {
       while (!signal.aborted) {
-        const write: LedgerWrite = { environment, value: `${environment}#${++next}`, revision: null };
+        const write: LedgerWrite = { environment, value: `${environment} ${++next}`, revision: null };
         this.writes.push(write);
         await this.note(write, client.environments.set(environment, { X: write.value }, { createIfAbsent: true }));
       }

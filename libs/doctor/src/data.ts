@@ -97,13 +97,31 @@ const environmentRules = {
 } as const;
 
 export function* environments(facts: Facts): Check {
-  yield* gapsOf(facts, facts.environments);
+  yield* gapsOf(facts, facts.environments.gap ? facts.environments : (facts.unmarked ?? facts.environments));
+  yield* unmarkedSecrets(facts);
   for (const { kind, namespace, environment, variable, problem: text } of facts.environments.items) {
     const rule = environmentRules[kind];
     const next = `env-cli check ${shellWord(environment)}${namespaceFlag(facts, namespace)}`;
     if (rule) yield { ...rule[0](rule[1], `${environment}${variable && ` ${variable}`}: ${text}`, next), about: environment };
   }
   return `No environment ${facts.federation.value === null ? '' : 'of this region '}is frozen, invalid or expired.`;
+}
+
+/** Variables that one finding names. Its command lists all with `--dry-run`. */
+const unmarkedShownMax = 20;
+
+function* unmarkedSecrets(facts: Facts): Generator<Finding> {
+  const items = facts.unmarked?.items ?? [];
+  for (const namespace of new Set(items.map((each) => each.namespace))) {
+    const all = items.filter((each) => each.namespace === namespace);
+    const names = all.slice(0, unmarkedShownMax).map(({ environment, variable }) => `${environment} ${variable}`);
+    if (all.length > names.length) names.push(`and ${all.length - names.length} more`);
+    yield warning(
+      'secret-unmarked',
+      `Every viewer can read ${formatCount(all.length, 'value')} that may be secret: ${names.join(', ')}.`,
+      `env-cli mark / --detect-secrets${namespaceFlag(facts, namespace)}`,
+    );
+  }
 }
 
 export function* rotations(facts: Facts): Check {

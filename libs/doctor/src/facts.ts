@@ -152,6 +152,8 @@ export interface Facts {
   readonly tokens: Scan<ServiceToken>;
   readonly mirrors: Scan<MirrorFacts>;
   readonly environments: Scan<EnvironmentFinding>;
+  /** The plain values that a member would mark as secrets if they were new. Only the command line reads all values for that. */
+  readonly unmarked?: Scan<Pick<EnvironmentFinding, 'namespace' | 'environment' | 'variable'>>;
   /** The masked states of `env-cli rotate`. */
   readonly rotations: Scan<
     StateEnvironment & { readonly name: string; readonly namespace: string; readonly change?: Seen<RotationChange> }

@@ -1,3 +1,5 @@
+import { isPublicName } from './secret-likeness.ts';
+
 type VariableType = 'string' | 'number' | 'boolean' | 'json' | 'url' | 'duration' | 'bytes';
 
 /** A variable of a read. A masked one has null as its value and as the text of its template. */
@@ -26,9 +28,12 @@ export interface DefinedEnvironment {
   readonly links?: { readonly parents: readonly string[]; readonly grants: readonly LinkGrant[] };
 }
 
-export type Update = { readonly secret?: boolean; readonly comment: string; readonly expireTime?: Date | null } & (
-  { readonly template: string } | { readonly value: string; readonly type?: VariableType; readonly removesType?: true }
-);
+export type Update = {
+  readonly secret?: boolean;
+  readonly noGuess?: boolean;
+  readonly comment: string;
+  readonly expireTime?: Date | null;
+} & ({ readonly template: string } | { readonly value: string; readonly type?: VariableType; readonly removesType?: true });
 
 type Updates = Readonly<Record<string, Update>>;
 
@@ -54,6 +59,7 @@ export function ownVariablesOf({ variables }: DefinedEnvironment): DefinedVariab
 /**
  * The update that defines a revealed variable at another place. `parents` are those of that place. An override of a secret becomes a
  * secret unless the update declares otherwise. No other value gets this declaration, because the cluster then stores it unencrypted.
+ * A plain variable stays plain.
  */
 export function updateOf(variable: DefinedVariable, parents: readonly DefinedEnvironment[] = []): Update {
   const { name, value, secret, type, comment, template, expireTime } = variable;
@@ -62,7 +68,12 @@ export function updateOf(variable: DefinedVariable, parents: readonly DefinedEnv
   const common = { comment, ...(expireTime && { expireTime }) };
   if (template) return { ...common, template: definition, secret: template.secret };
   const overridesSecret = parents.some(({ variables }) => variables.some((each) => each.name === name && each.secret));
-  return { ...common, value: definition, ...(type && { type }), ...((secret || overridesSecret) && { secret }) };
+  return { ...common, value: definition, ...(type && { type }), ...(secret || overridesSecret ? { secret } : { noGuess: true }) };
+}
+
+/** The member guesses the mark of a copy. It must not refuse one for a value that a user has chosen to make public. */
+export function publicChoiceOf({ name, secret }: Pick<DefinedVariable, 'name' | 'secret'>): { readonly noGuess?: true } {
+  return !secret && isPublicName(name) ? { noGuess: true } : {};
 }
 
 /** `environment` is empty in `${NAME}`. */

@@ -3,6 +3,7 @@ import {
   type DefinedVariable,
   ownVariablesOf,
   type PlannedOperation,
+  publicChoiceOf,
   type Update,
 } from './definition.ts';
 import { copiedLabels } from './owner-labels.ts';
@@ -26,7 +27,12 @@ export function copiedVariables(
   const updateOf = ({ name, value, secret, type, comment, template, expireTime }: DefinedVariable): Update => {
     if (value === null) throw new Error(`The value of ${name} in ${source.name} is not available. Nothing was written.`);
     const mark = template?.secret ?? secret;
-    const properties = { comment, ...((mark || secretsBefore.has(name)) && { secret: mark }), ...(expireTime && { expireTime }) };
+    const properties = {
+      comment,
+      ...publicChoiceOf({ name, secret: mark }),
+      ...((mark || secretsBefore.has(name)) && { secret: mark }),
+      ...(expireTime && { expireTime }),
+    };
     return template === undefined ? { value, ...properties, ...(type && { type }) } : { template: template.text!, ...properties };
   };
   return Object.fromEntries(ownVariablesOf(source).map((variable) => [variable.name, updateOf(variable)]));

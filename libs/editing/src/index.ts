@@ -51,7 +51,9 @@ export {
   rotatedProblem,
   type RotatedVariable,
 } from './rotated-variables.ts';
-export { looksLikeSecret, proposesSecret } from './secret-likeness.ts';
+export type { Siblings } from './secret-name.ts';
+export { isCredential, isPublicName, looksLikeSecret, proposesSecret } from './secret-likeness.ts';
 export { partsOf, valueWarningOf } from './value-marks.ts';
 export { familyOf, planRename, readRename, type Rename, type RenameObstacle, type RenameReader } from './variable-rename.ts';
 export { planVariableRollback } from './variable-rollback.ts';
+export { unmarkedSecretsOf } from './unmarked-secrets.ts';

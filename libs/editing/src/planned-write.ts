@@ -3,12 +3,14 @@ import {
   type Edit,
   hasContent,
   isDerived,
+  isOwn,
   isSecretAfter,
   isTemplateAfter,
   keptMark,
   type PendingChange,
   type SeenEnvironment,
 } from './pending-change.ts';
+import { isPublicName, proposesSecret } from './secret-likeness.ts';
 
 /** The limit of the cluster for one write. */
 export const conditionsMax = 500;
@@ -16,6 +18,7 @@ export const conditionsMax = 500;
 export interface PlannedUpdate extends Edit {
   readonly name: string;
   readonly keepValue: boolean;
+  readonly noGuess?: true;
 }
 
 /** The part of a write for one environment. */
@@ -54,5 +57,8 @@ function updateOf(change: PendingChange): PlannedUpdate {
   // A derived secret can lack a mark of its own.
   const mark = secret !== (keptMark(change) ?? false) || (secret && isDerived(base)) ? { secret } : {};
   const typed = type === undefined || isTemplateAfter(change) ? {} : { type };
-  return { name, keepValue: !hasContent(edit), ...touched, ...typed, ...mark };
+  // The user has seen the mark of a new variable. Without a reason for a guess, the member can still know a mark from the history.
+  const value = edit?.value;
+  const isChosenPlain = !secret && !isOwn(base) && value !== undefined && !isPublicName(name) && proposesSecret(name, value);
+  return { name, keepValue: !hasContent(edit), ...touched, ...typed, ...mark, ...(isChosenPlain && { noGuess: true }) };
 }

@@ -1,3 +1,4 @@
+import { publicChoiceOf } from './definition.ts';
 import type { PromotedVariable, PromotionStep } from './promotion.ts';
 
 type Written = PromotedVariable & { readonly expireTime?: unknown };
@@ -7,6 +8,7 @@ type PromotedUpdate<Variable extends Written> = {
   readonly name: string;
   readonly comment: string;
   readonly secret?: true;
+  readonly noGuess?: true;
   readonly expireTime?: NonNullable<Variable['expireTime']>;
 } & ({ readonly template: string } | { readonly value: string; readonly type: Variable['type'] });
 
@@ -25,6 +27,7 @@ export async function promotionWrite<Variable extends Written>(
         comment,
         ...(template ? { template: definition } : { value: definition, type }),
         ...((template ?? variable).secret && { secret: true }),
+        ...publicChoiceOf({ name, secret: (template ?? variable).secret }),
         ...(expireTime ? { expireTime } : {}),
       };
     });

@@ -3,6 +3,7 @@ import {
   type DefinedVariable,
   ownVariablesOf,
   type PlannedOperation,
+  publicChoiceOf,
   type Update,
   updateOf,
 } from './definition.ts';
@@ -37,10 +38,13 @@ export function planVariableRollback(
 /** An update keeps the properties that it omits. */
 function restoringUpdate(earlier: PastVariable, now: DefinedVariable | undefined): Update {
   const isMarked = (now?.template ?? now)?.secret === true || (earlier.secret && earlier.valueHash === '');
+  // The member knows the marks of removed secrets.
+  const { noGuess: _noGuess, ...update } = updateOf(earlier);
   return {
     ...(now?.expireTime && { expireTime: null }),
     ...(now?.type && !earlier.type && !earlier.template && { removesType: true }),
-    ...updateOf(earlier),
+    ...update,
+    ...publicChoiceOf(earlier),
     ...(isMarked && { secret: true }),
   };
 }

@@ -54,6 +54,7 @@ export {
   compressedCopyLevel,
   correctionsLevel,
   featureLevelMax,
+  guessesLevel,
   keptValueLevel,
   ciphersLevel,
   linksLevel,
@@ -78,7 +79,7 @@ export {
   validateVariableName,
 } from './validation/name-rules.ts';
 export { UnsupportedVersion } from './commands/unsupported-version.ts';
-export type { Condition, Operation, ValueFacts, VariableInput } from './commands/operation.ts';
+export type { Condition, Operation, SecretGuess, ValueFacts, VariableInput } from './commands/operation.ts';
 export { type StatePosition, positionOf, refusalOfRevision } from './reads/state-position.ts';
 export type { CurrentEnvironment, CurrentVariable, Refusal, RefusalCode } from './results/command-refusal.ts';
 export { refusalCodes } from './results/refusal-codec.ts';
@@ -163,3 +164,4 @@ export { movesAmong } from './changes/moves.ts';
 export type { LinkGrant } from './links/link-properties.ts';
 export { refusalOfPersonEdit } from './access/person-rules.ts';
 export { allowsRequests } from './protections/protection-rules.ts';
+export { hasOwnMark, withGuessedMark } from './writes/variable-rules.ts';

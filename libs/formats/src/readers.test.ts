@@ -62,7 +62,7 @@ test.each<[string, string, string | Uint8Array, ImportFormat | null]>([
   ['add --format jsonl', 'standard input', '{"name":"a","variables":{"A":"x9kd"}}\n{"name":"b","variables":{}}', null],
   ['line 1: A\\u{1b} is null', 'a.json', '{"A\\u001b": null}', null],
   [
-    "encrypted by SOPS. Run 'sops -d FILE | env-cli import - ENVIRONMENT --detect-secrets --format dotenv'",
+    "encrypted by SOPS. Run 'sops -d FILE | env-cli import - ENVIRONMENT --format dotenv'",
     'a.env',
     `A=${ciphertext}\nsops_mac=${ciphertext}`,
     null,
@@ -70,7 +70,7 @@ test.each<[string, string, string | Uint8Array, ImportFormat | null]>([
   ['encrypted by SOPS', 'a.json', `{"A": "${ciphertext}", "sops": {"mac": "${ciphertext}"}}`, null],
   ['encrypted by SOPS', 'a.yaml', `A: ${ciphertext}\nsops:\n  age: []\n  mac: ${ciphertext}`, null],
   [
-    "encrypted by age. Run 'age -d -i KEY FILE | env-cli import - ENVIRONMENT --detect-secrets --format yaml'",
+    "encrypted by age. Run 'age -d -i KEY FILE | env-cli import - ENVIRONMENT --format yaml'",
     'a.yaml.age',
     'age-encryption.org/v1\n-> X25519 x9kd',
     null,

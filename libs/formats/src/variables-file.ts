@@ -74,9 +74,7 @@ export function importFormatOf(path: string): ImportFormat | 'jsonl' | null {
 /** Parses all variables of a file. An error names the line. */
 export async function parseVariables(from: string, bytes: Uint8Array, options: FileOptions): Promise<FileVariables> {
   const named = options.format ?? importFormatOf(from.replace(/\.(?:age|gpg|asc|enc|sops|gz|zst|xz|bz2)$/i, ''));
-  // Each line of JSON Lines marks its own secrets.
-  const importCommand = `env-cli import - ENVIRONMENT${named === 'jsonl' ? '' : ' --detect-secrets'}`;
-  const command = `${options.command ?? importCommand}${named === null ? '' : ` --format ${named}`}`;
+  const command = `${options.command ?? 'env-cli import - ENVIRONMENT'}${named === null ? '' : ` --format ${named}`}`;
   assertNotEncoded(from, bytes, command);
   const text = named === 'properties' && isLatin1(bytes) ? decodeLatin1(bytes) : decodeText(from, bytes);
   const format = named === null || named === 'jsonl' ? assumedFormat(text) : named;

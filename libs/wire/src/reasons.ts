@@ -84,6 +84,19 @@ export const clusterReasons = {
     meaning: 'A variable became a secret, or stopped being one, while the write was in progress.',
     next: 'Send the write again with a new sequence number.',
   },
+  SECRET_IN_PUBLIC_VARIABLE: {
+    code: 'FAILED_PRECONDITION',
+    remedy: 'never',
+    meaning: 'A variable with a prefix such as `NEXT_PUBLIC_` or `VITE_` would hold a credential, or a template with a secret.',
+    next: 'Use another name, or declare whether the variable is a secret.',
+  },
+  RESTORE_UNMARKS_SECRET: {
+    code: 'FAILED_PRECONDITION',
+    remedy: 'never',
+    meaning:
+      'A variable has become a secret since the restored revision. Its earlier value was stored unencrypted, or it has been removed.',
+    next: 'Roll back single variables, which keeps their marks.',
+  },
   KEPT_VALUE_CHANGED: {
     code: 'ABORTED',
     remedy: 'as-new-write',

@@ -1,6 +1,7 @@
 import type { EnvCliError, Reason, StatusName } from '@env-cli/client';
 import { isLoopbackHost, shellWord } from '@env-cli/support';
 
+import { proposedCommand } from '../output/proposed-commands.ts';
 import { formatAge, oneLine } from '../output/text.ts';
 import { CliError, exitCodes, ProtectedError } from './cli-error.ts';
 import { linkAdvice } from './link-advice.ts';
@@ -101,6 +102,19 @@ const messageFormatters: Partial<Record<Reason, MessageFormatter>> = {
   // Only verbs without --request get here.
   PROTECTED: (error, attempt) =>
     `${environmentOf(error, attempt)} is protected, and changes only by an approved request. Submit the values in its home region with 'env-cli set' or 'env-cli import', and --request.`,
+  SECRET_IN_PUBLIC_VARIABLE: (error, attempt) =>
+    `${variableOf(error)} of ${environmentOf(error, attempt)} would hold a secret, but build tools put a variable with such a name into the code that browsers get. Nothing was written. Use another name. If you mean it, declare the variable: with --secret or --no-secret in 'env-cli set', with --secret-names or --plain-names in 'env-cli import', or with 'secret' in a manifest.`,
+  RESTORE_UNMARKS_SECRET: (error, attempt) => {
+    const { revision = 'REVISION' } = error.details.metadata;
+    const command = proposedCommand(
+      attempt.namespace ?? 'default',
+      'rollback',
+      environmentOf(error, attempt),
+      revision,
+      variableOf(error),
+    );
+    return `${variableOf(error)} has become a secret since revision ${revision}, and a whole rollback cannot keep its mark. Nothing was written. Name the variables that should return, as in ${command}.`;
+  },
   NOT_PROTECTED: (error, attempt) =>
     `${environmentOf(error, attempt)} has no protection, so a request would have no approvers. Omit --request, or add --at.`,
   ENVIRONMENT_NOT_FOUND: (error, attempt) => {
@@ -161,6 +175,10 @@ const messageFormatters: Partial<Record<Reason, MessageFormatter>> = {
     return `${sentences(error.message)} Check the state before you try again${checkCommand === null ? '' : `: '${checkCommand}'`}.`;
   },
 };
+
+function variableOf({ details }: EnvCliError): string {
+  return details.metadata['variable'] ?? 'NAME';
+}
 
 /** The cluster names a field of the request. The message names the argument of the command line instead. */
 function fieldMessage(error: EnvCliError, attempt: Attempt): string {

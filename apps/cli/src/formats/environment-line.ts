@@ -131,7 +131,6 @@ function updatesOf(variables: Fields | readonly unknown[]): Updates {
   return Object.fromEntries(updates);
 }
 
-/** A variable without marks becomes a string, for which the request is shorter. */
 function updateOf(name: string, given: unknown): VariableUpdate | string {
   if (!isObject(given)) return valueOf(name, given);
   checkFields(given, variableFields, `${name}: `);
@@ -146,11 +145,11 @@ function updateOf(name: string, given: unknown): VariableUpdate | string {
   const end = typeof expireTime === 'string' ? parseTime(expireTime, { localOffsetMs }) : null;
   const expireMs = end !== null && 'ms' in end ? end.ms : 0;
   if (expireTime !== undefined && expireMs <= 0) throw problem(`${name}: expireTime must be a time such as 2027-03-01T00:00:00Z`);
-  if (!secret && type === null && comment === '' && expireTime === undefined) return value;
+  if (!('secret' in given) && type === null && comment === '' && expireTime === undefined) return value;
   return {
     value,
     // An import does not remove secret marks, and the cluster encrypts values unless `secret` is false.
-    ...(secret ? { secret } : {}),
+    ...(secret ? { secret } : 'secret' in given && { noGuess: true }),
     ...(type === null ? {} : { type: type as VariableType }),
     ...(comment === '' ? {} : { comment }),
     ...(expireTime === undefined ? {} : { expireTime: new Date(expireMs) }),

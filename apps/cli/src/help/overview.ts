@@ -19,7 +19,7 @@ Change (--dry-run shows the changes, and writes nothing):
   set shop/prod PORT=8080       Set variables; --secret NAME asks for a secret
   unset shop/prod PORT          Remove variables
   edit shop/prod                Change an environment in your editor
-  import .env shop/prod --detect-secrets   Set the variables of a file
+  import .env shop/prod         Set the variables of a file
   rollback shop/prod 12         Return to an earlier revision
 
 Run:

@@ -25,7 +25,7 @@ export interface DeclaredVariable {
     | { readonly value: string; readonly secret?: boolean }
     | { readonly sealed: string }
     | { readonly template: string; readonly secret?: boolean }
-    | { readonly generate: GenerateOptions }
+    | { readonly generate: GenerateOptions; readonly secret?: true }
     | null;
   /** Milliseconds since 1970, or 0 for never. If absent, the manifest leaves the expiry to the cluster. */
   readonly expireMs?: number;

@@ -21,7 +21,7 @@ const methods = (): string => member.calls.map(({ method }) => method.split('.')
 test.each([
   ['set app A=1', 'Preview Write'],
   ['unset app A', 'Preview Write'],
-  ['mark app A --secret', 'Preview Write'],
+  ['mark app A --secret', 'Preview Write History'],
   ['rollback app 3', 'History Preview Write Get'],
 ])('%s makes only the calls %s', async (line, calls) => {
   expect([(await cli(line)).exitCode, methods()]).toEqual([0, calls]);

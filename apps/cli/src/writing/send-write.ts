@@ -5,6 +5,7 @@ import { confirmChange, type ConfirmFlags } from '../arguments/confirm.ts';
 import type { Invocation } from '../invocation.ts';
 import { printMessage } from '../output/io.ts';
 import { notesOfFailedCheck, printWarnings } from '../output/warnings.ts';
+import { formatMarked } from './marked-secrets.ts';
 import { formatKeptRotated } from './rotated-values.ts';
 import { omitWarnedReturns } from './return-notes.ts';
 import { assertNoLosses, type EmptyFlags } from './empty-values.ts';
@@ -77,6 +78,7 @@ export async function sendWrite(
       // The refusal of the write would propose a request that is refused too.
       throw failure?.reason === 'PROTECTION_INCOMPLETE' && !error.outcomeUnknown ? failure : error;
     }));
+  for (const line of formatMarked(invocation, response.marked)) await printMessage(invocation.io, line);
   if (failure) await printWarnings(invocation.io, notesOfFailedCheck('what else this write causes', failure));
   if (warnings !== null) omitWarnedReturns(response.returns, warnings);
   return { response, warnings, rotated: [] };

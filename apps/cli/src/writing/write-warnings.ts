@@ -52,6 +52,6 @@ export async function printPreviewWarnings(
 function isDeclaredPlain(operations: readonly Operation[], environment: string, name: string): boolean {
   return operations.some((each) => {
     const update = each.environment === environment && 'variables' in each ? each.variables?.[name] : undefined;
-    return typeof update === 'object' && update.secret === false;
+    return typeof update === 'object' && (update.secret === false || ('noGuess' in update && update.noGuess));
   });
 }

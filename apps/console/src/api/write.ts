@@ -49,6 +49,9 @@ export const submitted = new Store<ChangeRequestsSubmitResponse | null>(null);
 /** Whether the last write was an emergency. It stays until the next write, because a write can lead to another screen. */
 export const raisedAlarm = new Store(false);
 
+/** The variables that the member has marked as secrets in the last write. */
+export const guessedSecrets = new Store<WriteResponse['marked']>([]);
+
 /** Earlier members refuse fields that they do not know, so the request has only those that it needs. */
 export function requestOf({ home, freezes, isEmergency, ...content }: Omit<Write, 'isRequest'>): WriteRequest {
   return create(WriteRequestSchema, {
@@ -67,6 +70,7 @@ const retryPauseMs = 500;
 export async function write({ isRequest, ...content }: Write): Promise<WriteResponse | null> {
   submitted.set(null);
   raisedAlarm.set(false);
+  guessedSecrets.set([]);
   try {
     if (isRequest) {
       submitted.set(await submit(content));
@@ -74,6 +78,7 @@ export async function write({ isRequest, ...content }: Write): Promise<WriteResp
     }
     const response = await apply(content);
     raisedAlarm.set(content.isEmergency === true);
+    guessedSecrets.set(response.marked);
     return response;
   } catch (error) {
     // A refusal can have a cause that is newer than the preview on screen.

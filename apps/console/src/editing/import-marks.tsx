@@ -1,4 +1,4 @@
-import { proposesSecret } from '@env-cli/editing';
+import { isPublicName, proposesSecret } from '@env-cli/editing';
 import { type FileVariables, placeholderOf } from '@env-cli/formats';
 import { Undo2, X } from 'lucide-react';
 import { Fragment, type ReactNode, useState } from 'react';
@@ -19,7 +19,9 @@ export function proposedMarks(files: readonly FileVariables[]): Map<string, bool
         name,
         marks.get(name) === true ||
           secretNames?.has(name) === true ||
-          proposesSecret(name, value, (other) => (Object.hasOwn(values, other) ? values[other] : undefined)),
+          // The member refuses a credential under a public name until the user marks it.
+          (!isPublicName(name) &&
+            proposesSecret(name, value, (other) => (Object.hasOwn(values, other) ? values[other] : undefined))),
       );
   return marks;
 }

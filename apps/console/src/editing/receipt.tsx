@@ -4,7 +4,7 @@ import { type ReactNode, useEffect } from 'react';
 import { useLocation } from 'wouter';
 
 import { useEnvironments } from '../api/environments.ts';
-import { raisedAlarm, submitted } from '../api/write.ts';
+import { guessedSecrets, raisedAlarm, submitted } from '../api/write.ts';
 import { useStore } from '../base/store.ts';
 import { counted } from '../base/wording.ts';
 import { Button } from '../controls/button.tsx';
@@ -23,6 +23,7 @@ export function Receipt(): ReactNode {
   const [route] = useLocation();
   const submission = useStore(submitted);
   const hasAlarm = useStore(raisedAlarm);
+  const guessed = useStore(guessedSecrets);
   useEffect(() => closeReceipt(), [route]);
   if (submission !== null) return <Submission request={submission.request} />;
   if (names.length === 0 && !hasAlarm) return null;
@@ -37,6 +38,9 @@ export function Receipt(): ReactNode {
       </div>
       {hasAlarm && (
         <Callout tone="warn">This emergency write has raised an alarm, which stays until an operator clears it.</Callout>
+      )}
+      {guessed.length > 0 && (
+        <Callout tone="neutral">Marked as secret: {[...new Set(guessed.map(({ name }) => name))].join(', ')}.</Callout>
       )}
       <RunAfterImport key={names.join()} saved={names} />
       {dependents && (

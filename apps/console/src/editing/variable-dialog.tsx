@@ -1,4 +1,4 @@
-import { type Edit, hasContent, isSecretAfter, keyOf, merged, startOf } from '@env-cli/editing';
+import { type Edit, hasContent, isPublicName, isSecretAfter, keyOf, merged, startOf } from '@env-cli/editing';
 import { losesValue, variablePattern } from '@env-cli/formats';
 import { decodeUtf8, encodeUtf8, isUtf8 } from '@env-cli/support';
 import { VariableType } from '@env-cli/wire/messages';
@@ -93,6 +93,8 @@ export function VariableDialog({
     if (!variablePattern.test(variable)) throw new FieldError('Name', nameRule);
     if (encodeUtf8(value).length > valueBytesMax) throw new FieldError('value', tooLarge);
     if (isLoss && fields('loss') === '') throw new FieldError('value', lossWarning);
+    if (isGenerated && isPublicName(variable) && !stored?.secret)
+      throw new Error(`A generated value is a secret, but build tools put ${variable} into the code that browsers get.`);
     if (targets.length === 0) throw new Error('Choose at least one environment.');
     if (taken)
       throw new FieldError('Name', `${taken.environment} already has ${variable}. Edit that variable, or choose another name.`);

@@ -35,7 +35,7 @@ export function FolderList({
           icon={FileUp}
           title="Drop a .env file"
           detail="Drop it anywhere on this page. Each file becomes an environment, after your review."
-          command={commandOf('import', '.env', `${prefix || 'app/'}dev`, '--create', '--detect-secrets')}
+          command={commandOf('import', '.env', `${prefix || 'app/'}dev`, '--create')}
         >
           <ImportButton place={prefix} look="filled">
             Import files

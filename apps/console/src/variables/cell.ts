@@ -1,4 +1,4 @@
-import { keyOf, looksLikeSecret, type PendingChange, type PendingChanges, type SeenVariable, startOf } from '@env-cli/editing';
+import { keyOf, type PendingChange, type PendingChanges, proposesSecret, type SeenVariable, startOf } from '@env-cli/editing';
 import type { Finding, TemporaryValue } from '@env-cli/wire/messages';
 
 import type { Shown } from '../api/environments.ts';
@@ -84,7 +84,7 @@ export function columnTitle({ name }: Shown, row: readonly Cell[]): string {
 /** A missing variable gets the type of its row. It is plain if the whole row is, unless its value looks like a secret. */
 export function stageValue({ environment, name, variable }: Cell, row: readonly Cell[], value: string): void {
   const others = row.flatMap((each) => each.variable ?? []);
-  const isPlain = others.length > 0 && others.every(({ secret }) => !secret) && !looksLikeSecret(name, value);
+  const isPlain = others.length > 0 && others.every(({ secret }) => !secret) && !proposesSecret(name, value);
   const edit = variable ? { value } : { value, type: others[0]?.type ?? 0, secret: !isPlain };
   stage([{ ...startOf(environment, name), edit }]);
 }

@@ -97,7 +97,7 @@ export function VariablesView({
         icon={FilePlus}
         title="No variables yet"
         detail="Drop a .env file on this page, or paste its lines."
-        command={commandOf('import', '.env', first.name, '--detect-secrets')}
+        command={commandOf('import', '.env', first.name)}
       >
         <ImportButton place={first.name}>Import a .env file</ImportButton>
       </Empty>

@@ -17,7 +17,7 @@ export function operationsOf(environment: string, plan: DeclarationWrite, before
   return operations;
 }
 
-function updateOf({ expireMs, ...value }: WrittenValue): Updates[string] {
+function updateOf({ expireMs, isDeclared: _isDeclared, ...value }: WrittenValue): Updates[string] {
   const expiry = expireMs === undefined ? {} : { expireTime: expireMs === 0 ? null : new Date(expireMs) };
   if ('generate' in value) return { ...generateSecret(value.generate), ...expiry };
   return 'template' in value ? { ...value, secret: false, ...expiry } : { ...value, ...expiry };

@@ -18,7 +18,7 @@ export async function declaredValuesOf(kube: Kube, { metadata, spec }: Environme
   const sources = new Map<string, Secret | null>();
   const values = new Map<string, DeclaredValue | null>();
   for (const { name, value, secret, valueFrom, template, generate, expires } of spec.variables ?? []) {
-    const expiry = expiryOf(name, expires);
+    const properties = { ...expiryOf(name, expires), ...(secret !== undefined && { isDeclared: true as const }) };
     if (valueFrom !== undefined) {
       const { name: source, key } = valueFrom.secretKeyRef;
       if (!sources.has(source)) sources.set(source, await kube.get(secrets, { namespace: metadata.namespace, name: source }));
@@ -28,15 +28,15 @@ export async function declaredValuesOf(kube: Kube, { metadata, spec }: Environme
       const bytes = Buffer.from(encoded, 'base64');
       if (!isUtf8(bytes))
         throw new Obstacle(fails('SourceNotText', `${where}, which is not UTF-8. Convert it, or store it as base64.`));
-      values.set(name, { value: bytes.toString(), secret: true, ...expiry });
+      values.set(name, { value: bytes.toString(), secret: true, ...properties });
     } else if (generate !== undefined) {
-      values.set(name, { generate, ...expiry });
+      values.set(name, { generate, ...properties });
     } else if (template !== undefined) {
       if ([sealedPrefix, sopsPrefix].some((prefix) => template.startsWith(prefix)))
         throw new Obstacle(
           fails('Refused', `${name} has an encrypted template. Put the secret into a variable, and refer to it.`),
         );
-      values.set(name, { template, ...expiry });
+      values.set(name, { template, ...properties });
     } else if (value === undefined) {
       values.set(name, null);
     } else if (value.startsWith(sopsPrefix)) {
@@ -46,7 +46,7 @@ export async function declaredValuesOf(kube: Kube, { metadata, spec }: Environme
       // The ciphertext would otherwise replace the secret, and workloads would restart with it.
       if (isSealed && secret === false)
         throw new Obstacle(fails('Refused', `${name} has a sealed value, which is always a secret. Remove 'secret: false'.`));
-      values.set(name, isSealed ? { sealed: value, ...expiry } : { value, secret: false, ...expiry });
+      values.set(name, isSealed ? { sealed: value, ...properties } : { value, secret: false, ...properties });
     }
   }
   return values;

@@ -605,6 +605,7 @@ const variableUpdateShape: Shape = {
   properties: {
     value: 'string',
     'secret?': 'boolean',
+    'noGuess?': 'boolean',
     'type?': variableTypeShape,
     'removesType?': { values: [true] },
     'comment?': 'string',
@@ -641,6 +642,7 @@ const templateUpdateShape: Shape = {
     'secret?': 'boolean',
     'comment?': 'string',
     'expireTime?': { either: ['null', 'date'] },
+    'noGuess?': 'boolean',
   },
 };
 const linkGrantShape: Shape = { properties: { scope: 'string', 'variables?': { items: 'string' } } };

@@ -253,6 +253,7 @@ function update(name: string, given: Exclude<Updates[string], string>): void {
   if (keepValue === true && fromRevision === undefined) writer.uint(7, 1);
   if (isTemplateUpdate(given)) writer.presentString(8, given.template);
   if (fromRevision !== undefined) writer.presentUint(10, naturalNumber(fromRevision, `the fromRevision of ${name}`));
+  if ('noGuess' in given && given.noGuess) writer.uint(11, 1);
   if (given.expireTime === undefined) return;
   // A timestamp has the fields of a duration since 1970.
   const start = writer.begin(9);

@@ -107,6 +107,8 @@ export interface WriteAnswer {
   readonly changed: boolean;
   /** Whether an earlier attempt executed the write and its response was lost. */
   readonly replayed: boolean;
+  /** The variables that the member has marked as secrets without a declaration, if there are any. Absent if the write is `replayed`. */
+  readonly marked?: readonly { readonly environment: string; readonly name: string }[];
   /** The awaited mirrors that had not delivered the write at the end of the wait, sorted by name. */
   readonly mirrorsBehind: readonly string[];
   /**

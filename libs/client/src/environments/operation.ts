@@ -2,13 +2,18 @@ import type { LinkGrant } from './environment-links.ts';
 import type { VariableType } from './environment.ts';
 
 /**
- * A new value for a variable. Omitted properties keep their current value. A new variable is not secret and has no type and no
- * comment.
+ * A new value for a variable. Omitted properties keep their current value. A new variable has no type and no comment.
  */
 export interface VariableUpdate {
   /** At most 256 KiB in UTF-8. The empty string is a valid value. */
   readonly value: string;
+  /**
+   * If omitted, a secret stays one. The member marks a new variable that may be a secret, and an existing one that gets a credential.
+   * False stores the value unencrypted.
+   */
   readonly secret?: boolean;
+  /** Without `secret`: the variable keeps its mark, and a new one is not a secret. The value is still stored encrypted. */
+  readonly noGuess?: boolean;
   readonly type?: VariableType;
   /** @internal */
   readonly removesType?: true;
@@ -22,7 +27,7 @@ export interface VariableUpdate {
  * A value with references. Needs the right `reveal` and feature level 4. Other writes can overtake the first write of a client with a
  * template, an expiry or `keepValue`, so await writes that depend on each other.
  */
-export interface TemplateUpdate extends Pick<VariableUpdate, 'secret' | 'comment' | 'expireTime'> {
+export interface TemplateUpdate extends Pick<VariableUpdate, 'secret' | 'noGuess' | 'comment' | 'expireTime'> {
   /** Can contain `${NAME}` and `${ENVIRONMENT:NAME}`. `${NAME|url}` percent-encodes the value, and `$${` is a literal `${`. */
   readonly template: string;
   readonly value?: never;
@@ -36,7 +41,7 @@ export type Updates = Readonly<Record<string, string | VariableUpdate | SealedUp
  * Changes the properties of a variable that exists, and keeps its value. `secret: false` and `type` need the right `reveal`. The cluster
  * needs feature level 4.
  */
-export interface KeptUpdate extends Omit<VariableUpdate, 'value'> {
+export interface KeptUpdate extends Omit<VariableUpdate, 'value' | 'noGuess'> {
   readonly keepValue: true;
   readonly value?: never;
   /**

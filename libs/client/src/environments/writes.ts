@@ -25,7 +25,7 @@ import { stuckMirrorOf } from '../mirrors/mirror.ts';
 import { changeOf } from './change.ts';
 import type { WriteAnswer, WriteOneOptions } from './environment-calls.ts';
 import { dependentsOf } from './environment-links.ts';
-import { type Condition, isTemplateUpdate, type Operation } from './operation.ts';
+import { type Condition, isTemplateUpdate, type Operation, type Updates } from './operation.ts';
 import { countFrozen, resolvedWaitMsDefault, untilResolved } from './uses.ts';
 
 /** Default of the cluster for the time that a write waits for mirrors, in milliseconds. */
@@ -59,7 +59,17 @@ export class Writes {
     return this.write({ operations: [operation], conditions }, options);
   }
 
-  async write(request: Write, options: WriteOptions): Promise<WriteAnswer> {
+  write(request: Write, options: WriteOptions): Promise<WriteAnswer> {
+    const answer = this.#write(request, options);
+    if (!request.operations.some((operation) => someUpdate(operation, (update) => 'noGuess' in update))) return answer;
+    return answer.catch((error: unknown) => {
+      // A member of 0.8.0 refuses the field, and never guesses.
+      if (!(error instanceof EnvCliError) || error.reason !== 'UNKNOWN_FIELD') throw error;
+      return this.#write({ ...request, operations: request.operations.map(withoutNoGuess) }, options);
+    });
+  }
+
+  async #write(request: Write, options: WriteOptions): Promise<WriteAnswer> {
     if (options.returns !== undefined)
       return await notedWrite(this.#readers, request.operations, options, {
         timeoutMs: options.timeoutMs ?? this.#calls.defaults.timeoutMs,
@@ -90,6 +100,7 @@ export class Writes {
       replayed,
       mirrorsBehind,
       mirrorsStuck,
+      ...(response.marked.length > 0 && { marked: response.marked.map(({ environment, name }) => ({ environment, name })) }),
       ...(response.heldVariables.length > 0 && {
         heldVariables: response.heldVariables.map(({ mirror, environment, name, reason }) => ({
           mirror,
@@ -210,16 +221,28 @@ function needsLevel4({ operations }: Write, { temporaryMs }: WriteOptions): bool
 }
 
 function hasIgnorableField(operation: Operation): boolean {
+  return someUpdate(
+    operation,
+    (update) => isTemplateUpdate(update) || Boolean(update.expireTime) || ('keepValue' in update && update.keepValue),
+  );
+}
+
+function someUpdate(operation: Operation, test: (update: Exclude<Updates[string], string>) => boolean): boolean {
   if (!('variables' in operation)) return false;
   for (const name in operation.variables) {
     const update = operation.variables[name];
-    if (
-      typeof update === 'object' &&
-      (isTemplateUpdate(update) || update.expireTime || ('keepValue' in update && update.keepValue))
-    )
-      return true;
+    if (typeof update === 'object' && test(update)) return true;
   }
   return false;
+}
+
+function withoutNoGuess(operation: Operation): Operation {
+  if (!('variables' in operation)) return operation;
+  const entries = Object.entries(operation.variables).map(
+    ([name, update]) =>
+      [name, typeof update === 'object' && 'noGuess' in update ? { ...update, noGuess: false } : update] as const,
+  );
+  return { ...operation, variables: Object.fromEntries(entries) };
 }
 
 function hasRevision({ operations, conditions }: Write): boolean {

@@ -65,6 +65,7 @@ function readWrite(reader: ResponseReader): WriteResponse {
     mirrorsBehind: [],
     mirrorsStuck: [],
     heldVariables: [],
+    marked: [],
   };
   while (reader.hasField(end)) {
     const field = reader.field();

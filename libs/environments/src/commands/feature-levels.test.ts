@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import type { AccessEdit } from '@env-cli/access';
-import { readLevelHold } from '@env-cli/keyspace';
+import { readLevelHold, type Revision } from '@env-cli/keyspace';
 import type { MirrorDefinition } from '@env-cli/mirroring';
 
 import { bodyKinds } from './body-codec.ts';
@@ -8,7 +8,8 @@ import { decodeCommand, encodeCommand } from './command-codec.ts';
 import type { CommandBody } from './command.ts';
 import { commandLevel, featureLevelMax } from './feature-levels.ts';
 import { positionOf } from '../reads/state-position.ts';
-import { commandOf } from '../testing/commands.ts';
+import type { VariableInput } from './operation.ts';
+import { commandOf, input, setOf, writeOf } from '../testing/commands.ts';
 import { TestMember } from '../testing/test-member.ts';
 
 /** The kinds of the build of commit fff30fe, except `write`, whose level depends on its content. */
@@ -38,7 +39,7 @@ describe('the feature level of a command', () => {
           changes: [],
           policies: [],
           put: [],
-          write: {},
+          write: { conditions: [], operations: [] },
           event: { kind: '' },
           change: { kind: '' },
         } as unknown as CommandBody),
@@ -46,6 +47,16 @@ describe('the feature level of a command', () => {
     expect(levels.slice(0, kindsOfLevel1)).toEqual(Array.from({ length: kindsOfLevel1 }, () => 1));
     for (const level of levels.slice(kindsOfLevel1)) expect(level).toBeGreaterThan(1);
     expect([Math.max(...levels), featureLevelMax]).toEqual([5, 9]);
+  });
+
+  test.each<[string, Partial<VariableInput>]>([
+    ['a guess', { guess: 'proposed' }],
+    ['a removed mark with an encrypted value', { secret: false, facts: { types: 0, unchangedSince: 1 as Revision, isKept: true } }],
+  ])('%s needs feature level 9, also with options and in a request', (_what, parts) => {
+    const write = writeOf([setOf('a', input('A', 'x', { hash: new Uint8Array(16), ...parts }))]);
+    const withOptions = { ...write, options: { isAtomic: true, freezes: false, checks: [] } };
+    const request = { kind: 'submit-request', write } as CommandBody;
+    expect([write, withOptions, request].map(commandLevel)).toEqual([9, 9, 9]);
   });
 
   test('the binding of a mirror needs feature level 9', () => {

@@ -106,6 +106,9 @@ export const protectedMirrorLevel = 6;
 /** From this level on, a protection can list persons for emergencies and pipelines, and the home records its changes. */
 export const protectionListsLevel = 6;
 
+/** From this level on, members mark values that may be secrets, a restore keeps marks, and a value stays encrypted if its mark is removed. */
+export const guessesLevel = 9;
+
 /** From this level on, a leader raises alarms about its place for backups. */
 const backupAlarmsLevel = 9;
 
@@ -117,6 +120,7 @@ export function commandLevel(body: CommandBody): number {
   if (body.kind === 'write') return levelOfWrite(body);
   if (body.kind === 'create-mirror' || body.kind === 'update-mirror') return levelOfMirror(body.definition);
   if ((body.kind === 'reseal' && body.row !== undefined) || (body.kind === 'mark-resealed' && body.round)) return returnsLevel;
+  if (body.kind === 'submit-request' && levelOfWrite(body.write) === guessesLevel) return guessesLevel;
   if (body.kind === 'submit-request' && body.write.options?.isPermanent) return returnsLevel;
   if ('credential' in body || (body.kind === 'run-request' && body.isEnded)) return trackedRequestsLevel;
   if (body.kind === 'change-custody' && body.change.kind === 'bind') return bindingLevel;
@@ -181,11 +185,13 @@ function isOfLevel6({ key, value }: MirrorOption): boolean {
 }
 
 function levelOfWrite({ conditions, operations, options }: WriteBody): number {
-  if (options?.isPermanent) return returnsLevel;
-  if (options !== undefined) return options.cause === undefined && options.temporaryMs === undefined ? linksLevel : requestsLevel;
   let level = conditions.some(comparesText) ? undeclaredLevel : 1;
+  if (options?.isPermanent) level = returnsLevel;
+  else if (options !== undefined)
+    level = options.cause === undefined && options.temporaryMs === undefined ? linksLevel : requestsLevel;
   for (const operation of operations) {
-    if (operation.kind === 'set-parents' || operation.kind === 'link-grants' || 'isDefinition' in operation) return linksLevel;
+    if (operation.kind === 'set-parents' || operation.kind === 'link-grants' || 'isDefinition' in operation)
+      level = Math.max(level, linksLevel);
     if (!('variables' in operation) || operation.kind === 'unset') continue;
     for (const input of operation.variables) level = Math.max(level, levelOfInput(input));
   }
@@ -193,7 +199,8 @@ function levelOfWrite({ conditions, operations, options }: WriteBody): number {
 }
 
 /** The feature level that a member needs to apply a variable of a write. */
-export function levelOfInput({ facts, references, expireMs }: VariableInput): number {
+export function levelOfInput({ secret, hash, facts, references, expireMs, guess }: VariableInput): number {
+  if (guess !== undefined || (facts?.isKept && secret === false && hash !== null)) return guessesLevel;
   if (references !== undefined || expireMs !== undefined) return linksLevel;
   if (facts === null) return 1;
   return facts.isKept ? keptValueLevel : undeclaredLevel;

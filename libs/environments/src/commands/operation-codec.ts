@@ -12,7 +12,7 @@ import {
 import { assert, type ByteReader, type ByteWriter, MalformedBytes, unreachable } from '@env-cli/support';
 
 import { readLinkGrant, writeLinkGrants } from '../links/link-properties.ts';
-import type { Operation, ValueFacts, VariableInput } from './operation.ts';
+import { type Operation, secretGuesses, type ValueFacts, type VariableInput } from './operation.ts';
 
 /** Kinds in the order of their codes, from 1. Append new kinds, with a new feature level. */
 export const operationKinds = [
@@ -132,6 +132,9 @@ const keptFlag = 0x80;
 /** In the first byte of the details. */
 const referencesFlag = 0x04;
 const expiryFlag = 0x08;
+/** Two bits: 0, or the code of a guess. Since feature level 9. */
+const guessShift = 4;
+const guessMask = 0x03 << guessShift;
 
 function writeVariables(writer: ByteWriter, variables: readonly VariableInput[]): void {
   writer.varint(variables.length);
@@ -141,10 +144,13 @@ function writeVariables(writer: ByteWriter, variables: readonly VariableInput[])
 /** Name, flags, [type], [hash], [comment], [facts: types u8, revision], [value], [details: flags, [references], [expiry]]. */
 export function writeVariableInput(
   writer: ByteWriter,
-  { name, value, secret, hash, type, comment, facts, references, expireMs }: VariableInput,
+  { name, value, secret, hash, type, comment, facts, references, expireMs, guess }: VariableInput,
 ): void {
   const mark = secret === null ? 0 : secret ? 2 : 1;
-  const details = (references === undefined ? 0 : referencesFlag) | (expireMs === undefined ? 0 : expiryFlag);
+  const details =
+    (references === undefined ? 0 : referencesFlag) |
+    (expireMs === undefined ? 0 : expiryFlag) |
+    (guess === undefined ? 0 : (secretGuesses.indexOf(guess) + 1) << guessShift);
   const flags =
     (value === null ? 0 : valueFlag) |
     (value?.kind === 'sealed' ? sealedFlag : 0) |
@@ -192,13 +198,14 @@ export function readVariableInput(reader: ByteReader): VariableInput {
 
 function withDetails(input: VariableInput, reader: ByteReader): VariableInput {
   const flags = reader.u8();
-  if ((flags & (referencesFlag | expiryFlag)) === 0) throw new MalformedBytes('a variable with empty details');
+  if ((flags & (referencesFlag | expiryFlag | guessMask)) === 0) throw new MalformedBytes('a variable with empty details');
   const mark = flags & secretMask;
   return {
     ...input,
     secret: mark === 0 ? null : mark === 2,
     ...((flags & referencesFlag) !== 0 && { references: readReferences(reader) }),
     ...((flags & expiryFlag) !== 0 && { expireMs: reader.varint() }),
+    ...((flags & guessMask) !== 0 && { guess: secretGuesses[((flags & guessMask) >> guessShift) - 1]! }),
   };
 }
 

@@ -3,8 +3,8 @@ import type { Label, Reference, Revision, VariableType, VariableValue } from '@e
 import type { LinkGrant } from '../links/link-properties.ts';
 
 /**
- * A variable in a write. Null means unchanged. For a new variable, null means not secret, no type and no comment; the value must
- * be given.
+ * A variable in a write. Null means unchanged. For a new variable, null means no type, no comment, and not secret without a
+ * `guess`; the value must be given.
  *
  * `hash` is the keyed hash of the value (16 bytes). It is required for every value that can belong to a secret.
  */
@@ -28,7 +28,22 @@ export interface VariableInput {
   readonly references?: readonly Reference[];
   /** When the value expires, in milliseconds since 1970, or 0 for never. If absent, an expiry stays until the value changes. Feature level 4. */
   readonly expireMs?: number;
+  /** Only with a value or a template, and if `secret` is null. Feature level 9. */
+  readonly guess?: SecretGuess;
 }
+
+/**
+ * The proposer's opinion of a value without a declared mark. Apply knows whether the variable is new, and decides.
+ *
+ * - `proposed`: a new variable becomes a secret.
+ * - `credential`: an existing variable becomes one too, if its value changes.
+ * - `public`: the name is one that browsers get, and the value is a credential or a template. The write is refused if the variable
+ *   would become a secret.
+ */
+export type SecretGuess = (typeof secretGuesses)[number];
+
+/** In the order of their codes, from 1. */
+export const secretGuesses = ['proposed', 'credential', 'public'] as const;
 
 /** Facts about a sealed value, from the proposer. Apply cannot decrypt the value. */
 export interface ValueFacts {

@@ -3,6 +3,7 @@ import type { EnvironmentDraft } from '@env-cli/keyspace';
 import type { Operation, VariableInput } from '../commands/operation.ts';
 import { rowsOfBytes, type WorkMeter } from '../limits/work-meter.ts';
 import type { Refusal } from '../results/command-refusal.ts';
+import { asSecret } from '../writes/variable-rules.ts';
 import { linkLimits } from './link-limits.ts';
 import { parentsOf } from './link-properties.ts';
 
@@ -56,8 +57,5 @@ function undeclaredNewInputs({ name, row }: EnvironmentDraft, operations: readon
 
 function mark(draft: EnvironmentDraft, { name, value, hash }: VariableInput): void {
   const variable = draft.variable(name)?.variable();
-  if (variable === undefined) return;
-  const { details } = variable;
-  const marked = details?.template ? { ...details, template: { ...details.template, secret: true } } : details;
-  draft.setVariable({ ...variable, value: value!, secret: true, hash, details: marked });
+  if (variable !== undefined) draft.setVariable(asSecret({ ...variable, value: value!, hash }));
 }

@@ -157,6 +157,10 @@ export type Refusal =
   | PersonRefusal
   /** A token that a revocation or a removal has shortened cannot change the access rules. */
   | { readonly code: 'token-shortened' }
+  /** A variable that browsers get would hold a secret, and the write does not declare it. */
+  | { readonly code: 'public-secret'; readonly environment: string; readonly variable: string }
+  /** A restore would make a secret readable, because the mark cannot stay. */
+  | { readonly code: 'restore-unmarks'; readonly environment: string; readonly variable: string; readonly revision: number }
   | { readonly code: 'last-admin' }
   | { readonly code: 'admin-blocked'; readonly subject: string }
   | { readonly code: 'too-many-grants'; readonly max: number }

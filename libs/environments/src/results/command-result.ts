@@ -12,10 +12,21 @@ import type { Refusal, RefusalCode } from './command-refusal.ts';
  * - `replayed`: the session has already executed the command. `outcome` is the stored result.
  */
 export type CommandResult =
-  | { readonly kind: 'applied'; readonly revision: Revision; readonly dependents?: DependentCounts }
+  | {
+      readonly kind: 'applied';
+      readonly revision: Revision;
+      readonly dependents?: DependentCounts;
+      readonly marked?: readonly MarkedVariable[];
+    }
   | { readonly kind: 'unchanged'; readonly revision: Revision }
   | { readonly kind: 'refused'; readonly refusal: Refusal }
   | { readonly kind: 'replayed'; readonly revision: Revision; readonly outcome: 'applied' | 'unchanged' | RefusalCode };
+
+/** A variable that has become a secret without a declaration. Sessions do not store it. */
+export interface MarkedVariable {
+  readonly environment: string;
+  readonly variable: string;
+}
 
 /** The effect of a write on environments that it does not name. Sessions do not store it. */
 export interface DependentCounts {

@@ -87,6 +87,8 @@ const fieldsByCode = {
   'login-refused': { obstacle: 'text' },
   'person-limit': { what: 'text', max: 'integer' },
   'token-shortened': {},
+  'public-secret': { environment: 'text', variable: 'text' },
+  'restore-unmarks': { environment: 'text', variable: 'text', revision: 'integer' },
 } as const satisfies { readonly [Code in RefusalCode]: FieldsOf<Code> };
 
 /** All codes of refusals, in the order of their numbers. */

@@ -16,8 +16,10 @@ import {
 } from '@env-cli/keyspace';
 import { equalBytes } from '@env-cli/support';
 
+import { isInherited } from '../links/definition.ts';
 import { isMarkedFrozen } from '../links/link-properties.ts';
 import { RedactedValues } from '../redactions/redacted-values.ts';
+import { hasOwnMark } from '../writes/variable-rules.ts';
 import { followsGap } from './history-gaps.ts';
 
 /** Whether a plain variable of an earlier revision, its origin or one of its parts became a secret afterwards. */
@@ -159,6 +161,18 @@ export class LaterSecrets {
   wasEverSecret(place: Place, variable: string): boolean {
     const present = this.#presentOf(place);
     return present !== null && this.#wasSecret(present, variable, this.#floor, this.#floor, 'recorded');
+  }
+
+  /** Whether the retained history shows that a change after the revision has removed the variable together with its own secret mark. */
+  wasRemovedSecret(place: Place, variable: string, revision: number = this.#floor): boolean {
+    const present = this.#presentOf(place);
+    if (present === null || !this.#wasSecret(present, variable, revision, revision, 'recorded')) return false;
+    const until = present.searched!.secretUntil.get(variable) ?? 0;
+    const change = until > revision ? changeAt(this.#tables, present.row, toRevision(until), this.#floor) : null;
+    if (change === null || change === 'compacted') return false;
+    for (const { name, before, after } of change.variableChanges())
+      if (name === variable) return before !== null && hasOwnMark(before) && (after === null || isInherited(after, place.name));
+    return false;
   }
 
   /** During a freeze, a new template or a fill stores values of sources whose age is unknown. */

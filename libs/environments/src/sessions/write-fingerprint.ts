@@ -125,6 +125,7 @@ function mixOperation(mix: Mix, operation: Operation): void {
   }
 }
 
+/** A guess depends on the state and on the version of the member, so it is not included. */
 function mixInput(mix: Mix, { name, value, secret, hash, type, comment, references, expireMs }: VariableInput): void {
   if (references !== undefined || expireMs !== undefined) mix.text(JSON.stringify([references, expireMs]));
   mix.text(name).number(secret === null ? 0 : secret ? 1 : 2);

@@ -13,6 +13,7 @@ import { refusalOfHome, unsteadyPlacementOf } from '../regions/region-rules.ts';
 import { asksForAnotherAttempt, type Refusal } from '../results/command-refusal.ts';
 import type { CommandResult } from '../results/command-result.ts';
 import { aboveRequestLimit, refusalAt, type Violation, violation } from '../validation/violation.ts';
+import { withGuessedMark } from '../writes/variable-rules.ts';
 import type { WriteApplier } from '../writes/write-applier.ts';
 import type { Write } from '../writes/write.ts';
 import type { WriteSettings } from '../writes/write-settings.ts';
@@ -87,14 +88,15 @@ export class TemporaryValues {
       const live = environments.get(namespace, environment)?.live ?? null;
       const before = byEnvironment.get(environment) ?? revertsOf(table, { namespace, environment });
       const [reverts, finder] = [new Map(before.map((each) => [each.variable, each])), live && new VariableFinder(live)];
-      for (const { name: variable, secret } of variables) {
+      for (const input of variables) {
+        const { name: variable } = input;
         const [earlier, present] = [reverts.get(variable), finder?.find(variable) ?? null];
         // A second temporary value keeps the definition from before the first one. It must not remove a secret mark from that.
         const kept = earlier && present ? withPresentMark(earlier, present) : { previous: definitionOf(present, environment) };
         if (kept === null)
           return refused(violation(`is not possible, because ${variable} has become a secret. Give it a permanent value first`));
         const { previous } = kept;
-        if (secret === true && previous !== null && !canBeSecret(previous))
+        if (withGuessedMark(input, present).secret === true && previous !== null && !canBeSecret(previous))
           return refused(violation(`cannot make ${variable} a secret for a while. Mark it as a secret first`));
         reverts.set(variable, { variable, endMs, dueMs: endMs, principal, previous });
       }

@@ -2,6 +2,7 @@ import type { Revision } from '@env-cli/keyspace';
 import { encodeUtf8 } from '@env-cli/support';
 
 import type { CommandBody } from '../commands/command.ts';
+import { secretGuesses } from '../commands/operation.ts';
 import { defaultLimits, type Limits } from '../limits/cluster-limits.ts';
 import { bootstrapOf, input, mirrorOf, secretInput } from './commands.ts';
 
@@ -378,4 +379,16 @@ export const sampleBodies: Readonly<Record<string, CommandBody>> = {
   'run-request': { kind: 'run-request', number: 300, denied: ['c:d'], checks: [{ id: fill(16, 1), result: 'passed' }] },
   redact: { kind: 'redact', environment: 'a', variable: 'KEY', revision: at(300) },
   revert: { kind: 'revert', environment: 'a', checks: [{ id: fill(16, 1), result: 'passed' }] },
+  'write with guesses': {
+    kind: 'write',
+    conditions: [],
+    operations: [
+      {
+        kind: 'set',
+        environment: 'a',
+        createIfAbsent: false,
+        variables: secretGuesses.map((guess) => secretInput(guess, 'x', { value: sealed, secret: null, guess })),
+      },
+    ],
+  },
 };

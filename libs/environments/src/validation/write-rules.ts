@@ -176,7 +176,9 @@ export function validateVariable(variable: VariableInput, limits: Limits): PartV
   if (secret === true && hash === null) return { part: 'hash', violation: violation('is required for the value of a secret') };
   if (hash === null && value.kind === 'sealed')
     return { part: 'value', violation: violation('must not be sealed without a hash') };
-  if (secret === false && hash !== null && variable.references === undefined)
+  if (variable.guess !== undefined && (secret !== null || hash === null))
+    return { part: 'hash', violation: violation('is required for a guess, which excludes a declared mark') };
+  if (secret === false && hash !== null && variable.references === undefined && !facts?.isKept)
     return { part: 'hash', violation: violation('is allowed only for secrets') };
   if (value.kind === 'sealed') {
     const { plainLengthBytes, bytes } = value;

@@ -1,24 +1,17 @@
-import {
-  type EnvironmentDraft,
-  environmentAt,
-  type EnvironmentReader,
-  type Revision,
-  type StateTransaction,
-  type VariableCursor,
-} from '@env-cli/keyspace';
+import { type EnvironmentDraft, type StateTransaction, type VariableCursor } from '@env-cli/keyspace';
 import { unreachable } from '@env-cli/support';
 
 import { isInherited } from '../links/definition.ts';
 import { hasLinks, linkGrantsOf, withLinkGrants, withParents } from '../links/link-properties.ts';
 import { currentEnvironment } from './conditions.ts';
 import { aboveLinkLimit, refusalAt, tooLarge, violation } from '../validation/violation.ts';
-import { entryLimits, type Limits } from '../limits/cluster-limits.ts';
+import type { Limits } from '../limits/cluster-limits.ts';
 import type { Operation, VariableInput } from '../commands/operation.ts';
-import { refusalOfRevision } from '../reads/state-position.ts';
-import { RedactedValues, refusalOfRedacted } from '../redactions/redacted-values.ts';
 import type { Refusal } from '../results/command-refusal.ts';
+import type { MarkedVariable } from '../results/command-result.ts';
 import { isDetailed, setDetailed } from './detailed-variable.ts';
-import { type InputProblem, problemOfInput, variableAfter } from './variable-rules.ts';
+import { restore } from './restore.ts';
+import { type InputProblem, problemOfInput, variableAfter, withGuessedMark } from './variable-rules.ts';
 import type { WorkMeter } from '../limits/work-meter.ts';
 
 export interface OperationContext {
@@ -26,6 +19,9 @@ export interface OperationContext {
   readonly limits: Limits;
   /** The cluster refuses secrets in plain text. */
   readonly seals: boolean;
+  readonly featureLevel: number;
+  /** Receives the variables that a guess has marked. */
+  readonly marked: MarkedVariable[];
   readonly operation: Operation;
   /** The position of the operation in the request. */
   readonly index: number;
@@ -139,8 +135,10 @@ function setVariables(
   let decodedBytes = 0;
   // In the order of the names, the draft needs no index and no map. The refusal is still for the first variable of the request.
   for (const index of orderOfNames(variables)) {
-    const input = variables[index]!;
-    const before = previousVariables === undefined ? draft.variable(input.name) : previousVariables[index]!;
+    const given = variables[index]!;
+    const before = previousVariables === undefined ? draft.variable(given.name) : previousVariables[index]!;
+    const input = withGuessedMark(given, before);
+    if (input !== given) context.marked.push({ environment: draft.name, variable: input.name });
     const hasDetails = isDetailed(input, before);
     if (hasDetails && before !== null) decodedBytes += before.end - before.start;
     const problem = hasDetails ? setDetailed(draft, input, before, context.seals) : problemOfInput(input, before, context.seals);
@@ -174,51 +172,9 @@ function refusalOfInput(
       return { code: found.code, environment, variable, source: before!.origin };
     case 'secret-not-sealed':
     case 'kept-value-changed':
+    case 'public-secret':
       return { code: found.code, environment, variable };
     default:
       return unreachable(found);
   }
-}
-
-function restore(
-  draft: EnvironmentDraft,
-  operation: Extract<Operation, { readonly kind: 'restore' }>,
-  { transaction, work, index }: OperationContext,
-): Refusal | null {
-  const { progress, tables } = transaction;
-  const refusal = refusalOfRevision(operation.revision, progress) ?? work.charge(entryLimits.restoreRows);
-  if (refusal !== null) return refusal;
-  const past = environmentAt(tables, draft.namespace, draft.name, draft.row, operation.revision, progress.floor);
-  if (past === null) {
-    return { code: 'not-found', field: `operations[${index}].revision`, environment: operation.environment };
-  }
-  const redacted = refusalOfRedactedIn(past, operation.revision, draft, transaction);
-  if (redacted !== null) return redacted;
-  if (!draft.exists) draft.create();
-  draft.clearVariables();
-  for (const cursor = past.variables(); cursor.next();) draft.setVariable(cursor.variable());
-  draft.clearLabels();
-  for (const label of past.labels()) draft.setLabel(label);
-  draft.describe(past.description);
-  draft.properties = draft.properties.rolledBackTo(past.properties);
-  return null;
-}
-
-/** The values of sources are resolved again, so only an own definition can bring a redacted value back. */
-function refusalOfRedactedIn(
-  past: EnvironmentReader,
-  revision: Revision,
-  draft: EnvironmentDraft,
-  { tables, progress }: StateTransaction,
-): Refusal | null {
-  const values = new RedactedValues(tables, (_, at) =>
-    environmentAt(tables, draft.namespace, draft.name, draft.row, at, progress.floor),
-  );
-  const redactionOf = values.at(draft, revision);
-  if (redactionOf === null) return null;
-  for (const cursor = past.variables(); cursor.next();) {
-    const redaction = isInherited(cursor, draft.name) ? null : redactionOf(cursor, { isDefinition: true });
-    if (redaction !== null) return refusalOfRedacted(draft, cursor.name, redaction);
-  }
-  return null;
 }

@@ -23,7 +23,7 @@ import type { Operation, ValueFacts, VariableInput } from '../commands/operation
 import type { Limits } from '../limits/cluster-limits.ts';
 import type { WriteSettings } from './write-settings.ts';
 
-/** The direct path declines commands of a higher level. Each new value in a command needs such a level. */
+/** The direct path declines commands of a higher level, except for a guess that marks nothing. Each new value in a command needs such a level. */
 export const directLevelMax = 3;
 
 /** Compiles only if each of `Present` is in `Known`. */
@@ -38,7 +38,10 @@ knows<
 knows<keyof SessionUse, 'session' | 'sequence' | 'firstIncomplete'>();
 knows<keyof WriteBody, 'kind' | 'conditions' | 'operations' | 'options'>();
 knows<keyof (Operation & { readonly kind: 'set' }), 'kind' | 'environment' | 'createIfAbsent' | 'isDefinition' | 'variables'>();
-knows<keyof VariableInput, 'name' | 'value' | 'secret' | 'hash' | 'type' | 'comment' | 'facts' | 'references' | 'expireMs'>();
+knows<
+  keyof VariableInput,
+  'name' | 'value' | 'secret' | 'hash' | 'type' | 'comment' | 'facts' | 'references' | 'expireMs' | 'guess'
+>();
 knows<keyof ValueFacts, 'types' | 'unchangedSince' | 'isKept'>();
 
 // The rows that a write changes. A new entry of `propertyRules` needs nothing here, because rows with properties are declined.

@@ -108,6 +108,7 @@ describe('a write of one variable has the same result and the same rows on the d
     ['a new comment without a value', [], set(input('B', '', { value: null, comment: encodeUtf8('why') }))],
     ['an encrypted value', [keyring], set(sealed('B', 'new'), inSession(1))],
     ['a secret', [keyring], set(sealed('B', 'new', { secret: true, type: 'string', facts: null }), inSession(1))],
+    ['a guess that marks nothing', [keyring], set(sealed('B', 'new', { guess: 'proposed' }), inSession(1))],
     ['a write in a session', [], set(ordinary, inSession(1))],
     ['a write without a fingerprint', [], set(input('B', 'new'), inSession(1))],
     ['a long principal', [], set(ordinary, { principal: 'ü'.repeat(100) })],
@@ -138,6 +139,9 @@ describe('a write of one variable has the same result and the same rows on the d
 
   test.each<[string, readonly CommandBody[], Uint8Array]>([
     ['an unchanged value', [], set(plain('B', 'old'))],
+    ['a guess that marks a new variable', [keyring], set(sealed('A', 'new', { guess: 'proposed' }))],
+    ['a credential for a plain variable', [keyring], set(sealed('B', 'new', { guess: 'credential' }))],
+    ['a credential under a public name', [keyring], set(sealed('B', 'new', { guess: 'public' }))],
     ['an unknown environment', [], set(ordinary, {}, 'other')],
     ['a deleted environment', [writeOf([{ kind: 'delete', environment: 'shop/prod' }])], set(ordinary)],
     ['a reason', [], set(ordinary, { reason: encodeUtf8('why') })],

@@ -6,7 +6,7 @@ import { decodeName } from '@env-cli/support';
 import type { StateCaches } from '../apply/state-caches.ts';
 import { isUnderPolicy } from '../changes/change-rules.ts';
 import { type ChangeGate, noOutboxRows } from '../changes/commit-changes.ts';
-import { levelOfInput } from '../commands/feature-levels.ts';
+import { guessesLevel, levelOfInput } from '../commands/feature-levels.ts';
 import type { SingleSet } from '../commands/single-set.ts';
 import { rowsOfBytes, type WorkMeter } from '../limits/work-meter.ts';
 import type { CommandResult } from '../results/command-result.ts';
@@ -14,7 +14,7 @@ import { storedResultOf } from '../results/result-codec.ts';
 import { fingerprintOfSingleSet } from '../sessions/write-fingerprint.ts';
 import { isValidSingleSet } from '../validation/single-set-rules.ts';
 import { directLevelMax } from './direct-path-scope.ts';
-import { problemOfInput, variableAfter } from './variable-rules.ts';
+import { problemOfInput, variableAfter, withGuessedMark } from './variable-rules.ts';
 import { isPlainWrite } from '../regions/region-rules.ts';
 
 /**
@@ -70,7 +70,9 @@ export class SingleSetApplier {
     const { identity, limits, federation, policies } = this.#caches;
     const { accessFloor, stateBytes } = this.#transaction.progress;
     if (identity === null || set.level > identity.featureLevel) return false;
-    if (set.level > directLevelMax || set.level < levelOfInput(set.input)) return false;
+    const { guess, facts, references, expireMs } = set.input;
+    const isOnlyGuess = guess !== undefined && !facts?.isKept && references === undefined && expireMs === undefined;
+    if (set.level > (isOnlyGuess ? guessesLevel : directLevelMax) || set.level < levelOfInput(set.input)) return false;
     if (set.authorisationRevision < accessFloor || stateBytes >= limits.quotaBytes || !isValidSingleSet(set, limits))
       return false;
     if (!policies.isEmpty && isUnderPolicy(policies, set.namespace, decodeName(set.bytes, set.nameStart, set.nameEnd)))
@@ -80,12 +82,13 @@ export class SingleSetApplier {
     return federation === null || isPlainWrite(federation, set.namespace, decodeName(set.bytes, set.nameStart, set.nameEnd));
   }
 
-  /** Null unless the environment exists, has no properties, changes, and stays within its limits. */
+  /** Null unless the environment exists, has no properties, changes, gets no guessed mark, and stays within its limits. */
   #draftOf({ namespace, bytes, nameStart, nameEnd, input, principal }: SingleSet): VariableDraft | null {
     const { limits, seals } = this.#caches;
     const { revision, peopleTimeMs } = this.#transaction.progress;
     const draft = this.#transaction.draftOfVariable(namespace, bytes, nameStart, nameEnd, input.name);
     if (draft === null || draft.before?.hasDetails || problemOfInput(input, draft.before, seals) !== null) return null;
+    if (withGuessedMark(input, draft.before) !== input) return null;
     if (!draft.set(variableAfter(input, draft.before, (revision + 1) as Revision), peopleTimeMs, principal)) return null;
     return draft.contentBytes <= limits.environmentBytesMax && draft.variableCount <= limits.variablesMax ? draft : null;
   }

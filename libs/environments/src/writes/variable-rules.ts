@@ -1,4 +1,4 @@
-import type { Revision, Variable, VariableCursor, VariableType, VariableValue } from '@env-cli/keyspace';
+import type { Revision, Variable, VariableContent, VariableCursor, VariableType, VariableValue } from '@env-cli/keyspace';
 
 import type { VariableInput } from '../commands/operation.ts';
 import { conformsTo, problemOfType, ruleOfType } from '../validation/variable-type-rules.ts';
@@ -7,9 +7,20 @@ import { conformsTo, problemOfType, ruleOfType } from '../validation/variable-ty
 export type InputProblem =
   | { readonly code: 'invalid-value'; readonly problem: string }
   | { readonly code: 'secret-mark-changed' | 'inherited' }
-  | { readonly code: 'secret-not-sealed' | 'kept-value-changed' };
+  | { readonly code: 'secret-not-sealed' | 'kept-value-changed' | 'public-secret' };
 
 const none = new Uint8Array(0);
+
+/** The input with the mark that its guess gives. It is the same object if the guess changes nothing. */
+export function withGuessedMark(input: VariableInput, before: VariableCursor | null): VariableInput {
+  return input.guess !== 'public' && isGuessApplied(input, before) ? { ...input, secret: true } : input;
+}
+
+/** An override counts as a new variable, and so does a value in place of a template. */
+function isGuessApplied(input: VariableInput, before: VariableCursor | null): boolean {
+  if (input.guess === undefined || before?.secret === true) return false;
+  return before === null || before.origin !== '' || (input.guess !== 'proposed' && !isUnchanged(input, before, false));
+}
 
 /** Checks an input against the present variable. With `seals`, the cluster refuses secrets in plain text. */
 export function problemOfInput(input: VariableInput, before: VariableCursor | null, seals: boolean): InputProblem | null {
@@ -19,6 +30,7 @@ export function problemOfInput(input: VariableInput, before: VariableCursor | nu
     if (before === null) return { code: 'invalid-value', problem: 'cannot be kept, because the variable does not exist' };
     if (before.changedRevision !== input.facts.unchangedSince) return { code: 'kept-value-changed' };
   }
+  if (input.guess === 'public' && isGuessApplied(input, before)) return { code: 'public-secret' };
   const secret = secretAfter(input, before);
   // Without facts, the value was prepared for the secret mark at that time: with a hash for a secret, without one otherwise. An
   // unchanged value allows no change of the mark.
@@ -43,6 +55,21 @@ export function variableAfter(input: VariableInput, before: VariableCursor | nul
     comment: input.comment ?? before?.comment ?? none,
     changedRevision,
     details: undefined,
+  };
+}
+
+/** A template can be secret only because of a part. */
+export function hasOwnMark(variable: VariableCursor): boolean {
+  return variable.secret && (!variable.isTemplate || variable.details!.template!.secret);
+}
+
+/** The variable with a secret mark of its own. Its value must have a hash. */
+export function asSecret<Content extends VariableContent>(variable: Content): Content {
+  const { details } = variable;
+  return {
+    ...variable,
+    secret: true,
+    ...(details?.template && { details: { ...details, template: { ...details.template, secret: true } } }),
   };
 }
 

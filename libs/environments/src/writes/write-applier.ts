@@ -25,9 +25,10 @@ import { failedCondition } from './conditions.ts';
 import { refusalAt, tooLarge } from '../validation/violation.ts';
 import { applyOperation } from './apply-operation.ts';
 import type { Refusal } from '../results/command-refusal.ts';
-import type { CommandResult } from '../results/command-result.ts';
+import type { CommandResult, MarkedVariable } from '../results/command-result.ts';
 import { rowsOfBytes, type WorkMeter } from '../limits/work-meter.ts';
 import { excessOfChange, ownChangeOf } from './own-change.ts';
+import { refusalOfPublicTemplates } from './public-templates.ts';
 import type { Write } from './write.ts';
 import type { WriteSettings } from './write-settings.ts';
 
@@ -47,18 +48,19 @@ export class WriteApplier {
     const isChecked = applies('protection', cause) && settings.missingChecks === null;
     const refusal = isChecked || cause === 'emergency' ? refusalOfProtected(this.#transaction.tables, write) : null;
     if (isChecked && refusal !== null) return { kind: 'refused', refusal };
-    const result = this.#writeDrafts(write);
+    const marked: MarkedVariable[] = [];
+    const result = this.#writeDrafts(write, marked);
     // An emergency that changes nothing has still tested a guess.
     if (refusal !== null && result.kind !== 'refused') raiseAlarm(this.#transaction, 'emergency-write');
-    return result;
+    return result.kind === 'applied' && marked.length > 0 ? { ...result, marked } : result;
   }
 
-  #writeDrafts(write: Write): CommandResult {
+  #writeDrafts(write: Write, marked: MarkedVariable[]): CommandResult {
     const { author, body, settings, work } = write;
     const drafts: EnvironmentDraft[] = [];
     const earlyRefusal =
       failedCondition(this.#transaction, author.namespace, body.conditions, work, settings.hashKey) ??
-      this.#applyOperations(drafts, write);
+      this.#applyOperations(drafts, marked, write);
     if (earlyRefusal !== null) return { kind: 'refused', refusal: earlyRefusal };
     for (const draft of drafts) if (needsPropagation(draft, settings)) return this.#writeLinked(drafts, write);
     const changed: NetChange[] = [];
@@ -78,6 +80,7 @@ export class WriteApplier {
     const refusal =
       propagation.prepareWrite(body, cause, work) ??
       work.refusalOf(propagation.rows) ??
+      refusalOfPublicTemplates(body, propagation.changes) ??
       refusalOfMoves(this.#transaction.tables, propagation.changes, write);
     work.spendRest(propagation.rows);
     if (refusal !== null) return { kind: 'refused', refusal };
@@ -145,7 +148,8 @@ export class WriteApplier {
   /** Adds a draft for each environment to `drafts`, in the order of the operations. */
   #applyOperations(
     drafts: EnvironmentDraft[],
-    { author, body: { operations }, settings: { limits, seals }, work }: Write,
+    marked: MarkedVariable[],
+    { author, body: { operations }, settings: { limits, seals, featureLevel }, work }: Write,
   ): Refusal | null {
     const transaction = this.#transaction;
     const stamp = this.#stampOf(author);
@@ -162,7 +166,7 @@ export class WriteApplier {
         drafts.push(draft);
         byName?.set(operation.environment, draft);
       }
-      const refusal = applyOperation(draft, { transaction, limits, seals, operation, index, work });
+      const refusal = applyOperation(draft, { transaction, limits, seals, featureLevel, marked, operation, index, work });
       if (refusal !== null) return refusal;
     }
     return null;

@@ -4,7 +4,7 @@ import type { ExportReader, FoundVariables } from './found-variables.ts';
 import { namesOf, selectedParts } from './selection.ts';
 import { fieldOf, fieldsAt, hasFields, isNull, textOf, type Tree } from './tree.ts';
 
-const resolveAdvice = "Run 'docker compose config | env-cli import - ENVIRONMENT --detect-secrets --select SERVICE'";
+const resolveAdvice = "Run 'docker compose config | env-cli import - ENVIRONMENT --select SERVICE'";
 
 /** Fields that take variables from elsewhere. */
 const indirectFields = ['env_file', 'extends'];

@@ -13,9 +13,7 @@ export function readKubernetes(documents: readonly Tree[], found: FoundVariables
     .map((object): Named => [textAt(fieldOf(object, 'metadata'), 'name') ?? '', object]);
   if (!objects.some(([, object]) => hasVariables(object))) {
     const isOwn = objects.some(([, object]) => textAt(object, 'apiVersion')?.startsWith('env-cli.io/'));
-    const command = isOwn
-      ? 'env-cli apply -f FILE'
-      : 'kubectl get secret NAME -o json | env-cli import - ENVIRONMENT --detect-secrets';
+    const command = isOwn ? 'env-cli apply -f FILE' : 'kubectl get secret NAME -o json | env-cli import - ENVIRONMENT';
     throw new LineError(documents[0]!.line, `the manifests contain no Secret and no ConfigMap. Run '${command}'`);
   }
   const namespace = select?.includes('/') ? select.slice(0, select.indexOf('/')) : undefined;

@@ -1,3 +1,5 @@
+import { isPublicName } from '@env-cli/editing';
+
 import { hashOf, type StoredEnvironment, type Strings } from './content.ts';
 import { type DeclaredLinks, foreignGrantOf, type LinkChanges, linkChanges, type LinkRecord } from './declared-links.ts';
 import { type DeclaredValues, type VariableChanges, variableChanges, type VariableRecord } from './declared-variables.ts';
@@ -61,6 +63,8 @@ export function planDeclaration(
     { values, stored: environment?.variables ?? [], records: record?.variables ?? [], temporary },
     overwrite,
   );
+  const unintended = markConflictOf(changes, environment);
+  if (unintended) return { kind: 'refused', finding: unintended };
   const links = linkChanges({ declared: declaration, stored: environment?.links, record }, overwrite);
   const drifted = [...links.drifted, ...changes.drifted];
   const ends = values.size + providers.length + parents.length + linkGrants.length === 0;
@@ -107,6 +111,27 @@ function conflictOf(own: Declarer, found: Declarer | null): Finding | null {
   return fails(
     'DeclaredElsewhere',
     `The object ${found.namespace}/${found.name}${where} declares this environment. If that object is gone, remove the label ${marks.object} from the environment.`,
+  );
+}
+
+function markConflictOf({ set }: VariableChanges, environment: StoredEnvironment | null): Finding | null {
+  const stored = new Map(environment?.variables.map((variable) => [variable.name, variable]));
+  const undeclared = [...set].filter(([, value]) => !('keepValue' in value) && !value.isDeclared);
+  const unmarked = undeclared.flatMap(([name, value]) => {
+    const variable = stored.get(name);
+    const isPlain = 'template' in value || ('secret' in value && !value.secret);
+    return isPlain && (variable?.template ?? variable)?.secret ? name : [];
+  });
+  if (unmarked.length > 0)
+    return fails(
+      'VariableIsSecret',
+      `The object has a plain value for a secret of the cluster: ${listed(unmarked)}. Seal the value, or use valueFrom. To remove the mark, add 'secret: false'.`,
+    );
+  const exposed = undeclared.flatMap(([name, value]) => ('generate' in value && isPublicName(name) ? name : []));
+  if (exposed.length === 0) return null;
+  return fails(
+    'Refused',
+    `Build tools would put a generated secret into the code that browsers get: ${listed(exposed)}. Use another name, or add 'secret: true'.`,
   );
 }
 

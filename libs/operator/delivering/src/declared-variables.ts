@@ -10,15 +10,17 @@ interface Expiry {
   readonly expireMs?: number;
 }
 
-export type DeclaredValue = Expiry &
-  (
+export type DeclaredValue = Expiry & {
+  /** The object has the field `secret`. Without it, the object neither removes a mark nor generates a public value. */
+  readonly isDeclared?: true;
+} & (
     | { readonly value: string; readonly secret: boolean }
     | { readonly sealed: string }
     | { readonly template: string }
     | { readonly generate: Generation }
   );
 
-export type WrittenValue = DeclaredValue | (Expiry & { readonly keepValue: true });
+export type WrittenValue = DeclaredValue | (Expiry & { readonly keepValue: true; readonly isDeclared?: never });
 
 /** Values by name. Null: the object names the variable, and leaves its value to the cluster. */
 export type DeclaredValues = ReadonlyMap<string, DeclaredValue | null>;

@@ -127,7 +127,8 @@ func (c *Cluster) Change(ctx context.Context, key Key, decide Decision) (Written
 		if request == nil {
 			return err
 		}
-		return withVariableName(c.Call(ctx, "Environments/Write", request, &written), operations)
+		write := func() error { return c.Call(ctx, "Environments/Write", request, &written) }
+		return withVariableName(alsoAtEarlierMember(operations, write), operations)
 	})
 	return written, err
 }
@@ -156,7 +157,7 @@ type Warning struct{ Code, Message string }
 func (c *Cluster) Preview(ctx context.Context, key Key, decide Decision) ([]Warning, error) {
 	ctx, cancel := context.WithTimeout(ctx, previewTimeMax)
 	defer cancel()
-	request, _, _ := c.decided(ctx, key, decide)
+	request, operations, _ := c.decided(ctx, key, decide)
 	if request == nil {
 		return nil, nil
 	}
@@ -178,12 +179,32 @@ func (c *Cluster) Preview(ctx context.Context, key Key, decide Decision) ([]Warn
 			Notes    []string
 		}
 	}
-	err := c.read(ctx, "Environments/Preview", Object{"write": request}, &response)
+	err := alsoAtEarlierMember(operations, func() error { return c.read(ctx, "Environments/Preview", Object{"write": request}, &response) })
 	found := response.Consequences
 	if !found.Checked && len(found.Notes) > 0 {
 		return []Warning{{"Notes", strings.Join(found.Notes, "\n")}}, err
 	}
 	return found.Warnings, err
+}
+
+// alsoAtEarlierMember repeats a call without the field noGuess if a member of 0.8.0 refuses it. Such a member never guesses.
+func alsoAtEarlierMember(operations []Object, call func() error) error {
+	err := call()
+	if refusal, ok := errors.AsType[*envcli.Error](err); !ok || refusal.Reason != "UNKNOWN_FIELD" {
+		return err
+	}
+	for _, operation := range operations {
+		for _, update := range updatesOf(operation) {
+			delete(update, "noGuess")
+		}
+	}
+	return call()
+}
+
+func updatesOf(operation Object) []Object {
+	set, _ := operation["set"].(Object)
+	updates, _ := set["variables"].([]Object)
+	return updates
 }
 
 // withVariableName completes a refusal that names a variable by its position, which a configuration does not show.
@@ -193,9 +214,7 @@ func withVariableName(err error, operations []Object) error {
 		return err
 	}
 	for i, operation := range operations {
-		set, _ := operation["set"].(Object)
-		updates, _ := set["variables"].([]Object)
-		for j, update := range updates {
+		for j, update := range updatesOf(operation) {
 			if strings.HasPrefix(refusal.Field, fmt.Sprintf("operations[%d].variables[%d]", i, j)) {
 				refusal.Message += fmt.Sprintf("\n\nThe variable is %q.", update["name"])
 			}

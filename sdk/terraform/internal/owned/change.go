@@ -80,9 +80,10 @@ func (c Change) update(name string, live api.Environment) (api.Object, error) {
 		return api.Object{"name": name, "value": wanted.Text, "secret": false}, nil
 	case wanted.Kind == Plain:
 		// Without "secret": false, the variable gets the mark that a new parent brings.
-		return api.Object{"name": name, "value": wanted.Text}, RequirePlain(name, live)
+		// A guessed mark would make the next plan fail.
+		return api.Object{"name": name, "value": wanted.Text, "noGuess": true}, RequirePlain(name, live)
 	case wanted.Kind == Template:
-		return api.Object{"name": name, "template": wanted.Text}, nil
+		return api.Object{"name": name, "template": wanted.Text, "noGuess": true}, nil
 	case wanted.Version == 0 && live.Own(name) != nil:
 		return api.Object{"name": name, "keepValue": true, "secret": true}, nil
 	case wanted.Version == 0 || c.Secrets[name] == "":

@@ -37,7 +37,7 @@ function updateOf(item: Field): DeclaredVariable['update'] {
   if (second !== undefined) throw item.refused(`has ${kind} and ${second}. Remove one of them`);
   if (kind === 'generate') {
     if (secret === false) throw item.refused("has a generated value, which is always a secret. Remove 'secret: false'");
-    return { generate: generateOptionsOf(item.required(kind)) };
+    return { generate: generateOptionsOf(item.required(kind)), ...(secret && { secret }) };
   }
   const value = item.required(kind).string();
   if (value.startsWith(sopsPrefix)) throw item.refused("has a value that SOPS encrypted. Decrypt its file with 'sops -d'");

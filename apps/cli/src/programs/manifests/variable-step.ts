@@ -6,6 +6,7 @@ import {
   type Updates,
   type Variable,
 } from '@env-cli/client';
+import { isPublicName } from '@env-cli/editing';
 
 import { type DeclaredVariable, type EnvironmentManifest, refusedAt } from '../../manifest-format/manifest.ts';
 import type { Difference } from './plan.ts';
@@ -40,6 +41,11 @@ export function variableStepOf(
   if (comparison?.match === 'invalid') {
     throw refusedAt(source, `the sealed value of ${key} does not open: ${comparison.problem}. Seal it again with 'env-cli seal'`);
   }
+  if ('generate' in update && !update.secret && stored === undefined && isPublicName(key))
+    throw refusedAt(
+      source,
+      `${key} has a generated secret, but build tools put it into the code that browsers get. Use another name, or add 'secret: true'`,
+    );
   const expiry = expireMs === undefined ? {} : { expireTime: expireMs === 0 ? null : new Date(expireMs) };
   const change = changeOf(update, stored, comparison);
   if (change !== null)

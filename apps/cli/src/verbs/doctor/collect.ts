@@ -9,6 +9,7 @@ import {
   type Mirror,
 } from '@env-cli/client';
 import { type Gap, lostChangesIn, type MirrorErrors, mirrorErrorsIn, type Scan, type Seen } from '@env-cli/doctor';
+import { unmarkedSecretsOf } from '@env-cli/editing';
 import { HttpError } from '@env-cli/http';
 import { findChangeSinceRun, stateLabel } from '@env-cli/rotation';
 
@@ -40,6 +41,7 @@ const withoutConnection: ClusterFacts = {
   tokens: unasked,
   mirrors: unasked,
   environments: unasked,
+  unmarked: unasked,
   rotations: unasked,
   federation: unasked,
   protections: unasked,
@@ -178,6 +180,10 @@ async function askCluster(client: Client, { io, settings }: Invocation, hasToken
         for (const finding of items) yield { ...finding, namespace };
       }
     }),
+    inNamespaces(async function* unmarkedOf(namespace) {
+      for await (const each of client.environments.list({ ...call, namespace, consistency: 'eventual', home: false }))
+        for (const variable of unmarkedSecretsOf(each)) yield { namespace, environment: each.name, variable };
+    }),
     inNamespaces(async function* rotationsOf(namespace) {
       const options = { ...call, namespace, consistency: 'eventual', home: false } as const;
       const read = async (name: string, variables: string[]) => {
@@ -195,9 +201,34 @@ async function askCluster(client: Client, { io, settings }: Invocation, hasToken
       }),
     ),
   ] as const;
-  const [identity, readsAll, members, callers, keys, tokens, mirrors, environments, rotations, federation, protections] =
-    await Promise.all(pending).finally(() => progress.end());
-  return { identity, readsAll, members, callers, keys, tokens, mirrors, environments, rotations, federation, protections };
+  const [
+    identity,
+    readsAll,
+    members,
+    callers,
+    keys,
+    tokens,
+    mirrors,
+    environments,
+    unmarked,
+    rotations,
+    federation,
+    protections,
+  ] = await Promise.all(pending).finally(() => progress.end());
+  return {
+    identity,
+    readsAll,
+    members,
+    callers,
+    keys,
+    tokens,
+    mirrors,
+    environments,
+    unmarked,
+    rotations,
+    federation,
+    protections,
+  };
 }
 
 /** Reads pages until each count of the mirror has a cause. Changes that a restore has lost have their own findings. */

@@ -1,21 +1,22 @@
-import type { Updates } from '@env-cli/client';
+import type { Client, Updates } from '@env-cli/client';
 
 import { assertOnlyNames } from '../../arguments/assignments.ts';
 import { usageError } from '../../errors/cli-error.ts';
-import type { Invocation } from '../../invocation.ts';
+import { type Invocation, withClient } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { printMessage } from '../../output/io.ts';
 import { proposedCommand } from '../../output/proposed-commands.ts';
 import { writtenRevision } from '../../output/written-revision.ts';
 import { printDryRun } from '../../writing/dry-run.ts';
+import { earlierPlacesOf } from '../../writing/earlier-places.ts';
 import { endWrite } from '../../writing/mirror-wait.ts';
 import { printSubmission, submits } from '../../writing/submission.ts';
 import { type WriteFlags, writeOne } from '../../writing/write.ts';
 import { propertiesOf, type PropertyFlags } from './write.ts';
 
-export type MarkFlags = PropertyFlags & WriteFlags;
+export type MarkFlags = PropertyFlags & WriteFlags & { readonly detectSecrets?: boolean };
 
-const earlierReaders =
+export const earlierReaders =
   'Anyone who has read a value before still knows it, and mirrors may have copied it as a plain value. If that matters, replace the value.';
 
 /** `env-cli mark ENVIRONMENT NAME…`. Changes the properties of variables, and neither reads nor sends their values. */
@@ -26,6 +27,7 @@ export async function mark(
   flags: MarkFlags,
 ): Promise<void> {
   assertOnlyNames('mark', names);
+  if (names.length === 0) throw usageError('mark needs the names of variables, or --detect-secrets');
   const properties = propertiesOf(flags);
   if (Object.keys(properties).length === 0) throw usageError('mark needs --secret, --no-secret, --comment, --type or --expires');
   const variables: Updates = Object.fromEntries(names.map((name) => [name, { keepValue: true, ...properties }]));
@@ -51,5 +53,23 @@ export async function mark(
       );
     }
   }
+  if (flags.secret === true) await withClient(invocation, (client) => printEarlierNames(invocation, client, environment, names));
   await endWrite(invocation, response, flags);
+}
+
+/** A mark does not reach the history of the name that a variable had before `rename` or `move`. */
+export async function printEarlierNames(
+  { io, settings }: Invocation,
+  client: Client,
+  environment: string,
+  names: readonly string[],
+): Promise<void> {
+  // The write is done, and its author may have no right to read the history.
+  for (const place of await earlierPlacesOf(client, environment, names).catch(() => [])) {
+    const command = proposedCommand(settings.namespace, 'redact', place.environment, place.variable);
+    await printMessage(
+      io,
+      `Viewers can still read plain values in the history of an earlier name. To hide them, an administrator can run ${command}.`,
+    );
+  }
 }

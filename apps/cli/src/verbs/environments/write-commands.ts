@@ -66,22 +66,29 @@ export function addSetVerb(program: Command, state: ProgramState): void {
 
 export function addMarkVerb(program: Command, state: ProgramState): void {
   const mark = program
-    .command('mark <environment> <names...>')
+    .command('mark <environment> [names...]')
     .description('Change the secret mark, comment, type or expiry of variables; their values do not change');
-  addOutputOption(addWaitOption(addWriteOptions(addPropertyOptions(mark))));
+  addPropertyOptions(mark).option(
+    '--detect-secrets',
+    'mark all plain values that may be secrets, in an environment, a folder or /',
+  );
+  addOutputOption(addWaitOption(addWriteOptions(mark)));
   addExamples(
     addDryRunOption(mark),
     [
       'env-cli mark payments/prod API_KEY DB_PASSWORD --secret',
       "env-cli mark payments/prod RETRIES --type number --comment 'attempts for each payment'",
+      'env-cli mark payments/ --detect-secrets',
     ],
     `--secret also masks the earlier values of the variables in the history. Anyone who has read a value before still
-knows it, and mirrors may have copied it. --no-secret and --type need the right reveal. The cluster needs feature level 4.`,
+knows it, and mirrors may have copied it. --no-secret and --type need the right reveal. A value stays encrypted on disk.
+The cluster needs feature level 4.`,
   );
   const assertOneSecretFlag = secretFlagsCheck(mark);
   setAction<MarkFlags>(mark, state, async (invocation, { one, many }, flags) => {
     assertOneSecretFlag();
-    await (await import('./mark.ts')).mark(invocation, one(0), many(1), flags);
+    const run = flags.detectSecrets ? (await import('./mark-detected.ts')).markDetected : (await import('./mark.ts')).mark;
+    await run(invocation, one(0), many(1), flags);
   });
 }
 

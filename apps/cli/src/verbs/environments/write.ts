@@ -1,8 +1,9 @@
 import type { Operation, TemplateUpdate, Updates, VariableType, VariableUpdate } from '@env-cli/client';
+import { isPublicName } from '@env-cli/editing';
 
 import { readAssignments, assertOnlyNames } from '../../arguments/assignments.ts';
 import { withNamespace } from '../../arguments/confirm.ts';
-import { usageError } from '../../errors/cli-error.ts';
+import { refusedError, usageError } from '../../errors/cli-error.ts';
 import { withClient, type Invocation } from '../../invocation.ts';
 import { formatTime } from '../../output/text.ts';
 import { writtenRevision } from '../../output/written-revision.ts';
@@ -142,6 +143,11 @@ async function readUpdates({ io }: Invocation, assignments: readonly string[], f
   });
   const generated = generatedValues(flags.generate ?? [], Object.keys(values));
   if (generated.size > 0 && flags.secret === false) throw usageError('a generated value is a secret. Remove --no-secret');
+  const exposed = flags.secret === undefined ? [...generated.keys()].find(isPublicName) : undefined;
+  if (exposed !== undefined)
+    throw refusedError(
+      `a generated value is a secret, but build tools put ${exposed} into the code that browsers get. Use another name, or add --secret. Nothing was written.`,
+    );
   return Object.fromEntries(
     [...Object.entries(values), ...generated].map(([name, value]) => [
       name,

@@ -2,6 +2,7 @@ import type { Client, Condition, Environment, Operation, Updates, Variable, Writ
 import { type ResolvedVariable, withContainers } from '@env-cli/formats';
 
 import type { Invocation } from '../../invocation.ts';
+import { printMessage } from '../../output/io.ts';
 import {
   type FileContent,
   type KeptValues,
@@ -11,13 +12,14 @@ import {
   readIfAllowed,
   withoutKept,
 } from '../../writing/kept-values.ts';
+import { formatMarked } from '../../writing/marked-secrets.ts';
 import { sendWrite, type SentWrite } from '../../writing/send-write.ts';
 import { untilUnchanged } from '../../writing/value-guard.ts';
 import type { ImportFlags } from './import-flags.ts';
 import { detectedSecrets } from './secret-marks.ts';
 
 export interface FileWrite extends SentWrite {
-  /** The variables that became secrets because of their names or values. */
+  /** The variables that `--detect-secrets` has marked. */
   readonly detected: readonly string[];
   /** The inherited variables and templates to which the file gives an own value. */
   readonly overridden: readonly string[];
@@ -54,18 +56,16 @@ async function readAndWrite(
   const kept = await keptValuesOf(client, file, masked, flags);
   if (kept.problem !== null) throw lossError(kept.problem, `Nothing was written to ${environment}. `);
   const before = masked?.variables ?? [];
-  const detected = await detectedSecrets(
-    invocation,
-    { environment, variables: withoutKept(file.variables, kept, null) },
-    before,
-    flags,
-  );
+  // The member cannot know what a reference has copied, so the containers of its guesses are found here.
+  const guessed =
+    flags.detectSecrets || file.resolved?.length ? detectedSecrets(withoutKept(file.variables, kept, null), before) : [];
+  const detected = flags.detectSecrets ? guessed : [];
   const declared = { ...file.variables };
   for (const name of detected) {
     const update = declared[name]!;
     declared[name] = { ...(typeof update === 'string' ? { value: update } : update), secret: true };
   }
-  const containers = secretContainers({ ...file, variables: declared }, before).filter(({ name }) => !kept.names.has(name));
+  const containers = secretContainers(file, before, guessed).filter(({ name }) => !kept.names.has(name));
   const given: Updates = {
     ...declared,
     ...Object.fromEntries(
@@ -82,8 +82,11 @@ async function readAndWrite(
     const write = { operations, conditions: [...atRevision, ...kept.conditions] };
     const placed = { ...options, ...(ifRevision === undefined && home !== undefined && { home }) };
     // Only an environment with a secret can have a rotation.
-    if (flags.isBulk && !before.some(({ secret }) => secret))
-      return { response: await client.environments.write(write, placed), warnings: null, rotated: [] };
+    if (flags.isBulk && !before.some(({ secret }) => secret)) {
+      const response = await client.environments.write(write, placed);
+      for (const line of formatMarked(invocation, response.marked)) await printMessage(invocation.io, line);
+      return { response, warnings: null, rotated: [] };
+    }
     return await sendWrite(
       invocation,
       client,
@@ -118,8 +121,12 @@ async function readAndWrite(
 }
 
 /** The variables into which a reference has copied a secret. A variable keeps its present mark, unless the import declares one. */
-function secretContainers({ variables, resolved = [] }: FileContent, before: readonly Variable[]): readonly ResolvedVariable[] {
-  const stored = new Set(before.filter(({ secret }) => secret).map(({ name }) => name));
+function secretContainers(
+  { variables, resolved = [] }: FileContent,
+  before: readonly Variable[],
+  guessed: readonly string[],
+): readonly ResolvedVariable[] {
+  const stored = new Set([...guessed, ...before.filter(({ secret }) => secret).map(({ name }) => name)]);
   const isSecret = (name: string): boolean => {
     const update = variables[name]!;
     return (typeof update === 'string' ? undefined : update.secret) ?? stored.has(name);

@@ -36,7 +36,16 @@ export function addImportVerb(program: Command, state: ProgramState): void {
       'declare that variables without another mark are not secrets: removes their marks in the cluster, and stores them without encryption',
     )
     .option('--secret-names <names>', 'mark these variables as secrets: A,B,C', namesArgument)
-    .addOption(new Option('--detect-secrets', 'mark the variables whose names or values may be secrets').conflicts('secret'));
+    .option(
+      '--plain-names <names>',
+      'do not guess that these variables are secrets; their values stay encrypted: A,B,C',
+      namesArgument,
+    )
+    .addOption(
+      new Option('--detect-secrets', 'also mark an existing variable if a doubtful value replaces an ordinary one').conflicts(
+        'secret',
+      ),
+    );
   addReaderOptions(importVerb, 'jsonl')
     .option('--resolve-references', 'in a dotenv file, replace ${NAME} and ${NAME:-default} with the values of earlier lines')
     .addOption(
@@ -53,20 +62,21 @@ export function addImportVerb(program: Command, state: ProgramState): void {
   addExamples(
     addDryRunOption(addIncludeRotatedOption(importVerb)),
     [
-      'env-cli import .env payments/dev --create --detect-secrets',
-      'env-cli import prod.json payments/prod --detect-secrets --secret-names API_KEY,DB_PASSWORD',
-      'env-cli import - payments/dev --detect-secrets < .env',
-      'env-cli import appsettings.json payments/dev --detect-secrets --nested flatten',
-      'env-cli import compose.yaml payments/dev --detect-secrets --select api',
-      'env-cli import ./envs payments/ --create --detect-secrets   # ./envs/eu/prod.env becomes payments/eu/prod',
-      'env-cli import ./web shop/web/ --create --detect-secrets    # ./web/.env.production becomes shop/web/production',
+      'env-cli import .env payments/dev --create',
+      'env-cli import prod.json payments/prod --secret-names API_KEY,DB_PASSWORD',
+      'env-cli import .env payments/dev --plain-names BUILD_HASH',
+      'env-cli import - payments/dev < .env',
+      'env-cli import appsettings.json payments/dev --nested flatten',
+      'env-cli import compose.yaml payments/dev --select api',
+      'env-cli import ./envs payments/ --create   # ./envs/eu/prod.env becomes payments/eu/prod',
+      'env-cli import ./web shop/web/ --create   # ./web/.env.production becomes shop/web/production',
       'env-cli import all.jsonl --create   # one environment per line, with its own marks',
     ],
     `Each file of a directory becomes an environment; .properties files need --format properties. The prefix / stands for no prefix.
 Without a known extension, JSON, manifests and Compose files are recognized, and any other file is dotenv.
 Secrets and ConfigMaps, and JSON of Vault, Doppler, Infisical, Parameter Store, Secrets Manager and Consul need no option,
 and keep their secret marks. Encrypted and compressed files are refused.
-On a terminal, the verb offers the marks of --detect-secrets. An existing variable gets a mark only if a secret replaces an ordinary value.
+The member marks each new variable that may be a secret, and an existing one that gets a credential.
 A value that overrides an inherited one counts as a new variable.
 Inherited variables and templates keep their links if the file has their present values.
 An empty value or a placeholder, such as [SENSITIVE] or op://…, replaces a secret only with --allow-empty.

@@ -8,6 +8,7 @@ export interface ImportFlags extends WriteFlags, EmptyFlags, RotatedFlags, Struc
   readonly create?: boolean;
   readonly secret?: boolean;
   readonly secretNames?: readonly string[];
+  readonly plainNames?: readonly string[];
   readonly detectSecrets?: boolean;
   /** No flag: the import has too many writes for previews and questions. */
   readonly isBulk?: boolean;

@@ -187,7 +187,7 @@ test.each([
   [['.env', 'a', '--no-secret', '--secret'], '--secret cannot be used with --no-secret'],
   [
     ['.env'],
-    "name the environment, or a prefix for the files of a folder: 'env-cli import .env ENVIRONMENT --detect-secrets'. Write a dot for the environment of the present folder",
+    "name the environment, or a prefix for the files of a folder: 'env-cli import .env ENVIRONMENT'. Write a dot for the environment of the present folder",
   ],
 ])('import %j is a usage error', async (args, message) => {
   expect(await importLines(args)).toMatchObject({ exitCode: 2, stderr: expect.stringContaining(message) });

@@ -15,19 +15,18 @@ import { printAsData } from '../../output/data-output.ts';
 import { printMessage } from '../../output/io.ts';
 import { inputBytesOf, RateProgress } from '../../output/progress.ts';
 import { formatCount, oneLine } from '../../output/text.ts';
-import { printWarnings } from '../../output/warnings.ts';
 import { withInterruption } from '../../processes/interruption.ts';
 import { untilAborted } from '../../until-aborted.ts';
 import { endDryRuns, printPreview } from '../../writing/dry-run.ts';
 import { skippedField } from '../../writing/kept-values.ts';
 import { MirrorWait } from '../../writing/mirror-wait.ts';
 import { formatKeptRotated } from '../../writing/rotated-values.ts';
+import { formatMarked } from '../../writing/marked-secrets.ts';
 import { placeholdersOf } from '../../writing/value-guard.ts';
 import type { ImportFlags } from './import-flags.ts';
 import { folderOfPrefix } from './import-folder.ts';
 import { LineWriter, type FailedLine } from './line-writer.ts';
 import { rotatedByEnvironment } from './rotated-lines.ts';
-import { BulkHints } from './secret-marks.ts';
 
 /** Time limit of a write without --timeout, in milliseconds. An import continues after the election of a leader. */
 const writeTimeoutMs = 60_000;
@@ -49,7 +48,6 @@ export async function importLines(invocation: Invocation, file: string, prefix: 
   const isDry = flags.dryRun === true;
   const progress = new RateProgress(io, 'environment', file === '-' ? null : await sizeOf(file));
   const wait = new MirrorWait(flags);
-  const hints = new BulkHints();
   const notes: string[] = [];
   let noteCount = 0;
   const note = (sentence: string): void => void (noteCount++ < notesMax && notes.push(sentence));
@@ -81,7 +79,6 @@ export async function importLines(invocation: Invocation, file: string, prefix: 
           writer.skipped += kept.length;
           if (kept.length > 0) note(formatKeptRotated(name, kept, states));
         }
-        hints.add(invocation, { environment: name, variables });
         for (const [variable, value] of flags.skipEmpty === true ? [] : placeholdersOf(variables)) {
           const problem = placeholderProblem(value);
           if (problem !== null) note(`${from}, line ${line} (${oneLine(variable)}): ${problem}`);
@@ -105,7 +102,10 @@ export async function importLines(invocation: Invocation, file: string, prefix: 
         ...(flags.reason === undefined ? {} : { reason: flags.reason }),
       },
       wait,
-      onResponse: (response) => printPreview(invocation, response),
+      onResponse: (response) => {
+        for (const sentence of formatMarked(invocation, response.marked)) note(sentence);
+        return printPreview(invocation, response);
+      },
       onWritten: () => isDry || progress.reached(writer.written, readBytes),
       onKept: note,
       onFailed: () => failure.abort(),
@@ -119,9 +119,10 @@ export async function importLines(invocation: Invocation, file: string, prefix: 
     await writer.end();
     progress.end();
     if (noteCount > notesMax)
-      notes.push(`${formatCount(noteCount - notesMax, 'more warning')} about empty values, placeholders and rotated variables.`);
+      notes.push(
+        `${formatCount(noteCount - notesMax, 'more message')} about marked secrets, empty values, placeholders and rotated variables.`,
+      );
     for (const sentence of notes) await printMessage(io, sentence);
-    if (!isInterrupted && !isDry && writer.written > 0) await printWarnings(io, hints.lines);
     return writer;
   };
 
@@ -166,6 +167,7 @@ function checkFlags(flags: ImportFlags): void {
     ['--if-revision', flags.ifRevision, 'it applies to a single environment'],
     ['--secret', flags.secret === true ? true : undefined, 'each line marks its own secrets'],
     ['--secret-names', flags.secretNames, 'each line marks its own secrets'],
+    ['--plain-names', flags.plainNames, 'each line marks its own secrets'],
     ['--detect-secrets', flags.detectSecrets, 'each line marks its own secrets'],
     ['--resolve-references', flags.resolveReferences, 'it requires a dotenv file'],
     ['--templates', flags.templates, 'it requires a dotenv file'],

@@ -1,7 +1,7 @@
 import { stat } from 'node:fs/promises';
 
 import type { Client, Updates, WriteAnswer, WriteOptions } from '@env-cli/client';
-import { foreignFormatOf, type ImportFormat, importFormatOf, parseVariables, withContainers } from '@env-cli/formats';
+import { foreignFormatOf, type ImportFormat, importFormatOf, parseVariables } from '@env-cli/formats';
 import { shellWord } from '@env-cli/support';
 
 import { hasUser } from '../../arguments/confirm.ts';
@@ -12,10 +12,12 @@ import { printAsData } from '../../output/data-output.ts';
 import { printMessage } from '../../output/io.ts';
 import { listNames, summarizeNames } from '../../output/name-list.ts';
 import { Progress } from '../../output/progress.ts';
+import { proposedCommand } from '../../output/proposed-commands.ts';
 import { formatCount } from '../../output/text.ts';
 import { writtenRevision } from '../../output/written-revision.ts';
 import { endDryRuns, printPreview } from '../../writing/dry-run.ts';
 import { keptValuesOf, lossError, needsGuard, readIfAllowed, skippedField } from '../../writing/kept-values.ts';
+import { formatMarked } from '../../writing/marked-secrets.ts';
 import { MirrorWait, writeModeOf } from '../../writing/mirror-wait.ts';
 import { printRequests, submits } from '../../writing/submission.ts';
 import { placeholdersOf } from '../../writing/value-guard.ts';
@@ -25,7 +27,7 @@ import { type FileWrite, writeFileVariables } from './file-write.ts';
 import type { ImportFlags } from './import-flags.ts';
 import { readFolder } from './import-folder.ts';
 import { layerWarnings } from './layered-files.ts';
-import { BulkHints, hintsOfFolder, markAdvice, noDetectionNote, undeclaredNames } from './secret-marks.ts';
+import { hintsOfFolder, undeclaredNames } from './secret-marks.ts';
 
 /** Maximum number of concurrent writes. */
 const concurrentWritesMax = 16;
@@ -68,7 +70,7 @@ function required(environment: string | undefined, file: string): string {
       ? ". For one environment per line, run 'env-cli import - --format jsonl'"
       : '. Write a dot for the environment of the present folder';
   throw usageError(
-    `name the environment, or a prefix for the files of a folder: 'env-cli import ${shellWord(file)} ENVIRONMENT --detect-secrets'${lines}`,
+    `name the environment, or a prefix for the files of a folder: 'env-cli import ${shellWord(file)} ENVIRONMENT'${lines}`,
   );
 }
 
@@ -146,9 +148,6 @@ async function importFolder(invocation: Invocation, folder: string, prefix: stri
   const wait = new MirrorWait(flags);
   const isBulk = imports.length > previewedFilesMax;
   const heirs = new Set<string>();
-  const detected = new Set<string>();
-  const hints = new BulkHints();
-  if (isBulk && !flags.detectSecrets) for (const file of imports) hints.add(invocation, file);
   try {
     await withClient(invocation, async (client) => {
       for (const group of await groupsOf(client, imports, flags))
@@ -157,14 +156,9 @@ async function importFolder(invocation: Invocation, folder: string, prefix: stri
           flags: { ...flags, isBulk },
           written,
           heirs,
-          detected,
           progress,
           wait,
         });
-      progress.end();
-      if (isBulk && flags.detectSecrets && detected.size === 0)
-        await printMessage(invocation.io, `Detected no new secrets in ${folder}.`);
-      if (flags.dryRun !== true && !submits(flags)) for (const hint of hints.lines) await printMessage(invocation.io, hint);
     });
   } catch (error) {
     progress.end();
@@ -244,7 +238,7 @@ async function groupsOf(client: Client, imports: readonly Import[], flags: Impor
   const [guarded, open] = [imports.filter(isGuarded), imports.filter((each) => !isGuarded(each))];
   if (flags.request === true && flags.at === undefined && guarded.length > 0 && open.length > 0)
     throw refusedError(
-      `of these environments, only ${summarizeNames(guarded.map(({ environment }) => environment))} can get a request. Import each protected one with 'env-cli import FILE ENVIRONMENT --detect-secrets --request', and the others from a folder without these files. Nothing was written.`,
+      `of these environments, only ${summarizeNames(guarded.map(({ environment }) => environment))} can get a request. Import each protected one with 'env-cli import FILE ENVIRONMENT --request', and the others from a folder without these files. Nothing was written.`,
     );
   return [guarded, open];
 }
@@ -256,8 +250,6 @@ interface Writing {
   readonly written: ImportAnswer[];
   /** The written environments that have inherited variables. */
   readonly heirs: Set<string>;
-  /** The written environments in which secrets were detected. */
-  readonly detected: Set<string>;
   readonly progress: Progress;
   readonly wait: MirrorWait;
 }
@@ -266,7 +258,7 @@ interface Writing {
 async function writeAll(
   invocation: Invocation,
   client: Client,
-  { imports, flags, written, heirs, detected, progress, wait }: Writing,
+  { imports, flags, written, heirs, progress, wait }: Writing,
 ): Promise<void> {
   // A question needs the terminal for itself.
   const mayAsk = !flags.isBulk && hasUser(invocation.io);
@@ -279,7 +271,6 @@ async function writeAll(
         const response = await wait.write(async (options) => {
           const result = await write(invocation, client, each, flags, options);
           if (result.before.some(({ origin }) => origin !== undefined)) heirs.add(each.environment);
-          if (result.detected.length > 0) detected.add(each.environment);
           return result.response;
         });
         written.push(response);
@@ -316,18 +307,23 @@ async function parseImport({ file, format, environment }: VariablesFile, bytes: 
     nested: flags.nested,
     select: flags.select,
   });
-  const { secretNames = [] } = flags;
-  const unknown = secretNames.filter((name) => !Object.hasOwn(values, name));
-  if (unknown.length > 0)
-    throw refusedError(`--secret-names contains ${unknown.join(', ')}, but ${from} does not. Nothing was written.`);
+  const { secretNames = [], plainNames = [] } = flags;
+  for (const [option, names] of Object.entries({ '--secret-names': secretNames, '--plain-names': plainNames })) {
+    const unknown = names.filter((name) => !Object.hasOwn(values, name));
+    if (unknown.length > 0)
+      throw refusedError(`${option} contains ${unknown.join(', ')}, but ${from} does not. Nothing was written.`);
+  }
+  const both = plainNames.filter((name) => secretNames.includes(name));
+  if (both.length > 0) throw usageError(`--secret-names and --plain-names both contain ${both.join(', ')}`);
   const variables: Updates = Object.fromEntries(
     Object.entries(values).map(([name, value]) => {
       const secret = secretNames.includes(name) || marked?.has(name) === true || flags.secret;
       const comment = flags.comments === true ? comments?.get(name) : undefined;
-      const properties = { ...(secret !== undefined && { secret }), ...(comment !== undefined && { comment }) };
+      const mark = plainNames.includes(name) ? { noGuess: true } : secret !== undefined && { secret };
+      const properties = { ...mark, ...(comment !== undefined && { comment }) };
       if (jsonNames?.has(name) === true) return [name, { value, type: 'json', ...properties }];
       if (Object.hasOwn(templates, name)) return [name, { template: templates[name]!, ...properties }];
-      return [name, (secret ?? comment) === undefined ? value : { value, ...properties }];
+      return [name, !mark && comment === undefined ? value : { value, ...properties }];
     }),
   );
   const skipped = flags.skipEmpty === true ? placeholdersOf(variables) : undefined;
@@ -362,10 +358,19 @@ async function write(
   const { environment, from, variables } = file;
   const result = await writeFileVariables(invocation, client, file, options, flags);
   const { response, warnings, rotated, overridden, detected, marked, before, kept } = result;
-  if (detected.length > 0) await printMessage(io, `Detected as secrets in ${environment}: ${listNames(detected)}.`);
-  const isFruitless = flags.detectSecrets === true && detected.length === 0 && !flags.isBulk;
-  const note = isFruitless ? noDetectionNote(invocation, file, before) : null;
-  if (note !== null) await printMessage(io, note);
+  if (detected.length > 0 && response.changed && response.preview === undefined)
+    await printMessage(
+      io,
+      formatMarked(
+        invocation,
+        detected.map((name) => ({ environment, name })),
+      )[0]!,
+    );
+  const staying = before.flatMap(({ name, secret }) => (secret && flags.plainNames?.includes(name) ? name : []));
+  if (staying.length > 0) {
+    const command = proposedCommand(invocation.settings.namespace, 'mark', environment, ...staying, '--no-secret');
+    await printMessage(io, `Existing secrets keep their marks: ${listNames(staying)}. To remove them, run ${command}.`);
+  }
   if (kept.note !== null) await printMessage(io, kept.note);
   if (marked.length > 0)
     await printMessage(io, `These values of ${from} contain a secret, so they are secrets too: ${summarizeNames(marked)}.`);
@@ -378,14 +383,8 @@ async function write(
   const settled = before
     .filter(({ name, secret, origin }) => secret || (origin && !overridden.includes(name)))
     .map(({ name }) => name);
-  const noticed = new Set([...suspects, ...settled, ...detected, ...marked, ...rotated, ...kept.names]);
+  const guessed = response.marked?.map(({ name }) => name) ?? [];
+  const noticed = new Set([...suspects, ...guessed, ...settled, ...detected, ...marked, ...rotated, ...kept.names]);
   const unnoticed = new Set(undeclaredNames(variables, (name) => !noticed.has(name)));
-  // The member cannot know what a reference has copied.
-  const containers = [...withContainers(suspects, file.resolved)].filter((name) => unnoticed.has(name));
-  if (containers.length > 0)
-    await printMessage(
-      io,
-      `These contain a value that looks like a secret: ${listNames(containers)}. ${markAdvice(invocation, environment, containers)}`,
-    );
   return { ...result, unnoticed, response: { ...response, ...skippedField(kept.names.size + rotated.length) } };
 }

@@ -8,7 +8,7 @@ import { printAsData } from '../../output/data-output.ts';
 import { printMessage } from '../../output/io.ts';
 import { proposedCommand } from '../../output/proposed-commands.ts';
 import { oneLine } from '../../output/text.ts';
-import { earlierPlacesOf } from './earlier-places.ts';
+import { earlierPlacesOf } from '../../writing/earlier-places.ts';
 import { rotationStatesOf } from './rotation-states.ts';
 
 const remains = `The bytes remain in these places:

@@ -5,6 +5,7 @@ import { promotionLagEntriesMax } from '../../member/membership/change-check.ts'
 import { metadataOfFailure, problemOfFailure } from './link-problems.ts';
 import type { RefusalRow, Rows } from './refusal-row.ts';
 import type { ApiRefusalCode, ShownEnvironment } from './refusal.ts';
+import { markRows } from './mark-rows.ts';
 import { moveRows } from './move-rows.ts';
 import { peopleRows } from './people-rows.ts';
 import { redactionRows } from './redaction-rows.ts';
@@ -28,6 +29,7 @@ const nextStepByLimit: Readonly<Record<string, string>> = {
  */
 export const refusalRows: Rows = {
   ...requestRows,
+  ...markRows,
   ...redactionRows,
   ...peopleRows,
   ...moveRows,

@@ -52,7 +52,7 @@ export class ForwardedWrites {
   async write(attempt: Attempt): Promise<ProposalResult> {
     const { context, request, route } = attempt;
     const response = await this.#send(attempt);
-    const { changed, replayed, dependents, mirrorsBehind, mirrorsStuck, heldVariables } = response;
+    const { changed, replayed, dependents, mirrorsBehind, mirrorsStuck, heldVariables, marked } = response;
     const mark = { region: route.home.number, revision: Number(response.revision) };
     // Dependents can change in later revisions, up to that of the header.
     const resolved = request.awaitMirrors === undefined ? 0 : Number(response.header?.revision ?? 0);
@@ -61,7 +61,17 @@ export class ForwardedWrites {
       return await this.#afterArrival(attempt, awaited, (state, hasArrived) => {
         const { appliedIndex, revision: stateRevision } = readProgress(state.tables);
         if (!hasArrived) this.#parts.seen.note(context, mark);
-        const result = { changed, replayed, dependents, mirrorsBehind, mirrorsStuck, heldVariables, appliedIndex, stateRevision };
+        const result = {
+          changed,
+          replayed,
+          dependents,
+          mirrorsBehind,
+          mirrorsStuck,
+          heldVariables,
+          marked,
+          appliedIndex,
+          stateRevision,
+        };
         if (request.home !== undefined) return { ...result, revision: mark.revision };
         if (!hasArrived) return { ...result, revision: 0 };
         return { ...result, revision: changed ? this.#revisionOf(state, request, mark) : stateRevision };

@@ -163,6 +163,7 @@ function readUpdate(reader: FieldReader, end: number): VariableUpdate {
     value: '',
     secret: undefined,
     keepValue: false,
+    noGuess: false,
   };
   while (reader.hasField(end)) {
     const tag = reader.tag();
@@ -170,6 +171,7 @@ function readUpdate(reader: FieldReader, end: number): VariableUpdate {
     else if (tag === bytesTag(2)) update.value = reader.string();
     else if (tag === integerTag(3)) update.secret = reader.bool();
     else if (tag === integerTag(4)) update.type = reader.code() as VariableType;
+    else if (tag === integerTag(11)) update.noGuess = reader.bool();
     else reader.fail();
   }
   return update;

@@ -1,6 +1,6 @@
 import type { KeyObject } from 'node:crypto';
 
-import { type Condition, keptValueLevel, typesOfValue, type VariableInput } from '@env-cli/environments';
+import { type Condition, guessesLevel, keptValueLevel, typesOfValue, type VariableInput } from '@env-cli/environments';
 import { toRevision, type VariableCursor } from '@env-cli/keyspace';
 import { encodeUtf8, equalBytes } from '@env-cli/support';
 import type { VariableUpdate, WriteRequest } from '@env-cli/wire';
@@ -68,7 +68,8 @@ export class KeptInputs implements VariableInputs {
       ...common,
       value: { kind: 'plain', bytes },
       type: present === null ? null : common.type,
-      hash: common.secret === false ? null : keyedHash(hashKey, bytes),
+      // A value without a hash is stored unencrypted.
+      hash: common.secret === false && featureLevel < guessesLevel ? null : keyedHash(hashKey, bytes),
       facts: { types: typesOfValue(bytes), unchangedSince: present?.changedRevision ?? toRevision(0), isKept: true },
     };
   }

@@ -22,6 +22,8 @@ export interface ProposalResult {
   readonly stateRevision?: number;
   /** Absent if the write affects no dependent. */
   readonly dependents?: ShownDependents | undefined;
+  /** The variables that a guess has marked as secrets. */
+  readonly marked?: readonly { readonly environment: string; readonly name: string }[];
   /** Mirrors that the write waited for and that have not delivered it yet, sorted. Absent if the write did not wait. */
   readonly mirrorsBehind?: readonly string[];
   /** Those of them that an operator must fix, sorted. Absent if the write did not wait. */
@@ -43,7 +45,9 @@ export function proposalResultOf(
     case 'applied':
     case 'unchanged': {
       const done = { revision: result.revision, changed: result.kind === 'applied', replayed: false, appliedIndex };
-      return result.kind === 'applied' && result.dependents ? { ...done, dependents: shownDependents(result.dependents) } : done;
+      if (result.kind === 'unchanged' || (result.dependents ?? result.marked) === undefined) return done;
+      const marked = result.marked?.map(({ environment, variable: name }) => ({ environment, name })) ?? [];
+      return { ...done, marked, dependents: result.dependents && shownDependents(result.dependents) };
     }
     case 'replayed': {
       const { outcome, revision } = result;

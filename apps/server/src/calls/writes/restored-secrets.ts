@@ -1,9 +1,20 @@
 import { loadsCode } from '@env-cli/editing';
-import { definitionOf, getEnvironment, hasLinks, type LaterSecrets, parentsOf } from '@env-cli/environments';
+import {
+  definitionOf,
+  getEnvironment,
+  guessesLevel,
+  hasLinks,
+  hasOwnMark,
+  isInherited,
+  type LaterSecrets,
+  parentsOf,
+  positionOf,
+} from '@env-cli/environments';
 import { type EnvironmentReader, type ReadTables, toRevision } from '@env-cli/keyspace';
 import { decodeUtf8, hexOf } from '@env-cli/support';
 import type { WriteRequest } from '@env-cli/wire';
 
+import { Refused } from '../errors/refusal.ts';
 import { natural } from '../requests/integers.ts';
 import { isEnvironmentName, namespaceOf } from '../requests/requested-names.ts';
 import { type Demand, forOne } from '../rights/demand.ts';
@@ -44,6 +55,23 @@ export function demandsOfRestores(
     }
     return [];
   });
+}
+
+/** Apply keeps the marks of present secrets. This refuses a restore that brings a removed secret back as a plain variable. */
+export function requireKeptMarks(request: WriteRequest, tables: ReadTables, later: LaterSecrets): void {
+  const namespace = namespaceOf(request);
+  for (const [at, { environment: name, action }] of request.operations.entries()) {
+    if (action.case !== 'restore' || !isEnvironmentName(name) || positionOf(tables).featureLevel < guessesLevel) continue;
+    const revision = toRevision(natural(action.value.revision, `operations[${at}].revision`));
+    const past = getEnvironment(tables, { namespace, name, revision });
+    const newest = getEnvironment(tables, { namespace, name, revision: null });
+    for (const cursor = past.kind === 'found' ? past.environment.variables() : null; cursor?.next();) {
+      if (hasOwnMark(cursor) || isInherited(cursor, name)) continue;
+      const isPresent = newest.kind === 'found' && newest.environment.cursorAt(cursor.name) !== null;
+      if (!isPresent && later.wasRemovedSecret({ namespace, name }, cursor.name, revision))
+        throw new Refused({ code: 'restore-unmarks', environment: name, variable: cursor.name, revision });
+    }
+  }
 }
 
 /** Whether a restore writes other parents or templates, which needs the right `reveal` in any write. */

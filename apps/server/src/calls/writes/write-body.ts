@@ -49,11 +49,14 @@ export function comparesValue({ conditions }: WriteRequest): boolean {
   return conditions.some(({ demand }) => demand.case === 'variable' && demand.value.demand.case === 'value');
 }
 
-export function setsOnlyHashedValues(body: CommandBody): boolean {
+/** Whether later writes must be prepared on a state with this command: it can store a value without a hash, or remove a secret mark. */
+export function affectsLaterInputs(body: CommandBody): boolean {
   return (
-    body.kind === 'write' &&
-    body.operations.every(
-      (each) => 'variables' in each && each.kind !== 'unset' && each.variables.every(({ hash }) => hash !== null),
+    body.kind !== 'write' ||
+    body.operations.some(
+      (each) =>
+        (each.kind !== 'set' && each.kind !== 'create') ||
+        each.variables.some(({ hash, secret }) => hash === null || secret === false),
     )
   );
 }

@@ -3,6 +3,7 @@ import type { KeyObject } from 'node:crypto';
 import {
   type CommandBody,
   commandLevel,
+  guessesLevel,
   type Limits,
   limitsOf,
   positionOf,
@@ -39,18 +40,19 @@ import { MarkedInputs } from './marked-inputs.ts';
 import { type ProposalResult, proposalResultOf } from './proposal-result.ts';
 import { checkProposal } from './proposal-rules.ts';
 import { propose } from './proposer.ts';
-import { demandsOfRestores, restores } from './restored-secrets.ts';
+import { demandsOfRestores, requireKeptMarks, restores } from './restored-secrets.ts';
+import { type GuessSource, withGuesses } from './secret-guesses.ts';
 import { skippedChecksOf } from './skipped-checks.ts';
 import type { SpaceReserve } from './space-reserve.ts';
 import { type KnownVariables, UndeclaredInputs } from './undeclared-inputs.ts';
 import {
+  affectsLaterInputs,
   comparesValue,
   needsState,
   reasonOfWrite,
   sealedBody,
   sealedValuesMax,
   sessionUseOf,
-  setsOnlyHashedValues,
   writeBodyOf,
 } from './write-body.ts';
 
@@ -78,8 +80,8 @@ export class Writes {
   readonly #services: CheckServices;
   readonly #secretHistory = new SecretHistory();
   #settings: ClusterSettings | undefined;
-  /** The entry of the last command of this object that can have stored a value without a hash. */
-  #plainIndex = 0;
+  /** The entry of the last command of this object for which {@link affectsLaterInputs} holds. */
+  #neededIndex = 0;
 
   constructor(member: Member, secrets: Secrets, access: AccessControl, reserve: SpaceReserve | null = null) {
     this.#reserve = reserve;
@@ -121,23 +123,23 @@ export class Writes {
       knownSettings !== undefined &&
       !requests.some((request) => request.emergency === true || needsState(request, applyDecides))
     ) {
-      const inputs = new UndeclaredInputs(noVariables, knownSettings.hashKey);
-      for (let at = 0; at < requests.length; at++) this.#start(context, requests[at]!, inputs, knownSettings, callbacks, at);
+      const sources = { inputs: new UndeclaredInputs(noVariables, knownSettings.hashKey), guesses: null };
+      for (let at = 0; at < requests.length; at++) this.#start(context, requests[at]!, sources, knownSettings, callbacks, at);
       callbacks.started?.();
       return;
     }
     let started = 0;
-    const need = { freshness: this.#freshnessFor(requests), appliedIndex: this.#plainIndex, deadline: context.deadline };
-    // Apply compares values that have a hash, so only a plain value must be in the state of this read.
+    const need = { freshness: this.#freshnessFor(requests), appliedIndex: this.#neededIndex, deadline: context.deadline };
+    // Apply compares values that have a hash, so only plain values and removed marks must be in the state of this read.
     this.#member
       .read({ ...need, skipsStaged: applyDecides && need.freshness.kind === 'any', turns: context.turns }, (tables) => {
         const settings = this.#settingsOf(tables);
         const { featureLevel } = positionOf(tables);
         for (; started < requests.length; started++) {
           const request = requests[started]!;
-          const inputs = this.#inputsOf(request, tables, featureLevel, settings);
-          if (dependsOnState(request)) this.#startOnState(context, request, inputs, settings, callbacks, started, tables);
-          else this.#start(context, request, inputs, settings, callbacks, started);
+          const sources = this.#sourcesOf(request, tables, featureLevel, settings);
+          if (dependsOnState(request)) this.#startOnState(context, request, sources, settings, callbacks, started, tables);
+          else this.#start(context, request, sources, settings, callbacks, started);
         }
         callbacks.started?.();
       })
@@ -156,16 +158,23 @@ export class Writes {
     return { kind: isDecidedHere || requests.some(needsNewestState) ? 'strong' : 'any' };
   }
 
-  #inputsOf(request: WriteRequest, tables: ReadTables, featureLevel: number, { hashKey }: ClusterSettings): VariableInputs {
+  #sourcesOf(request: WriteRequest, tables: ReadTables, featureLevel: number, { hashKey }: ClusterSettings): WriteSources {
     const present = new CurrentVariables(tables, request);
     const secrets = this.#secrets;
     const inputs =
       secrets.isOpen && featureLevel >= undeclaredLevel
         ? new UndeclaredInputs(present, hashKey)
         : new MarkedInputs(present, hashKey, request.operations.length);
-    return keepsValues(request) || comparesValue(request)
-      ? new KeptInputs(inputs, request, { variables: present, featureLevel, secrets, hashKey })
-      : inputs;
+    return {
+      inputs:
+        keepsValues(request) || comparesValue(request)
+          ? new KeptInputs(inputs, request, { variables: present, featureLevel, secrets, hashKey })
+          : inputs,
+      guesses:
+        featureLevel < guessesLevel
+          ? null
+          : { namespace: namespaceOf(request), variables: present, history: this.#secretHistory.in(tables), secrets },
+    };
   }
 
   /**
@@ -209,16 +218,18 @@ export class Writes {
   ): Preview & { readonly body: WriteBody } {
     const [settings, namespace] = [this.#settingsOf(tables), namespaceOf(request)];
     requireEmergency(tables, rights, request);
+    requireKeptMarks(request, tables, this.#secretHistory.in(tables));
     const present = new CurrentVariables(tables, request);
-    const body = writeBodyOf(request, this.#inputsOf(request, tables, positionOf(tables).featureLevel, settings));
+    const { inputs, guesses } = this.#sourcesOf(request, tables, positionOf(tables).featureLevel, settings);
+    const body = writeBodyOf(request, inputs);
     const proposal = proposalOf(context, body, { namespace, session: null, reason: reasonOfWrite(request) }, rights.version);
     checkProposal(proposal, settings.limits);
-    const sealed = sealedBody(body, namespace, this.#secrets, settings.hashKey);
+    const sealed = sealedBody(guesses ? withGuesses(body, request, guesses) : body, namespace, this.#secrets, settings.hashKey);
     const blind = withBlindInputs(
       sealed,
       (name, variable) => present.of(name, variable)?.secret !== false && !rights.allows('reveal', { namespace, name }),
     );
-    const preview = previewOf(tables, withChecks({ ...proposal, body: blind }, checks), {
+    const preview = previewOf(tables, withChecks(withBody(proposal, blind), checks), {
       isAtCopy,
       skipsCheck: skippedChecksOf(request, rights),
     });
@@ -232,7 +243,7 @@ export class Writes {
   #startOnState(
     context: CallContext,
     request: WriteRequest,
-    inputs: VariableInputs,
+    sources: WriteSources,
     settings: ClusterSettings,
     callbacks: WriteCallbacks,
     at: number,
@@ -246,18 +257,19 @@ export class Writes {
       if (restores(request))
         rights.require(() => demandsOfRestores(request, tables, this.#secretHistory.in(tables), this.#secrets));
       requireEmergency(tables, rights, request);
+      requireKeptMarks(request, tables, this.#secretHistory.in(tables));
     } catch (error) {
       callbacks.failed(at, error);
       return;
     }
-    this.#start(context, request, inputs, settings, callbacks, at, request.emergency === true ? accessVersion : undefined);
+    this.#start(context, request, sources, settings, callbacks, at, request.emergency === true ? accessVersion : undefined);
   }
 
   /** Starts one write. Never throws, and reports errors through `callbacks`. An emergency was checked on a state with `emergencyVersion`. */
   #start(
     context: CallContext,
     request: WriteRequest,
-    inputs: VariableInputs,
+    sources: WriteSources,
     settings: ClusterSettings,
     callbacks: WriteCallbacks,
     at: number,
@@ -267,7 +279,7 @@ export class Writes {
       if (request.home !== undefined) throw homeWithoutPlacement();
       if (request.emergency === true && context.viaRegion !== null)
         throw invalid('emergency', 'cannot come from another region. Call the home');
-      const body = writeBodyOf(request, inputs);
+      const body = writeBodyOf(request, sources.inputs);
       const namespace = namespaceOf(request);
       const demands: Demands = (mirrors) => demandsOfWrite(request, mirrors);
       // The gate has checked a unary call. A call in a stream can use a grant that this member does not know yet.
@@ -275,7 +287,7 @@ export class Writes {
       const rights = this.#access.rightsOf(context.identity);
       if (isPipelined && !rights.accepts(demands)) {
         this.#access.require(context.identity, demands).then(
-          () => this.#start(context, request, inputs, settings, callbacks, at, emergencyVersion),
+          () => this.#start(context, request, sources, settings, callbacks, at, emergencyVersion),
           (denial: unknown) => callbacks.failed(at, denial),
         );
         return;
@@ -286,8 +298,9 @@ export class Writes {
       const proposal = proposalOf(context, body, metadata, emergencyVersion ?? version);
       // Check the values before they are hashed and encrypted.
       checkProposal(proposal, settings.limits);
-      const sealed = sealedBody(body, namespace, this.#secrets, settings.hashKey);
-      this.#propose(context, sealed === body ? proposal : { ...proposal, body: sealed }, demands, request).then(
+      const guessed = sources.guesses ? withGuesses(body, request, sources.guesses) : body;
+      const sealed = sealedBody(guessed, namespace, this.#secrets, settings.hashKey);
+      this.#propose(context, sealed === body ? proposal : withBody(proposal, sealed), demands, request).then(
         (done) => callbacks.done(at, done),
         (error: unknown) => callbacks.failed(at, error),
       );
@@ -318,7 +331,7 @@ export class Writes {
       checkAgain: (appliedIndex) => this.#checkAgain(context, demands, appliedIndex, write),
       resultOf: (applied) => {
         context.applied = applied;
-        if (!setsOnlyHashedValues(proposal.body)) this.#plainIndex = Math.max(this.#plainIndex, applied.appliedIndex);
+        if (affectsLaterInputs(proposal.body)) this.#neededIndex = Math.max(this.#neededIndex, applied.appliedIndex);
         return proposalResultOf(applied, proposal.session?.sequence ?? 0, (refusal) =>
           shownRefusal(refusal, proposal, this.#access.rightsOf(context.identity), this.#access.mirrors),
         );
@@ -362,6 +375,13 @@ export function writeOne(writes: Pick<Writes, 'writeAll'>, context: CallContext,
   });
 }
 
+/** What the preparation of a write takes from the state. */
+interface WriteSources {
+  readonly inputs: VariableInputs;
+  /** Null below feature level 9, and if the state is not needed. */
+  readonly guesses: GuessSource | null;
+}
+
 /** The cluster settings for the preparation of commands. */
 interface ClusterSettings {
   /** The key for hashes of secrets. It never changes. */
@@ -390,6 +410,10 @@ function proposalOf(context: CallContext, body: CommandBody, metadata: CommandMe
     reason: encodeUtf8(metadata.reason),
     body,
   };
+}
+
+function withBody(proposal: Proposal, body: WriteBody): Proposal {
+  return { ...proposal, body, level: commandLevel(body) };
 }
 
 const noVariables: KnownVariables = { of: () => null };

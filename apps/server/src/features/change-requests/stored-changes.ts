@@ -3,6 +3,7 @@ import { timestampFromMs } from '@bufbuild/protobuf/wkt';
 import {
   type ChangeRequest,
   contentOfInput,
+  withGuessedMark,
   getEnvironment,
   type Operation,
   templateText,
@@ -101,9 +102,11 @@ function variablesOf(snapshot: Snapshot, request: ChangeRequest, environment: st
     const { name, type, comment, references, expireMs = 0 } = input;
     const present = finder?.find(name) ?? null;
     const wasSecret = laterSecrets.wasEverSecret(place, name);
-    const secret = input.secret ?? (present === null ? wasSecret : (present.details?.template ?? present).secret);
+    const secret =
+      withGuessedMark(input, present).secret ?? (present === null ? wasSecret : (present.details?.template ?? present).secret);
     // The text of a template is as secret as its result, which is unknown.
-    const isGuarded = secret || present?.secret === true || wasSecret || hadSecrets || references !== undefined;
+    const isGuarded =
+      secret || input.guess === 'public' || present?.secret === true || wasSecret || hadSecrets || references !== undefined;
     const content = isGuarded && !reveals ? null : contentOfInput(input);
     if (content !== null && isGuarded) snapshot.reveals.add(namespace, environment, progress.revision);
     const literal = content && storedTextOf(secrets, { namespace, environment }, content);

@@ -1,6 +1,7 @@
-import { create } from '@bufbuild/protobuf';
+import { create, type MessageInitShape } from '@bufbuild/protobuf';
+import { looksLikeSecret } from '@env-cli/editing';
 import { decodeUtf8 } from '@env-cli/support';
-import { CloudDifference, type WriteRequest, WriteRequestSchema } from '@env-cli/wire';
+import { CloudDifference, type VariableUpdateSchema, type WriteRequest, WriteRequestSchema } from '@env-cli/wire';
 
 import type { Difference } from './differences.ts';
 import type { StoredVariable } from './stored-content.ts';
@@ -29,10 +30,13 @@ export interface ImportedContent {
 export function importWriteOf(content: ImportedContent): WriteRequest {
   const { namespace, environment, modifyRevision, reason, labels = {} } = content;
   const byName = new Map(content.differences.map(({ name, difference }) => [name, difference]));
-  const variables = content.variables.flatMap(({ name, value, secret }): { name: string; value: string; secret?: boolean }[] => {
+  const variables = content.variables.flatMap(({ name, value, secret }): MessageInitShape<typeof VariableUpdateSchema>[] => {
     const difference = byName.get(name);
-    if (difference === CloudDifference.CHANGED)
-      return [{ name, value: decodeUtf8(value), ...(secret && content.marksSecrets && { secret }) }];
+    if (difference === CloudDifference.CHANGED) {
+      const text = decodeUtf8(value);
+      // A guess must not overrule a store that keeps the value unencrypted.
+      return [{ name, value: text, ...(secret ? content.marksSecrets && { secret } : { noGuess: looksLikeSecret(name, text) }) }];
+    }
     return difference === CloudDifference.ONLY_IN_STORE ? [{ name, value: decodeUtf8(value), secret }] : [];
   });
   for (const { name, value, secret } of content.rescued ?? []) variables.push({ name, value: decodeUtf8(value), secret });

@@ -112,7 +112,7 @@ describe('reads return written values', () => {
     const large = 'x'.repeat(250 * 1024);
     for (const name of ['large/a', 'large/b', 'large/c']) await set(name, { A: large, B: large, C: large, D: large, E: large });
     const names = ['large/a', 'large/b', 'large/c'];
-    const first = await client.call(Environments, 'batchGet', { names });
+    const first = await client.call(Environments, 'batchGet', { names, options: { view: View.FULL } });
     const second = await client.call(Environments, 'batchGet', { names: first.remaining });
     expect(first.remaining.length).toBeGreaterThan(0);
     expect([...first.environments, ...second.environments].map(({ name }) => name)).toEqual(names);

@@ -1,8 +1,10 @@
 import type { KeyObject } from 'node:crypto';
 
 import { readMirrorOwner } from '@env-cli/access';
+import { isCredential, isPublicName } from '@env-cli/editing';
 import {
   getEnvironment,
+  guessesLevel,
   type Limits,
   limitsOf,
   positionOf,
@@ -164,7 +166,12 @@ function writeOf(
   if (found.kind !== 'found' || found.environment.modifyRevision !== modifyRevision) return null;
   const { featureLevel } = positionOf(tables);
   const isOpen = secrets.isOpen && featureLevel >= undeclaredLevel;
-  const rules = { hashKey: secrets.hashKeyIn(tables), isOpen, secrets };
+  const rules = {
+    hashKey: secrets.hashKeyIn(tables),
+    isOpen,
+    secrets,
+    guesses: featureLevel >= guessesLevel && row.definition.adoption === undefined,
+  };
   const inputs = variables.flatMap((variable) => inputOf(found.environment, variable, rules) ?? []);
   const { namespace, definition } = row;
   const owner = readMirrorOwner(tables, { namespace, mirror: definition.name });
@@ -187,6 +194,8 @@ interface InputRules {
   readonly hashKey: KeyObject;
   /** Whether apply decides if a variable is secret (feature level 3). Then all values are encrypted here. */
   readonly isOpen: boolean;
+  /** Whether a credential makes a plain variable a secret. The readers of an adopted store expect its own marks. */
+  readonly guesses: boolean;
   readonly secrets: Secrets;
 }
 
@@ -194,7 +203,7 @@ interface InputRules {
 function inputOf(
   environment: EnvironmentReader,
   { name, value }: ImportedVariable,
-  { hashKey, isOpen, secrets }: InputRules,
+  { hashKey, isOpen, guesses, secrets }: InputRules,
 ): VariableInput | null {
   const stored = environment.cursorAt(name);
   const hash = keyedHash(hashKey, value);
@@ -208,6 +217,7 @@ function inputOf(
   }
   const isSame = stored.hash === null ? equalBytes(stored.valueBytes, value) : equalBytes(stored.hash, hash);
   if (isSame) return null;
-  if (isOpen) return { ...common, secret: null, hash, facts: { types: typesOfValue(value), unchangedSince: toRevision(0) } };
+  const secret = guesses && !isPublicName(name) && isUtf8(value) && isCredential(name, decodeUtf8(value)) ? true : null;
+  if (isOpen) return { ...common, secret, hash, facts: { types: typesOfValue(value), unchangedSince: toRevision(0) } };
   return { ...common, secret: null, hash: stored.secret ? hash : null, facts: null };
 }

@@ -87,7 +87,11 @@ const appliedHeadItems = 4;
 export function flattenApplied(head: AppliedHead, results: readonly AppliedResult[]): FlatApplied {
   const flat: FlatApplied = [head.index, head.term, head.revision, head.isPublished ? 1 : 0];
   for (const { counter, index, result } of results)
-    flat.push(counter, index, result.kind === 'applied' && result.dependents === undefined ? result.revision : result);
+    flat.push(
+      counter,
+      index,
+      result.kind === 'applied' && (result.dependents ?? result.marked) === undefined ? result.revision : result,
+    );
   return flat;
 }
 

@@ -44,6 +44,12 @@ export function writeWriteResponse(to: ProtoWriter, done: ProposalResult): void 
   }
   if (done.dependents !== undefined) writeDependents(to, 7, done.dependents);
   for (const held of done.heldVariables ?? []) to.presentBytes(8, toBinary(HeldVariableSchema, create(HeldVariableSchema, held)));
+  for (const { environment, name } of done.marked ?? []) {
+    const start = to.begin(9);
+    to.string(1, environment);
+    to.string(2, name);
+    to.end(start);
+  }
 }
 
 /** Approximate size of a response. */
