@@ -1,5 +1,5 @@
 import type { TaggedObjectOptions } from './mirror-objects.ts';
-import type { WorkloadOptions } from './mirror-workloads.ts';
+import type { VisibleWorkloadOptions } from './mirror-workloads.ts';
 
 /** The AWS account of a mirror, and the access to it. The cluster sets defaults for omitted options. */
 export interface AwsAccountOptions {
@@ -48,13 +48,13 @@ export interface AwsSecretsManagerOptions extends AwsOptions {
 }
 
 /** Options of mirrors to AWS Lambda. */
-export interface AwsLambdaOptions extends AwsAccountOptions, WorkloadOptions {
+export interface AwsLambdaOptions extends AwsAccountOptions, VisibleWorkloadOptions {
   /** The alias that callers use. After a successful change, the mirror publishes a version and moves the alias to it. Defaults to none. */
   readonly alias?: string;
 }
 
 /** Options of mirrors to AWS ECS. */
-export interface AwsEcsOptions extends AwsAccountOptions, WorkloadOptions {
+export interface AwsEcsOptions extends AwsAccountOptions, VisibleWorkloadOptions {
   /** The name of the ECS cluster. Defaults to `default`. */
   readonly cluster?: string;
   /** The container that receives the variables. Required if the task definitions have several. */

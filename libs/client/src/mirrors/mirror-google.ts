@@ -1,5 +1,5 @@
 import type { TaggedObjectOptions } from './mirror-objects.ts';
-import type { WorkloadOptions } from './mirror-workloads.ts';
+import type { VisibleWorkloadOptions } from './mirror-workloads.ts';
 
 /** Options of mirrors to Google Cloud. The cluster sets defaults for omitted options. */
 export interface GoogleOptions extends TaggedObjectOptions {
@@ -27,7 +27,7 @@ export interface GcpSecretManagerOptions extends GoogleOptions {
 export type GcpParameterManagerOptions = Omit<GcpSecretManagerOptions, 'layout' | 'replicaLocations'>;
 
 /** Options of mirrors to services of Cloud Run. */
-export interface GcpCloudRunOptions extends WorkloadOptions {
+export interface GcpCloudRunOptions extends VisibleWorkloadOptions {
   /** The ID of the project. Defaults to the project in the configuration of the member that handles the call. */
   readonly projectId?: string;
   /** The region of the services, such as `europe-west1`. */

@@ -14,9 +14,15 @@ export interface WorkloadOptions extends RolloutOptions {
   readonly nameTemplate?: string;
   /** What to do if a workload already has a variable of the environment with another value. Defaults to `refuse`. */
   readonly existingVariables?: 'refuse' | 'replace';
-  /**
-   * The mirror that writes the secrets to a store. The workloads must contain references to them. Defaults to none: the mirror writes the values of
-   * secrets.
-   */
+  /** The mirror that writes the secrets to a store. The workloads must contain references to them. Defaults to none. */
   readonly secretsFrom?: string;
+}
+
+/** Workloads that show their variables to everyone who can view them. */
+export interface VisibleWorkloadOptions extends WorkloadOptions {
+  /**
+   * Whether the mirror writes secrets as ordinary values. Otherwise a secret blocks its environment, unless the mirror has `secretsFrom`.
+   * Defaults to false, which needs feature level 9, and in an update to the present setting.
+   */
+  readonly plainValues?: boolean;
 }

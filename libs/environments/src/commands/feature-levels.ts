@@ -160,12 +160,16 @@ function isEditOfLevel4(edit: AccessEdit): boolean {
   return edit.kind === 'set-issuer' && edit.issuer.settings.includes('"publicClientSecret":');
 }
 
+/** From this level on, a mirror to workloads can block secrets. An earlier leader would refuse the option, and deliver nothing. */
+const blockedSecretsLevel = 9;
+
 /** The feature level from which a mirror can have the option `tags`. */
 export const tagsLevel = 7;
 
 /** A member at a lower level cannot list a mirror with an unknown file format or location, and would ignore the locations of replicas. */
 function levelOfMirror({ provider, options, regions, adoption, scanIntervalMs, variables, isExact }: MirrorDefinition): number {
   if (isExact) return exactScopeLevel;
+  if (options.some(({ key, value }) => key === 'plain_values' && value === 'off')) return blockedSecretsLevel;
   if (options.some(({ key, value }) => key === 'name_template' && value.includes('{variable:upper}'))) return 8;
   if (slashTemplateOf({ provider, options })?.rest === '{variable}') return leadingSlashLevel;
   if (options.some(({ key }) => key === 'tags')) return tagsLevel;

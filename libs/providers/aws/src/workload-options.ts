@@ -1,10 +1,11 @@
-import { matching, type TargetOption, workloadOptions } from '@env-cli/provider-common';
+import { matching, plainValuesOption, type TargetOption, workloadOptions } from '@env-cli/provider-common';
 
 import { accountOptions } from './target-options.ts';
 
 export const lambdaOptions: readonly TargetOption[] = [
   ...accountOptions,
   ...workloadOptions,
+  plainValuesOption,
   {
     key: 'alias',
     property: 'alias',
@@ -20,6 +21,7 @@ export const lambdaOptions: readonly TargetOption[] = [
 export const ecsOptions: readonly TargetOption[] = [
   ...accountOptions,
   ...workloadOptions,
+  plainValuesOption,
   {
     key: 'cluster',
     property: 'cluster',

@@ -81,6 +81,7 @@ function requestedValueOf(
 ): string {
   const invalid = (problem: string): InvalidTarget =>
     new InvalidTarget(parent === null ? field.name : `${parent.name}.${field.name}`, problem);
+  if (value === false && field.proto.proto3Optional) return choices![0]!;
   if (value === undefined || value === 0 || value === false) return '';
   if (value === true) return choices![1]!;
   if (field.enum !== undefined) {

@@ -40,7 +40,7 @@ export { optionOf, optionValuesOf, storedOptionsOf, upkeepOption } from './store
 export { reusableTagsOf, type TagRules, tagsIn, tagsOption } from './tags-option.ts';
 export { matching, oneOf, type TargetOption } from './target-option.ts';
 export { rolloutOptions, type RolloutPolicy, rolloutPolicyOf } from './rollout-options.ts';
-export { renderWorkloads, type WorkloadRules } from './workloads/render-workloads.ts';
+export { blockedSecretReason, renderWorkloads, type WorkloadRules } from './workloads/render-workloads.ts';
 export { markerOf, markerPrefix, markerText, type WorkloadMarker } from './workloads/workload-marker.ts';
 export { markersIn } from './workloads/workload-view.ts';
 export {
@@ -53,7 +53,7 @@ export {
   type WorkloadRollout,
 } from './workloads/workload-platform.ts';
 export { WorkloadStore } from './workloads/workload-store.ts';
-export { workloadOptions, type WorkloadTarget, workloadTargetOf } from './workloads/workload-target.ts';
+export { plainValuesOption, workloadOptions, type WorkloadTarget, workloadTargetOf } from './workloads/workload-target.ts';
 export { unansweredCall } from './unanswered-call.ts';
 export {
   type Bucket,

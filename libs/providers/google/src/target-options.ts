@@ -1,6 +1,7 @@
 import {
   matching,
   objectOptions,
+  plainValuesOption,
   type TagRules,
   tagsOption,
   type TargetOption,
@@ -160,8 +161,8 @@ const container: TargetOption = {
 
 /** The options of each platform that runs workloads. */
 export const workloadTargetOptions = {
-  'gcp-cloud-run': [project, region, container, ...workloadOptions, serviceAccount],
-  'gcp-functions': [project, region, ...workloadOptions, serviceAccount],
+  'gcp-cloud-run': [project, region, container, ...workloadOptions, plainValuesOption, serviceAccount],
+  'gcp-functions': [project, region, ...workloadOptions, plainValuesOption, serviceAccount],
 } as const;
 
 /** A platform of Google Cloud that runs workloads, as definitions name it. */

@@ -8,11 +8,11 @@ import { mirrorProviders } from './providers.ts';
 const anyString = expect.any(String);
 const flagWithArgument = expect.stringContaining('<');
 
-function requiredPartsOf({ enum: words, scalar }: DescField, option: TargetOption): Record<string, unknown> {
+function requiredPartsOf({ enum: words, scalar, proto }: DescField, option: TargetOption): Record<string, unknown> {
   if (words !== undefined) {
     return { default: enumWordOf(words, 0), choices: [...new Set(words.values.map(({ number }) => enumWordOf(words, number)))] };
   }
-  if (scalar === ScalarType.BOOL) return { choices: [option.default, anyString] };
+  if (scalar === ScalarType.BOOL) return { choices: [proto.proto3Optional ? anyString : option.default, anyString] };
   if (scalar === ScalarType.STRING) return { flag: flagWithArgument };
   return { argument: scalar === ScalarType.INT32 ? 'integer' : 'duration' };
 }

@@ -1,5 +1,5 @@
 import type { MirrorDefinition } from '@env-cli/mirroring';
-import { Environments, ExistingVariablePolicy, Mirrors } from '@env-cli/wire';
+import { Environments, Mirrors } from '@env-cli/wire';
 import { expect, test } from '@jest/globals';
 
 import { FakeMember } from '../../testing/fake-member.ts';
@@ -17,12 +17,10 @@ const encrypting = to('aws-ssm', {}, { adoption: { encrypt: true } });
 const downgrading = to('aws-ssm', { downgrade: 'on' });
 
 test.each<readonly [string, MirrorDefinition | null, MirrorDefinition, readonly string[]]>([
-  ...['aws-lambda', 'aws-ecs', 'gcp-cloud-run', 'gcp-functions', 'consul-kv'].map(
-    (name) => [name, null, to(name), [shows]] as const,
-  ),
-  ['visible values of a container group', null, to('azure-container-instances', { plain_values: 'on' }), [shows]],
-  ['secure values of a container group', null, to('azure-container-instances'), []],
-  ['references to secrets', null, to('aws-lambda', { secrets_from: 'other' }), []],
+  ['secrets for Consul', null, to('consul-kv'), [shows]],
+  ['plain values that it has asked for', to('aws-lambda', { plain_values: 'off' }), to('aws-lambda'), []],
+  ['the end of its references', to('aws-lambda', { secrets_from: 'other' }), to('aws-lambda'), [shows]],
+  ['references to secrets', to('aws-lambda'), to('aws-lambda', { secrets_from: 'other' }), []],
   ['only plain variables', null, to('consul-kv', {}, { variables: 'plain' }), []],
   ['a store for secrets', null, to('aws-ssm'), []],
   ['a new replacement of variables', to('aws-lambda'), replacing, [replaces]],
@@ -41,19 +39,22 @@ function fail(error: unknown): never {
   throw error;
 }
 
-test.each([true, false])('the preview of a mirror to Lambda warns of secrets only if it selects one: %s', async (secret) => {
-  const api = await InProcessApi.of(FakeMember.alone(), { deadlineMs: 60_000, faults: { unexpected: fail, broken: fail } });
-  const account = { accountId: '123456789012', region: 'eu-west-1' };
-  const workloads = { existingVariables: ExistingVariablePolicy.REPLACE };
-  const mirror = { name: 'm', scope: '/', target: { provider: { case: 'awsLambda', value: { account, workloads } } } } as const;
-  const variables = [{ name: 'KEY', value: 'v', secret }];
-  try {
-    await api.call(Environments.method.write, {
-      operations: [{ environment: 'shop', action: { case: 'create', value: { variables } } }],
-    });
-    const { checked, warnings } = await api.call(Mirrors.method.preview, { mirror });
-    expect([checked, warnings.map(({ code }) => code)]).toEqual([true, secret ? [shows, replaces] : [replaces]]);
-  } finally {
-    await api.close();
-  }
-});
+test.each([true, false])(
+  'the preview of a wider mirror to Lambda warns of secrets only if it selects one: %s',
+  async (secret) => {
+    const api = await InProcessApi.of(FakeMember.alone(), { deadlineMs: 60_000, faults: { unexpected: fail, broken: fail } });
+    const value = { account: { accountId: '123456789012', region: 'eu-west-1' }, plainValues: true };
+    const mirror = { name: 'm', scope: '/', target: { provider: { case: 'awsLambda', value } } } as const;
+    const variables = [{ name: 'KEY', value: 'v', secret }];
+    try {
+      await api.call(Environments.method.write, {
+        operations: [{ environment: 'shop', action: { case: 'create', value: { variables } } }],
+      });
+      await api.call(Mirrors.method.create, { mirror: { ...mirror, scope: 'other/' } });
+      const { checked, warnings } = await api.call(Mirrors.method.preview, { mirror });
+      expect([checked, warnings.map(({ code }) => code)]).toEqual([true, secret ? [shows] : []]);
+    } finally {
+      await api.close();
+    }
+  },
+);

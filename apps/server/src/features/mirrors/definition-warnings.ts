@@ -3,6 +3,7 @@ import type { ReadTables } from '@env-cli/keyspace';
 import { coveredNamesOf, isSameSelection, type MirrorDefinition, type MirrorRow } from '@env-cli/mirroring';
 import { optionOf } from '@env-cli/provider-common';
 import { shellWord } from '@env-cli/support';
+import { workloadSecretsOf } from './plain-values.ts';
 
 interface DefinitionWarning {
   readonly code: string;
@@ -23,8 +24,8 @@ export function* definitionWarnings(
   const { name } = wanted;
   // Another selection can bring a known effect to further environments.
   const sameSelection = current && isSameSelection(current.definition, wanted) ? current.definition : null;
-  const exposure = exposureOf(wanted);
-  if (exposure !== null && !(sameSelection && exposureOf(sameSelection)) && selectsSecrets())
+  const exposure = exposureOf(wanted, current?.definition);
+  if (exposure !== null && !(sameSelection && exposureOf(sameSelection, sameSelection)) && selectsSecrets())
     yield {
       code: 'MIRROR_SHOWS_SECRETS',
       message: `The mirror ${name} writes secrets as ordinary values. ${exposure}`,
@@ -77,19 +78,12 @@ const replacesInList = (definition: MirrorDefinition): boolean => optionOf(defin
 const replacesVariables = (definition: MirrorDefinition): boolean =>
   optionOf(definition)('existing') === 'replace' || replacesInList(definition);
 
-const visibleWorkloads: Readonly<Record<string, string>> = {
-  'aws-lambda': 'function',
-  'aws-ecs': 'task definition',
-  'gcp-cloud-run': 'service',
-  'gcp-functions': 'function',
-};
-
 /** Who can read secrets at the target, and the remedy. Null if the target protects them, or gets none. */
-function exposureOf(definition: MirrorDefinition): string | null {
-  const [{ provider, variables }, option] = [definition, optionOf(definition)];
-  if (variables === 'plain' || option('secrets_from')) return null;
-  if (provider === 'consul-kv')
+function exposureOf(definition: MirrorDefinition, current: MirrorDefinition | undefined): string | null {
+  if (definition.provider === 'consul-kv' && definition.variables !== 'plain')
     return 'Consul does not encrypt them. Protect them with its ACLs and TLS, or leave them out with --variables plain.';
-  const workload = option('plain_values') === 'on' ? 'container group' : visibleWorkloads[provider];
-  return workload === undefined ? null : `Anyone who can view a ${workload} can read them. To keep them out, use --secrets-from.`;
+  // A change that turns on plain values has asked for them. A mirror of an earlier version has them without that.
+  const isUnasked =
+    workloadSecretsOf(definition) === 'plain' && current !== undefined && optionOf(current)('plain_values') === '';
+  return isUnasked ? 'Anyone who can view a workload can read them. To keep them out, use --secrets-from.' : null;
 }

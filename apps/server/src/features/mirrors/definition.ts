@@ -15,6 +15,7 @@ import { adoptionOf } from './adoption.ts';
 import { deletionNoteOf } from './deletion-note.ts';
 import { requireReadableImports } from './list-targets.ts';
 import { missingRightOfOwner, seesTarget } from './mirror-rights.ts';
+import { withDefaultPlainValues } from './plain-values.ts';
 import { regionPolicyOf, wireRegionPolicies } from './region-policy.ts';
 import { scanIntervalOf } from './scan-interval.ts';
 import { requireExplicitSelection, selectedNamesOf } from './scope.ts';
@@ -143,10 +144,11 @@ function targetDefinitionFor(
     // A client of 0.6.0 does not know the tags, and must not remove them.
     const tags = ('tags' in given ? given.tags : undefined) ?? (current === null ? '' : optionOf(current)('tags'));
     const value = tags === '' ? given : { ...given, tags };
-    return withUnchangedNames(
-      refusingInvalidTarget(() => targetAdapters.definitionOf({ case: provider.case, value }, settings, current !== null)),
-      current,
+    const wanted = refusingInvalidTarget(() =>
+      targetAdapters.definitionOf({ case: provider.case, value }, settings, current !== null),
     );
+    const namesPlainValues = 'plainValues' in given && given.plainValues !== undefined;
+    return withUnchangedNames(namesPlainValues ? wanted : withDefaultPlainValues(wanted, current), current);
   }
   if (current !== null) return current;
   throw invalid('mirror.target', `must name a provider: ${MirrorTargetSchema.fields.map(({ name }) => name).join(', ')}`);

@@ -20,7 +20,8 @@ export function containerInstancesDefinition(values: Readonly<Record<string, str
 /** Reads a definition. Throws {@link TargetError} (`refused`) if it is not valid. */
 export function containerInstancesTargetOf(definition: Pick<TargetDefinition, 'options'>): ContainerInstancesTarget {
   const { values, ...workloads } = azureWorkloadsOf(provider, definition);
-  return { ...workloads, container: values['container']!, hasPlainValues: values['plain_values'] === 'on' };
+  // Without plain values, a container group gets secure ones.
+  return { ...workloads, blocksSecrets: false, container: values['container']!, hasPlainValues: values['plain_values'] === 'on' };
 }
 
 /** Largest variable of a Linux program in bytes, with its name, `=` and a NUL character (`MAX_ARG_STRLEN`, execve(2)). */

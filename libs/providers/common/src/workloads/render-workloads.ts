@@ -30,6 +30,9 @@ export interface WorkloadContent {
   readonly attributes: string;
 }
 
+export const blockedSecretReason =
+  'it is a secret, and everyone who can view the workload could read it. Update the mirror with --secrets-from, or accept that with --plain-values';
+
 /** Converts an environment to one key for each of its workloads. Refuses it as a whole, because a program without some variables would break. */
 export function renderWorkloads(
   target: WorkloadTarget,
@@ -41,10 +44,13 @@ export function renderWorkloads(
   const sorted = variables.toSorted((a, b) => (a.name < b.name ? -1 : 1));
   const names = sorted.map(({ name }) => name);
   const written = sorted.filter((variable) => isWritten(target, variable));
-  const refusals = written.flatMap((variable) => refusalOf(rules, variable) ?? []);
+  const blocked = written.flatMap(({ name, secret }) =>
+    secret && target.blocksSecrets ? { variable: name, reason: blockedSecretReason } : [],
+  );
+  const refusals = [...blocked, ...written.flatMap((variable) => refusalOf(rules, variable) ?? [])];
   const problem =
     refusals.length > 0
-      ? 'it is unchanged, because the platform does not accept a variable'
+      ? `it is unchanged, because the ${blocked.length > 0 ? 'mirror' : 'platform'} does not accept a variable`
       : rules.totalProblem(
           written,
           markerBytesOf(

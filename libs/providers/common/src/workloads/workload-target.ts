@@ -12,10 +12,11 @@ export interface WorkloadTarget {
   /** What happens if a workload already has a variable of the environment with another value. */
   readonly existing: 'refuse' | 'replace';
   /**
-   * The mirror that writes the secrets to a store. The workload then has references to them, and this mirror does not write them. Null: the mirror
-   * writes the values of secrets.
+   * The mirror that writes the secrets to a store. The workload then has references to them, and this mirror does not write them. Null for none.
    */
   readonly secretsFrom: string | null;
+  /** Whether a secret blocks its environment, because the mirror has neither references nor the permission to write its value. */
+  readonly blocksSecrets: boolean;
   /** Why the workloads cannot refer to the secrets of a mirror, as a phrase after its name; null if they can. Absent: they always can. */
   readonly secretsProblem?: (mirror: MirrorDefinition) => string | null;
   readonly rollout: RolloutPolicy;
@@ -48,12 +49,24 @@ export const workloadOptions: readonly TargetOption[] = [
     flag: '--secrets-from <mirror>',
     text: 'mirror that writes the secrets; add references to them to the workloads, which restart after each change',
     default: '',
-    defaultText: 'none: the mirror writes the values of secrets',
+    defaultText: 'none',
     canUpdate: true,
     ...matching(/^([a-z0-9][a-z0-9._-]{0,63})?$/, 'the name of a mirror'),
   },
   ...rolloutOptions,
 ];
+
+/** For workloads that show their variables. Members store `off` in each new mirror, because earlier mirrors lack the option and write secrets. */
+export const plainValuesOption: TargetOption = {
+  key: 'plain_values',
+  property: 'plainValues',
+  flag: '--plain-values',
+  text: 'write secrets as values that everyone who can view the workload can read; otherwise they need --secrets-from',
+  default: 'on',
+  defaultText: 'off',
+  canUpdate: true,
+  ...oneOf('off', 'on'),
+};
 
 /**
  * The workloads in the options of a definition, by the keys of {@link workloadOptions}. `fold` converts a name to the characters that the platform
@@ -81,6 +94,7 @@ export function workloadTargetOf(
     names,
     existing: values['existing'] as WorkloadTarget['existing'],
     secretsFrom: values['secrets_from'] || null,
+    blocksSecrets: values['plain_values'] === 'off' && !values['secrets_from'],
     rollout: rolloutPolicyOf(values),
   };
 }
