@@ -116,7 +116,7 @@ export function statusOf(items: readonly PlanItem[], results: readonly StepResul
     }
     variables.push(...variablesOf(item, state, isPartial(item, byKey.get(item.key))));
   }
-  const note = items.flatMap((item) => (item.step === null ? (item.found?.note ?? []) : [])).join('; ');
+  const note = [...new Set(items.flatMap((item) => (item.step === null ? (item.found?.note ?? []) : [])))].join('; ');
   if (worst.state === 'SYNCED') {
     if (skipped.length === 0 && note === '') return synced;
     worst = { state: 'SYNCED', reason: note };

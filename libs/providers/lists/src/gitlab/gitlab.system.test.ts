@@ -85,7 +85,7 @@ test(
     world.fake.hasHiddenVariables = false;
     const settings = { isHidden: false, isProtected: false, variableType: 'file' };
     world.edit({ TOKEN: first }, true, { ...settings, note: 'Ask the payments team' });
-    await world.mirror();
+    await world.mirror({ branches: 'all', secret_visibility: 'masked' });
     await world.write({ TOKEN: first });
     world.place.set('TOKEN', theirs);
     await world.scan();
@@ -95,6 +95,45 @@ test(
     world.harness.cluster.undefine(1);
     await world.harness.settled();
     expect(world.place.entries()).toMatchObject([{ ...settings, value: first, note: 'Ask the payments team' }]);
+  }),
+);
+
+test(
+  'a visible secret that the mirror replaces becomes hidden, and keeps its other settings',
+  inWorld(underTest, async (world) => {
+    world.edit({ TOKEN: theirs }, true, { isHidden: false, variableType: 'file', note: 'Ask Ann' });
+    await world.mirror({ existing_variables: 'replace' });
+    await world.write({ TOKEN: first });
+    expect(world.place.entries()).toMatchObject([
+      { value: first, isHidden: true, isProtected: true, variableType: 'file', note: expect.stringMatching(/^Ask Ann /) },
+    ]);
+  }),
+);
+
+test(
+  'an unprotected secret of another program gets no value until the mirror accepts all branches',
+  inWorld(underTest, async (world) => {
+    world.edit({ TOKEN: theirs }, true, { isProtected: false });
+    await world.mirror({ existing_variables: 'replace' });
+    await world.write({ TOKEN: first });
+    expect([world.values(), world.status?.reason]).toEqual([{ TOKEN: theirs }, expect.stringContaining('--option branches=all')]);
+    await world.mirror({ existing_variables: 'replace', branches: 'all' });
+    expect(world.values()).toEqual({ TOKEN: first });
+  }),
+);
+
+test(
+  'GitLab before 17.4 gets no secret until the mirror accepts visible ones, and loses none',
+  inWorld(underTest, async (world) => {
+    const option = expect.stringContaining('--option secret_visibility=masked');
+    world.fake.hasHiddenVariables = false;
+    await world.mirror();
+    await world.write({ TOKEN: first }, { PORT: '80' });
+    expect([world.values(), world.status?.reason]).toEqual([{ PORT: '80' }, option]);
+    await world.mirror({ secret_visibility: 'masked' });
+    await world.mirror();
+    await world.write({ TOKEN: second }, { PORT: '80' });
+    expect([world.values(), world.status?.reason]).toEqual([{ PORT: '80', TOKEN: first }, option]);
   }),
 );
 

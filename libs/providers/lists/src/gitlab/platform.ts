@@ -56,7 +56,7 @@ export const gitlabCi: Platform = {
     },
     {
       key: 'secret_visibility',
-      text: 'whether a new secret is also hidden from maintainers, which needs GitLab 17.4',
+      text: 'whether a secret is also hidden from maintainers, which needs GitLab 17.4',
       default: 'hidden',
       canUpdate: true,
       ...oneOf('hidden', 'masked'),

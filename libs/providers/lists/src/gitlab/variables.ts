@@ -8,6 +8,8 @@ interface Row {
   readonly key: string;
   readonly value: string | null;
   readonly masked: boolean;
+  readonly protected: boolean;
+  readonly variable_type: string;
   /** Absent before GitLab 17.4. */
   readonly hidden?: boolean;
   /** Absent before GitLab 16.2. */
@@ -18,11 +20,18 @@ interface Row {
 /** A variable without a value, which shows what the server does with the settings of a new one. */
 const trialName = `${markerPrefix}TRIAL`;
 
+const cannotHide =
+  'GitLab before 17.4 shows each secret to maintainers. Upgrade it, or accept that with --option secret_visibility=masked';
+const unprotected =
+  'the existing variable is not protected, so the pipelines of all branches get it. Protect it at GitLab, or accept that with --option branches=all';
+
 /** The variables of a project or a group that have the scope of the mirror. */
 export class GitlabVariables implements VariableList {
   readonly #api: PlatformApi;
   readonly #options: Options;
   readonly #scope: string;
+  readonly #hides: boolean;
+  readonly #protects: boolean;
   /** The variables of all scopes, as of the last list. */
   #rows: readonly Row[] = [];
 
@@ -30,6 +39,8 @@ export class GitlabVariables implements VariableList {
     this.#api = api;
     this.#options = options;
     this.#scope = options['scope']!;
+    this.#hides = options['secret_visibility'] === 'hidden';
+    this.#protects = options['branches'] !== 'all';
   }
 
   async list(calls: ReadCalls): Promise<readonly ListedVariable[]> {
@@ -42,28 +53,33 @@ export class GitlabVariables implements VariableList {
     this.#rows = await this.#api.readAll<Row>(pageAt('1'), pageOf, calls);
     return this.#rows
       .filter((row) => scopeOf(row) === this.#scope && row.key !== trialName)
-      .map(({ key, value, masked, hidden, description }) => ({
+      .map(({ key, value, masked, hidden, description, protected: isProtected }) => ({
         name: key,
         isSecret: masked,
         value: hidden ? null : (value ?? ''),
         note: description ?? '',
         changedMs: null,
+        secretProblem: this.#hides && hidden === undefined ? cannotHide : undefined,
+        laxSetting: this.#protects && masked && !isProtected ? unprotected : undefined,
       }));
   }
 
   async put({ name, isSecret, value, note }: WantedVariable, existing: ListedVariable | null, calls: WriteCalls): Promise<void> {
     // Without `raw`, GitLab would replace each $NAME in the value.
     const content = { description: note, ...(value !== null && { value, raw: true }) };
-    if (existing !== null) {
+    const hides = isSecret && this.#hides;
+    const old = existing && this.#rows.find((row) => row.key === name && scopeOf(row) === this.#scope);
+    if (old && (value === null || !hides || old.hidden)) {
       await this.#api.write('PUT', { ...this.#variable(name, this.#scope, `writing ${name}`), body: content }, calls);
       return;
     }
-    await this.#requireFeatures(calls);
-    const hides = isSecret && this.#options['secret_visibility'] === 'hidden';
+    // GitLab hides only a new variable.
+    await (existing === null ? this.#requireFeatures(hides, calls) : this.remove(existing, calls));
     const settings = {
       masked: isSecret,
       ...(hides && { masked_and_hidden: true }),
-      protected: this.#options['branches'] !== 'all',
+      protected: old?.protected ?? this.#protects,
+      ...(old && { variable_type: old.variable_type }),
     };
     this.#rows = [...this.#rows, await this.#create(name, { ...content, ...settings }, calls)];
   }
@@ -74,9 +90,9 @@ export class GitlabVariables implements VariableList {
 
   /**
    * GitLab ignores a setting that its version or licence lacks. A secret for production would then reach all environments of a group, and a
-   * variable would have no stamp. Unless the list shows both settings, a harmless variable tries them.
+   * variable would have no stamp. Unless the list shows these settings, a harmless variable tries them.
    */
-  async #requireFeatures(calls: WriteCalls): Promise<void> {
+  async #requireFeatures(hides: boolean, calls: WriteCalls): Promise<void> {
     const needsScopes = Boolean(this.#options['group']) && this.#scope !== '*';
     const leftover = this.#rows.find((row) => row.key === trialName && [this.#scope, '*'].includes(scopeOf(row)));
     let sample = leftover ?? this.#rows.find((row) => !needsScopes || scopeOf(row) !== '*');
@@ -86,6 +102,7 @@ export class GitlabVariables implements VariableList {
       this.#rows = this.#rows.filter((row) => row !== leftover);
     }
     if (sample.description === undefined) throw new TargetError('refused', 'a mirror needs GitLab 16.2 or newer for its stamps');
+    if (hides && sample.hidden === undefined) throw new TargetError('refused', cannotHide);
     if (needsScopes && scopeOf(sample) === '*')
       throw new TargetError(
         'refused',

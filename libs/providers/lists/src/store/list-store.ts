@@ -191,7 +191,7 @@ export class ListStore implements CloudProvider {
     const version = [variable?.changedMs, stamp?.mirror, stamp?.epoch, stamp?.revision].join(' ');
     const stamps = stamp === null ? [] : [stamp];
     if (variable === null) return { key, version, stamps, landed: false, valueHash: null };
-    const { value, isSecret, obstacle } = variable;
+    const { value, isSecret, obstacle, secretProblem, laxSetting } = variable;
     if (obstacle !== undefined) return { key, version, stamps: [], landed: true, valueHash: '', remark: obstacle };
     // The earlier hash of an unconfirmed secret proves nothing either, because a rollback can ask for the earlier value.
     const trusted = state === 'stamped' ? stamp?.valueHash : undefined;
@@ -199,7 +199,17 @@ export class ListStore implements CloudProvider {
       value === null || isDoubled
         ? (trusted ?? unknownHash)
         : contentHash(this.#context.hash, encodeUtf8(value), attributesOf(isSecret));
-    const found = { key, version, stamps, landed: true, valueHash, ...(value === null && ({ isHidden: true } as const)) };
+    const exposure = secretProblem ?? (stamp?.origin === 'created' ? undefined : laxSetting);
+    const found: ObservedKey = {
+      key,
+      version,
+      stamps,
+      landed: true,
+      valueHash,
+      ...(value === null && { isHidden: true }),
+      ...(exposure !== undefined && { exposure }),
+      ...(exposure !== undefined && isSecret && { note: `the next change of a secret is blocked: ${exposure}` }),
+    };
     // Whether or not an announced write has happened, the value is no drift.
     return state === 'unconfirmed' ? { ...found, stamps: [{ ...stamp!, valueHash }], landed: false } : found;
   }

@@ -46,6 +46,7 @@ export function noteListingOf(
     const wanted = { name: step.key, note: noteOf(existing, step.kind === 'release' ? null : step.stamp) };
     if (step.kind !== 'write') return await list.put({ ...wanted, isSecret: existing!.isSecret, value: null }, existing, calls);
     const isSecret = step.attributes === attributesOf(true);
+    if (isSecret && existing?.secretProblem) throw new TargetError('refused', existing.secretProblem);
     // Platforms do not let a secret become readable, or the reverse. After a crash between the two calls, the variable is simply missing.
     const changesType = existing !== null && existing.isSecret !== isSecret;
     if (changesType) await list.remove(existing, calls);

@@ -70,6 +70,10 @@ export interface ListedVariable {
   readonly changedMs: number | null;
   /** Why a mirror must never change it, and what to do. For example, it also applies to another place. */
   readonly obstacle?: string | undefined;
+  /** Why no secret can be written with this name, and the option that accepts it. */
+  readonly secretProblem?: string | undefined;
+  /** As `secretProblem`, for a setting that the mirror would not have chosen. It holds only for a variable of another origin. */
+  readonly laxSetting?: string | undefined;
 }
 
 export interface WantedVariable {

@@ -7,6 +7,7 @@ export const underTest: PlatformUnderTest<FakeGitlab> = {
   start: () => FakeGitlab.start(),
   options: { project: 'acme/shop' },
   placeId: 'projects/acme/shop',
+  attributesOf: (isSecret) => ({ isSecret, isProtected: true }),
   samePlace: { project: 'Acme/SHOP', scope: '*' },
   otherPlaces: [
     { project: 'acme/shop', scope: 'review' },
