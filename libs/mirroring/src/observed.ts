@@ -37,6 +37,8 @@ export interface ObservedKey {
   readonly form?: StoredForm;
   /** Why no secret may be written to this key while it keeps its properties, and what to do. Absent if it protects secrets. */
   readonly exposure?: string;
+  /** The variables that the key shows as plain values, or `all`. Only for a target that must not show secrets. */
+  readonly readable?: readonly string[] | 'all';
   /** Set if the value expires soon, so that the mirror must write it again. */
   readonly needsRenewal?: true;
   /** Set if the provider has work on a key of the mirror that changes no value, such as the removal of old versions. */

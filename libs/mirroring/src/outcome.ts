@@ -110,8 +110,8 @@ export function statusOf(items: readonly PlanItem[], results: readonly StepResul
       skipped.push(...variablesOf(item, state, false));
       continue;
     }
-    if (worse(worst.state, state.state) !== worst.state) {
-      worst = { ...state, reason: `${item.key}: ${state.reason}` };
+    if (worse(worst.state, state.state) !== worst.state || (item.exposed && state.state === worst.state)) {
+      worst = { ...state, reason: `${item.key}: ${withExposure(state, item.exposed)}` };
       worstKey = item.key;
     }
     variables.push(...variablesOf(item, state, isPartial(item, byKey.get(item.key))));
@@ -162,8 +162,16 @@ function variablesOf(item: PlanItem, state: StateWithReason, partial: boolean): 
   const variables = partial ? item.variables.filter((variable) => refusals.has(variable)) : item.variables;
   return variables.map((variable) => {
     const { reason, cause } = refusals.get(variable) ?? state;
-    return { variable, state: state.state, reason, ...(cause && { cause }) };
+    const exposed = item.exposed?.includes(variable) ? [variable] : undefined;
+    return { variable, state: state.state, reason: withExposure({ ...state, reason }, exposed), ...(cause && { cause }) };
   });
+}
+
+/** The exposure comes first, because a report cuts a long reason. */
+function withExposure({ state, reason }: StateWithReason, exposed: PlanItem['exposed']): string {
+  if (exposed === undefined || state === 'PENDING') return reason;
+  const more = exposed.length > 1 ? ` and ${exposed.length - 1} more` : '';
+  return `the plain value of ${exposed[0]}${more} is still exposed at the target. The secret is not written: ${reason}`;
 }
 
 function stateOf(failure: Failure): 'PENDING' | 'TARGET_ERROR' | 'INTERNAL_ERROR' {

@@ -74,6 +74,8 @@ export interface PlanItem {
   readonly hold: Hold | null;
   /** Set if the step replaces the value of another program. */
   readonly isReplacing?: true;
+  /** As in the wanted key. */
+  readonly exposed?: readonly string[];
 }
 
 /** The result of planning: all keys in their order, or the reason why the delivery must not start. */
@@ -188,8 +190,14 @@ function planWanted(request: PlanRequest, wanted: WantedKey, found: ObservedKey 
   const { writer } = request;
   // A disabled key that is not kept gets a new value, which replaces nothing.
   const drift = found?.isDisabled ? 'overwrite' : request.drift;
-  const { key, variables, content } = wanted;
-  const item = { key, variables, found, valueBytes: content.kind === 'value' ? content.bytes.length : 0 };
+  const { key, variables, content, exposed } = wanted;
+  const item = {
+    key,
+    variables,
+    found,
+    valueBytes: content.kind === 'value' ? content.bytes.length : 0,
+    ...(exposed && { exposed }),
+  };
   const ownership = ownershipOf(found, request);
   const wantedHash = content.kind === 'value' ? content.hash : null;
   const equal = found !== null && wantedHash !== null && wantedHash === found.valueHash;

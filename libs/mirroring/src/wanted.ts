@@ -14,6 +14,8 @@ export interface WantedKey {
   /** The variables in the key, sorted. */
   readonly variables: readonly string[];
   readonly content: WantedContent;
+  /** The secrets among them that the key still shows as plain values. Absent if there are none. */
+  readonly exposed?: readonly string[];
 }
 
 /**

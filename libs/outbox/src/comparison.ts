@@ -22,7 +22,7 @@ import { yieldedKeysOf } from './precedence.ts';
 import { contentHash, type ReadCalls } from './provider.ts';
 import { renamedKeysOf } from './renamed-keys.ts';
 import { intrusionOf, replacedKeysOf } from './sole-environment.ts';
-import { inStoredForm, withoutExposure } from './stored-form.ts';
+import { inStoredForm, withExposed, withoutExposure } from './stored-form.ts';
 import { withoutWithheld } from './withheld-keys.ts';
 
 /** A plan, and the facts from which it was made. */
@@ -99,9 +99,10 @@ async function planRequestOf(context: DeliveryContext, environment: string, job:
   );
   const secrets = new Set(job.variables?.flatMap((variable) => (variable.secret ? variable.name : [])));
   const rules = { hash, secrets, adoptsOtherForms: !job.isBelowAdoptionLevel, encrypts: adoption?.encrypt ?? false };
-  const keys = wanted.map((key) =>
-    withoutExposure(inStoredForm(key, adopted.get(key.key), rules), adopted.get(key.key), secrets),
-  );
+  const readable = new Map(observed.keys.flatMap((found) => (found.readable ? [[found.key, found] as const] : [])));
+  const keys = wanted
+    .map((key) => withoutExposure(inStoredForm(key, adopted.get(key.key), rules), adopted.get(key.key), secrets))
+    .map((key) => withExposed(key, readable.get(key.key), secrets));
   const driftedKeys = await driftedKeysOf(
     context,
     environment,

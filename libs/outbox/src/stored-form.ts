@@ -67,6 +67,15 @@ export function withoutExposure(wanted: WantedKey, found: ObservedKey | undefine
   return { ...wanted, content: { kind: 'refused', reason: found.exposure, refusals: [], skipped: false } };
 }
 
+/** Names the secrets that the mirror once delivered as plain values. No policy can skip them, because the status would then be `SYNCED`. */
+export function withExposed(wanted: WantedKey, found: ObservedKey | undefined, secrets: ReadonlySet<string>): WantedKey {
+  const { content, variables } = wanted;
+  const readable = found?.stamps.length ? (found.readable ?? []) : [];
+  const exposed = variables.filter((name) => secrets.has(name) && (readable === 'all' || readable.includes(name)));
+  if (exposed.length === 0) return wanted;
+  return { ...wanted, exposed, content: content.kind === 'refused' ? { ...content, skipped: false } : content };
+}
+
 /** Gives a JSON object of strings the order and the types of existing fields. Returning fields get their `recorded` types. New fields follow as strings. */
 export function withFields(
   rendered: Uint8Array,

@@ -67,7 +67,8 @@ function renderObjects(target: DockerTarget, environment: string, variables: rea
   const rendered = render(target, rules, environment, variables);
   if (target.kind === 'secret') return rendered;
   const secrets = new Set(variables.filter(({ secret }) => secret).map(({ name }) => name));
-  const reason = 'it is a secret, and a config is not protected: use a mirror to Swarm secrets for this environment';
+  const reason =
+    'it is a secret, and a config is not protected: use a mirror to Swarm secrets for this environment. An earlier plain value is still exposed there';
   return rendered.map((key) => {
     const refusals = key.variables.filter((variable) => secrets.has(variable)).map((variable) => ({ variable, reason }));
     if (refusals.length === 0) return key;

@@ -38,19 +38,25 @@ function problemOf(variables: 'secret' | 'plain', target: TargetDefinition): str
     return `must be all for ${provider}. To leave the secrets to another mirror, use --secrets-from`;
   if (provider === 'docker-swarm')
     return `must be all for ${provider}, because the rollback of a service would restore omitted variables`;
-  if (variables === 'secret') {
-    const refusesSecrets =
-      provider === 'gcp-runtime-config' ||
-      option('object') === 'config-map' ||
-      (provider === 'azure-app-configuration' && option('secrets') !== 'reference');
-    return refusesSecrets ? 'must be all or plain, because this target accepts no secrets' : null;
-  }
+  if (variables === 'secret')
+    return refusesSecrets(target) ? 'must be all or plain, because this target accepts no secrets' : null;
   if (secretStores.includes(provider)) return `must be all or secret for ${provider}, which is a store for secrets`;
   if (option('restart') === 'on' && option('on_failure') !== 'leave')
     return 'can be plain with --restart-workloads only with --on-failure leave, because a rollback could restore a secret';
   if (layout === 'blob' && option('unfit_values') === 'skip')
     return 'can be plain with the layout blob only with --unfit-values refuse, because a skipped object could keep a secret';
   return null;
+}
+
+/** Whether a store shows all its values, so that a mirror writes no secret to it. */
+export function refusesSecrets(target: TargetDefinition): boolean {
+  const [{ provider }, option] = [target, optionOf(target)];
+  return (
+    provider === 'gcp-runtime-config' ||
+    option('object') === 'config-map' ||
+    option('configs') === 'on' ||
+    (provider === 'azure-app-configuration' && option('secrets') !== 'reference')
+  );
 }
 
 function requestedOf(choice: VariableChoice): MirrorDefinition['variables'] {

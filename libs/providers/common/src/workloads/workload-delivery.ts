@@ -201,8 +201,10 @@ export class WorkloadDelivery<Described extends PlatformWorkload> {
       const other = (await this.#context.definitionOf?.(secretsFrom)) ?? null;
       const obstacle = other === null ? null : (secretsProblem?.(other) ?? null);
       if (obstacle !== null) throw new TargetError('refused', `the mirror ${secretsFrom} ${obstacle}`);
+      const isExposed = own.length > 0 && !view.workload.hidesValues;
+      const exposure = isExposed ? `. Until then, the plain value of ${own.join(', ')} is still exposed there` : '';
       const problem = `the ${this.#platform.noun} ${key} has no reference to the secret ${missing.join(', ')}`;
-      throw new TargetError('refused', `${problem}: add it. The mirror ${secretsFrom} writes the secrets`);
+      throw new TargetError('refused', `${problem}: add it. The mirror ${secretsFrom} writes the secrets${exposure}`);
     }
     const delivery = (await this.#context.deliveryOf?.(secretsFrom, environment)) ?? 'delivered';
     if (delivery === 'delivered') return;

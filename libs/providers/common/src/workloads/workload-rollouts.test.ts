@@ -30,6 +30,22 @@ function servicesNamed(...names: readonly string[]): MemoryPlatform {
   return platform;
 }
 
+test('a workload that must not get secrets stays unchanged, and the status names the secret whose plain value it has', async () => {
+  const platform = servicesNamed('shop');
+  const { harness, status } = await mirrorTo(platform, { plain_values: 'off' });
+  harness.cluster.plainNames.add('A');
+  harness.cluster.write('shop', { A: '1' });
+  await harness.settled();
+  harness.cluster.plainNames.clear();
+  harness.cluster.write('shop', { A: '2', B: '3' });
+  await harness.settled();
+  expect(platform.contentOf('shop')).toEqual({ PORT: '80', A: '1' });
+  expect(status('shop')?.variables).toMatchObject([
+    { variable: 'A', reason: expect.stringMatching(/^the plain value of A is still exposed/) },
+    { variable: 'B', reason: expect.stringMatching(/^it is a secret/) },
+  ]);
+});
+
 test('the variables of other owners keep their value and position, and the status names the revision that runs', async () => {
   const platform = servicesNamed('shop');
   const { harness, status } = await mirrorTo(platform);

@@ -212,6 +212,7 @@ export class WorkloadStore<Described extends PlatformWorkload> implements StoreC
       valueHash,
       version,
       note: describeWorkloads([this.#delivery.reported(key, view)]),
+      ...(this.#target.blocksSecrets && { readable: view.marker.names }),
     };
   }
 

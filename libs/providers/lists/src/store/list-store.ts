@@ -207,6 +207,7 @@ export class ListStore implements CloudProvider {
       landed: true,
       valueHash,
       ...(value === null && { isHidden: true }),
+      ...((!isSecret || isDoubled) && { readable: 'all' }),
       ...(exposure !== undefined && { exposure }),
       ...(exposure !== undefined && isSecret && { note: `the next change of a secret is blocked: ${exposure}` }),
     };

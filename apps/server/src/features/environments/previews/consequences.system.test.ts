@@ -142,6 +142,20 @@ const cases: readonly (readonly [title: string, prepare: () => Write | Promise<W
   ['the deletion of a temporary value', () => after(setTemporary(), remove(prod)), [`RETURN_CANCELLED ${prod} POOL`]],
   ['a mark at a mirror of plain values', () => after(addMirror({ variables: 'plain' }), mark), [`MIRROR_CHANGES ${prod}`]],
   [
+    'a mark at a function that gets no secrets',
+    () =>
+      after(
+        addMirror({ provider: 'aws-lambda', targetKey: 'aws-lambda/x', options: [{ key: 'plain_values', value: 'off' }] }),
+        mark,
+      ),
+    [`MIRROR_REFUSES_VARIABLE ${prod} POOL`],
+  ],
+  [
+    'a mark at a store that accepts no secrets',
+    () => after(addMirror({ provider: 'gcp-runtime-config', targetKey: 'gcp-runtime-config/x' }), mark),
+    [`MIRROR_REFUSES_VARIABLE ${prod} POOL`],
+  ],
+  [
     'a name that GitHub reserves',
     () => after(addMirror(githubTarget), set(prod, { GITHUB_KEY: '1' })),
     [`MIRROR_REFUSES_VARIABLE ${prod} GITHUB_KEY`],

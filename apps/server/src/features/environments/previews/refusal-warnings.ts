@@ -1,12 +1,14 @@
 import { getEnvironment } from '@env-cli/environments';
 import type { ChangeReader, VariableChange } from '@env-cli/keyspace';
 import { type MirrorDefinition, selectsVariable } from '@env-cli/mirroring';
-import type { CloudProvider } from '@env-cli/outbox';
+import { blockedSecretReason } from '@env-cli/provider-common';
 import { encodeUtf8 } from '@env-cli/support';
 
 import type { Snapshot } from '../../../calls/reads/snapshot.ts';
 import { plaintextOf } from '../../../calls/secrets/secrets.ts';
+import { workloadSecretsOf } from '../../mirrors/plain-values.ts';
 import { targetAdapters } from '../../mirrors/target-adapters.ts';
+import { refusesSecrets } from '../../mirrors/variable-choice.ts';
 import type { NameUsers } from './name-users.ts';
 import type { PreviewSight, TriedWrite } from './preview-sight.ts';
 import { listed, type Warning } from './warning.ts';
@@ -21,31 +23,21 @@ export interface Viewer {
   readonly isReview: boolean;
 }
 
-/** About the changed variables of an environment that a CI or hosting platform will not accept. */
+/** About the changed variables of an environment that a mirror will not write. */
 export function warningsOfRefusals(change: ChangeReader, write: TriedWrite, users: NameUsers, viewer: Viewer): Warning[] {
   if (change.kind === 'deleted') return [];
   const { name: environment } = change;
   return users.mirrorsOf(environment, change.labelsAfter()).flatMap(({ definition }) => {
-    const render = targetAdapters.renderOf(definition);
-    if (render === null) return [];
-    const keyOf = (name: string): string => render(environment, [{ name, value: acceptedValue, secret: true }])[0]!.key;
-    let sharers: ReadonlyMap<string, readonly string[]> | undefined;
+    const refusalOf = listRefusalsOf(definition, environment, write, viewer) ?? secretRefusalsOf(definition);
+    if (refusalOf === null) return [];
     const byReason = new Map<string, string[]>();
     for (const variable of change.variableChanges()) {
-      const { name, before, after } = variable;
+      const { name, after } = variable;
       if (after === null || !selectsVariable(definition, after) || isHidden(name, environment, viewer)) continue;
-      const same = before
-        ? []
-        : ((sharers ??= Map.groupBy(namesOf(definition, write, environment, viewer), keyOf)).get(keyOf(name)) ?? []);
-      const reason =
-        same.length > 1
-          ? `${same.join(' and ')} have the same name at the target: rename all but one`
-          : refusalOf(render, environment, {
-              name,
-              secret: after.secret,
-              value: knownValueOf(variable, environment, write, viewer),
-            });
-      if (reason !== null) byReason.set(reason, [...(byReason.get(reason) ?? []), name]);
+      const refusal = refusalOf(variable);
+      if (refusal === null) continue;
+      const reason = becomesSecret(variable) ? `${refusal}. The plain value stays exposed at the target` : refusal;
+      byReason.set(reason, [...(byReason.get(reason) ?? []), name]);
     }
     return [...byReason].map(([reason, variables]): Warning => {
       const message = `The mirror ${definition.name} will not deliver ${listed(variables)} of ${environment}: ${reason}.`;
@@ -54,14 +46,37 @@ export function warningsOfRefusals(change: ChangeReader, write: TriedWrite, user
   });
 }
 
-/** Null also if the mirror has been told to skip such a variable. */
-function refusalOf(
-  render: CloudProvider['render'],
-  environment: string,
-  variable: Parameters<typeof render>[1][number],
-): string | null {
-  const { content } = render(environment, [variable])[0]!;
-  return content.kind === 'refused' && content.skipped !== true ? content.refusals[0]!.reason : null;
+/** Why a mirror will not write a variable that exists after the change. Null if it will. */
+type RefusalOf = (variable: VariableChange) => string | null;
+
+/** Null for other targets than CI and hosting platforms. */
+function listRefusalsOf(definition: MirrorDefinition, environment: string, write: TriedWrite, viewer: Viewer): RefusalOf | null {
+  const render = targetAdapters.renderOf(definition);
+  if (render === null) return null;
+  const keyOf = (name: string): string => render(environment, [{ name, value: acceptedValue, secret: true }])[0]!.key;
+  let sharers: ReadonlyMap<string, readonly string[]> | undefined;
+  return (variable) => {
+    const { name, before, after } = variable;
+    const same = before
+      ? []
+      : ((sharers ??= Map.groupBy(namesOf(definition, write, environment, viewer), keyOf)).get(keyOf(name)) ?? []);
+    if (same.length > 1) return `${same.join(' and ')} have the same name at the target: rename all but one`;
+    const value = knownValueOf(variable, environment, write, viewer);
+    const { content } = render(environment, [{ name, secret: after!.secret, value }])[0]!;
+    return content.kind === 'refused' && (content.skipped !== true || becomesSecret(variable))
+      ? content.refusals[0]!.reason
+      : null;
+  };
+}
+
+/** Null for a target that accepts secrets. */
+function secretRefusalsOf(definition: MirrorDefinition): RefusalOf | null {
+  if (workloadSecretsOf(definition) === 'blocked') return ({ after }) => (after!.secret ? blockedSecretReason : null);
+  return refusesSecrets(definition) ? (variable) => (becomesSecret(variable) ? 'its target accepts no secrets' : null) : null;
+}
+
+function becomesSecret({ before, after }: VariableChange): boolean {
+  return before?.secret === false && after!.secret;
 }
 
 function isHidden(name: string, environment: string, { sight }: Viewer): boolean {
@@ -79,8 +94,9 @@ function* namesOf(
     if (selectsVariable(mirror, cursor) && !isHidden(cursor.name, environment, viewer)) yield cursor.name;
 }
 
-/** A warning shows something about a value, such as a space in it. It needs the right `reveal`, unless the caller has sent that value. */
-function knownValueOf({ name, after }: VariableChange, environment: string, write: TriedWrite, viewer: Viewer): Uint8Array {
+/** A warning shows something about a value, such as a space in it. It needs the right `reveal`, unless the caller has sent that value, or could read it. */
+function knownValueOf(variable: VariableChange, environment: string, write: TriedWrite, viewer: Viewer): Uint8Array {
+  const { name, before, after } = variable;
   const { namespace, body } = write;
   const { snapshot, sight, isReview } = viewer;
   const own = body.operations.filter((each) => each.environment === (after!.origin || environment));
@@ -89,6 +105,7 @@ function knownValueOf({ name, after }: VariableChange, environment: string, writ
   const isSent =
     input?.value != null && !input.facts?.isKept && !after!.isTemplate && !own.some(({ kind }) => kind === 'restore');
   const isKnown = !after!.secret || (isSent && !isReview) || snapshot.rights.allows('reveal', { namespace, name: environment });
-  if (!isKnown || sight?.hidingsOf(environment)?.has(name)) return acceptedValue;
-  return plaintextOf(snapshot.secrets, { namespace, environment }, after!);
+  const wasRead = becomesSecret(variable) && !isSent && snapshot.rights.allows('read', { namespace, name: environment });
+  if (!(isKnown || wasRead) || sight?.hidingsOf(environment)?.has(name)) return acceptedValue;
+  return plaintextOf(snapshot.secrets, { namespace, environment }, isKnown ? after! : before!);
 }
