@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-import type { MirrorDefinition, MirrorForecast } from '@env-cli/client';
+import type { Client, MirrorDefinition, MirrorForecast } from '@env-cli/client';
 import { encodeState, stateLabel } from '@env-cli/rotation';
 import { expect, test } from '@jest/globals';
 
@@ -62,6 +62,22 @@ test('a mirror with the name of a former one neither deletes, plans nor releases
   await remove(leo, 'first', '--release');
   await expectHidden(`cloud get hr/prod --file ${place}`);
   expect(readFileSync(join(place, 'hr/prod.env'), 'utf8')).toContain(secret);
+});
+
+test('a list at the place of an abandoned mirror has only the environments that the caller may list, on each page', async () => {
+  await abandon('listed');
+  await clients.leo.mirrors.create(definitionOf('beside', 'listed', 'blog/'));
+  await leo.run('mirror wait beside');
+  await remove(leo, 'beside', '--abandon');
+  const place = { target: definitionOf('listed', 'listed', '').target };
+  const namesFor = async (client: Client): Promise<string[]> => {
+    const names: string[] = [];
+    for await (const { name } of client.clouds.list(place, { pageSize: 1, maxAgeMs: 60_000 })) names.push(name);
+    return names;
+  };
+  expect(await namesFor(await root.client())).toEqual(['blog/web', 'hr/prod']);
+  expect([await namesFor(clients.lea), await namesFor(clients.leo)]).toEqual([['hr/prod'], ['blog/web']]);
+  expect(await leo.output(`cloud list --file ${join(targets, 'listed')} --format json`)).not.toContain('hr/');
 });
 
 test('a mirror with the name of a former one withdraws the files that its owner can reveal', async () => {

@@ -145,7 +145,7 @@ export class AdoptionController {
         adoptsManaged: definition.adoption?.managed ?? false,
       });
       const { adoptable, owned, skipped } = sorted;
-      const read = (work: (snapshot: Snapshot) => void): Promise<void> => this.#read(context, work);
+      const read = <T>(work: (snapshot: Snapshot) => T): Promise<T> => this.#read(context, work);
       const reader = { namespace, definition, clusterId, rights: access.rightsOf(context.identity), read };
       await requireOwners(reader, { objects: [...adoptable, ...owned] });
       return await this.#read(context, (snapshot) => ({

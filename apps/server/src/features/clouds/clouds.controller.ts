@@ -1,4 +1,4 @@
-import { hasAdoptedStore, type MirrorDefinition, type StampOwner } from '@env-cli/mirroring';
+import { hasAdoptedStore, type MirrorDefinition, type Stamp, type StampOwner } from '@env-cli/mirroring';
 import type { PlainVariable } from '@env-cli/outbox';
 import type { ProviderSettings } from '@env-cli/provider-registry';
 import { decodeUtf8, encodeUtf8, hexOf } from '@env-cli/support';
@@ -62,7 +62,17 @@ import { comparableContentOf } from './comparable-content.ts';
 import { clusterEnvironmentOf, differencesOf } from './differences.ts';
 import { FailedTargets } from './failed-targets.ts';
 import { spellerOf, variableNamesOf, withOwnNames } from './own-names.ts';
-import { type AllowedPlace, allowedPlaceOf, requireOwners, federationIdOfPlace, stampNamesOf, storedName } from './place.ts';
+import {
+  type AllowedPlace,
+  allowedPlaceOf,
+  federationIdOfPlace,
+  listableObjectsOf,
+  type PlaceReader,
+  requireOwners,
+  seesAllObjects,
+  stampNamesOf,
+  storedName,
+} from './place.ts';
 import { readKeyOf, RecentReads } from './recent-reads.ts';
 import { type ImportPorts, type OpenEnvironment, planImport } from './store-import.ts';
 import { type ReadObjects, withPlace, withStore } from './store-session.ts';
@@ -115,12 +125,17 @@ export class CloudsController {
     const scope: PageScope = { method: 'Clouds.List', request: [namespaceOf(request), place] };
     const after = request.pageToken === '' ? '' : decodePageToken(issuer, scope, request.pageToken).after;
     const { definition, isShared, clusterId, snapshot } = await this.#placeOf(context, request, 'read');
+    const reader = this.#readerOf(context, { namespace: namespaceOf(request), definition, clusterId });
+    const areListable = seesAllObjects(reader.rights)
+      ? null
+      : (stamps: readonly (readonly Stamp[])[]) => listableObjectsOf(reader, stamps);
+    const caller = areListable === null ? [] : [JSON.stringify(context.identity), this.access.rules.version];
     const { result, ageMs } = await this.#recentReads.read(
-      readKeyOf(this.member.view(), definition, ['list', after, size, String(isShared)]),
+      readKeyOf(this.member.view(), definition, ['list', after, size, String(isShared), ...caller]),
       acceptedAgeMs(request),
       () =>
         withPlace(this.mirrorWorker, context, { definition, isShared }, (objects, { provider }) =>
-          storedPageOf(withSoleEnvironment(objects(null, false), definition, provider), { after, size, clusterId }),
+          storedPageOf(withSoleEnvironment(objects(null, false), definition, provider), { after, size, clusterId, areListable }),
         ),
     );
     const { environments, next, otherObjects, firstOthers } = result;
@@ -342,10 +357,16 @@ export class CloudsController {
     options: { readonly mayBeEmpty?: boolean } = {},
   ): Promise<StoredContent> {
     const content = await storedContentOf(name, objects(name, true), options);
-    const read = (work: (snapshot: Snapshot) => void): Promise<void> =>
-      this.reads.readLocal(context, { freshness: { kind: 'any' }, appliedIndex: 0 }, work);
-    await requireOwners({ ...place, rights: this.access.rightsOf(context.identity), read }, content);
+    await requireOwners(this.#readerOf(context, place), content);
     return content;
+  }
+
+  #readerOf(context: CallContext, place: Place): PlaceReader {
+    return {
+      ...place,
+      rights: this.access.rightsOf(context.identity),
+      read: (work) => this.reads.readLocal(context, { freshness: { kind: 'any' }, appliedIndex: 0 }, work),
+    };
   }
 
   #placeOf(

@@ -113,7 +113,7 @@ test.each([
     definition: { ...definition, provider },
     clusterId: 'c',
     rights: api.modules.get(AccessControl).rightsOf({ principal: 'mia', groups: [] }),
-    read: (work: (snapshot: Snapshot) => void) => member.read(need, (tables) => work({ tables } as Snapshot)),
+    read: <T>(work: (snapshot: Snapshot) => T) => member.read(need, (tables) => work({ tables } as Snapshot)),
   };
   const stamps = environments.map((environment) => ({
     clusterId: mirror && 'c',

@@ -1,5 +1,5 @@
 import { everyNamespace } from '@env-cli/access';
-import { toRevision } from '@env-cli/keyspace';
+import { type ReadTables, toRevision } from '@env-cli/keyspace';
 import { type MirrorDefinition, type MirrorRow, readMirrors, sharePlace, type Stamp, targetsOverlap } from '@env-cli/mirroring';
 import { forEachConcurrently, InvalidTarget } from '@env-cli/provider-common';
 import type { ProviderSettings } from '@env-cli/provider-registry';
@@ -10,7 +10,7 @@ import { invalid } from '../../calls/errors/refusal.ts';
 import type { Snapshot } from '../../calls/reads/snapshot.ts';
 import { namespaceOf } from '../../calls/requests/requested-names.ts';
 import type { CallerRights } from '../../calls/rights/caller-rights.ts';
-import { forAll, forOne } from '../../calls/rights/demand.ts';
+import { type Demand, forAll, forOne } from '../../calls/rights/demand.ts';
 import { isStoredName, storedNameRule } from '../mirrors/adoption.ts';
 import { closedMirrorsBeside, requireForPlace, requirePlace, revealsAll } from '../mirrors/mirror-rights.ts';
 import { withheldStampsOf } from '../mirrors/stamp-authority.ts';
@@ -58,12 +58,12 @@ export function federationIdOfPlace({ tables }: Snapshot, place: MirrorDefinitio
 }
 
 /** A place that a caller reads, and the cluster that it uses for this. */
-interface PlaceReader {
+export interface PlaceReader {
   readonly namespace: string;
   readonly definition: MirrorDefinition;
   readonly clusterId: string;
   readonly rights: CallerRights;
-  readonly read: (work: (snapshot: Snapshot) => void) => Promise<void>;
+  readonly read: <T>(work: (snapshot: Snapshot) => T) => Promise<T>;
 }
 
 /**
@@ -71,35 +71,61 @@ interface PlaceReader {
  * was deleted can leave such objects. Only an administrator can read those of another cluster or of an unknown mirror.
  */
 export async function requireOwners(reader: PlaceReader, { objects }: Pick<StoredContent, 'objects'>): Promise<void> {
-  const { namespace, definition, clusterId, rights } = reader;
-  if (!rights.isLimited || rights.granted.allowsCluster('administer')) return;
+  const { definition, rights } = reader;
+  if (seesAllObjects(rights)) return;
   const stamps: Stamp[] = [];
-  // A workload has the variables of all its stamps. In a store, earlier stamps describe replaced values.
-  const first = targetAdapters.hasWorkloads(definition) ? 0 : -1;
   await forEachConcurrently(objects, async (object) => {
-    stamps.push(...(await object.stamps()).slice(first).filter(isMirrorStamp));
+    stamps.push(...(await object.stamps()).slice(firstStampOf(definition)).filter(isMirrorStamp));
   });
   if (stamps.length === 0) return;
   await reader.read(({ tables }) => {
-    const mirrors = readMirrors(tables, null).filter((each) => targetsOverlap(each.definition.targetKey, definition.targetKey));
-    const holder = mirrors.find((each) => each.definition.targetKey.length <= definition.targetKey.length);
-    const known: Stamp[] = [];
-    for (const stamp of stamps) {
-      // Some stores name only a hash of the mirror, which is then taken for the one that has this place.
-      const named = stamp.mirror === '' && holder ? { ...stamp, clusterId, mirror: stampNameOf(holder) } : stamp;
-      if (named.clusterId === clusterId && named.mirror !== '') known.push(named);
-      else requireForPlace(rights, definition, forAll('reveal', everyNamespace, ''));
-    }
-    for (const stamp of known)
-      requireForPlace(rights, definition, forOne('reveal', stamp.mirror.split('/')[0]!, stamp.environment));
-    if (!definition.adoption?.omittedPrefix) return;
-    const stored = mirrors.find((each) => stampNameOf(each) === stampNameOf({ namespace, definition }));
-    const mirror = stored ?? { id: 0, namespace, definition, createRevision: toRevision(Number.MAX_SAFE_INTEGER) };
-    const others = new Set(mirrors.filter((each) => each !== stored && revealsAll(rights, each)).map(stampNameOf));
-    const doubtful = known.filter((stamp) => !others.has(stamp.mirror));
-    if (withheldStampsOf(tables, { mirror, rights }, doubtful).length > 0)
-      requireForPlace(rights, definition, forAll('reveal', everyNamespace, ''));
+    for (const demand of demandsOfStamps(tables, reader, 'reveal')(stamps)) requireForPlace(rights, definition, demand);
   });
+}
+
+/** For each object, by its stamps: whether the caller may know its name. */
+export async function listableObjectsOf(reader: PlaceReader, objects: readonly (readonly Stamp[])[]): Promise<boolean[]> {
+  const { definition, rights } = reader;
+  return await reader.read(({ tables }) => {
+    const demandsOf = demandsOfStamps(tables, reader, 'list');
+    return objects.map((stamps) =>
+      rights.allowsAll(() => demandsOf(stamps.slice(firstStampOf(definition)).filter(isMirrorStamp))),
+    );
+  });
+}
+
+export function seesAllObjects(rights: CallerRights): boolean {
+  return !rights.isLimited || rights.granted.allowsCluster('administer');
+}
+
+/** A workload has the variables of all its stamps. In a store, earlier stamps describe replaced values. */
+function firstStampOf(definition: MirrorDefinition): number {
+  return targetAdapters.hasWorkloads(definition) ? 0 : -1;
+}
+
+/** Returns a function that finds the rights for the environments that stamps of mirrors name. */
+function demandsOfStamps(
+  tables: ReadTables,
+  { namespace, definition, clusterId, rights }: PlaceReader,
+  verb: 'list' | 'reveal',
+): (stamps: readonly Stamp[]) => Demand[] {
+  const mirrors = readMirrors(tables, null).filter((each) => targetsOverlap(each.definition.targetKey, definition.targetKey));
+  const holder = mirrors.find((each) => each.definition.targetKey.length <= definition.targetKey.length);
+  const stored = mirrors.find((each) => stampNameOf(each) === stampNameOf({ namespace, definition }));
+  const mirror = stored ?? { id: 0, namespace, definition, createRevision: toRevision(Number.MAX_SAFE_INTEGER) };
+  const others = new Set(mirrors.filter((each) => each !== stored && revealsAll(rights, each)).map(stampNameOf));
+  return (stamps) => {
+    const known = stamps
+      // Some stores name only a hash of the mirror, which is then taken for the one that has this place.
+      .map((stamp) => (stamp.mirror === '' && holder ? { ...stamp, clusterId, mirror: stampNameOf(holder) } : stamp))
+      .filter((stamp) => stamp.clusterId === clusterId && stamp.mirror !== '');
+    const doubtful = definition.adoption?.omittedPrefix ? known.filter((stamp) => !others.has(stamp.mirror)) : [];
+    const hasUnknown = known.length < stamps.length || withheldStampsOf(tables, { mirror, rights }, doubtful).length > 0;
+    return [
+      ...(hasUnknown ? [forAll(verb, everyNamespace, '')] : []),
+      ...known.map((stamp) => forOne(verb, stamp.mirror.split('/')[0]!, stamp.environment)),
+    ];
+  };
 }
 
 function stampNameOf({ namespace, definition }: Pick<MirrorRow, 'namespace' | 'definition'>): string {

@@ -27,19 +27,18 @@ export interface StoredEnvironment {
 export interface StoredEnvironments {
   readonly environments: readonly StoredEnvironment[];
   readonly otherObjects: number;
-  readonly firstOthers: readonly SkippedObject[];
+  readonly firstOthers: readonly StoredObject[];
 }
 
 /** Groups objects by their environment. */
 export async function storedEnvironmentsOf(objects: AsyncIterable<StoredObject>): Promise<StoredEnvironments> {
   const byName = new Map<string, StoredEnvironment>();
   let otherObjects = 0;
-  const firstOthers: SkippedObject[] = [];
+  const firstOthers: StoredObject[] = [];
   for await (const object of objects) {
     const { environment: name, changedMs } = object;
     if (name === null) {
-      if (otherObjects++ < namedOthersMax)
-        firstOthers.push({ key: object.key, reason: object.problem ?? 'does not match the name template' });
+      if (otherObjects++ < namedOthersMax) firstOthers.push(object);
       continue;
     }
     const known = byName.get(name);
@@ -62,22 +61,40 @@ export interface StoredPage extends ReadResult {
   readonly firstOthers: readonly SkippedObject[];
 }
 
-/** Collects the page after an environment. Reads the owners of its environments, because some stores need a call for each. */
+interface PageRequest {
+  readonly after: string;
+  readonly size: number;
+  readonly clusterId: string;
+  /** Whether the caller may know the names of objects with these stamps. Null: it may know all. */
+  readonly areListable: ((stamps: readonly (readonly Stamp[])[]) => Promise<readonly boolean[]>) | null;
+}
+
+/** Collects the page after an environment. Reads only the owners that it needs, because some stores need a call for each. */
 export async function storedPageOf(
   objects: AsyncIterable<StoredObject>,
-  { after, size, clusterId }: { readonly after: string; readonly size: number; readonly clusterId: string },
+  { after, size, clusterId, areListable }: PageRequest,
 ): Promise<StoredPage> {
+  const listableOf = async <T extends Pick<StoredEnvironment, 'sample'>>(items: readonly T[]) => {
+    const stamped = items.map((item) => ({ ...item, stamps: [] as readonly Stamp[] }));
+    await forEachConcurrently(stamped, async (item) => void (item.stamps = await item.sample.stamps()));
+    const listable = await areListable?.(stamped.map(({ stamps }) => stamps));
+    return stamped.filter((_item, at) => listable?.[at] ?? true);
+  };
   const { environments, otherObjects, firstOthers } = await storedEnvironmentsOf(objects);
   const rest = environments.filter(({ name }) => name > after);
-  const page = rest.slice(0, size);
-  const owners = new Map<string, readonly Stamp[]>();
-  await forEachConcurrently(page, async ({ name, sample }) => void owners.set(name, await sample.stamps()));
+  const page: WireEnvironment[] = [];
+  // A page ends with a name that it shows, because its token contains that name.
+  while (page.length < size && rest.length > 0)
+    for (const each of await listableOf(rest.splice(0, size - page.length)))
+      page.push(wireEnvironmentOf(each, each.stamps, clusterId));
+  const others = firstOthers.map((sample) => ({ sample }));
+  const named = areListable === null ? others : await listableOf(others);
   return {
-    environments: page.map((environment) => wireEnvironmentOf(environment, owners.get(environment.name) ?? [], clusterId)),
-    next: rest.length > size ? page.at(-1)!.name : null,
-    otherObjects,
-    firstOthers,
-    itemCount: page.length + firstOthers.length,
+    environments: page,
+    next: rest.length > 0 ? page.at(-1)!.name! : null,
+    otherObjects: otherObjects - (others.length - named.length),
+    firstOthers: named.map(({ sample: { key, problem } }) => ({ key, reason: problem ?? 'does not match the name template' })),
+    itemCount: page.length + named.length,
   };
 }
 
