@@ -76,7 +76,7 @@ test('edit and apply name a plain value that looks like a secret, unless the fil
 
 test('apply --wait mirrored says that it has not waited for a mirror that it creates', async () => {
   const mirror = manifest('Mirror', {
-    prefix: 'payments/dev',
+    scope: 'payments/dev',
     target: { provider: 'file', directory: join(folder, 'web'), format: 'dotenv' },
   });
   expect(await root.output('apply -f - --wait mirrored', mirror)).toContain("To wait for them, run 'env-cli mirror wait web'.");

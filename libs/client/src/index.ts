@@ -142,7 +142,7 @@ export type {
   GoogleOptions,
 } from './mirrors/mirror-google.ts';
 export type { KubernetesOptions } from './mirrors/mirror-kubernetes.ts';
-export type { RolloutOptions, WorkloadOptions } from './mirrors/mirror-workloads.ts';
+export type { RolloutOptions, VisibleWorkloadOptions, WorkloadOptions } from './mirrors/mirror-workloads.ts';
 export type { ConsulKvOptions, NomadVariablesOptions } from './mirrors/mirror-hashicorp.ts';
 export type { DockerSwarmOptions } from './mirrors/mirror-docker.ts';
 export type { ObjectDrift } from './mirrors/mirror-drift.ts';
