@@ -148,6 +148,7 @@ describeWhere('a production cluster that gets one problem after the other', Seaw
 
   test('doctor finds a wrong master key at a follower, a dry run and a quota that is almost used', async () => {
     newKey('1.key');
+    await cli('access off');
     await cli('access dry-run');
     await cli('cluster quota 16MiB');
     const variables = Array.from({ length: 16 }, (_, at) => `V${at}=${randomBytes(16_000).toString('hex')}`).join(' ');

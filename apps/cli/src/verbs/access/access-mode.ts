@@ -14,6 +14,11 @@ const modeChange = { checkCommand: 'env-cli access status' } as const;
 
 /** `env-cli access dry-run`. */
 export async function startDryRun(invocation: Invocation): Promise<void> {
+  const { mode } = await withClient(invocation, administratorsOf);
+  if (mode === 'on')
+    throw refusedError(
+      "access control is on, and a dry run would let every certificate do everything. Nothing was changed. If you mean that, first run 'env-cli access off'.",
+    );
   await setMode(invocation, 'dry-run');
 }
 

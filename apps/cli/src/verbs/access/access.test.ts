@@ -368,6 +368,15 @@ describe('access control is switched on only if no client loses rights that it u
   });
 });
 
+test.each([
+  ['on', AccessMode.ON, 1, "first run 'env-cli access off'", []],
+  ['off', AccessMode.OFF, 0, 'no request with a certificate is denied', [{ edits: [{ setMode: 'ACCESS_MODE_DRY_RUN' }] }]],
+])('a dry run starts only if it allows nothing new: access control is %s', async (_mode, mode, exitCode, message, changed) => {
+  rules = { mode, grants: [admin] };
+  expect(await cli('access dry-run')).toMatchObject({ exitCode, stderr: expect.stringContaining(message) });
+  expect(changes()).toEqual(changed);
+});
+
 test('access denials adds the requests of all members, and names the grant that is missing', async () => {
   denials = [denial, { ...denial, principal: 'bob', verb: 'read', granted: true }];
   expect(await cli('access denials')).toMatchInlineSnapshot(`
