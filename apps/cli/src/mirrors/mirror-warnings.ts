@@ -1,4 +1,4 @@
-import type { EnvCliError, Mirror, MirrorDefinition, MirrorPreview } from '@env-cli/client';
+import type { Mirror, MirrorDefinition, MirrorPreview } from '@env-cli/client';
 
 /** The definition that a mirror gets, and the one that it has. `current` is null for a new mirror. */
 export interface Redefinition {
@@ -20,27 +20,6 @@ export function pauseWarnings({ target }: Mirror): string[] {
   return target.provider === 'azure-key-vault' && target.validityMs
     ? ['Warning: a paused mirror does not renew its secrets in Key Vault. Resume it before they expire.']
     : [];
-}
-
-/** Whether an environment can leave the selection, so that the mirror withdraws its objects. */
-export function withdrawsObjects({
-  definition: { scope, prefix = '', selector = '', withdrawal },
-  current,
-}: Redefinition): boolean {
-  if (current === null || withdrawal === 'leave') return false;
-  const keepsNames = !scope
-    ? current.prefix.startsWith(prefix)
-    : scope === '/' || scope === current.scope || (scope.endsWith('/') && current.prefix.startsWith(scope));
-  return !keepsNames || (selector !== '' && selector !== current.selector);
-}
-
-/** `forecastError` shows whether the leader runs an earlier version. */
-export function earlierLeaderWarnings(change: Redefinition, forecastError: EnvCliError | null): string[] {
-  if (forecastError?.code !== 'UNIMPLEMENTED' || !withdrawsObjects(change)) return [];
-  return [
-    `Warning: if the mirror ${change.definition.name} no longer selects an environment, a leader before 0.6.0 also deletes its adopted objects. ` +
-      'They stay only if all members were upgraded before this change.',
-  ];
 }
 
 /** Whether the change turns `--downgrade-tier` off while some parameters can exist only as copies. The members then allow a pause. */

@@ -6,7 +6,7 @@ import { type Invocation, withClient } from '../../invocation.ts';
 import type { Manifest } from '../../manifest-format/manifest.ts';
 import { labelPartRule } from '../../manifest-format/name-rules.ts';
 import { formatForecast, readForecast } from '../../mirrors/forecast.ts';
-import { definitionWarnings, earlierLeaderWarnings, replacesValues, withdrawsObjects } from '../../mirrors/mirror-warnings.ts';
+import { definitionWarnings, replacesValues } from '../../mirrors/mirror-warnings.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { printData, printMessage } from '../../output/io.ts';
 import { formatDependents } from '../../output/link-text.ts';
@@ -145,21 +145,13 @@ async function planAndWarn(
     await printMessage(io, warning).catch(ignoreClosedPipe);
   for (const { manifest, current, preview } of plan.mirrors) {
     const { definition } = manifest;
-    const change = { definition, current };
     const warnings = definitionWarnings(preview);
-    const mayReplace = replacesValues(definition);
-    if (mayReplace || withdrawsObjects(change)) {
+    if (replacesValues(definition)) {
       const kind = current === null ? 'create' : 'update';
-      const { forecast, error } = await readForecast(
-        invocation,
-        client,
-        { kind, definition },
-        mayReplace ? 'question' : 'change',
-      );
+      const { forecast } = await readForecast(invocation, client, { kind, definition }, 'question');
       // A forecast knows only the variables that the cluster already has.
       const gap = plan.environments.some(({ operations }) => operations.length > 0) ? ', without the changes of this plan' : '';
-      if (mayReplace) warnings.push(`Mirror ${definition.name}${gap}:\n${formatForecast(forecast)}`);
-      warnings.push(...earlierLeaderWarnings(change, error));
+      warnings.push(`Mirror ${definition.name}${gap}:\n${formatForecast(forecast)}`);
     }
     await printWarnings(io, warnings).catch(ignoreClosedPipe);
   }

@@ -185,12 +185,9 @@ test('mirror create succeeds if its preview fails, and says so', async () => {
   });
 });
 
-test.each([
-  ['awsSsm', '--prefix other/', 'also deletes its adopted objects'],
-  ['awsSsm', '--variables plain -o json', 'A store can keep earlier versions'],
-])('an update of a mirror to %s with %s says "%s", and an ordinary update has no warning', async (provider, flags, warning) => {
-  storeMirror(provider, {});
-  expect((await cli(`mirror update m ${flags}`)).stderr).toContain(warning);
+test('an update that narrows the variables of a mirror says what a store keeps, and an ordinary update has no warning', async () => {
+  storeMirror('awsSsm', {});
+  expect((await cli('mirror update m --variables plain -o json')).stderr).toContain('A store can keep earlier versions');
   expect((await cli('mirror update m --drift report')).stderr).not.toContain('Warning');
 });
 
@@ -220,28 +217,6 @@ test.each([
   await cli(`mirror create m --azure-key-vault --vault shop --version-validity ${validity}`);
   const { exitCode, stderr } = await cli('mirror pause m');
   expect([exitCode, stderr.includes('does not renew')]).toEqual([0, warns]);
-});
-
-test.each([
-  ['--prefix shop/web/', true],
-  ['--selector tier=prod', true],
-  ['--no-prefix', false],
-])('with an earlier leader, mirror update %s asks before it can lose adopted objects: %s', async (flags, asks) => {
-  storeMirror('awsSsm', {}, { prefix: 'shop/' });
-  const { stderr } = await cli(`mirror update m ${flags}`, { ...terminal, stdin: 'n\n' });
-  expect([/deletes its adopted objects.*\[y\/N\]/s.test(stderr), methods().includes('Mirrors.Update')]).toEqual([asks, !asks]);
-});
-
-test('the plan of a manifest that narrows a mirror warns only if the leader runs an earlier version', async () => {
-  member.handlers['Mirrors.Preview'] = ({ mirror }) => ({ mirror, current: { ...mirror, prefix: '' } });
-  const spec = { prefix: 'shop/', target: { provider: 'aws-ssm' } };
-  const stdin = JSON.stringify({ apiVersion: 'env-cli.io/v1', kind: 'Mirror', metadata: { name: 'm' }, spec });
-  expect((await cli('apply -f - --dry-run', { stdin })).stderr).toContain('also deletes its adopted objects');
-  member.handlers['Mirrors.Forecast'] = () => ({ run: { done: true } });
-  expect(await cli('apply -f - --dry-run', { stdin })).toMatchObject({
-    exitCode: 0,
-    stderr: expect.not.stringContaining('Warning'),
-  });
 });
 
 test('mirror update has warned of a downgrade if the outcome of its write is unknown', async () => {

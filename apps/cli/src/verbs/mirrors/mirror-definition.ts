@@ -18,7 +18,6 @@ import { formatForecast, readForecast } from '../../mirrors/forecast.ts';
 import {
   definitionWarnings,
   downgrades,
-  earlierLeaderWarnings,
   interruptsDowngrade,
   replacesValues,
   type Redefinition,
@@ -145,13 +144,12 @@ async function store(
   { yes = false }: ConfirmFlags,
 ): Promise<void> {
   const canAsk = !yes && hasUser(invocation.io);
-  const { effect, current, ...planned } = await changeOf();
+  const { effect, current: _current, ...planned } = await changeOf();
   // The notes of the forecast name the values that the question is about.
   const mayReplace = replacesValues(planned.definition);
   const purpose = canAsk && (effect || mayReplace) ? 'question' : 'change';
   const { forecast, error } = await readForecast(invocation, client, planned, purpose);
   const remains = effect ? remainingSecretsOf(planned.definition, forecast) : '';
-  const losses = earlierLeaderWarnings({ ...planned, current }, error);
   // The change and its preview would get the same refusal.
   const isRefused = error?.code === 'INVALID_ARGUMENT' || error?.code === 'PERMISSION_DENIED';
   const previewed = isRefused
@@ -159,14 +157,14 @@ async function store(
     : await readForWarning(invocation, 'the effects of the mirror', (options) =>
         client.mirrors.preview(planned.definition, options),
       );
-  const warnings = [...(previewed ? definitionWarnings(previewed) : []), ...losses];
-  const asks = canAsk && (effect != null || losses.length > 0);
+  const warnings = previewed ? definitionWarnings(previewed) : [];
+  const asks = canAsk && effect != null;
   if (asks) {
     if (isRefused) throw error;
     const subject = withNamespace(invocation, planned.definition.name);
     await printMessage(
       invocation.io,
-      `After this change, the mirror ${subject} ${effect ?? 'can select fewer environments'}.\n${formatForecast(forecast)}${remains}`,
+      `After this change, the mirror ${subject} ${effect}.\n${formatForecast(forecast)}${remains}`,
     );
   }
   const confirms = canAsk && previewed?.warnings?.some(({ needsConfirmation }) => needsConfirmation) === true;
@@ -198,7 +196,7 @@ async function store(
 }
 
 async function preview(invocation: Invocation, client: Client, changeOf: () => Promise<DefinitionChange>): Promise<void> {
-  const { effect, current: listed, ...change } = await changeOf();
+  const { effect, current: _listed, ...change } = await changeOf();
   const { forecast, error } = await readForecast(invocation, client, change, 'dry-run');
   if (error !== null && error.code !== 'UNIMPLEMENTED') throw error;
   const previewed = await client.mirrors.preview(change.definition);
@@ -206,8 +204,7 @@ async function preview(invocation: Invocation, client: Client, changeOf: () => P
   // Members without forecasts have not checked this.
   if (change.kind === 'create' && current !== null)
     throw new CliError(exitCodes.conflict, `mirror ${mirror.name} already exists.`);
-  const redefinition = { ...change, current: listed };
-  await printWarnings(invocation.io, [...definitionWarnings(previewed), ...earlierLeaderWarnings(redefinition, error)]);
+  await printWarnings(invocation.io, definitionWarnings(previewed));
   if (await printAsData(invocation, { dryRun: true, mirror, forecast })) return;
   const remains = effect ? remainingSecretsOf(change.definition, forecast) : '';
   const subject = `This would ${change.kind} the mirror ${mirror.name}, which writes to ${formatTarget(mirror)}.`;
