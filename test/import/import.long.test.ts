@@ -184,10 +184,14 @@ test('a folder contributes its .properties files only with --format properties',
   expect(await valuesOf('java/b')).toEqual({ 'db.url': 'pg://db' });
 });
 
-test('import names the line of an ambiguous value, and warns about a format that it does not read', async () => {
+test('import names the line of an ambiguous value, and reads a foreign format as dotenv only with --format', async () => {
   const line = `import ${writeIn(folder, 'a.ini', 'A=1\nOPTS="-a \\\n-b"')} warned --create`;
-  expect((await cli(line)).stderr).toMatch(/a\.ini, line 2 \(OPTS\): a line ends with a backslash/);
-  expect((await cli(`${line} --keep-text`)).stderr).toContain('does not read INI');
+  expect(await cli(`${line} --keep-text`)).toMatchObject({
+    exitCode: 2,
+    stderr: expect.stringMatching(/does not read INI.*--format dotenv/),
+  });
+  expect((await cli(`${line} --format dotenv`)).stderr).toMatch(/a\.ini, line 2 \(OPTS\): a line ends with a backslash/);
+  expect(await cli(`${line} --format dotenv --keep-text`)).toMatchObject({ exitCode: 0 });
 });
 
 test.each([

@@ -18,6 +18,7 @@ export interface AgentFlags extends FileFlags, CodeVariableFlags, CacheFlags, Re
   readonly listen?: string | false;
   readonly listenCert?: string;
   readonly listenKey?: string;
+  readonly insecure?: boolean;
   readonly passwordFile?: string;
   /** False with `--no-password`. */
   readonly password?: boolean;
@@ -102,13 +103,19 @@ function confirmMsOf(ageMsMax: number): number {
 }
 
 /** An agent with files has a port only if an option asks for one. */
-function listenOf({ listen, once = false, passwordFile, password }: AgentFlags, hasFiles: boolean): Address | null {
+function listenOf(flags: AgentFlags, hasFiles: boolean): Address | null {
+  const { listen, once = false, passwordFile, password } = flags;
   const wantsPort = !hasFiles || passwordFile !== undefined || password === false;
   if (typeof listen !== 'string') return once || listen === false || !wantsPort ? null : addressDefault;
   if (once) throw usageError('--listen cannot be used with --once, which writes only files');
   const address = parseAddress(listen, '--listen');
-  if (!isLoopbackHost(address.host) && passwordFile === undefined)
+  if (isLoopbackHost(address.host)) return address;
+  if (passwordFile === undefined)
     throw usageError(`other machines could read the secrets at ${listen}. Add --password-file, or use --probe-listen for probes`);
+  if (flags.listenCert === undefined && flags.insecure !== true)
+    throw usageError(
+      `at ${listen}, the password and the secrets would cross the network as plain text. Add --listen-cert and --listen-key, or --insecure if the network is encrypted`,
+    );
   return address;
 }
 

@@ -10,7 +10,6 @@ import { LongPolls, pollsMax } from '../../serving/long-polls.ts';
 import { replyTo, type Site } from '../../serving/routes.ts';
 import { agentOptionsOf, type AgentFlags, type AgentOptions } from './agent-options.ts';
 import { FollowedEnvironment } from './followed-environment.ts';
-import { listenerWarning } from './listener-warning.ts';
 
 const folder = useFolder();
 
@@ -96,6 +95,7 @@ test('a response states revision, source and age, and the address for probes ser
 test.each<[AgentFlags, string]>([
   [{ listen: '0.0.0.0:7370' }, 'Add --password-file'],
   [{ listen: '0.0.0.0:7370', password: false }, 'Add --password-file'],
+  [{ listen: '0.0.0.0:7370', password: false, insecure: true }, 'Add --password-file'],
   [{}, 'or --no-password'],
   [{ listen: '127.0.0.1:0', file: ['a=x'] }, 'or --no-password'],
   [{ listen: '7370' }, 'Write host:port'],
@@ -131,17 +131,22 @@ test('a password file may have a byte order mark and CRLF, but not UTF-16 or a s
 });
 
 test.each([
-  ['shop.env-file', 'env-file', null],
-  ['SHOP.JSON', 'json', null],
-  ['shop.properties', 'properties', null],
-  ['shop.sh', 'shell', null],
-  ['.env.production', 'dotenv', null],
-  ['systemd:shop.env', 'systemd', null],
-  ['dotenv:shop.toml', 'dotenv', null],
-  ['my shop.toml', 'dotenv', expect.stringMatching(/cannot write TOML.* --file "dotenv:my shop.toml"$/)],
-  ['shop.jsonl', 'dotenv', expect.stringContaining('cannot write jsonl')],
-])('the agent writes --file %s in the format %s, and warns if the ending promises another one', (file, format, endingWarning) => {
-  expect(agentOptionsOf(['a'], { file: [file] }).files).toMatchObject([{ format, endingWarning }]);
+  ['shop.env-file', 'env-file'],
+  ['SHOP.JSON', 'json'],
+  ['shop.properties', 'properties'],
+  ['shop.sh', 'shell'],
+  ['.env.production', 'dotenv'],
+  ['systemd:shop.env', 'systemd'],
+  ['dotenv:shop.toml', 'dotenv'],
+])('the agent writes --file %s in the format %s', (file, format) => {
+  expect(agentOptionsOf(['a'], { file: [file] }).files).toMatchObject([{ format }]);
+});
+
+test.each([
+  ['my shop.toml', /cannot write TOML.* --file "dotenv:my shop.toml"$/],
+  ['shop.jsonl', 'cannot write jsonl'],
+])('the agent refuses --file %s, whose ending promises a format that it cannot write', (file, message) => {
+  expect(() => agentOptionsOf(['a'], { file: [file] })).toThrow(message);
 });
 
 test('a file can belong to an environment within a prefix, but not to the prefix', () => {
@@ -187,17 +192,13 @@ test('a long poll ends with new content, a new password or its client, and not w
   expect((await polls[1]!).status).toBe(403);
 });
 
-test('the agent warns only of a listener without TLS beyond this machine', () => {
+test('the agent serves other machines without TLS only with --insecure', () => {
   const passwordFile = join(folder, 'listener-password');
   writeFileSync(passwordFile, '0123456789abcdef');
   const remote = { listen: '0.0.0.0:7370', passwordFile };
-  const cases: readonly (readonly [AgentFlags, unknown])[] = [
-    [{ password: false }, null],
-    [{ passwordFile }, null],
-    [remote, expect.stringContaining('as plain text')],
-    [{ ...remote, listenCert: 'cert.pem', listenKey: 'key.pem' }, null],
-  ];
-  expect(cases.map(([flags]) => [flags, listenerWarning(agentOptionsOf(['a'], flags))])).toEqual(cases);
+  expect(() => agentOptionsOf(['a'], remote)).toThrow(/as plain text.*--listen-cert.*--insecure/);
+  for (const flags of [{ insecure: true }, { listenCert: 'cert.pem', listenKey: 'key.pem' }])
+    expect(agentOptionsOf(['a'], { ...remote, ...flags }).listen).toMatchObject({ host: '0.0.0.0' });
 });
 
 test.each([

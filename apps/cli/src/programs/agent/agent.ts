@@ -14,7 +14,6 @@ import { agentOptionsOf, readPassword, type AgentFlags, type AgentOptions } from
 import { FileRemover } from './file-remover.ts';
 import { FollowedEnvironment } from './followed-environment.ts';
 import { FollowedPrefix } from './followed-prefix.ts';
-import { listenerWarning } from './listener-warning.ts';
 import { originsOf, OutputFile } from './output-file.ts';
 import { Outputs } from './outputs.ts';
 import { Reloader } from './reloader.ts';
@@ -118,8 +117,6 @@ async function serve(
       listeners.push(listener);
       log(`listening ${served === null ? 'for probes ' : ''}on ${listener.url}`);
     }
-    const warning = listenerWarning(options);
-    if (warning !== null) log(warning);
     const onChange = (names: readonly string[]): void => {
       polls.wake(names);
       outputs.notify();

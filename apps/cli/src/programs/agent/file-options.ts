@@ -24,8 +24,6 @@ export interface FileOptions {
   readonly mode: number;
   /** Null: the owner of the previous file. */
   readonly owner: Owner | null;
-  /** Set if the ending of the path promises another format. */
-  readonly endingWarning: string | null;
 }
 
 type NamedFile = Omit<FileOptions, 'mode' | 'owner'>;
@@ -90,7 +88,6 @@ function variableFileOf(
       parts: [{ environment, variable, isUrl: false }],
       ...(decode.includes(variable) && { decoded: variable }),
     },
-    endingWarning: null,
   };
 }
 
@@ -100,7 +97,7 @@ function templateFileOf(text: string, environments: readonly string[]): NamedFil
   if (source === undefined || path === undefined) throw usageError(`--template ${text}: write TEMPLATE:PATH`);
   const format = readTemplate(source, named ?? onlyOf(environments), (name) => isFollowed(name, environments));
   const names = referencesOf(format).map(({ environment }) => environment);
-  return { environment: names.toSorted()[0]!, path, format, endingWarning: null };
+  return { environment: names.toSorted()[0]!, path, format };
 }
 
 function fileOf(text: string, environments: readonly string[]): NamedFile {
@@ -110,9 +107,10 @@ function fileOf(text: string, environments: readonly string[]): NamedFile {
   if (path === '') throw usageError(`--file ${text}: the path is missing`);
   const wanted = formatName ?? formatByEnding(path) ?? foreignFormatOf(path) ?? 'dotenv';
   const format = formatNamed(wanted === 'PS1' ? 'powershell' : wanted);
-  if (format !== undefined) return { environment, format, path, endingWarning: null };
+  if (format !== undefined) return { environment, format, path };
   if (formatName !== undefined) throw usageError(`--file ${text}: the formats are ${exportFormats.join(', ')}`);
   const explicit = shellWord(`${named === undefined ? '' : `${named}=`}dotenv:${path}`);
-  const endingWarning = `the agent cannot write ${wanted}, so this file has the format dotenv. Name one of ${exportFormats.join(', ')}, as in --file ${explicit}`;
-  return { environment, format: 'dotenv', path, endingWarning };
+  throw usageError(
+    `--file ${text}: the agent cannot write ${wanted}. Name one of ${exportFormats.join(', ')}, as in --file ${explicit}`,
+  );
 }

@@ -34,7 +34,6 @@ async function prepared(options: Partial<FileOptions> = {}): Promise<OutputFile>
     mode: 0o640,
     path,
     owner: null,
-    endingWarning: null,
     ...options,
   });
   await file.prepare();

@@ -97,7 +97,7 @@ export class OutputFile {
     origins: Origins = {},
     isExport: () => Promise<boolean> = never,
   ): Promise<readonly string[]> {
-    const { owner, endingWarning } = this.options;
+    const { owner } = this.options;
     return this.#withPath(async () => {
       const before = await this.#stats();
       if (before?.isFile() === true && this.#ownerWarning === null) this.#previousOwner = before;
@@ -107,7 +107,7 @@ export class OutputFile {
       const recordWarning = isRecorded
         ? null
         : 'its record cannot be written, so a later agent will not remove it after a revocation';
-      return [copyNotice, endingWarning, this.#ownerWarning, recordWarning].filter((warning) => warning !== null);
+      return [copyNotice, this.#ownerWarning, recordWarning].filter((warning) => warning !== null);
     });
   }
 

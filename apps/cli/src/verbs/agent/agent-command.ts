@@ -24,6 +24,7 @@ export function addAgentVerb(program: Command, state: ProgramState): void {
     )
     .option('--listen-cert <file>', 'certificate (PEM) of --listen; turns on HTTPS')
     .option('--listen-key <file>', 'private key (PEM) of --listen-cert')
+    .addOption(new Option('--insecure', 'serve other machines without TLS, in an encrypted network').conflicts('listenCert'))
     .option('--probe-listen <address>', 'second address, which serves only /readyz and /livez')
     .option('--file <file>', 'keep a file up to date: [ENVIRONMENT=][FORMAT:]PATH; can be repeated', repeatedArgument)
     .option('--variable-file <file>', 'keep one value in a file: [ENVIRONMENT=]NAME:PATH; can be repeated', repeatedArgument)

@@ -89,6 +89,11 @@ async function importVariables(invocation: Invocation, source: VariablesFile, fl
     if (flags.templates === true) throw usageError('--templates requires a dotenv file');
     if (flags.comments === true) throw usageError('--comments requires a dotenv file');
   }
+  const foreign = format === null ? foreignFormatOf(file) : null;
+  if (foreign !== null)
+    throw usageError(
+      `env-cli does not read ${foreign}. Convert ${inputName(file)} to JSON, or add --format dotenv if it has that syntax`,
+    );
   const read = await parseImport(source, await readInput(io, file, inputLimits.variables), flags);
   const { from, variables } = read;
   const names = Object.keys(variables);
@@ -99,9 +104,6 @@ async function importVariables(invocation: Invocation, source: VariablesFile, fl
     const result = await write(invocation, client, read, flags, writeModeOf(flags));
     const { response } = result;
     const keptCount = names.filter((name) => result.kept.names.has(name) || result.rotated.includes(name)).length;
-    const foreign = format === null ? foreignFormatOf(file) : null;
-    if (foreign !== null)
-      await printMessage(io, `${from} was read as dotenv, because env-cli does not read ${foreign}. Check the values.`);
     await printFileWarnings(io, [read]);
     const sentence = `${environment} has the values of ${from} (${keptCount === 0 ? '' : `${names.length - keptCount} of `}${formatCount(names.length, 'variable')}), at revision ${writtenRevision(response)}`;
     await confirm(invocation, response, flags, sentence, async () => {
