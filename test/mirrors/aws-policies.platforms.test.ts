@@ -64,7 +64,7 @@ const ministack = emulatorOrSkip('ministack');
         'get payments/prod --reveal',
         'compare payments/prod',
         'create by-hand A=1 B=2',
-        'update by-hand A=2 --unset B',
+        'update by-hand A=2 --unset B --yes',
         'delete by-hand --yes',
         `import ${mirror}/old --yes`,
       ];

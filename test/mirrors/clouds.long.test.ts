@@ -110,7 +110,7 @@ const moto = emulatorOrSkip('moto');
     expect(await byHand('create', 'C=3')).toMatchObject({ exitCode: 4 });
     const { version, environment } = await client.clouds.get(place, 'by-hand');
     expect(environment.owner).toBe('none');
-    expect(await byHand('update', 'A=new', '--unset', 'B', '--if-version', version)).toMatchObject({ exitCode: 0 });
+    expect(await byHand('update', 'A=new', '--unset', 'B', '--yes', '--if-version', version)).toMatchObject({ exitCode: 0 });
     expect(Object.fromEntries(await store.parameters('/env-cli/by-hand'))).toEqual({ A: 'new' });
     expect(await byHand('update', 'A=lost', '--if-version', version)).toMatchObject({ exitCode: 4 });
     expect(await byHand('delete', '--yes', '--if-version', version)).toMatchObject({ exitCode: 4 });

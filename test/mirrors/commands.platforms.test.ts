@@ -158,19 +158,29 @@ test('a manifest sets the adoption of a mirror, and one without the field keeps 
   });
 });
 
-test('an import warns if it undoes changes that the mirror has not delivered, and not if it takes drift', async () => {
-  await cli('set late PORT=80 HOST=db --create');
-  await cli(`mirror create late --file ${path('late')} --format json --drift report --prefix late --yes`);
+test('an import takes drift, and undoes no change that the mirror has not delivered', async () => {
+  await cli('set late PORT=80 HOST=db OLD=1 --create');
+  await cli(`mirror create late --file ${path('late')} --format json --drift report --scope late --withdrawal leave`);
   await cli('mirror wait late');
-  change('late/late.json');
-  await cli('cloud sync push --mirrors late', 1);
-  expect(await cli('cloud sync pull --mirrors late')).not.toContain('Warning');
-  await cli('cloud sync push --mirrors late --overwrite');
   await cli('mirror pause late');
   await cli('set late PORT=81');
-  for (const preview of ['cloud sync pull --mirrors late', 'cloud import late --mirror late'])
-    expect(await cli(preview)).toContain("an import can undo them. First check 'env-cli history late'");
-  expect(await cli('cloud sync pull --mirrors late --overwrite --yes')).toContain('the import may have undone them');
+  await cli('unset late OLD');
+  for (const line of ['cloud sync pull --mirrors late', 'cloud import late --mirror late']) {
+    expect(await cli(`${line} --overwrite --yes`)).toMatch(/lacks the cluster's change of OLD, PORT/);
+    expect(await cli('export late --reveal -o dotenv')).toBe('HOST=db\nPORT=81\n');
+  }
+  writeFileSync(path('late/late.json'), JSON.stringify({ HOST: 'by-hand', NEW: '1', OLD: '1', PORT: '80' }));
+  await cli('cloud sync pull --mirrors late --overwrite --yes');
+  expect(await cli('export late --reveal -o dotenv')).toBe('HOST=by-hand\nNEW=1\nPORT=81\n');
+});
+
+test('an import brings back a deleted environment only after the mirror has left its objects', async () => {
+  await cli('set left PORT=80 --create');
+  await cli(`mirror create left --file ${path('left')} --format json --scope left --withdrawal leave`);
+  for (const line of ['mirror wait left', 'mirror pause left', 'delete left']) await cli(line);
+  expect(await cli('cloud import left --mirror left --yes')).toContain('Nothing was written');
+  for (const line of ['mirror resume left', 'mirror wait left']) await cli(line);
+  expect(await cli('cloud import left --mirror left --yes')).toContain('Imported left into left: 1 new variable');
 });
 
 test('the plan of a manifest has the warnings of mirror create', async () => {

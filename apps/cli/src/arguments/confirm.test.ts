@@ -33,6 +33,7 @@ const methods = (): readonly string[] => member.calls.map(({ method }) => method
 
 const deletions = [
   ['cloud delete shop/a --mirror m', 'shop/a from the cloud store'],
+  ['cloud update shop/a --unset A,B --mirror m', 'A, B of shop/a from the cloud store'],
   ['cluster compact 9', 'the history of all namespaces before revision 9'],
   ['cluster compact --older-than 1d', 'the history of all namespaces before 2026-11-22T08:02:00.000Z'],
   ['conflicts dismiss --prefix shop/', 'the lost writes of all names that start with shop/'],

@@ -147,7 +147,7 @@ export interface CloudImportAnswer {
   readonly created: boolean;
   /** Objects that refer to a secret in another store. An import skips them. */
   readonly skippedKeys: readonly string[];
-  /** The objects that `skipUnfit` has skipped, or that the mirror of the place has not adopted. Absent if there are none. */
+  /** The objects that `skipUnfit` has skipped, or that the mirror of the place has not adopted or has yet to change. Absent if there are none. */
   readonly unfitObjects?: readonly SkippedObject[];
   /** What to check after an import of lost values, such as added secret marks. Absent if there is nothing. */
   readonly notes?: readonly string[];

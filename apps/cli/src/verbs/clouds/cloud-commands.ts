@@ -107,6 +107,7 @@ environments of that store, whether a mirror wrote them or not. ${placeNote}`,
     .description('Set or remove variables of an environment that no mirror owns; other variables stay');
   addExamples(
     addVersionOption(addPlaceOptions(addOutputOption(addAllowEmptyOption(update))))
+      .option('--yes', 'with --unset: do not ask first; required without a terminal')
       .option('--unset <names>', 'remove these variables: A,B,C', namesArgument)
       .option('--plain', 'allow the store to keep new variables unencrypted'),
     [
@@ -115,7 +116,13 @@ environments of that store, whether a mirror wrote them or not. ${placeNote}`,
     ],
     placeNote,
   );
-  setAction<ChangeFlags>(update, state, async (invocation, { one, many }, flags) => {
+  setAction<ChangeFlags & ConfirmFlags>(update, state, async (invocation, { one, many }, flags) => {
+    if (flags.unset?.length)
+      await confirmDeletion(
+        invocation,
+        flags,
+        `${flags.unset.join(', ')} of ${one(0)} from the cloud store. The cluster cannot restore them`,
+      );
     await (await import('./cloud-change.ts')).update(invocation, one(0), many(1), flags);
   });
 

@@ -10,12 +10,10 @@ import { RateProgress } from '../../output/progress.ts';
 import type { Style } from '../../output/style.ts';
 import { cell, formatTable, type Column } from '../../output/table.ts';
 import { formatCount, oneLine } from '../../output/text.ts';
-import { printWarnings } from '../../output/warnings.ts';
 import { hasTarget, type TargetFlags } from '../../mirrors/target-options.ts';
 import { targetWithDefault } from '../mirrors/default-provider.ts';
 import { emptyPlaceText, withStoreClient } from './place.ts';
 import { removalNotesOf } from './lost-removals.ts';
-import { readUndelivered, undeliveredWarnings } from './undelivered-changes.ts';
 
 export interface SyncFlags extends TargetFlags, ConfirmFlags {
   readonly mirrors?: readonly string[];
@@ -61,9 +59,8 @@ export async function sync(
   const notes: string[] = [];
   // The timeout of a push already starts again with each progress.
   const withSyncClient = strategy === 'push' ? withClient : withStoreClient;
-  const { items, undelivered } = await withSyncClient(invocation, async (client) => ({
-    undelivered: await readUndelivered(invocation, client, strategy === 'pull' && !lost ? places : []),
-    ...(await client.clouds.sync(strategy, {
+  const { items } = await withSyncClient(invocation, (client) =>
+    client.clouds.sync(strategy, {
       ...(places.length === 0 ? {} : { places }),
       ...(environments.length === 0 ? {} : { environments }),
       ...(strategy === 'pull' ? { apply, overwrite, allowEmpty, skipUnfit, ...(reason === undefined ? {} : { reason }) } : {}),
@@ -73,8 +70,8 @@ export async function sync(
         const keys = objects.map(({ key }) => `\n  ${cell(key)}`).join('');
         notes.push(`Left out ${formatCount(count, 'object')} without an environment${keys === '' ? '.' : `:${keys}`}`);
       },
-    })),
-  })).finally(() => progress.end());
+    }),
+  ).finally(() => progress.end());
   const shown = items.map(({ kept: _kept, skipped: _skipped, ...item }) => item);
   const isData = await printAsData(invocation, { strategy, items: shown });
   if (!isData && items.length > 0) {
@@ -102,7 +99,6 @@ export async function sync(
       )),
     );
   for (const note of notes) await printMessage(invocation.io, note);
-  for (const item of items) await printWarnings(invocation.io, undeliveredWarnings(undelivered, item));
   const failure = failureOf(strategy, items);
   if (failure !== null) throw failure;
   if (!isData) await printMessage(invocation.io, summaryOf(items, flags, strategy));

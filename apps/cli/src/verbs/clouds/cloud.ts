@@ -17,12 +17,10 @@ import { PagedData } from '../../output/paged-data.ts';
 import type { Style } from '../../output/style.ts';
 import { cell, formatTable, TableWriter, type Column } from '../../output/table.ts';
 import { formatAge, formatCount, formatTime, formatValue, oneLine } from '../../output/text.ts';
-import { printWarnings } from '../../output/warnings.ts';
 import { hasTarget } from '../../mirrors/target-options.ts';
 import { targetOf } from '../../mirrors/target.ts';
 import { listMirrors } from './cloud-overview.ts';
 import { emptyPlaceText, type PlaceFlags, placeOf, withStoreClient } from './place.ts';
-import { readUndelivered, undeliveredWarnings } from './undelivered-changes.ts';
 
 export interface ReadFlags extends PlaceFlags {
   /** In milliseconds. */
@@ -162,15 +160,7 @@ export async function importEnvironment(
   const to = environment ?? name;
   invocation.attempt = { environment: to, checkCommand: `env-cli history ${shellWord(to)}` };
   const options = { apply, overwrite, allowEmpty, skipUnfit, environment: to, ...(reason === undefined ? {} : { reason }) };
-  const { undelivered, response } = await withStoreClient(invocation, async (client) => ({
-    undelivered: await readUndelivered(invocation, client, [place]),
-    response: await client.clouds.import(place, name, options),
-  }));
-  const outcome = response.written ? 'imported' : 'different';
-  await printWarnings(
-    invocation.io,
-    undeliveredWarnings(undelivered, { place, environment: to, variables: response.variables, outcome }),
-  );
+  const response = await withStoreClient(invocation, (client) => client.clouds.import(place, name, options));
   // A store without folders spells `a/b` as `a-b`.
   if (to !== name && to.replaceAll('/', '-') !== name) {
     const next = "To keep the existing ones current, use 'env-cli cloud adopt'.";

@@ -1,11 +1,13 @@
 import {
   type ChangedVariable,
   deliveredVariablesOf,
+  hasAdoptedStore,
   type MirrorDefinition,
   readDelivery,
   readMirror,
   selectsVariable,
   soleEnvironmentOf,
+  type Stamp,
 } from '@env-cli/mirroring';
 import { type CloudProvider, omitsEnvironments, type StoredObject } from '@env-cli/outbox';
 import { forEachConcurrently } from '@env-cli/provider-common';
@@ -15,8 +17,10 @@ import { recentNamesOf } from '../mirrors/removals.ts';
 import { clusterEnvironmentOf } from './differences.ts';
 import { contentOf, type SkippedObject, type StoredContent } from './stored-content.ts';
 
-/** What a mirror knows about one environment. An import needs it after an adoption, and after a restore. */
+/** What a mirror knows about one environment. */
 export interface AdoptedState {
+  /** Whether `cloud adopt` has created the mirror. */
+  readonly isAdopted: boolean;
   /** 0 if the environment does not exist. */
   readonly modifyRevision: number;
   readonly variables: ReadonlyMap<string, ChangedVariable>;
@@ -48,6 +52,7 @@ export function adoptedStateOf(
     if (selectsVariable(definition, cursor))
       variables.set(cursor.name, { name: cursor.name, secret: cursor.secret, changedRevision: cursor.changedRevision });
   return {
+    isAdopted: hasAdoptedStore(definition),
     modifyRevision: found?.modifyRevision ?? 0,
     variables,
     deliveredRevision: row?.delivered?.revision ?? 0,
@@ -58,22 +63,23 @@ export function adoptedStateOf(
 
 /**
  * Removes the objects that the adoption has left alone, so that they are no differences. For an import, it also removes the values that
- * the mirror has yet to replace or delete, because they would bring an old secret back.
+ * the mirror has yet to replace or delete, because they would bring an old secret back. `isOwn` says whether a stamp shows such a value.
  */
 export async function adoptedContentOf(
   { objects }: StoredContent,
   state: AdoptedState,
   purpose: 'comparison' | 'import',
+  isOwn: (stamp: Stamp) => boolean = () => true,
 ): Promise<AdoptedContent> {
   const [kept, skipped]: [StoredObject[], SkippedObject[]] = [[], []];
   await forEachConcurrently(objects, async (object) => {
     const { key, variables } = object;
-    const isKnown = variables?.some(({ name }) => state.variables.has(name)) === true;
+    const isKnown = !state.isAdopted || variables?.some(({ name }) => state.variables.has(name)) === true;
     const isDoubtful = purpose === 'import' && variables?.some(({ name }) => isUndelivered(name, state, 0)) === true;
     // Some stores need a call for each stamp.
     const stamp = isKnown && !isDoubtful ? undefined : (await object.stamps()).at(-1);
     if (!isKnown && stamp === undefined) skipped.push({ key, reason: 'is not adopted (see env-cli cloud adopt)' });
-    else if (!isDoubtful || stamp === undefined) kept.push(object);
+    else if (!isDoubtful || stamp === undefined || !isOwn(stamp)) kept.push(object);
     else {
       const { current = [], old = [] } = Object.groupBy(variables, ({ name }) =>
         isUndelivered(name, state, stamp.revision) ? 'old' : 'current',

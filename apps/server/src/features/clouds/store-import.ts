@@ -7,8 +7,10 @@ import {
   matchesLabels,
   type MirrorDefinition,
   type MirrorRow,
+  readDelivery,
   readMirror,
   readMirrors,
+  type Stamp,
 } from '@env-cli/mirroring';
 import type { PlainVariable, ReadCalls } from '@env-cli/outbox';
 import { FederationReader } from '@env-cli/regions';
@@ -35,6 +37,7 @@ import {
   withoutReferences,
   withoutUnfit,
 } from './stored-content.ts';
+import { isMirrorStamp } from './stored-environments.ts';
 import { deletedAmong, type TargetTraces, tracesOf } from './target-traces.ts';
 import { selectedDifferences, withoutUnselected } from './unselected-variables.ts';
 
@@ -148,9 +151,10 @@ export async function planImport(ports: ImportPorts, request: ImportRequest): Pr
 function stateBefore(state: OpenState, { namespace, environment, stored, definition }: ImportRequest) {
   const { tables, secrets } = state;
   const federation = new FederationReader().read(tables);
-  const named =
-    stored === environment && readProgress(tables).gaps.length > 0 ? readMirror(tables, namespace, definition.name) : null;
-  const mirror = named?.definition.targetKey === definition.targetKey ? named : null;
+  const named = stored === environment ? readMirror(tables, namespace, definition.name) : null;
+  const existing = named?.definition.targetKey === definition.targetKey ? named : null;
+  const hasDelivered = existing !== null && readDelivery(tables, existing.id, environment) !== null;
+  const mirror = readProgress(tables).gaps.length > 0 ? existing : null;
   const history = mirror && lostHistoryOf(tables, federation, mirror, environment);
   const restore = mirror && restoreFactsOf(state, federation, mirror, environment);
   const found = clusterEnvironmentOf(state, namespace, environment);
@@ -180,7 +184,10 @@ function stateBefore(state: OpenState, { namespace, environment, stored, definit
   });
   return {
     names: [...variableNamesOf(state, namespace, environment), ...(restore?.replaced.keys() ?? [])],
-    delivery: history !== null || hasAdoptedStore(definition) ? adoptedStateOf(state, namespace, definition, environment) : null,
+    delivery:
+      hasDelivered || history !== null || hasAdoptedStore(definition)
+        ? adoptedStateOf(state, namespace, definition, environment)
+        : null,
     missingLabels: Object.fromEntries(missingLabels),
     history,
     restore,
@@ -197,8 +204,11 @@ async function sortedObjectsOf(opened: OpenEnvironment, request: ImportRequest, 
   const traces = history === null ? null : await tracesOf(content.objects, opened, place);
   if (request.onlyLost) return { traces, ordinary: { content: contentOf([]), skipped: [] } };
   const current = traces === null ? { content, skipped: [] } : withoutOutdated(traces, delivery!, history!.epoch);
-  if (!hasAdoptedStore(definition)) return { traces, ordinary: current };
-  const adopted = await adoptedContentOf(current.content, delivery!, 'import');
+  if (delivery === null || (traces !== null && !delivery.isAdopted)) return { traces, ordinary: current };
+  // The revisions of another cluster say nothing about the age of a value. Some stores keep only a hash of the owner.
+  const isOwn = (stamp: Stamp): boolean =>
+    delivery.isAdopted || stamp.mirror === '' || (isMirrorStamp(stamp) && stamp.clusterId === opened.clusterId);
+  const adopted = await adoptedContentOf(current.content, delivery, 'import', isOwn);
   return { traces, ordinary: { content: adopted.content, skipped: [...current.skipped, ...adopted.skipped] } };
 }
 
