@@ -115,7 +115,7 @@ test('run and the agent write the bytes of a base64 value only with --decode', a
 });
 
 test('an empty secret is neither reused nor a copy', async () => {
-  for (const name of ['a', 'b']) await cli(`create empty/${name} --secret KEY=`);
+  for (const name of ['a', 'b']) await cli(`create empty/${name} --secret KEY= --allow-empty`);
   expect(await cli('compare empty/ --check')).toMatchObject(ends(0, '0 reused secrets'));
   expect((await cli('uses empty/a KEY --copies')).stdout).not.toContain('empty/b');
   for (const name of ['a', 'b']) await cli(`set empty/${name} KEY=hush`);

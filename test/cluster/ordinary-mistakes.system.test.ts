@@ -106,13 +106,15 @@ describe('empty values and placeholders', () => {
     expect(await valueOf('shop/child')).toBe('example-key\n');
   });
 
-  test('--allow-empty empties a secret, and an empty value that replaces no secret gets at most a warning', async () => {
+  test('--allow-empty empties a secret, and only a typed empty value of a plain variable needs no such flag', async () => {
     await admin.run('create shop/empty --secret KEY=example-key');
     expect(await eve.attempt('set shop/empty KEY=- --allow-empty')).toMatchObject(ends(0, /^shop.empty is at revision \d+\.\n$/));
     expect(await valueOf('shop/empty')).toBe('\n');
     expect(await admin.run('set shop/empty KEY= PLAIN=')).toMatchObject(ends(0, /^shop.empty is at revision \d+\.\n$/));
-    for (const command of ['set shop/empty NEW=-', 'create shop/new --secret NEW=', 'set shop/newer NEW=- --create'])
-      expect(await eve.attempt(command)).toMatchObject(ends(0, 'Warning: the input for NEW is empty'));
+    for (const command of ['set shop/empty NEW=-', 'create shop/new --secret NEW=', 'set shop/newer NEW=- --create']) {
+      expect(await eve.attempt(command)).toMatchObject(ends(1, 'the input for NEW is empty'));
+      expect(await eve.attempt(`${command} --allow-empty`)).toMatchObject({ exitCode: 0 });
+    }
   });
 
   test.each(['', '--if-revision REVISION', '--for 1h', '--at 1h', '--dry-run'])(

@@ -58,7 +58,7 @@ test('a rollback keeps the published credential, also in its dry run, and the ro
 test('a rollback brings back the last rotation after a deletion', async () => {
   const { rotation, before, attempt } = await rotated('undone');
   const expected = { ...(await variablesOf('undone/db')), POOL: '1' };
-  for (const mistake of ['unset undone/db DB_USER', 'delete undone/db --yes']) {
+  for (const mistake of ['unset undone/db DB_USER --yes', 'delete undone/db --yes']) {
     await admin.run(mistake);
     expect(await attempt(`rollback undone/db ${before}`)).toMatch(/^0 /);
     expect(await variablesOf('undone/db')).toEqual(expected);
@@ -68,7 +68,7 @@ test('a rollback brings back the last rotation after a deletion', async () => {
 
 test('a rollback keeps a password from after the last rotation with its return, because it can be the working one', async () => {
   const { before, attempt } = await rotated('later');
-  await admin.run('set later/db DB_PASSWORD=by-hand --for 1h');
+  await admin.run('set later/db DB_PASSWORD=by-hand --for 1h --yes');
   const present = await variablesOf('later/db');
   expect(await attempt(`rollback later/db ${before}`)).toMatch(/^0 (?![^]*cancelled)/);
   expect(await variablesOf('later/db')).toEqual({ ...present, POOL: '1' });
@@ -78,9 +78,9 @@ test('a rollback keeps a password from after the last rotation with its return, 
 test('a rollback says how to undo a wrong write after the last rotation', async () => {
   const { rotation, before, attempt } = await rotated('wrong');
   const expected = { ...(await variablesOf('wrong/db')), POOL: '1' };
-  await admin.run('set wrong/db DB_PASSWORD=wrong');
+  await admin.run('set wrong/db DB_PASSWORD=wrong --yes');
   const [, last] = /^0 .*roll back DB_PASSWORD to revision (\d+)/.exec(await attempt(`rollback wrong/db ${before}`))!;
-  await admin.run(`rollback wrong/db ${last} DB_PASSWORD`);
+  await admin.run(`rollback wrong/db ${last} DB_PASSWORD --yes`);
   expect(await variablesOf('wrong/db')).toEqual(expected);
   expect(await rotation.step()).toMatchObject({ stop: null, user: 'b' });
 });

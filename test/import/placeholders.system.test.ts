@@ -134,7 +134,7 @@ test.each(Object.entries(commands))(
 test('the check of a template that looks like an address reveals no other secret to the user', async () => {
   await root.run(`access grant lea developer ${name}`);
   await client.environments.set(name, { ADDRESS: { template: 'op://shop/${PORT}/a', secret: true } });
-  const { stderr } = await lea.attempt(`set ${name} --secret --template ADDRESS=op://shop/\${PORT}/b`);
+  const { stderr } = await lea.attempt(`set ${name} --template ADDRESS=op://shop/\${PORT}/b`);
   expect(stderr).toContain('a placeholder would replace ADDRESS');
   expect(await root.output('access remove lea --dry-run')).toContain(`replace ${name}: ADDRESS;`);
 });

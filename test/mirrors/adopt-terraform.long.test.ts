@@ -105,7 +105,7 @@ resource "aws_ssm_parameter" "all" {
         expect(await apply(round)).toContain(`0 added, ${changedCount} changed`);
         for (const { mirror, store, prefix } of stores) {
           // The first delivery writes all tags again, so each kind of change must come first in some rounds.
-          const changes = [`unset ${mirror}/prod OLD_${round}`, `set ${mirror}/prod PASSWORD=round-${round}`];
+          const changes = [`unset ${mirror}/prod OLD_${round} --yes`, `set ${mirror}/prod PASSWORD=round-${round}`];
           for (const change of round % 2 === 1 ? changes : changes.toReversed()) await command(`${change} --wait mirrored`);
           expect(await store.read(`${prefix}prod/PASSWORD`)).toBe(`round-${round}`);
           await expect(store.read(`${prefix}prod/OLD_${round}`)).rejects.toMatchObject({

@@ -34,11 +34,11 @@ for (const version of [15, 18] as const)
     test('`rename` and `move` name the rotation, which continues with the new names, and cannot be repaired with the old ones', async () => {
       const rotation = await started('named');
       const cli = async (command: string): Promise<string> => (await run(command.split(' '), { env: rotation.env })).stderr;
-      expect(await cli('rename named DB_PASSWORD PGPASSWORD')).toContain(
+      expect(await cli('rename named DB_PASSWORD PGPASSWORD --yes')).toContain(
         'The rotation with the state named-state writes to named.',
       );
       expect(await rotation.failure('--repair')).toMatch(/^1 .*DB_PASSWORD no longer exists in named. If it was renamed/);
-      expect(await cli('move named moved')).toContain('Set its field environment to moved.');
+      expect(await cli('move named moved --yes')).toContain('Set its field environment to moved.');
       rotation.set({ environment: 'moved', variables: { user: 'DB_USER', password: 'PGPASSWORD' } });
       expect(await rotation.due()).toMatchObject({ generation: 2, user: 'named_b' });
     });

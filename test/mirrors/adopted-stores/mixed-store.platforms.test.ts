@@ -126,7 +126,7 @@ function commandsIn(output: string): readonly string[] {
     await below('set shop API_KEY=2 --wait mirrored');
     await below('set db host=new --wait mirrored');
     await below('cloud sync check');
-    await below('unset prod-flat TOKEN --wait mirrored');
+    await below('unset prod-flat TOKEN --yes --wait mirrored');
     expect([await store.read('/prod/shop/API_KEY'), await store.read('/staging/db')]).toEqual(['2', json.replace('db', 'new')]);
     expect(await stampedIn(store)).not.toContain('/prod/TOKEN');
     const create = `mirror create late --scope / ${store.flags} --target-prefix / --layout per-variable -n below --name-template`;
@@ -163,7 +163,7 @@ function commandsIn(output: string): readonly string[] {
     const first = `cloud adopt params ${store.flags} --high-throughput --target-prefix /acme/ --into acme/ --exclude /acme/web/E`;
     for (const line of [...commandsIn(await command(`${first} --dry-run`)), `${first} --yes`]) await command(line);
     expect(await stampedIn(store)).toEqual(['/acme/A', '/acme/B', '/acme/C', '/acme/web/D']);
-    await command('unset acme/params A --wait mirrored');
+    await command('unset acme/params A --yes --wait mirrored');
     await command('mirror delete params --yes');
     await command('set acme/web D=2 --wait mirrored');
     expect([await stampedIn(store), await store.read('/acme/web/D')]).toEqual([['/acme/web/D'], '2']);

@@ -42,7 +42,7 @@ export function addWriteOptions(command: Command): Command {
 }
 
 export function addAllowEmptyOption(command: Command): Command {
-  return command.option('--allow-empty', 'let an empty value or a placeholder replace a secret');
+  return command.option('--allow-empty', 'accept an empty value or a placeholder, also in place of a secret');
 }
 
 export function addIncludeRotatedOption(command: Command): Command {
@@ -67,7 +67,8 @@ export function addRequiredYesOption(command: Command): Command {
 export function addWaitOption(command: Command): Command {
   const text =
     'wait until all mirrors have delivered the change (at most 30 s), all dependents are resolved or frozen (60 s), or it was sent to all subscribed instances (60 s)';
-  return addYesOption(command)
+  return command
+    .option('--yes', 'do not ask first; a script needs it only after a warning that asks')
     .addOption(new Option('--wait <for>', text).choices(['mirrored', 'resolved', 'sent']))
     .option('--freeze', 'freeze the dependents that would refuse the change')
     .option('--atomic', 'write only if all dependents change in the same revision')

@@ -43,3 +43,17 @@ test('set does not empty a variable that it cannot read, and names the refusal o
 test('set adds an empty variable although its read is refused', async () => {
   expect(await emptied('NEW', [refusal])).toMatchObject({ isWritten: true, exitCode: 0 });
 });
+
+test.each([
+  ['set e URL=-', '', 'URL is empty'],
+  ['set e URL=-', '[REDACTED]\n', 'URL is a placeholder'],
+  ['set e KEY= --secret', '', 'KEY is empty'],
+  ['create e URL=-', '\n', 'URL is empty'],
+])('%s with the input %j writes only with --allow-empty', async (line, stdin, problem) => {
+  member = await FakeMember.start({ 'Environments.Get': () => plain, 'Environments.Write': () => ({ changed: true }) });
+  const options = { stdin, env: { ENV_CLI_ENDPOINT: member.address } };
+  expect(await run(line.split(' '), options)).toMatchObject({ exitCode: 1, stderr: expect.stringContaining(problem) });
+  expect(member.writes).toHaveLength(0);
+  expect(await run([...line.split(' '), '--allow-empty'], options)).toMatchObject({ exitCode: 0 });
+  expect(member.writes).toHaveLength(1);
+});

@@ -2,8 +2,6 @@ import type { Client, Condition, Environment, Operation, Updates } from '@env-cl
 import { placeholderOf } from '@env-cli/formats';
 
 import { refusedError } from '../errors/cli-error.ts';
-import type { Invocation } from '../invocation.ts';
-import { printMessage } from '../output/io.ts';
 import { oneLine } from '../output/text.ts';
 import { readIfAllowed } from './kept-values.ts';
 import { formatLosses, guardOf, type Loss, placeholdersOf, unchangedConditions, untilUnchanged } from './value-guard.ts';
@@ -61,17 +59,19 @@ export function lossError(environment: string, losses: readonly Loss[]): Error {
   );
 }
 
-/** Warns of such values that replace nothing. An argument such as `NAME=` shows the intention, unless it is a secret. */
-export async function warnOfEmptyValues(
-  { io }: Invocation,
+/** Refuses such values also if they replace no secret. An argument such as `NAME=` shows the intention, unless it is a secret. */
+export function assertNoEmptyInput(
   assignments: readonly string[],
   variables: Updates,
   flags: EmptyFlags & { readonly secret?: boolean; readonly template?: readonly string[] },
-): Promise<void> {
+): void {
   if (flags.allowEmpty === true) return;
   for (const [name, value] of placeholdersOf(variables)) {
     if (flags.secret !== true && [...assignments, ...(flags.template ?? [])].includes(`${name}=${value}`)) continue;
     const problem = placeholderOf(value) === 'empty' ? 'empty' : 'a placeholder';
-    await printMessage(io, oneLine(`Warning: the input for ${name} is ${problem}. If you intend that, add --allow-empty.`));
+    throw refusedError(
+      oneLine(`the input for ${name} is ${problem}. Nothing was written. `) +
+        'Check the command, file or variable that provides the value. To write it on purpose, add --allow-empty.',
+    );
   }
 }

@@ -1,3 +1,7 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+
+import { useFolder } from '../../../../test/kit/folder.ts';
 import { ChangeRequests } from '@env-cli/wire';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
 
@@ -43,6 +47,47 @@ test('a rollback asks an earlier member for no full preview, which needs the rig
   member.handlers['Environments.Preview'] = () => new FakeRefusal('INVALID_ARGUMENT', 'UNKNOWN_FIELD', 'unknown');
   expect((await cli('rollback app 3')).stderr).toMatch(/^app has the state .*\n$/);
   expect(methods().match(/Preview/g)).toHaveLength(1);
+});
+
+function warnOf(...codes: readonly string[]): void {
+  const warnings = codes.map((code) => ({ code, variables: ['A'], message: 'Careful.', needsConfirmation: true }));
+  member.handlers['Environments.Preview'] = () => ({ consequences: { checked: true, warnings } });
+}
+
+test.each([
+  ['unset app A', ['MIRROR_DELETES_OBJECT']],
+  ['delete app', ['MIRROR_DELETES_OBJECT']],
+  ['set app A=1', ['ROTATED_VARIABLE']],
+  ['set app A=1', ['LATER_CODE']],
+  ['mark app A --no-secret', ['SECRET_BECOMES_PLAIN', 'MIRROR_CHANGES']],
+  ['rollback app 3 --include-rotated', ['ROTATED_VARIABLE', 'MIRROR_DELETES_OBJECT']],
+])('in a script, %s needs --yes after the warnings %j', async (line, codes) => {
+  warnOf(...codes);
+  expect(await cli(line)).toMatchObject({ exitCode: 1, stderr: expect.stringMatching(/^Careful\.\n.*add --yes/s) });
+  expect(methods()).not.toContain('Write');
+  expect([(await cli(`${line} --yes`)).exitCode, methods()]).toEqual([0, expect.stringContaining('Write')]);
+});
+
+test.each([
+  ['mark app A --no-secret', 'SECRET_BECOMES_PLAIN'],
+  ['rollback app 3 --include-rotated', 'ROTATED_VARIABLE'],
+])('in a script, %s needs no --yes for %s, because it names that effect', async (line, code) => {
+  warnOf(code);
+  expect([(await cli(line)).exitCode, methods()]).toEqual([0, expect.stringContaining('Write')]);
+});
+
+test.each([
+  ['in a script', {}],
+  ['on a terminal', { stdinIsTerminal: true, stderrIsTerminal: true }],
+])('%s, an import of a large folder with --replace deletes adopted objects only with --yes', async (_where, options) => {
+  const folder = useFolder();
+  for (let at = 0; at <= 20; at++) writeFileSync(join(folder, `${at}.env`), 'B=1');
+  member.handlers['Environments.Get'] = ({ name }) => ({ environment: { name, variables: [{ name: 'A', value: '1' }] } });
+  warnOf('MIRROR_DELETES_OBJECT');
+  const line = `import ${folder} app/ --create --replace`;
+  expect(await cli(line, options)).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('add --yes') });
+  expect(member.writes).toHaveLength(0);
+  expect([(await cli(`${line} --yes`, options)).exitCode, member.writes.length]).toEqual([0, 21]);
 });
 
 test('the pager does not hold back the question of a rollback', async () => {

@@ -1,12 +1,13 @@
 import type { Client, Condition, EnvCliError, Environment, Operation, Warning, WriteAnswer, WriteOptions } from '@env-cli/client';
 import { rotatedAfter } from '@env-cli/editing';
 
-import { confirmChange, type ConfirmFlags } from '../arguments/confirm.ts';
+import { confirmChange, type ConfirmFlags, hasUser } from '../arguments/confirm.ts';
+import { WithoutEffectError } from '../errors/cli-error.ts';
 import type { Invocation } from '../invocation.ts';
 import { printMessage } from '../output/io.ts';
 import { notesOfFailedCheck, printWarnings } from '../output/warnings.ts';
 import { formatMarked } from './marked-secrets.ts';
-import { formatKeptRotated } from './rotated-values.ts';
+import { formatKeptRotated, type RotatedFlags } from './rotated-values.ts';
 import { omitWarnedReturns } from './return-notes.ts';
 import { assertNoLosses, type EmptyFlags } from './empty-values.ts';
 import { previewWarnings, printPreviewWarnings } from './write-warnings.ts';
@@ -31,13 +32,13 @@ export interface SentWrite {
   readonly rotated: readonly string[];
 }
 
-/** Sends the write of a verb, or its dry run. First it prints the warnings of the member, and lets a user on a terminal cancel. */
-export async function sendWrite(
-  invocation: Invocation,
-  client: Client,
-  write: VerbWrite,
-  flags: ConfirmFlags & EmptyFlags,
-): Promise<SentWrite> {
+interface SendFlags extends ConfirmFlags, EmptyFlags, RotatedFlags {
+  /** Other writes run at the same time, so a terminal gets no question. */
+  readonly isBulk?: boolean;
+}
+
+/** Sends the write of a verb, or its dry run. First it prints the warnings of the member, and gets the confirmation that they need. */
+export async function sendWrite(invocation: Invocation, client: Client, write: VerbWrite, flags: SendFlags): Promise<SentWrite> {
   const { operations, conditions = [], options, guarded, loss } = write;
   const send = (mode: WriteOptions): Promise<WriteAnswer> => client.environments.write({ operations, conditions }, mode);
   if (guarded && flags.allowEmpty !== true) await assertNoLosses(client, guarded, operations);
@@ -67,8 +68,7 @@ export async function sendWrite(
   }
 
   const warnings = await printPreviewWarnings(invocation, preview, operations, flags);
-  if (loss !== undefined) await confirmChange(invocation, flags, `This deletes ${loss}.`);
-  else if (warnings?.some(({ needsConfirmation }) => needsConfirmation)) await confirmChange(invocation, flags);
+  await confirmWrite(invocation, flags, warnings ?? [], loss);
 
   // The option `returns` costs further calls.
   const { returns: _returns, ...plain } = options;
@@ -82,6 +82,24 @@ export async function sendWrite(
   if (failure) await printWarnings(invocation.io, notesOfFailedCheck('what else this write causes', failure));
   if (warnings !== null) omitWarnedReturns(response.returns, warnings);
   return { response, warnings, rotated: [] };
+}
+
+/** A terminal gets a question. Elsewhere, the write needs `--yes`, unless the command has named each effect. */
+async function confirmWrite(
+  invocation: Invocation,
+  flags: SendFlags,
+  warnings: readonly Warning[],
+  loss: string | undefined,
+): Promise<void> {
+  if (flags.yes === true || flags.dryRun === true) return;
+  const doubts = warnings.filter(({ needsConfirmation }) => needsConfirmation);
+  const isNamed = ({ code }: Warning): boolean =>
+    code === 'SECRET_BECOMES_PLAIN' || (code === 'ROTATED_VARIABLE' && flags.includeRotated === true);
+  if (flags.isBulk === true || !hasUser(invocation.io)) {
+    if (!doubts.every(isNamed))
+      throw new WithoutEffectError('a warning above needs a confirmation', 'written', 'If you intend its effect, add --yes.');
+  } else if (loss !== undefined) await confirmChange(invocation, flags, `This deletes ${loss}.`);
+  else if (doubts.length > 0) await confirmChange(invocation, flags);
 }
 
 /** For a member that is earlier or busy: the variables of the write that a rotator has written in the newest page of the history. */

@@ -7,7 +7,7 @@ import { refusedError, usageError } from '../../errors/cli-error.ts';
 import { withClient, type Invocation } from '../../invocation.ts';
 import { formatTime } from '../../output/text.ts';
 import { writtenRevision } from '../../output/written-revision.ts';
-import { type EmptyFlags, warnOfEmptyValues, withGuard } from '../../writing/empty-values.ts';
+import { assertNoEmptyInput, type EmptyFlags, withGuard } from '../../writing/empty-values.ts';
 import { sendWrite } from '../../writing/send-write.ts';
 import { type WriteFlags, writeOne, writeOptionsOf, revisionConditions, confirm } from '../../writing/write.ts';
 import { expiryChangeOf } from '../lifecycle/expiry.ts';
@@ -50,6 +50,7 @@ export async function set(
         : 'set needs NAME=value, or --generate NAME',
     );
   const variables = await readUpdates(invocation, assignments, flags);
+  assertNoEmptyInput(assignments, variables, flags);
   invocation.attempt = {
     environment,
     ifRevision: flags.ifRevision,
@@ -75,7 +76,6 @@ export async function set(
         : `. The earlier definitions return at about ${formatTime(new Date(invocation.io.now().getTime() + flags.for))}`;
     await confirm(invocation, response, flags, `${environment} is at revision ${writtenRevision(response)}${end}`);
   });
-  await warnOfEmptyValues(invocation, assignments, variables, flags);
 }
 
 /** `env-cli unset ENVIRONMENT NAME…`. */
@@ -99,6 +99,7 @@ export async function create(
   flags: CreateFlags,
 ): Promise<void> {
   const variables = await readUpdates(invocation, assignments, flags);
+  assertNoEmptyInput(assignments, variables, flags);
   invocation.attempt = { environment, variables: Object.keys(variables), fields: { parents: '--parents' } };
   const { label: labels = {}, description = '', parents = [] } = flags;
   await withClient(invocation, async (client) => {
@@ -115,7 +116,6 @@ export async function create(
       `${environment} was created at revision ${writtenRevision(response)}${expiry?.note ?? ''}`,
     );
   });
-  await warnOfEmptyValues(invocation, assignments, variables, flags);
 }
 
 /** `env-cli delete ENVIRONMENT`. */

@@ -81,18 +81,13 @@ async function readAndWrite(
     const atRevision: Condition[] = revision === undefined ? [] : [{ kind: 'at-revision', environment, revision }];
     const write = { operations, conditions: [...atRevision, ...kept.conditions] };
     const placed = { ...options, ...(ifRevision === undefined && home !== undefined && { home }) };
-    // Only an environment with a secret can have a rotation.
-    if (flags.isBulk && !before.some(({ secret }) => secret)) {
+    // Only an environment with a secret can have a rotation, and only `--replace` removes variables from an adopted store.
+    if (flags.isBulk && !replace && !before.some(({ secret }) => secret)) {
       const response = await client.environments.write(write, placed);
       for (const line of formatMarked(invocation, response.marked)) await printMessage(invocation.io, line);
       return { response, warnings: null, rotated: [] };
     }
-    return await sendWrite(
-      invocation,
-      client,
-      { ...write, options: placed, keepsRotated: !flags.includeRotated },
-      flags.isBulk ? { ...flags, yes: true } : flags,
-    );
+    return await sendWrite(invocation, client, { ...write, options: placed, keepsRotated: !flags.includeRotated }, flags);
   };
   if (masked === null || !(masked.links?.parents.length || masked.variables.some(isDerived))) {
     const variables = withoutKept(given, kept, replace ? masked : null);

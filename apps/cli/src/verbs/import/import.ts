@@ -32,7 +32,7 @@ import { hintsOfFolder, undeclaredNames } from './secret-marks.ts';
 /** Maximum number of concurrent writes. */
 const concurrentWritesMax = 16;
 
-/** A folder with more files is a bulk import, which makes no previews. */
+/** A folder with more files is a bulk import, which makes few previews and asks no questions. */
 const previewedFilesMax = 20;
 
 type ImportAnswer = WriteAnswer & ReturnType<typeof skippedField>;
