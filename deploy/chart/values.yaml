@@ -71,7 +71,7 @@ store:
     # scratchVolume: true
   # Mirrors to targets of any kind, and a Secret with the tokens of CI and hosting platforms (docs/kubernetes-store.md).
   # mirrors:
-  #   - { name: ci, kind: github-actions, prefix: shop/ci, options: { repository: acme/shop } }
+  #   - { name: ci, kind: github-actions, scope: shop/ci, options: { repository: acme/shop } }
   # mirrorTokensSecretName: mirror-tokens
 
 # The HTTP API and the web console. 'env-cli console' works without these values.
