@@ -93,9 +93,19 @@ const isNeverSecret = (value: string): boolean => switchValue.test(value) || fil
 const isSecretByName = (kind: NameKind, value: string): boolean =>
   (kind === 'secret' || kind === 'doubtful') && !isNeverSecret(value);
 
+/** Writes repeat few names, and each takes about twenty patterns. Names within values are not kept, because they can be secret. */
+const knownKinds = new Map<string, NameKind>();
+const knownKindsMax = 10_000;
+
+function kindOfVariable(name: string): NameKind {
+  if (knownKinds.size === knownKindsMax) knownKinds.clear();
+  if (!knownKinds.has(name)) knownKinds.set(name, kindOfName(name));
+  return knownKinds.get(name)!;
+}
+
 function kindAmong(name: string, siblings: Siblings): NameKind {
   if (isKeyInList(name, siblings)) return 'other';
-  const [own, listed] = [kindOfName(name), nameInList(name, siblings)];
+  const [own, listed] = [kindOfVariable(name), nameInList(name, siblings)];
   if (listed === undefined || own === 'secret') return own;
   const kind = kindOfName(listed.slice(0, listedNameCharactersMax));
   return own === 'doubtful' && kind !== 'secret' ? own : kind;

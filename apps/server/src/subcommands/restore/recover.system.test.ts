@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
-import { mkdirSync, readdirSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { checkBackup } from '@env-cli/snapshot-file';
 import { programResultIn, programResultVariable } from '@env-cli/support';
+import { until } from '@env-cli/support/testing';
 import { Cluster, Consistency, Environments, MemberRole } from '@env-cli/wire';
 
 import { useFolder } from '../../../../../test/kit/folder.ts';
@@ -53,6 +54,8 @@ beforeAll(async () => {
   const roles = await Promise.all(clients.map((client) => client.call(Cluster, 'status', {})));
   at = roles.findIndex(({ role }) => role === MemberRole.LEADER);
   programs[1 - at]!.child.kill('SIGSTOP');
+  // The threads of a busy process can still acknowledge an entry after the signal was sent.
+  await until(() => /^State:\s+T/m.test(readFileSync(`/proc/${programs[1 - at]!.child.pid}/status`, 'utf8')));
   const alone = clients[at]!.call(
     Environments,
     'write',
