@@ -182,7 +182,7 @@ const note = (name: string): RegExp => new RegExp(`become secrets: ${name}\\. Th
     );
     await cli('cloud sync check');
     expect(await cli('cloud adopt m SSM --yes', 1)).toContain('must be all for the adoption of a whole store');
-    await cli('mark shop A --secret --wait mirrored');
+    await cli('mark shop A --secret --yes --wait mirrored');
     expect(await store.inspect(`/${namespace}`)).toEqual(untouched);
   });
 
@@ -191,7 +191,7 @@ const note = (name: string): RegExp => new RegExp(`become secrets: ${name}\\. Th
     await cli('cloud adopt m SSM --yes');
     await settled('mirror update m --variables plain --delete-brake 0');
     await cli('mirror pause m');
-    await cli('mark shop A B --secret');
+    await cli('mark shop A B --secret --yes');
     const { revision } = JSON.parse(await cli('set shop C=2 -o json'));
     await cli(`cluster compact ${revision} --yes`);
     await settled('mirror resume m');
