@@ -66,11 +66,12 @@ test('the commands of docs/first-cluster.md copy secrets and links from a trial 
   expect(output('env-cli export shop/dev --reveal')).toBe('KEY=from-trial');
 }, 300_000);
 
-test('a rollback names the secrets that it makes readable', () => {
-  const { revision } = JSON.parse(output('env-cli set shop/prod KEY=in-use --create -o json')) as { readonly revision: number };
-  output('env-cli mark shop/prod KEY --secret');
+test('a rollback makes no secret readable', () => {
+  const { revision } = JSON.parse(output('env-cli set shop/prod PARTNER=in-use --create -o json')) as { readonly revision: number };
+  output('env-cli mark shop/prod PARTNER --secret');
   expect(output(`env-cli get shop/prod --revision ${revision}`)).not.toContain('in-use');
-  expect(shell(`env-cli rollback shop/prod ${revision}`).stderr).toContain("run 'env-cli mark shop/prod KEY --secret'");
+  output(`env-cli rollback shop/prod ${revision}`);
+  expect(output('env-cli get shop/prod')).not.toContain('in-use');
 });
 
 test('a removed person keeps no access through tokens, and the audit log names what happened', async () => {

@@ -56,22 +56,23 @@ test('link revoke and its dry run name a narrower link grant, through which a re
     expect(await dev.output(`link revoke payments/queue shop/${flag}`)).toContain('shop/web can still use payments/queue');
 });
 
-test('edit and apply name a plain value that looks like a secret, unless the file declares its mark', async () => {
+test('edit and apply mark a new value that looks like a secret, unless the file declares its mark', async () => {
   const env = { EDITOR: `cp ${writeIn(folder, 'edited.env', `PORT=1\nDB_PASSWORD=${secret}\n`)}` };
-  const variables = [
-    { name: 'DB_PASSWORD', value: secret },
-    { name: 'MARKED_PASSWORD', value: secret, secret: true },
-    { name: 'PUBLIC_PASSWORD', value: secret, secret: false },
-  ];
-  const apply = (flag = ''): Promise<string> => lea.output(`apply -f -${flag}`, manifest('Environment', { variables }));
-  expect(await apply(' --dry-run')).toMatch(/^DB_PASSWORD looks like a secret, but every viewer of payments\/web can read it/m);
-  const texts = [await lea.output('edit payments/edited --create', { env }), await apply()];
-  expect(texts).toEqual([expect.stringContaining('env-cli mark'), expect.stringContaining("Add 'secret: true' in the manifest")]);
-  for (const text of texts) {
-    expect(text).toMatch(/^DB_PASSWORD looks like a secret, but every viewer/m);
+  const apply = (value: string): Promise<string> => {
+    const variables = [
+      { name: 'DB_PASSWORD', value },
+      { name: 'MARKED_PASSWORD', value, secret: true },
+      { name: 'PUBLIC_PASSWORD', value, secret: false },
+    ];
+    return lea.output('apply -f -', manifest('Environment', { variables }));
+  };
+  for (const text of [await lea.output('edit payments/edited --create', { env }), await apply(secret)]) {
+    expect(text).toMatch(/^Marked as a secret in payments\/\w+: DB_PASSWORD\./m);
     expect(text).not.toContain(secret);
   }
-  expect(await apply()).toBe('The cluster already matches the files.\n');
+  expect(await apply(secret)).toBe('The cluster already matches the files.\n');
+  await lea.run('mark payments/web DB_PASSWORD --no-secret');
+  expect(await apply(`${secret}2`)).toMatch(/^DB_PASSWORD looks like a secret[^]*Add 'secret: true' in the manifest/m);
 });
 
 test('apply --wait mirrored says that it has not waited for a mirror that it creates', async () => {

@@ -27,7 +27,7 @@ test('an ordinary day prints no warning, and asks nothing', async () => {
     messages += stderr;
     return stderr;
   };
-  await step(`import ${writeIn(folder, '.env', application)} payments/day/dev --create --detect-secrets`);
+  await step(`import ${writeIn(folder, '.env', application)} payments/day/dev --create`);
   await step('set payments/day/dev WORKERS=4 PARTNER=acme');
   await step(`set payments/day/dev PAYMENT_SECRET_KEY=${secret}2`);
   const marked = revisionIn(await step('mark payments/day/dev PARTNER --secret'));
@@ -36,7 +36,7 @@ test('an ordinary day prints no warning, and asks nothing', async () => {
   await step('unset payments/day/dev SIGNUP');
   await step(`rollback payments/day/dev ${marked}`);
   expect(messages.replaceAll(folder, '').replaceAll('payments/day/', '').replaceAll(/ \d+/g, ' N').trim().split('\n')).toEqual([
-    'Detected as secrets in dev: PAYMENT_SECRET_KEY, DATABASE_URL.',
+    "Marked as secrets in dev: DATABASE_URL, PAYMENT_SECRET_KEY. If one is no secret, run 'env-cli mark dev NAME --no-secret'.",
     'dev has the values of /.env (5 variables), at revision N.',
     ...Array.from({ length: 3 }, () => 'dev is at revision N.'),
     expect.stringMatching(/^Anyone who has read .* run 'env-cli uses dev PARTNER --copies'\.$/),
@@ -46,8 +46,9 @@ test('an ordinary day prints no warning, and asks nothing', async () => {
   ]);
 });
 
-test('a rollback that shows a secret warns first, and asks only on a terminal', async () => {
-  const line = `rollback payments/shown ${revisionIn(await lea.output('create payments/shown KEY=1'))}`;
+test('a write that shows a secret warns first, and asks only on a terminal', async () => {
+  await lea.run('create payments/shown KEY=1');
+  const line = 'set payments/shown KEY=1 --no-secret';
   for (const [flags, options, exitCode, asks] of [
     ['', answering('n\n'), 1, true],
     ['', answering('y\n'), 0, true],
@@ -84,13 +85,12 @@ test.each(['promote payments/from payments/to KEY', 'copy payments/from payments
 
 test.each([
   ['option', ' --detect-secrets', {}, ['DATABASE_URL', 'PAYMENT_SECRET_KEY']],
-  ['yes', '', answering('y\n'), ['DATABASE_URL', 'PAYMENT_SECRET_KEY']],
-  ['no', '', answering('n\n'), []],
-  ['script', '', {}, []],
+  ['terminal', '', answering('n\n'), ['DATABASE_URL', 'PAYMENT_SECRET_KEY']],
+  ['script', '', {}, ['DATABASE_URL', 'PAYMENT_SECRET_KEY']],
 ])(
-  'on request, an import marks the secrets that are new or replace an ordinary value: %s',
+  'an import marks the secrets that are new or replace an ordinary value: %s',
   async (name, flags, options, secrets) => {
-    await lea.run(`create payments/${name} DATABASE_URL=local SHARED_PASSWORD=plain-on-purpose REGION=eu`);
+    await lea.run(`create payments/${name} DATABASE_URL=local SHARED_PASSWORD=plain-on-purpose REGION=eu --no-secret`);
     const changed = `${application}SHARED_PASSWORD=still-plain\nREGION=west, east and others\n`;
     expect(await lea.output(`import ${writeIn(folder, '.env', changed)} payments/${name}${flags}`, options)).not.toContain(
       secret,
@@ -105,11 +105,9 @@ test('an import and the warning of the member judge a field value by the name be
     'values.yaml',
     'extraEnv:\n- {name: DB_PASSWORD, value: otter-river}\n- {name: LOG_LEVEL, value: info}\n',
   );
-  await lea.run(`import ${path} payments/chart --create --nested flatten --detect-secrets`);
+  await lea.run(`import ${path} payments/chart --create --nested flatten`);
   expect(await secretsOf('payments/chart')).toEqual(['extraEnv__0__value']);
-  expect(await lea.output(`import ${path} payments/plain-chart --create --nested flatten`)).toMatch(
-    /^extraEnv__0__value looks like a secret/,
-  );
+  await lea.run(`import ${path} payments/plain-chart --create --nested flatten --plain-names extraEnv__0__value`);
   expect(await lea.output('set payments/plain-chart extraEnv__0__value=otter-moss')).toMatch(
     /^extraEnv__0__value looks like a secret/,
   );
@@ -123,28 +121,15 @@ test('a secret that replaces null gets its mark from the next import', async () 
   expect(await secretsOf('payments/laravel')).toEqual(['ADMIN_PIN', 'REDIS_PASSWORD']);
 });
 
-test('an import that detects no secret says so, and names the plain variables that look like secrets', async () => {
-  const line = 'import - payments/nothing --create --detect-secrets';
-  expect(await lea.output(line, { stdin: 'PORT=80\n' })).toMatch(/^Detected no secrets in payments\/nothing\.\n/);
-  await lea.run('set payments/nothing DB_CREDS=shop:otter');
-  const text = await lea.output(line, { stdin: 'DB_CREDS=shop:otter\n' });
-  expect(text).toMatch(/^Detected no new secrets in payments\/nothing\. .* keep their marks: DB_CREDS\./);
-  await lea.run(/env-cli (mark [^']*)/.exec(text)![1]!);
-  expect(await secretsOf('payments/nothing')).toEqual(['DB_CREDS']);
-  for (let at = 0; at < 21; at++) writeIn(folder, `plain/e${at}.env`, 'PORT=80\n');
-  const bulk = await lea.output(`import ${join(folder, 'plain')} payments/plain/ --create --detect-secrets`);
-  expect(bulk.match(/Detected no/g)).toHaveLength(1);
-});
-
 test('an import detects the secrets that override inherited values or templates, and keeps equal values linked', async () => {
-  await lea.run('create payments/layers/base DB_PASSWORD=dev SHARED_PASSWORD=plain-on-purpose DB_HOST=localhost');
+  await lea.run('create payments/layers/base DB_PASSWORD=dev SHARED_PASSWORD=plain-on-purpose DB_HOST=localhost --no-secret');
   await lea.run(`set payments/layers/base API_TOKEN=${secret} --secret`);
   await root.run('link grant payments/layers/base payments/layers/');
   await lea.run('create payments/layers/prod --parents payments/layers/base');
   await lea.run('set payments/layers/prod --template DATABASE_URL=postgres://${DB_HOST}/shop');
   const own = `DB_PASSWORD=${secret}1\nAPI_TOKEN=${secret}2\nDATABASE_URL=postgres://shop:${secret}3@db.example/shop\n`;
   const path = writeIn(folder, '.env', `${own}SHARED_PASSWORD=plain-on-purpose\nDB_HOST=db.example\n`);
-  expect(await lea.output(`import ${path} payments/layers/prod --detect-secrets`)).not.toContain(secret);
+  expect(await lea.output(`import ${path} payments/layers/prod`)).not.toContain(secret);
   expect(await secretsOf('payments/layers/prod')).toEqual(['API_TOKEN', 'DATABASE_URL', 'DB_PASSWORD']);
   await lea.run('set payments/layers/base SHARED_PASSWORD=changed');
   expect(await valueOf('payments/layers/prod', 'SHARED_PASSWORD')).toBe('changed');

@@ -22,8 +22,8 @@ describeWhere('warnings in the console', chromiumMissing, () => {
 
   test('the console shows the warnings of the member before a save, a rollback and a new mirror', async () => {
     const { environments } = stage.admin;
-    const { revision } = await environments.create('shop/prod', { variables: { KEY: 'x', POOL: '10' } });
-    await environments.set('shop/prod', { KEY: { keepValue: true, secret: true } });
+    const { revision } = await environments.create('shop/prod', { variables: { PARTNER: { value: 'x', secret: false }, POOL: '10' } });
+    await environments.set('shop/prod', { PARTNER: { keepValue: true, secret: true } });
     const temporary = await environments.set('shop/prod', { POOL: '50' }, { temporaryMs: 3_600_000 });
     const editor = await stage.holder('editor', 'shop/');
     await editor.visit('/environments/shop/prod');
@@ -45,7 +45,7 @@ describeWhere('warnings in the console', chromiumMissing, () => {
     await editor.sees('but without a return');
     const visitor = await stage.person('/environments/shop/prod?tab=history');
     await visitor.push(`Restore all to here: revision ${revision}`);
-    await visitor.sees('KEY loses the secret mark');
+    await visitor.sees('PARTNER of shop/prod has become a secret');
     await visitor.inspect('warning-rollback');
     await visitor.push('Cancel');
 
@@ -59,7 +59,7 @@ describeWhere('warnings in the console', chromiumMissing, () => {
     await visitor.inspect('warning-mirror');
   });
 
-  test('the console proposes a grant only for the opened environment, and imports that detect secrets', async () => {
+  test('the console proposes a grant only for the opened environment, and an import', async () => {
     await stage.admin.environments.create('team/dev', { variables: {} });
     const newcomer = await stage.person('/environments/team/dev', 'corp:new@example.com');
     await newcomer.sees('You have no access yet');
@@ -77,7 +77,7 @@ describeWhere('warnings in the console', chromiumMissing, () => {
 
   test('the warning about a plain secret has a button that marks it in the same save, without rights for other columns', async () => {
     for (const name of ['cache/dev', 'cache/prod'])
-      await stage.admin.environments.create(name, { variables: { REDIS_URL: 'redis://cache' } });
+      await stage.admin.environments.create(name, { variables: { REDIS_URL: 'redis://cache', REDIS_PASSWORD: { value: 'dev', noGuess: true } } });
     const give = { subject: 'corp:dev@example.com', namespace: 'default' } as const;
     await stage.admin.access.change([
       { give: { ...give, role: 'developer', environments: 'cache/dev' } },
@@ -85,17 +85,19 @@ describeWhere('warnings in the console', chromiumMissing, () => {
     ]);
     const developer = await stage.person('/environments/cache/', give.subject);
     await developer.edit('REDIS_URL', 'redis://:otter@cache');
-    await developer.sees('REDIS_URL looks like a secret');
+    await developer.edit('REDIS_PASSWORD', 'otter');
+    await developer.sees('REDIS_PASSWORD looks like a secret');
     expect(await developer.page.getByText('env-cli mark').count()).toBe(0);
     await developer.inspect('warning-unmarked');
     await developer.push('Mark as a secret');
-    await developer.button('Unmark REDIS_URL as a secret').waitFor();
+    await developer.button('Unmark REDIS_PASSWORD as a secret').waitFor();
     await developer.inspect('warning-marked');
-    await developer.button('Save 1 change').click();
-    await developer.sees('Saved cache/dev');
+    await developer.button('Save 2 changes').click();
+    await developer.sees('Marked as secret: REDIS_URL.');
+    await developer.inspect('guessed-secret');
     expect([await stage.stored('cache/dev'), await stage.stored('cache/prod')]).toEqual([
-      { REDIS_URL: 'secret:redis://:otter@cache' },
-      { REDIS_URL: 'redis://cache' },
+      { REDIS_PASSWORD: 'secret:otter', REDIS_URL: 'secret:redis://:otter@cache' },
+      { REDIS_PASSWORD: 'dev', REDIS_URL: 'redis://cache' },
     ]);
   });
 

@@ -18,7 +18,7 @@ const send = (url: string, options: object): string => `fetch('${url}', ${JSON.s
 describeWhere('a member without TLS in a browser', chromiumMissing, () => {
   const valuesPath = '/v1/environments/web?format=dotenv';
   const writePath = '/envcli.v1.Environments/Write';
-  const write = JSON.stringify(writeOf('set', 'web', { SECRET: 'changed' }));
+  const write = JSON.stringify(writeOf('set', 'web', { GREETING: 'changed' }));
   let api: ServedApi;
   let browser: Browser;
   let page: Page;
@@ -35,7 +35,7 @@ describeWhere('a member without TLS in a browser', chromiumMissing, () => {
 
   beforeAll(async () => {
     api = await ServedApi.start(undefined, { 'http.public_url': 'http://env.test' });
-    await new HttpUser(api.origin).call(writePath, writeOf('create', 'web', { SECRET: 'two words' }));
+    await new HttpUser(api.origin).call(writePath, writeOf('create', 'web', { GREETING: 'two words' }));
     dotenv = await values();
     await once(site.listen(0, '127.0.0.1'), 'listening');
     browser = await launchChromium();
@@ -61,7 +61,7 @@ describeWhere('a member without TLS in a browser', chromiumMissing, () => {
   test('without the guards, a script element of another site would read a dotenv file', async () => {
     await page.goto(siteAt('other.test'));
     await page.evaluate(load('script', siteAt('127.0.0.1') + valuesPath));
-    expect(await page.evaluate('window.SECRET')).toBe('two words');
+    expect(await page.evaluate('window.GREETING')).toBe('two words');
   });
 
   // Without TLS, a browser sends Sec-Fetch-Site only to loopback addresses.
@@ -73,7 +73,7 @@ describeWhere('a member without TLS in a browser', chromiumMissing, () => {
     const member = memberAt(memberHost);
     await page.goto(siteAt(siteHost));
     for (const tag of ['script', 'iframe']) await expectRefused('values', load(tag, member + valuesPath));
-    expect(await page.evaluate('window.SECRET')).toBeUndefined();
+    expect(await page.evaluate('window.GREETING')).toBeUndefined();
     await expectRefused('values', send(member + valuesPath, { headers: { 'x-env-cli': 'true' } }));
     for (const mode of ['cors', 'no-cors']) await expectRefused('methods', send(member + writePath, { ...post, mode }));
     await expectRefused('login', send(`${member}/login/state`, { ...post, mode: 'no-cors' }));

@@ -22,27 +22,13 @@ const ends = (exitCode: number, message: string) => ({ exitCode, stderr: expect.
 const variablesOf = async (name: string) => (await client.environments.get(name, { view: 'full' })).environment.variables;
 const valuesOf = async (name: string) => Object.fromEntries((await variablesOf(name)).map((each) => [each.name, each.value]));
 
-test('the command that import proposes marks the secrets, and keeps their values', async () => {
-  const { stderr } = await cli('import - first/prod --create', `PORT=80\nSTRIPE_KEY=${secret}\nDB=pg://a:${secret}@db`);
-  expect(stderr).toContain('DB, STRIPE_KEY look like secrets, but every viewer of first/prod can read them.');
-  const command = /'env-cli (mark [^']*)'/.exec(stderr)![1]!;
-  expect(await cli(command)).toMatchObject(ends(0, 'still knows it, and mirrors may have copied it'));
-  expect(await variablesOf('first/prod')).toMatchObject([
-    { name: 'DB', secret: true, value: `pg://a:${secret}@db` },
-    { name: 'PORT', secret: false },
-    { name: 'STRIPE_KEY', secret: true, value: secret },
-  ]);
-  expect(await cli(command)).toMatchObject(ends(0, 'Nothing was changed'));
-  expect((await cli(`set first/prod STRIPE_KEY=${secret}2`)).stderr).not.toContain('look');
-});
-
 test.each([
-  [`create hint/a TOKEN=${secret}`, '', 'hint/a TOKEN --secret'],
-  [`set hint/b TOKEN=${secret} --create -n team`, '', 'hint/b TOKEN --secret --namespace team'],
-  ['import - hint/c --create --secret-names KEY', `KEY=${secret}\nTOKEN=${secret}`, 'hint/c TOKEN --secret'],
-  ['import - --format jsonl --create', `{"name":"hint/d","variables":{"TOKEN":"${secret}"}}`, 'hint/d TOKEN --secret'],
-  ['import FOLDER hint --create', '', 'hint/e TOKEN --secret'],
-])('env-cli %s names the value that looks like a secret', async (line, stdin, mark) => {
+  [`create hint/a TOKEN=${secret}`, '', 'hint/a TOKEN --no-secret'],
+  [`set hint/b TOKEN=${secret} --create -n team`, '', 'hint/b TOKEN --no-secret --namespace team'],
+  ['import - hint/c --create --secret-names KEY', `KEY=${secret}\nTOKEN=${secret}`, 'hint/c TOKEN --no-secret'],
+  ['import - --format jsonl --create', `{"name":"hint/d","variables":{"TOKEN":"${secret}"}}`, 'hint/d TOKEN --no-secret'],
+  ['import FOLDER hint --create', '', 'hint/e TOKEN --no-secret'],
+])('env-cli %s names the value that was marked as a secret', async (line, stdin, mark) => {
   const path = dirname(writeIn(folder, 'hint/e.env', `TOKEN=${secret}`));
   expect(await cli(line.replace('FOLDER', path), stdin)).toMatchObject(ends(0, `run 'env-cli mark ${mark}'.`));
 });

@@ -27,7 +27,7 @@ const ministack = emulatorOrSkip('ministack');
     for (const [name, flags] of Object.entries(targets))
       await command(`mirror create ${name} ${flags} --prefix ${name}/ --selector mirrored=yes`);
     for (const name of ['prod', 'same', 'discarded'])
-      await forAll(`create @/${name} KEY=old LATER=old --label mirrored=yes --wait mirrored`);
+      await forAll(`create @/${name} KEY=old LATER=old --no-secret --label mirrored=yes --wait mirrored`);
     const backup = join(cluster.folder, 'backup');
     await command(`backup ${backup}`);
     await forAll('set @/prod --secret KEY=new LATER=new SIGNING_KEY=only-copy --wait mirrored');

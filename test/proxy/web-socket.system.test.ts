@@ -46,7 +46,8 @@ test('a service reads and writes through a proxy, and never moves to the address
 
 test('a write that needs many messages of the WebSocket arrives whole', async () => {
   const variables = Object.fromEntries(Array.from({ length: 20 }, (_, at) => [`LARGE_${at}`, String(at % 10).repeat(30_000)]));
-  await client.environments.create('shop/large', { variables });
+  const updates = Object.entries(variables).map(([name, value]) => [name, { value, noGuess: true }] as const);
+  await client.environments.create('shop/large', { variables: Object.fromEntries(updates) });
   expect(await valuesOf('shop/large')).toEqual(variables);
 });
 

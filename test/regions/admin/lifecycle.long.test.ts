@@ -54,7 +54,7 @@ test('a rollback at a copy keeps the values of a rotation at the home', async ()
   await regions.get('eu').client.call(Environments, 'write', { operations, reason: 'rotation 2: draining' });
   await cli.run('eu', 'set pay/db POOL=2');
   await cli.run('us', `rollback pay/db ${revision}`);
-  expect(await cli.run('eu', 'export pay/db')).toBe('PASSWORD=second\nPOOL=1\n');
+  expect(await cli.run('eu', 'export pay/db --reveal')).toBe('PASSWORD=second\nPOOL=1\n');
 });
 
 test('a move names a change of the placement, and cannot change the home', async () => {
