@@ -67,7 +67,9 @@ test('the commands of docs/first-cluster.md copy secrets and links from a trial 
 }, 300_000);
 
 test('a rollback makes no secret readable', () => {
-  const { revision } = JSON.parse(output('env-cli set shop/prod PARTNER=in-use --create -o json')) as { readonly revision: number };
+  const { revision } = JSON.parse(output('env-cli set shop/prod PARTNER=in-use --create -o json')) as {
+    readonly revision: number;
+  };
   output('env-cli mark shop/prod PARTNER --secret');
   expect(output(`env-cli get shop/prod --revision ${revision}`)).not.toContain('in-use');
   output(`env-cli rollback shop/prod ${revision}`);

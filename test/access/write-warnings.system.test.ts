@@ -87,17 +87,12 @@ test.each([
   ['option', ' --detect-secrets', {}, ['DATABASE_URL', 'PAYMENT_SECRET_KEY']],
   ['terminal', '', answering('n\n'), ['DATABASE_URL', 'PAYMENT_SECRET_KEY']],
   ['script', '', {}, ['DATABASE_URL', 'PAYMENT_SECRET_KEY']],
-])(
-  'an import marks the secrets that are new or replace an ordinary value: %s',
-  async (name, flags, options, secrets) => {
-    await lea.run(`create payments/${name} DATABASE_URL=local SHARED_PASSWORD=plain-on-purpose REGION=eu --no-secret`);
-    const changed = `${application}SHARED_PASSWORD=still-plain\nREGION=west, east and others\n`;
-    expect(await lea.output(`import ${writeIn(folder, '.env', changed)} payments/${name}${flags}`, options)).not.toContain(
-      secret,
-    );
-    expect(await secretsOf(`payments/${name}`)).toEqual(secrets);
-  },
-);
+])('an import marks the secrets that are new or replace an ordinary value: %s', async (name, flags, options, secrets) => {
+  await lea.run(`create payments/${name} DATABASE_URL=local SHARED_PASSWORD=plain-on-purpose REGION=eu --no-secret`);
+  const changed = `${application}SHARED_PASSWORD=still-plain\nREGION=west, east and others\n`;
+  expect(await lea.output(`import ${writeIn(folder, '.env', changed)} payments/${name}${flags}`, options)).not.toContain(secret);
+  expect(await secretsOf(`payments/${name}`)).toEqual(secrets);
+});
 
 test('an import and the warning of the member judge a field value by the name beside it', async () => {
   const path = writeIn(

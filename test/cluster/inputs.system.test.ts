@@ -61,7 +61,7 @@ test.each(['templates', 'resolve-references', 'create'])('import --%s names a $N
   const file = "A=a$hush\nURL=pg://$HOST/\nB='$HOST'";
   expect(await cli(`import - ${flag}/dev --${flag}`, file)).toMatchObject(ends(1, 'input, line 2 (URL): a $NAME remains text'));
   expect(await valuesOf(`${flag}/dev`)).not.toHaveProperty('A');
-  await cli(`import - ${flag}/dev --${flag} --keep-text`, file);
+  await cli(`import - ${flag}/dev --${flag} --keep-text --plain-names A,B`, file);
   expect(await valuesOf(`${flag}/dev`)).toMatchObject({ A: 'a$hush', B: '$HOST' });
 });
 

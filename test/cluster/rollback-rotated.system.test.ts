@@ -111,7 +111,7 @@ test('a rollback keeps a rotated credential that was inherited at its revision',
     operations: [{ kind: 'set-parents', environment: 'override/db', parents: ['override/base'] }],
   });
   const before = await revision();
-  await admin.run('set override/db DB_USER= DB_PASSWORD=');
+  await admin.run('set override/db DB_USER= DB_PASSWORD= --allow-empty');
   await rotation.step();
   const published = await variablesOf('override/db');
   await admin.run('set override/db POOL=2');
@@ -121,10 +121,10 @@ test('a rollback keeps a rotated credential that was inherited at its revision',
 });
 
 test('a rollback undoes the write of a person whose reason begins like that of a rotator', async () => {
-  const { revision: before } = await client.environments.create('manual', { variables: { KEY: '1' } });
-  await client.environments.set('manual', { KEY: '2' }, { reason: 'rotation 2027: new key' });
+  const { revision: before } = await client.environments.create('manual', { variables: { POOL: '1' } });
+  await client.environments.set('manual', { POOL: '2' }, { reason: 'rotation 2027: new key' });
   await admin.run(`rollback manual ${before}`);
-  expect(await variablesOf('manual')).toEqual({ KEY: '1' });
+  expect(await variablesOf('manual')).toEqual({ POOL: '1' });
 });
 
 test('a requested rollback keeps the credential, also in a template', async () => {

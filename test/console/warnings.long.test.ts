@@ -22,7 +22,9 @@ describeWhere('warnings in the console', chromiumMissing, () => {
 
   test('the console shows the warnings of the member before a save, a rollback and a new mirror', async () => {
     const { environments } = stage.admin;
-    const { revision } = await environments.create('shop/prod', { variables: { PARTNER: { value: 'x', secret: false }, POOL: '10' } });
+    const { revision } = await environments.create('shop/prod', {
+      variables: { PARTNER: { value: 'x', secret: false }, POOL: '10' },
+    });
     await environments.set('shop/prod', { PARTNER: { keepValue: true, secret: true } });
     const temporary = await environments.set('shop/prod', { POOL: '50' }, { temporaryMs: 3_600_000 });
     const editor = await stage.holder('editor', 'shop/');
@@ -77,7 +79,9 @@ describeWhere('warnings in the console', chromiumMissing, () => {
 
   test('the warning about a plain secret has a button that marks it in the same save, without rights for other columns', async () => {
     for (const name of ['cache/dev', 'cache/prod'])
-      await stage.admin.environments.create(name, { variables: { REDIS_URL: 'redis://cache', REDIS_PASSWORD: { value: 'dev', noGuess: true } } });
+      await stage.admin.environments.create(name, {
+        variables: { REDIS_URL: 'redis://cache', REDIS_PASSWORD: { value: 'dev', noGuess: true } },
+      });
     const give = { subject: 'corp:dev@example.com', namespace: 'default' } as const;
     await stage.admin.access.change([
       { give: { ...give, role: 'developer', environments: 'cache/dev' } },

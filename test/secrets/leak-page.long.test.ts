@@ -75,7 +75,9 @@ describeWhere('docs/leak.md', postgresMissing(15), () => {
     const { environments } = cluster.client;
     const { environment } = await environments.get('payments/db', { view: 'full' });
     const leaked = environment.variables.find(({ name }) => name === 'DB_PASSWORD')!.value!;
-    await environments.create('payments/report', { variables: { DB_URL: { value: `postgres://payments_a:${leaked}@db/payments`, noGuess: true } } });
+    await environments.create('payments/report', {
+      variables: { DB_URL: { value: `postgres://payments_a:${leaked}@db/payments`, noGuess: true } },
+    });
     await environments.create('payments/prod', { variables: { STRIPE_KEY: { value: 'sk_first', secret: true } } });
     await shell(`env-cli certs user bob --directory certs; env-cli access grant bob developer payments/
       env-cli export payments/db --reveal ${asBob} >/dev/null; env-cli export payments/prod --reveal ${asBob} >/dev/null`);

@@ -130,6 +130,28 @@ test.each([
   expect((await admin.run(`get ${name} PARTNER --reveal`)).stdout).toBe('acme\n');
 });
 
+test('copy --replace and an undo keep the present marks', async () => {
+  await admin.runAll('create kept/dev PARTNER=acme', 'create kept/prod PARTNER=other BRAND=old TEAM=blue');
+  await as('lea').runAll('set kept/prod BRAND=new TEAM=red --secret', 'mark kept/prod PARTNER --secret', 'unset kept/prod TEAM');
+  await admin.run('undo kept/ --by lea --since 1h --yes');
+  expect(await hiddenIn('kept/prod')).toEqual(['BRAND', 'PARTNER', 'TEAM']);
+  expect((await admin.run('get kept/prod BRAND --reveal')).stdout).toBe('old\n');
+  await admin.run('copy kept/dev kept/prod --replace');
+  expect(await hiddenIn('kept/prod')).toEqual(['PARTNER']);
+});
+
+test('a promotion does not take a secret of its target into a name that browsers get', async () => {
+  await markedBy('promoted/dev', { PARTNER: 'acme', VITE_PARTNER: { template: '${PARTNER}' } });
+  await markedBy('promoted/prod', { PARTNER: { value: 'other', secret: true } });
+  expect((await admin.attempt('promote promoted/dev promoted/prod VITE_PARTNER')).stderr).toContain('browsers');
+});
+
+test('mark names each earlier name of a variable', async () => {
+  await admin.runAll('create chain/a A=1', 'rename chain/a A B', 'move chain/a chain/b --yes', 'rename chain/b B C');
+  const places = (await admin.output('mark chain/b C --secret')).match(/(?<=env-cli redact )[^']*/g);
+  expect(places).toEqual(['chain/b B', 'chain/a B', 'chain/a A']);
+});
+
 test('a corrected guess and a named plain variable stay plain, and reach no disk unencrypted', async () => {
   const planted = new PlantedSecrets('guess', 2);
   const stdin = `FIRST_TOKEN=${planted.values[0]}\nSECOND_TOKEN=${planted.values[1]}\n`;

@@ -120,9 +120,9 @@ describe('env-cli undo', () => {
     expect(await valuesOf('few/theirs')).toEqual({ A: '1', KEY: 'planted-first*' });
   });
 
-  test('a value returns without its later secret mark only for a caller who may reveal it', async () => {
+  test('a value that has become a secret returns only for a caller who may reveal it, and stays a secret', async () => {
     await lea.run('create few/marked A=planted-open');
-    await ci.run('mark few/marked A --secret');
+    await ci.run('set few/marked A=planted-other --secret');
     for (const flag of ['--dry-run', '--yes'])
       expect(await blind.output(`undo few/marked ${by} ${flag}`, { exitCode: 1 })).toContain('reveal');
     const write = {
@@ -133,7 +133,7 @@ describe('env-cli undo', () => {
     await expect((await blind.client()).environments.write({ operations: [write] })).rejects.toMatchObject({
       reason: 'ACCESS_DENIED',
     });
-    await lea.run(`undo few/marked ${by} --dry-run`);
+    await lea.run(`undo few/marked ${by} --yes`);
     expect(await valuesOf('few/marked')).toEqual({ A: 'planted-open*' });
   });
 

@@ -72,8 +72,12 @@ export function updateOf(variable: DefinedVariable, parents: readonly DefinedEnv
 }
 
 /** The member guesses the mark of a copy. It must not refuse one for a value that a user has chosen to make public. */
-export function publicChoiceOf({ name, secret }: Pick<DefinedVariable, 'name' | 'secret'>): { readonly noGuess?: true } {
-  return !secret && isPublicName(name) ? { noGuess: true } : {};
+export function publicChoiceOf(variable: { readonly name: string; readonly secret: boolean; readonly template?: unknown }): {
+  readonly noGuess?: true;
+} {
+  // The parts of a template can be secrets only at its new place.
+  const isChosen = variable.template === undefined ? !variable.secret : variable.secret;
+  return isChosen && isPublicName(variable.name) ? { noGuess: true } : {};
 }
 
 /** `environment` is empty in `${NAME}`. */

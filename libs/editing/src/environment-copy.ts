@@ -16,23 +16,16 @@ export function flattened({ links: _links, ...environment }: DefinedEnvironment)
   };
 }
 
-/**
- * The updates that copy the own variables, which must be revealed. Only a name in `secretsBefore`, the secrets of the target, loses the
- * secret mark explicitly. The cluster stores such a value unencrypted.
- */
+/** The updates that copy the own variables, which must be revealed. The names in `secretsBefore`, the secrets of the target, stay secrets. */
 export function copiedVariables(
   source: DefinedEnvironment,
   secretsBefore: ReadonlySet<string> = new Set(),
 ): Record<string, Update> {
-  const updateOf = ({ name, value, secret, type, comment, template, expireTime }: DefinedVariable): Update => {
+  const updateOf = (variable: DefinedVariable): Update => {
+    const { name, value, type, comment, template, expireTime } = variable;
     if (value === null) throw new Error(`The value of ${name} in ${source.name} is not available. Nothing was written.`);
-    const mark = template?.secret ?? secret;
-    const properties = {
-      comment,
-      ...publicChoiceOf({ name, secret: mark }),
-      ...((mark || secretsBefore.has(name)) && { secret: mark }),
-      ...(expireTime && { expireTime }),
-    };
+    const mark = (template ?? variable).secret || secretsBefore.has(name) ? { secret: true } : publicChoiceOf(variable);
+    const properties = { comment, ...mark, ...(expireTime && { expireTime }) };
     return template === undefined ? { value, ...properties, ...(type && { type }) } : { template: template.text!, ...properties };
   };
   return Object.fromEntries(ownVariablesOf(source).map((variable) => [variable.name, updateOf(variable)]));

@@ -27,7 +27,7 @@ export async function promotionWrite<Variable extends Written>(
         comment,
         ...(template ? { template: definition } : { value: definition, type }),
         ...((template ?? variable).secret && { secret: true }),
-        ...publicChoiceOf({ name, secret: (template ?? variable).secret }),
+        ...publicChoiceOf({ ...variable, name }),
         ...(expireTime ? { expireTime } : {}),
       };
     });

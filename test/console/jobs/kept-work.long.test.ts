@@ -12,7 +12,9 @@ describeWhere('the console loses no work and shows no secret by accident', chrom
   const stage = new Stage(1);
 
   test('an import marks the new value of a plain variable, and leaves an unchanged one plain', async () => {
-    await stage.admin.environments.create('marks', { variables: { API_KEY: { value: 'todo', noGuess: true }, OLD_KEY: { value: 'same', noGuess: true } } });
+    await stage.admin.environments.create('marks', {
+      variables: { API_KEY: { value: 'todo', noGuess: true }, OLD_KEY: { value: 'same', noGuess: true } },
+    });
     const visitor = await stage.person('/environments/marks');
     await visitor.select('API_KEY');
     await visitor.paste('API_KEY=not-real\nOLD_KEY=same');

@@ -79,13 +79,13 @@ describeWhere('the undo of one author in the console', chromiumMissing, () => {
     await expectNoSecret(visitor);
   });
 
-  test('the undo of a secret mark does not show the value', async () => {
+  test('an undo keeps a secret mark, and does not show the earlier value', async () => {
     const ci = await authorIn('mark/');
     await stage.admin.environments.create('mark/prod', { variables: { KEY: { ...secret('same'), secret: false } } });
-    const { revision } = await ci.set('mark/prod', { KEY: secret('same') });
+    const { revision } = await ci.set('mark/prod', { KEY: secret('other') });
     const visitor = await stage.holder('developer', 'mark/');
     await openUndo(visitor, 'mark/prod', revision);
-    expect(await changeOf(visitor, 'mark/prod').textContent()).toContain('No longer a secret');
+    expect(await changeOf(visitor, 'mark/prod').textContent()).not.toContain('No longer a secret');
     await expectNoSecret(visitor);
   });
 
@@ -112,13 +112,13 @@ describeWhere('the undo of one author in the console', chromiumMissing, () => {
 
   test('an emergency undo shows the warnings of the member, and is applied once although its response is lost', async () => {
     const [{ environments, protections }, ci] = [stage.admin, await authorIn('urgent/')];
-    await environments.create('urgent/prod', { variables: { POOL: '8', KEY: { value: 'open', secret: false } } });
-    const { revision } = await ci.set('urgent/prod', { POOL: '9', KEY: secret('new') });
+    await environments.create('urgent/prod', { variables: { POOL: '8', host: 'a', HOST: 'b' } });
+    const { revision } = await ci.replace('urgent/prod', { POOL: '9', HOST: 'b' });
     await protections.put([{ scope: 'urgent/prod', approvers: ['alice'], authors: ['bob'] }]);
     const visitor = await stage.person('/');
     await openUndo(visitor, 'urgent/prod', revision);
     await changeOf(visitor, 'urgent/prod').waitFor();
-    await visitor.sees('KEY loses the secret mark');
+    await visitor.sees('host differs only in case');
     await visitor.tick('Emergency write');
     await visitor.fill('Reason', 'outage');
     await visitor.inspect('undo-emergency');
@@ -126,7 +126,7 @@ describeWhere('the undo of one author in the console', chromiumMissing, () => {
     await visitor.push('Write without approval');
     await visitor.sees(`Revision ${revision + 1} has undone`);
     await visitor.sees('has raised an alarm');
-    expect(await stage.stored('urgent/prod')).toEqual({ POOL: '8', KEY: 'open' });
+    expect(await stage.stored('urgent/prod')).toEqual({ POOL: '8', host: 'a', HOST: 'b' });
   });
 
   test.each([

@@ -50,7 +50,9 @@ describeWhere('jobs in the table of variables', chromiumMissing, () => {
   test('each environment gets a generated secret of its own, and an editor replaces a value without reading it', async () => {
     const { environments, protections } = stage.admin;
     for (const name of ['random/dev', 'random/prod'])
-      await environments.create(name, { variables: { SALT: { value: 'plain', noGuess: true }, URL: { template: 'db://${SALT}' } } });
+      await environments.create(name, {
+        variables: { SALT: { value: 'plain', noGuess: true }, URL: { template: 'db://${SALT}' } },
+      });
     const visitor = await stage.holder('editor', 'random/');
     await visitor.push('Add variable');
     await visitor.page.keyboard.type('COOKIE_KEY');

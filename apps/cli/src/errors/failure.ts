@@ -113,7 +113,7 @@ const messageFormatters: Partial<Record<Reason, MessageFormatter>> = {
       revision,
       variableOf(error),
     );
-    return `${variableOf(error)} has become a secret since revision ${revision}, and a whole rollback cannot keep its mark. Nothing was written. Name the variables that should return, as in ${command}.`;
+    return `${variableOf(error)} has become a secret since revision ${revision}, and a whole rollback cannot keep its mark. Nothing was written. Name the variables that should return, as in ${command}. A deleted environment needs 'env-cli undelete' first.`;
   },
   NOT_PROTECTED: (error, attempt) =>
     `${environmentOf(error, attempt)} has no protection, so a request would have no approvers. Omit --request, or add --at.`,

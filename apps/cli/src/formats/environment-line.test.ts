@@ -7,8 +7,16 @@ const nothingElse = { labels: {}, description: '' };
 test.each([
   ['names and strings', { A: '1' }, { A: '1' }],
   ['a variable with attributes', { A: { value: '1', secret: true, type: 'number', comment: 'c' } }, undefined],
-  ['a variable that is not marked', { A: { value: '1', secret: false, type: null, comment: '' } }, { A: { value: '1', noGuess: true } }],
-  ['a list of variables', [{ name: 'A', value: '1', secret: false, valueBytes: 1, modifyRevision: 7 }], { A: { value: '1', noGuess: true } }],
+  [
+    'a variable that is not marked',
+    { A: { value: '1', secret: false, type: null, comment: '' } },
+    { A: { value: '1', noGuess: true } },
+  ],
+  [
+    'a list of variables',
+    [{ name: 'A', value: '1', secret: false, valueBytes: 1, modifyRevision: 7 }],
+    { A: { value: '1', noGuess: true } },
+  ],
   ['a boolean', { A: true }, { A: 'true' }],
   ['no variables', {}, {}],
 ])('the variables of an environment can be given as %s', (_what, variables, expected) => {

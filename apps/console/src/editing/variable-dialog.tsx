@@ -81,6 +81,8 @@ export function VariableDialog({
   const expireSeconds = variableAfter({ ...startOf(first, name ?? ''), ...total })!.expireTime?.seconds;
   const isLoss = !isGenerated && !keepsValue && losesValue(value, stored);
   const [openedMs] = useState(Date.now);
+  /** The public name about which the user has been told. */
+  const [exposed, setExposed] = useState<string>();
   const [typedDay, setTypedDay] = useState<string>();
   const lackIn = (each: Shown): string | null =>
     missing('write', each.name) ?? (needsReveal ? missing('reveal', each.name) : null);
@@ -93,8 +95,12 @@ export function VariableDialog({
     if (!variablePattern.test(variable)) throw new FieldError('Name', nameRule);
     if (encodeUtf8(value).length > valueBytesMax) throw new FieldError('value', tooLarge);
     if (isLoss && fields('loss') === '') throw new FieldError('value', lossWarning);
-    if (isGenerated && isPublicName(variable) && !stored?.secret)
-      throw new Error(`A generated value is a secret, but build tools put ${variable} into the code that browsers get.`);
+    if (isGenerated && isPublicName(variable) && !stored?.secret && exposed !== variable) {
+      setExposed(variable);
+      throw new Error(
+        `A generated value is a secret, but build tools put ${variable} into the code that browsers get. Use another name. If you mean it, submit again.`,
+      );
+    }
     if (targets.length === 0) throw new Error('Choose at least one environment.');
     if (taken)
       throw new FieldError('Name', `${taken.environment} already has ${variable}. Edit that variable, or choose another name.`);

@@ -20,7 +20,7 @@ export function refuseAnonymousCallers(options: OptionValues): void {
     'this member has no TLS, so it cannot identify its callers. Every user of this machine, and anyone behind a proxy, could read and change all secrets.',
     '  For one server with logins, use --standalone --http-public-url https://HOST (docs/one-server.md).',
     '  For a cluster, add --tls-ca, --tls-cert and --tls-key (docs/security.md).',
-    '  To serve callers without an identity, add --insecure.',
+    '  To serve callers without an identity, add --insecure. With --http-local-only, HTTP still refuses what a proxy passes on.',
   ];
   throw new StartRefused('options', lines.join('\n'));
 }

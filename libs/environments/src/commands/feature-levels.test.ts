@@ -51,7 +51,10 @@ describe('the feature level of a command', () => {
 
   test.each<[string, Partial<VariableInput>]>([
     ['a guess', { guess: 'proposed' }],
-    ['a removed mark with an encrypted value', { secret: false, facts: { types: 0, unchangedSince: 1 as Revision, isKept: true } }],
+    [
+      'a removed mark with an encrypted value',
+      { secret: false, facts: { types: 0, unchangedSince: 1 as Revision, isKept: true } },
+    ],
   ])('%s needs feature level 9, also with options and in a request', (_what, parts) => {
     const write = writeOf([setOf('a', input('A', 'x', { hash: new Uint8Array(16), ...parts }))]);
     const withOptions = { ...write, options: { isAtomic: true, freezes: false, checks: [] } };

@@ -56,7 +56,7 @@ function renderBlob(
 }
 
 const secretProblem =
-  'it is a secret, and readers of App Configuration can see all values: mirror it to azure-key-vault, and use --secrets reference here. An earlier plain value is still exposed there';
+  'it is a secret, and readers of App Configuration can see all values: mirror it to azure-key-vault, and use --secrets reference here. Any earlier plain value stays exposed there';
 
 function renderSecret(
   target: AppConfigurationTarget,

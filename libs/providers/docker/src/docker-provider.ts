@@ -68,7 +68,7 @@ function renderObjects(target: DockerTarget, environment: string, variables: rea
   if (target.kind === 'secret') return rendered;
   const secrets = new Set(variables.filter(({ secret }) => secret).map(({ name }) => name));
   const reason =
-    'it is a secret, and a config is not protected: use a mirror to Swarm secrets for this environment. An earlier plain value is still exposed there';
+    'it is a secret, and a config is not protected: use a mirror to Swarm secrets for this environment. Any earlier plain value stays exposed there';
   return rendered.map((key) => {
     const refusals = key.variables.filter((variable) => secrets.has(variable)).map((variable) => ({ variable, reason }));
     if (refusals.length === 0) return key;

@@ -94,7 +94,7 @@ function sizeProblem(variables: readonly PlainVariable[]): string | null {
 function refusalOf({ object }: KubernetesTarget, { name, secret }: PlainVariable): VariableRefusal | null {
   if (object === 'config-map' && secret) {
     const reason =
-      'it is a secret, and a ConfigMap is not protected: use a mirror with --object secret for this environment. An earlier plain value is still exposed there';
+      'it is a secret, and a ConfigMap is not protected: use a mirror with --object secret for this environment. Any earlier plain value stays exposed there';
     return { variable: name, reason };
   }
   if (/^[-._a-zA-Z0-9]{1,253}$/.test(name) && name !== '.' && !name.startsWith('..')) return null;

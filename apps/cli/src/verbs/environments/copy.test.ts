@@ -107,12 +107,12 @@ describe('copy', () => {
     expect(writes()).toMatchObject([{ operations: [{ environment: 'shop/eu', create: { variables } }] }]);
   });
 
-  test('copy removes a secret mark only if the target has a secret with that name', async () => {
+  test('copy keeps the secret marks of its target', async () => {
     const target = { ...prod, variables: [{ name: 'LOG_LEVEL', secret: true }] };
     fakeMember.handlers['Environments.Get'] = ({ name }) => ({ environment: name === 'shop/prod' ? target : staging });
     expect(await run('copy shop/staging shop/prod --replace')).toMatchObject({ exitCode: 0 });
     const [first, second, third] = variables;
-    const written = [first, second, { ...third, secret: false }];
+    const written = [first, second, { ...third, secret: true }];
     expect(writes()).toMatchObject([{ operations: [{}, { set: { variables: written } }, {}, {}] }]);
   });
 

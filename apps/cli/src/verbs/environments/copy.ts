@@ -96,7 +96,7 @@ function copyOperations(target: string, sourceEnvironment: DefinedEnvironment, b
     throw refusedError(`you have no access to the value of ${hidden.name} in ${source}. Nothing was written.`);
   if (before === null) return planClone(sourceEnvironment, target);
   const labels = copiedLabels(sourceEnvironment, before);
-  const secretsBefore = new Set(before.variables.filter(({ secret }) => secret).map(({ name }) => name));
+  const secretsBefore = new Set(before.variables.filter((each) => (each.template ?? each).secret).map(({ name }) => name));
   const variables = copiedVariables(sourceEnvironment, secretsBefore);
   const parents: Operation[] = haveSameParents(sourceEnvironment, before)
     ? []

@@ -12,6 +12,7 @@ import { errorInfoOf } from '../errors/error-reason.ts';
 import { ForwardedStatus } from '../errors/faults.ts';
 import { Refused } from '../errors/refusal.ts';
 import { forwardedChange } from '../leader-calls.ts';
+import { updatesOf } from '../requests/variable-inputs.ts';
 import type { AccessControl } from '../rights/access-control.ts';
 import { shownEnvironment } from '../rights/shown-refusal.ts';
 import { mirrorWaitMsDefault, type ProposalResult } from '../writes/proposal-result.ts';
@@ -100,6 +101,12 @@ export class ForwardedWrites {
       );
       return fromBinary(WriteResponseSchema, response);
     } catch (error) {
+      // A home of 0.8.0 refuses the field `no_guess`, and never guesses.
+      const unguessed = request.operations.flatMap(updatesOf).filter(({ noGuess }) => noGuess);
+      if (unguessed.length > 0 && error instanceof ForwardedStatus && errorInfoOf(error)?.reason === 'UNKNOWN_FIELD') {
+        for (const update of unguessed) update.noGuess = false;
+        return await this.#send(attempt);
+      }
       if (isLeaderless(error)) throw homeUnreached(route.placement, 'its member has no leader', true);
       if (error instanceof ForwardedStatus && request.home === undefined) throw await this.#ownRefusal(attempt, error);
       if (!(error instanceof RegionError)) throw error;

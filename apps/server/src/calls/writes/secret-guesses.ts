@@ -71,7 +71,8 @@ function guessOf(
   if (present === null || present.origin !== '') return proposesSecret(name, value, siblings) ? 'proposed' : undefined;
   // `DB_PASSWORD=null` is plain without a user's choice, so the first real password gets its mark.
   const mayBePlaceholder = present.plainLengthBytes <= placeholderBytesMax;
-  if (mayBePlaceholder && looksLikeSecret(name, value, siblings) && !proposesSecret(name, presentText(), siblings)) return 'credential';
+  if (mayBePlaceholder && looksLikeSecret(name, value, siblings) && !proposesSecret(name, presentText(), siblings))
+    return 'credential';
   // The whole rule costs more than the rest of a write. If another write removes the variable meanwhile, it stays as plain as it was.
   return mayRemove && proposesSecret(name, value, siblings) ? 'proposed' : undefined;
 }

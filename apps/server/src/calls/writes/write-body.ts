@@ -67,7 +67,8 @@ export function sealedValuesMax(requests: readonly WriteRequest[]): number {
   for (const { operations } of requests) {
     for (const { action } of operations) {
       if (action.case !== 'set' && action.case !== 'replace' && action.case !== 'create') continue;
-      for (const { secret, template } of action.value.variables) if (secret !== false || template !== undefined) count++;
+      for (const { secret, template, keepValue } of action.value.variables)
+        if (secret !== false || template !== undefined || keepValue) count++;
     }
   }
   return count;

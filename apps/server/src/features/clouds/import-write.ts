@@ -1,5 +1,4 @@
 import { create, type MessageInitShape } from '@bufbuild/protobuf';
-import { looksLikeSecret } from '@env-cli/editing';
 import { decodeUtf8 } from '@env-cli/support';
 import { CloudDifference, type VariableUpdateSchema, type WriteRequest, WriteRequestSchema } from '@env-cli/wire';
 
@@ -19,6 +18,8 @@ export interface ImportedContent {
   readonly reason: string;
   /** Whether an existing variable becomes a secret if it gets an encrypted value. */
   readonly marksSecrets: boolean;
+  /** The mirror would delete the object of a variable that becomes a secret. */
+  readonly hasOnlyPlain?: boolean;
   /** Labels to add. */
   readonly labels?: Readonly<Record<string, string>>;
 }
@@ -33,9 +34,9 @@ export function importWriteOf(content: ImportedContent): WriteRequest {
   const variables = content.variables.flatMap(({ name, value, secret }): MessageInitShape<typeof VariableUpdateSchema>[] => {
     const difference = byName.get(name);
     if (difference === CloudDifference.CHANGED) {
-      const text = decodeUtf8(value);
-      // A guess must not overrule a store that keeps the value unencrypted.
-      return [{ name, value: text, ...(secret ? content.marksSecrets && { secret } : { noGuess: looksLikeSecret(name, text) }) }];
+      // The mark of the store comes before a guess.
+      const mark = secret && content.marksSecrets ? { secret } : { noGuess: !secret || content.hasOnlyPlain === true };
+      return [{ name, value: decodeUtf8(value), ...mark }];
     }
     return difference === CloudDifference.ONLY_IN_STORE ? [{ name, value: decodeUtf8(value), secret }] : [];
   });

@@ -144,6 +144,7 @@ export async function planImport(ports: ImportPorts, request: ImportRequest): Pr
     reason: rescued.lostRevision === null ? request.reason : rescueReason(rescued.lostRevision, request.reason),
     // A mirror of plain variables would delete the object of a new secret.
     marksSecrets: hasAdoptedStore(definition) && definition.variables !== 'plain',
+    hasOnlyPlain: definition.variables === 'plain',
   });
   return { ...result, write };
 }

@@ -170,7 +170,7 @@ function writeOf(
     hashKey: secrets.hashKeyIn(tables),
     isOpen,
     secrets,
-    guesses: featureLevel >= guessesLevel && row.definition.adoption === undefined,
+    guesses: featureLevel >= guessesLevel && row.definition.adoption === undefined && row.definition.variables !== 'plain',
   };
   const inputs = variables.flatMap((variable) => inputOf(found.environment, variable, rules) ?? []);
   const { namespace, definition } = row;
@@ -194,7 +194,7 @@ interface InputRules {
   readonly hashKey: KeyObject;
   /** Whether apply decides if a variable is secret (feature level 3). Then all values are encrypted here. */
   readonly isOpen: boolean;
-  /** Whether a credential makes a plain variable a secret. The readers of an adopted store expect its own marks. */
+  /** Whether a credential makes a plain variable a secret. An adopted store has its own marks, and a mirror of plain variables would delete the object. */
   readonly guesses: boolean;
   readonly secrets: Secrets;
 }

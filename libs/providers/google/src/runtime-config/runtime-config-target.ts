@@ -39,7 +39,7 @@ export const runtimeConfigRules: StoreRules = {
   valueProblem: () => null,
   variableProblem: (name, bytes, secret) => {
     if (secret)
-      return 'it is a secret, and everyone with roles/viewer can read Runtime Config: use a mirror to Secret Manager for this environment. An earlier plain value is still exposed there';
+      return 'it is a secret, and everyone with roles/viewer can read Runtime Config: use a mirror to Secret Manager for this environment. Any earlier plain value stays exposed there';
     if (!/^[A-Za-z0-9][A-Za-z0-9_.-]{0,254}$/.test(name)) return 'its name must have at most 255 letters, digits and _.-';
     if (bytes.length <= valueBytesMax) return null;
     return `the value has ${bytes.length} bytes, and Runtime Config accepts at most ${valueBytesMax}: use Parameter Manager`;

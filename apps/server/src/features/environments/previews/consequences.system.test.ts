@@ -94,14 +94,19 @@ const unlabel = (key: string): Operation => ({ environment: prod, action: { case
 const family = [grant(prod), child(kid, prod)];
 const cases: readonly (readonly [title: string, prepare: () => Write | Promise<Write>, expected: string[], caller?: string])[] = [
   ['ordinary values', () => [set(prod, { KEY: 'zebra-2', POOL: '11', http_proxy: 'a', HTTP_PROXY: 'a', EMPTY: '' })], []],
-  ['a rollback of a mark', () => rollbackOf([mark]), [`SECRET_BECOMES_PLAIN ${prod} POOL ?`]],
+  ['a rollback of a mark', () => rollbackOf([mark]), []],
+  [
+    'a removed mark',
+    () => after([mark], set(prod, { POOL: { keepValue: true, secret: false } })),
+    [`SECRET_BECOMES_PLAIN ${prod} POOL ?`],
+  ],
   [
     'a rollback of the mark of a template',
     () =>
       app
         .write([set(prod, { T: { template: 'zebra@${POOL}' } })])
         .then(() => rollbackOf([set(prod, { T: { keepValue: true, secret: true } })])),
-    [`SECRET_BECOMES_PLAIN ${prod} T ?`],
+    [],
   ],
   [
     'a new value after a rotation and a comment',
@@ -129,7 +134,11 @@ const cases: readonly (readonly [title: string, prepare: () => Write | Promise<W
   ['the removal of a variable of a rotation', () => after(takeOver(), unset(prod, 'KEY')), [`ROTATED_VARIABLE ${prod} KEY ?`]],
   ['a comment after a rotation', () => after(rotate(), set(prod, { KEY: { keepValue: true, comment: 'x' } })), [], 'eve'],
   ['a name in another case', () => [set(prod, { pool: '1' })], [`NAME_DIFFERS_IN_CASE ${prod} pool`]],
-  ['a plain password', () => [set(prod, { DB_PASSWORD: 'zebra' })], [`LOOKS_LIKE_SECRET ${prod} DB_PASSWORD`]],
+  [
+    'a plain password',
+    () => [set(prod, { DB_PASSWORD: { value: 'zebra', noGuess: true } })],
+    [`LOOKS_LIKE_SECRET ${prod} DB_PASSWORD`],
+  ],
   ['a removal at an ordinary mirror', () => after(addMirror(), unset(prod, 'KEY')), []],
   [
     'the removal of an adopted parameter',

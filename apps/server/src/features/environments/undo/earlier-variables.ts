@@ -1,6 +1,6 @@
 import { timestampFromMs } from '@bufbuild/protobuf/wkt';
 import { loadsCode } from '@env-cli/editing';
-import { isInherited, linksLevel, positionOf, refusalOfRedacted, templateText } from '@env-cli/environments';
+import { hasOwnMark, isInherited, linksLevel, positionOf, refusalOfRedacted, templateText } from '@env-cli/environments';
 import { type EnvironmentReader, toRevision, type VariableContent, variableTypes } from '@env-cli/keyspace';
 import { decodeUtf8 } from '@env-cli/support';
 import type { VariableType, VariableUpdate, WriteRequest } from '@env-cli/wire';
@@ -70,7 +70,7 @@ class EarlierVariables {
       throw invalid(`${field}.from_revision`, 'must be a revision at which the environment has defined the variable itself');
     const redaction = snapshot.redactionsOf(place, revision)?.(cursor, { isDefinition: true });
     if (redaction) throw new Refused(refusalOfRedacted(place, name, redaction));
-    // As for a restore: every viewer can read a value that returns without its later mark.
+    // As for a restore: a gap in the history can hide a later mark, and every viewer could then read the value.
     if (cursor.isTemplate || (!cursor.secret && snapshot.laterSecrets.at(place, toRevision(revision), 'possible')(cursor)))
       snapshot.rights.require(() => [forOne('reveal', namespace, environment)]);
     const variable = cursor.variable();
@@ -81,6 +81,8 @@ class EarlierVariables {
     const expires = positionOf(snapshot.tables).featureLevel >= linksLevel;
     return {
       ...contentOf(variable, text),
+      // A secret stays one. A guess is no part of the fingerprint, so it can depend on the state.
+      ...(hasOwnMark(cursor) ? { secret: true } : { noGuess: !snapshot.laterSecrets.wasRemovedSecret(place, name, revision) }),
       comment: decodeUtf8(variable.comment),
       ...(expires && { expireTime: timestampFromMs(variable.details?.expireMs ?? 0) }),
     };
@@ -93,8 +95,8 @@ class EarlierVariables {
   }
 }
 
-function contentOf({ secret, type, details }: VariableContent, text: Uint8Array): Partial<VariableUpdate> {
+function contentOf({ type, details }: VariableContent, text: Uint8Array): Partial<VariableUpdate> {
   const template = details?.template;
-  if (template) return { template: templateText({ literal: text, references: template.references }), secret: template.secret };
-  return { value: decodeUtf8(text), secret, type: (type === null ? 0 : variableTypes.indexOf(type) + 1) as VariableType };
+  if (template) return { template: templateText({ literal: text, references: template.references }) };
+  return { value: decodeUtf8(text), type: (type === null ? 0 : variableTypes.indexOf(type) + 1) as VariableType };
 }

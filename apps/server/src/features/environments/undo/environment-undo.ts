@@ -1,4 +1,5 @@
 import type { MessageInitShape } from '@bufbuild/protobuf';
+import { hasOwnMark } from '@env-cli/environments';
 import type { EnvironmentReader, VariableCursor } from '@env-cli/keyspace';
 import { KeptChangeReason, type KeptChangeSchema, type OperationSchema } from '@env-cli/wire';
 
@@ -57,7 +58,8 @@ export class EnvironmentUndo {
     if (kind !== 'variable') return settingsIn(earlier).get(part) !== settingsIn(this.present).get(part);
     const [before, now] = [this.#variableIn(earlier, name), this.#variableIn(this.present, name)];
     if (before && now && (before.secret || now.secret) && !this.#mayCompareSecrets()) return true;
-    return !isSameDefinition(before, now, this.#place);
+    // A secret stays one, so only a removed mark can return.
+    return !isSameDefinition(before, now, this.#place, { comparesMarks: before !== null && hasOwnMark(before) });
   }
 
   /** An editor also learns from a rollback whether two secrets are equal. A viewer must not. */

@@ -59,13 +59,18 @@ export function changedPartsOf(change: ChangeReader, place: ValuePlace): Part[] 
 }
 
 /** A template is the same although the values of its references have changed. */
-export function isSameDefinition(a: VariableCursor | null, b: VariableCursor | null, place: ValuePlace): boolean {
+export function isSameDefinition(
+  a: VariableCursor | null,
+  b: VariableCursor | null,
+  place: ValuePlace,
+  { comparesMarks = true } = {},
+): boolean {
   if (a === null || b === null) return a === b;
   const [first, second] = [a, b].map((cursor) => {
     const { secret, type, comment, details } = cursor.variable();
     const template = details?.template;
     return JSON.stringify([
-      (template ?? { secret }).secret,
+      comparesMarks && (template ?? { secret }).secret,
       type,
       decodeUtf8(comment),
       details?.expireMs ?? 0,

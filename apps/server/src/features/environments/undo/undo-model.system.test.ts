@@ -71,6 +71,23 @@ function partsOf(environment: Environment | undefined): Parts {
   ]);
 }
 
+const mark = /,(?:true|false)]/;
+
+/** An undo can return a secret mark, but removes none. */
+function withoutMarks(state: readonly Parts[]): Parts[] {
+  return state.map(
+    (parts) => parts && Object.fromEntries(Object.entries(parts).map(([part, text]) => [part, text.replace(mark, ']')])),
+  );
+}
+
+function lostMarks(before: readonly Parts[], after: readonly Parts[]): string[] {
+  return before.flatMap((parts, at) =>
+    Object.entries(parts ?? {}).flatMap(([part, text]) =>
+      text.includes(',true]') && after[at]?.[part]?.includes(',false]') ? part : [],
+    ),
+  );
+}
+
 function operationOf(below: (bound: number) => number, folder: string, revisions: readonly bigint[]): Operation {
   const pick = <T>(...choices: T[]): T => choices[below(choices.length)]!;
   const [environment, name, value] = [folder + pick('a', 'a', 'b'), pick('A', 'B', 'R'), pick('1', '2', '3')];
@@ -133,7 +150,9 @@ test('the undo of one of three authors equals a model in 1,000 seeded histories'
     });
     expect(textOf(plan)).not.toContain('planted');
     const undone = plan.write && (await api.calls.call(Environments.method.write, plan.write, 'root'));
-    expect({ seed, state: await read() }).toEqual({ seed, state: expected.map(({ parts }) => parts) });
+    const [state, wanted] = [await read(), expected.map(({ parts }) => parts)];
+    expect({ seed, state: withoutMarks(state) }).toEqual({ seed, state: withoutMarks(wanted) });
+    expect({ seed, lost: [...lostMarks(wanted, state), ...lostMarks(present, state)] }).toEqual({ seed, lost: [] });
     for (const { environment, variable } of plan.kept.filter((each) => each.variable !== ''))
       expect([seed, ...expected[names.indexOf(environment)]!.conflicts]).toContain(`variable ${variable}`);
     if (undone === undefined) continue;
@@ -145,8 +164,8 @@ test('the undo of one of three authors equals a model in 1,000 seeded histories'
       { principal: 'root', firstRevision: undone.header!.revision },
       'root',
     );
-    await api.calls.call(Environments.method.write, back.write!, 'root');
-    expect({ seed, state: await read() }).toEqual({ seed, state: present });
+    if (back.write) await api.calls.call(Environments.method.write, back.write, 'root');
+    expect({ seed, state: withoutMarks(await read()) }).toEqual({ seed, state: withoutMarks(present) });
     seen.undos++;
     seen.conflicts += plan.kept.length;
     seen.created += plan.write!.operations.filter(({ action }) => action.case === 'create').length;
