@@ -9,6 +9,7 @@ import { join } from 'node:path';
 const folder = 'test/import/settings-corpus';
 
 export interface Setting {
+  readonly file: string;
   readonly name: string;
   readonly value: string;
   readonly isSecret: boolean;
@@ -51,7 +52,7 @@ export function readSettingsCorpus(): Setting[] {
         const value = withRandomParts(pattern, name).replaceAll(/(?<!\\)\\n/g, '\n');
         values.set(name, value);
         const part = bytesOf(name, 1)[0]! % 2 === 0 ? 'tuning' : 'unseen';
-        return { name, value, isSecret: at === 0, part, valueOf: (other) => values.get(other) };
+        return { file, name, value, isSecret: at === 0, part, valueOf: (other) => values.get(other) };
       }),
     );
   });

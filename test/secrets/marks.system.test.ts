@@ -38,7 +38,7 @@ test('after a plain write, a viewer reads at most 1 in 100 secrets of the corpus
   // An import would have to rename the others.
   const corpus = readSettingsCorpus().filter(({ name }) => variablePattern.test(name));
   const wrong = { secrets: 0, settings: 0 };
-  for (const [at, file] of [...Map.groupBy(corpus, ({ valueOf }) => valueOf).values()].entries()) {
+  for (const [at, file] of [...Map.groupBy(corpus, (setting) => setting.file).values()].entries()) {
     await markedBy(`corpus/${at}`, Object.fromEntries(file.map(({ name, value }) => [name, value])));
     const hidden = await hiddenIn(`corpus/${at}`);
     for (const { name, isSecret } of file) if (hidden.includes(name) !== isSecret) wrong[isSecret ? 'secrets' : 'settings']++;

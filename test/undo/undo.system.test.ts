@@ -68,7 +68,9 @@ describe('env-cli undo', () => {
     const again = await admin.output(commandIn(dry));
     expect([again, await revision()]).toEqual([expect.stringContaining('Nothing was changed'), before + 1]);
     await admin.with({ hides: 'planted-' }).run(`${commandIn(done)} --yes`);
-    expect(await states()).toEqual(damaged);
+    // OPEN has its secret mark again, and keeps it.
+    const [prod, ...others] = damaged;
+    expect(await states()).toEqual([{ ...prod, OPEN: 'hidden*' }, ...others]);
   });
 
   test('a write by another person between the preview and the answer stays, and nothing is written', async () => {

@@ -24,7 +24,9 @@ export function copiedVariables(
   const updateOf = (variable: DefinedVariable): Update => {
     const { name, value, type, comment, template, expireTime } = variable;
     if (value === null) throw new Error(`The value of ${name} in ${source.name} is not available. Nothing was written.`);
-    const mark = (template ?? variable).secret || secretsBefore.has(name) ? { secret: true } : publicChoiceOf(variable);
+    // A template with a secret part needs no mark of its own.
+    const secret = (template ?? variable).secret || (secretsBefore.has(name) && !variable.secret);
+    const mark = secret || secretsBefore.has(name) ? { secret } : publicChoiceOf(variable);
     const properties = { comment, ...mark, ...(expireTime && { expireTime }) };
     return template === undefined ? { value, ...properties, ...(type && { type }) } : { template: template.text!, ...properties };
   };

@@ -59,9 +59,9 @@ export function restore(
   return null;
 }
 
-/** An inherited variable gets its mark from its source. */
+/** An inherited variable gets its mark from its source, and a template can get it from a part. */
 function losesMark(past: VariableCursor, draft: EnvironmentDraft): boolean {
-  if (hasOwnMark(past) || isInherited(past, draft.name)) return false;
+  if (past.secret || isInherited(past, draft.name)) return false;
   const present = draft.variable(past.name);
   return present !== null && hasOwnMark(present);
 }

@@ -4,7 +4,6 @@ import {
   getEnvironment,
   guessesLevel,
   hasLinks,
-  hasOwnMark,
   isInherited,
   type LaterSecrets,
   parentsOf,
@@ -66,7 +65,7 @@ export function requireKeptMarks(request: WriteRequest, tables: ReadTables, late
     const past = getEnvironment(tables, { namespace, name, revision });
     const newest = getEnvironment(tables, { namespace, name, revision: null });
     for (const cursor = past.kind === 'found' ? past.environment.variables() : null; cursor?.next();) {
-      if (hasOwnMark(cursor) || isInherited(cursor, name)) continue;
+      if (cursor.secret || isInherited(cursor, name)) continue;
       const isPresent = newest.kind === 'found' && newest.environment.cursorAt(cursor.name) !== null;
       if (!isPresent && later.wasRemovedSecret({ namespace, name }, cursor.name, revision))
         throw new Refused({ code: 'restore-unmarks', environment: name, variable: cursor.name, revision });

@@ -1,5 +1,4 @@
 import type { MessageInitShape } from '@bufbuild/protobuf';
-import { hasOwnMark } from '@env-cli/environments';
 import type { EnvironmentReader, VariableCursor } from '@env-cli/keyspace';
 import { KeptChangeReason, type KeptChangeSchema, type OperationSchema } from '@env-cli/wire';
 
@@ -59,7 +58,7 @@ export class EnvironmentUndo {
     const [before, now] = [this.#variableIn(earlier, name), this.#variableIn(this.present, name)];
     if (before && now && (before.secret || now.secret) && !this.#mayCompareSecrets()) return true;
     // A secret stays one, so only a removed mark can return.
-    return !isSameDefinition(before, now, this.#place, { comparesMarks: before !== null && hasOwnMark(before) });
+    return !isSameDefinition(before, now, this.#place, { comparesMarks: before?.secret === true });
   }
 
   /** An editor also learns from a rollback whether two secrets are equal. A viewer must not. */
