@@ -39,11 +39,11 @@ export interface Machine extends Cluster {
   workspace(team: string, role: string): Promise<Workspace>;
 }
 
-/** `tofu` starts `terraformProgram`, which is the path of Terraform or of OpenTofu. */
-export async function useMachine(terraformProgram: string): Promise<Machine> {
+/** `tofu` starts `terraformProgram`, which is the path of Terraform or of OpenTofu. An `existing` cluster needs `access` and `http`. */
+export async function useMachine(terraformProgram: string, existing?: Cluster): Promise<Machine> {
   const home = await useProviderHome();
   symlinkSync(terraformProgram, join(home, 'tofu'));
-  const cluster = await useCluster({ members: 3, access: true, http: true });
+  const cluster = existing ?? (await useCluster({ members: 3, access: true, http: true }));
   const { admin, client, origins, pem } = cluster;
   const variables = { ...admin.env, NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'] ?? '' };
   const words = [...Object.entries(variables).map((pair) => pair.join('=')), ...cliCommand];

@@ -122,6 +122,44 @@ test.each<[string, Partial<Declaration>, Partial<StoredEnvironment> | null, Reco
   );
 });
 
+const withTemplate = (isMarked: boolean): StoredVariable => ({
+  ...secret('A', '1'),
+  template: { text: '${B}', secret: isMarked },
+});
+
+test.each<[string, DeclaredValue, StoredVariable, string]>([
+  ['a plain value does not remove a secret mark', one, secret('A', '1'), 'VariableIsSecret'],
+  ['a template does not remove a secret mark', { template: '${B}' }, secret('A', '1'), 'VariableIsSecret'],
+  ['a plain value does not remove the mark of a template', one, withTemplate(true), 'VariableIsSecret'],
+  ['a plain value does not override an inherited secret', one, { ...secret('A', '1'), origin: 'shop/base' }, 'VariableIsSecret'],
+  ['`secret: false` removes a secret mark', { ...one, isDeclared: true }, secret('A', '1'), 'write'],
+  ['a plain value replaces a template that only refers to a secret', one, withTemplate(false), 'write'],
+  ['a value from a Secret replaces a secret', { value: '2', secret: true }, secret('A', '1'), 'write'],
+  ['a sealed value replaces a secret', { sealed: 'sealed:v1:two' }, secret('A', '1'), 'write'],
+])('%s', (_why, value, variable, expected) => {
+  const changed = { ...declaration, generation: 2, values: new Map([['A', value]]) };
+  const plan = planDeclaration(changed, declaredEnvironment({ variables: [variable] }), record);
+  expect(plan.kind === 'refused' ? plan.finding.reason : plan.kind).toBe(expected);
+});
+
+test('a secret mark from the cluster is drift until the object would overwrite it', () => {
+  const marked = declaredEnvironment({ version: 2, variables: [secret('A', '1', 9)] });
+  expect(planDeclaration(declaration, marked, { ...record, providers: [] })).toHaveProperty('drifted', ['A']);
+  expect(planDeclaration({ ...declaration, drift: 'overwrite' }, marked, record)).toMatchObject({
+    finding: { reason: 'VariableIsSecret', message: expect.stringMatching(/: A\. .*'secret: false'/) },
+  });
+});
+
+test.each<[string, string, DeclaredValue, StoredVariable[], string]>([
+  ['a secret is not generated under a name that reaches a browser', 'VITE_KEY', { generate: {} }, [], 'refused'],
+  ['`secret: true` generates a secret under such a name', 'VITE_KEY', { generate: {}, isDeclared: true }, [], 'write'],
+  ['a generated secret that has such a name stays', 'VITE_KEY', { generate: {} }, [secret('VITE_KEY', '1')], 'equal'],
+  ['a secret is generated under another name', 'KEY', { generate: {} }, [], 'write'],
+])('%s', (_why, name, value, variables, expected) => {
+  const changed = { ...declaration, values: new Map([[name, value]]) };
+  expect(planDeclaration(changed, declaredEnvironment({ variables }), null).kind).toBe(expected);
+});
+
 test('the revision of the creation costs a write only with `withdrawal: delete`', () => {
   const labels = { 'kubernetes/created': '5', 'kubernetes/version': '2' };
   expect(planDeclaration(declaration, createdEnvironment(), record)).toHaveProperty('labels', labels);
