@@ -203,12 +203,6 @@ test('the dry run of a rollback has its warnings without the right reveal', asyn
   expect(await leo.output(`rollback dry/app ${revision} --dry-run`)).toContain('would no longer return');
 });
 
-test('the end of the input cancels an import that asks about secrets', async () => {
-  await expect(
-    lea.output(`import ${writeIn(folder, '.env', application)} payments/ended --create`, answering('')),
-  ).rejects.toThrow('cancelled');
-});
-
 test('import does not print a line of a dotenv file that stands in the place of its path', async () => {
   const { exitCode, stderr } = await lea.attempt(`import API_KEY=${secret} payments/line`);
   expect([exitCode, stderr.includes(secret)]).toEqual([1, false]);

@@ -146,7 +146,7 @@ test('a region without a copy keeps rotated variables in an import of JSON Lines
   await say('placement set far/ --copies none');
   await eventually('the placement', async () => (await cli.attempt('us', 'get far/db')).exitCode === 0);
   await say(`import ${file('jsonl', line('old'))}`, 'us');
-  expect(await say('get far/db')).toContain('rotated');
+  expect(await say('get far/db --reveal')).toContain('rotated');
 });
 
 test('at a copy, `apply` and `diff` report a value that can be temporary, and propose a command that keeps it', async () => {

@@ -104,14 +104,14 @@ test('a merge by environment never mixes two writes', async () => {
 });
 
 test('a conflict masks a variable that was marked as secret and then removed', async () => {
-  await cli.run('eu', 'set pairs/marked KEY=hidden-marked --create');
-  await expectMerged('pairs/marked', 'KEY=hidden-marked');
+  await cli.run('eu', 'set pairs/marked PARTNER=hidden-marked --create');
+  await expectMerged('pairs/marked', 'PARTNER=hidden-marked');
   regions.cut('us');
   await cli.run('us', 'set pairs/marked A=1');
-  await cli.run('eu', 'mark pairs/marked KEY --secret');
-  await cli.run('eu', 'unset pairs/marked KEY');
+  await cli.run('eu', 'mark pairs/marked PARTNER --secret');
+  await cli.run('eu', 'unset pairs/marked PARTNER');
   regions.heal();
-  await expectMerged('pairs/marked', '', ['us:A,KEY']);
+  await expectMerged('pairs/marked', '', ['us:A,PARTNER']);
   expect(await cli.run('eu', 'conflicts show pairs/marked')).not.toContain('hidden');
 });
 

@@ -163,7 +163,7 @@ const undeclared = (client: TestClient, environment: string, count: number) =>
           case: 'set',
           value: {
             createIfAbsent: true,
-            variables: Array.from({ length: count }, (_, at) => ({ name: `V${at}`, value: secret })),
+            variables: Array.from({ length: count }, (_, at) => ({ name: `V${at}`, value: secret, noGuess: true })),
           },
         },
       },
