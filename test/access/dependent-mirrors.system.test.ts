@@ -63,7 +63,8 @@ test.each<[string, readonly string[], string, string]>([
   ['edit', [], 'edit APP --format yaml', 'secrets'],
   ['promote', [], 'promote SOURCE APP K', 'secrets'],
   ['copy', [], 'copy SOURCE APP --replace', 'secrets'],
-  ['rollback', ['mark APP K --secret'], 'rollback APP FIRST', 'plain'],
+  ['rollback', ['mark APP K --secret', 'mark APP K --no-secret'], 'rollback APP SECOND', 'secrets'],
+  ['mark', ['mark APP K --secret'], 'mark APP K --no-secret', 'plain'],
   ['rollback-of-a-variable', ['mark APP K --secret', 'mark APP K --no-secret'], 'rollback APP SECOND K', 'secrets'],
   ['unset', ['link parents APP SOURCE', 'mark APP K --no-secret'], 'unset APP K', 'secrets'],
   [

@@ -69,8 +69,8 @@ describe('env-cli undo', () => {
     expect([again, await revision()]).toEqual([expect.stringContaining('Nothing was changed'), before + 1]);
     await admin.with({ hides: 'planted-' }).run(`${commandIn(done)} --yes`);
     // OPEN has its secret mark again, and keeps it.
-    const [prod, ...others] = damaged;
-    expect(await states()).toEqual([{ ...prod, OPEN: 'hidden*' }, ...others]);
+    const [first, ...others] = damaged;
+    expect(await states()).toEqual([{ ...first, OPEN: 'hidden*' }, ...others]);
   });
 
   test('a write by another person between the preview and the answer stays, and nothing is written', async () => {

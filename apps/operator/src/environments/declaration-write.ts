@@ -17,8 +17,9 @@ export function operationsOf(environment: string, plan: DeclarationWrite, before
   return operations;
 }
 
-function updateOf({ expireMs, isDeclared: _isDeclared, ...value }: WrittenValue): Updates[string] {
+function updateOf({ expireMs, isDeclared, ...value }: WrittenValue): Updates[string] {
   const expiry = expireMs === undefined ? {} : { expireTime: expireMs === 0 ? null : new Date(expireMs) };
   if ('generate' in value) return { ...generateSecret(value.generate), ...expiry };
-  return 'template' in value ? { ...value, secret: false, ...expiry } : { ...value, ...expiry };
+  // Without a declaration, the member refuses a template that takes a secret into browsers.
+  return 'template' in value && isDeclared ? { ...value, secret: false, ...expiry } : { ...value, ...expiry };
 }

@@ -14,7 +14,7 @@ test.each([
   [{ value: 'info' }, { value: 'info', secret: false }],
   [
     { value: 'info', secret: false },
-    { value: 'info', secret: false },
+    { value: 'info', secret: false, isDeclared: true },
   ],
   [{ value: 'sealed:v1:x' }, { sealed: 'sealed:v1:x' }],
   [{ value: 'sealed:v2:x' }, { sealed: 'sealed:v2:x' }],

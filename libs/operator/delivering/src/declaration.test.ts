@@ -154,6 +154,7 @@ test.each<[string, string, DeclaredValue, StoredVariable[], string]>([
   ['a secret is not generated under a name that reaches a browser', 'VITE_KEY', { generate: {} }, [], 'refused'],
   ['`secret: true` generates a secret under such a name', 'VITE_KEY', { generate: {}, isDeclared: true }, [], 'write'],
   ['a generated secret that has such a name stays', 'VITE_KEY', { generate: {} }, [secret('VITE_KEY', '1')], 'equal'],
+  ['a credential is not written under such a name', 'VITE_DB', { value: 'pg://a:b@db', secret: false }, [], 'refused'],
   ['a secret is generated under another name', 'KEY', { generate: {} }, [], 'write'],
 ])('%s', (_why, name, value, variables, expected) => {
   const changed = { ...declaration, values: new Map([[name, value]]) };

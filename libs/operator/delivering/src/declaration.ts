@@ -1,4 +1,4 @@
-import { isPublicName } from '@env-cli/editing';
+import { isCredential, isPublicName } from '@env-cli/editing';
 
 import { hashOf, type StoredEnvironment, type Strings } from './content.ts';
 import { type DeclaredLinks, foreignGrantOf, type LinkChanges, linkChanges, type LinkRecord } from './declared-links.ts';
@@ -127,11 +127,12 @@ function markConflictOf({ set }: VariableChanges, environment: StoredEnvironment
       'VariableIsSecret',
       `The object has a plain value for a secret of the cluster: ${listed(unmarked)}. Seal the value, or use valueFrom. To remove the mark, add 'secret: false'.`,
     );
-  const exposed = undeclared.flatMap(([name, value]) => ('generate' in value && isPublicName(name) ? name : []));
+  const exposed = undeclared.flatMap(([name, value]) => 
+    isPublicName(name) && ('generate' in value || ('value' in value && !value.secret && isCredential(name, value.value))) ? name : []);
   if (exposed.length === 0) return null;
   return fails(
     'Refused',
-    `Build tools would put a generated secret into the code that browsers get: ${listed(exposed)}. Use another name, or add 'secret: true'.`,
+    `Build tools would put a secret into the code that browsers get: ${listed(exposed)}. Use another name, or declare the field 'secret'.`,
   );
 }
 

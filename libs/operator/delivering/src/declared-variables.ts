@@ -11,7 +11,7 @@ interface Expiry {
 }
 
 export type DeclaredValue = Expiry & {
-  /** The object has the field `secret`. Without it, the object neither removes a mark nor generates a public value. */
+  /** The object has the field `secret`. Without it, the object neither removes a mark nor gives a secret to browsers. */
   readonly isDeclared?: true;
 } & (
     | { readonly value: string; readonly secret: boolean }

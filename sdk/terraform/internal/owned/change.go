@@ -83,7 +83,7 @@ func (c Change) update(name string, live api.Environment) (api.Object, error) {
 		// A guessed mark would make the next plan fail.
 		return api.Object{"name": name, "value": wanted.Text, "noGuess": true}, RequirePlain(name, live)
 	case wanted.Kind == Template:
-		return api.Object{"name": name, "template": wanted.Text, "noGuess": true}, nil
+		return api.Object{"name": name, "template": wanted.Text}, nil
 	case wanted.Version == 0 && live.Own(name) != nil:
 		return api.Object{"name": name, "keepValue": true, "secret": true}, nil
 	case wanted.Version == 0 || c.Secrets[name] == "":

@@ -67,7 +67,7 @@ func TestOperations(t *testing.T) {
 		{"an existing variable needs an import", nil, plain("x", 0), `"value":"x"`, "VARIABLE_EXISTS"},
 		{"an override is no conflict", nil, plain("x", 0), `"origin":"base"`, set(`"name":"A","noGuess":true,"value":"x"`)},
 		{"a changed value gets no guess", plain("x", 5), plain("z", 0), `"value":"x"`, set(`"name":"A","noGuess":true,"value":"z"`)},
-		{"a template gets no guess", nil, template("x", 0), "", set(`"name":"A","noGuess":true,"template":"x"`)},
+		{"a template declares nothing", nil, template("x", 0), "", set(`"name":"A","template":"x"`)},
 		{"an override of a secret is not plain", nil, plain("x", 0), `"origin":"base","secret":true`, "VARIABLE_IS_SECRET"},
 		{"a secret does not become plain", secret(0, 5), plain("x", 0), `"secret":true`, "VARIABLE_IS_SECRET"},
 		{"a later change is not overwritten", plain("x", 4), plain("z", 0), `"value":"y"`, "PLAN_OUTDATED"},
