@@ -25,8 +25,9 @@ export async function installCluster(lab: Lab, program: string, env: Readonly<Re
     'cluster status --timeout 1m',
     'grant service:default/shop/app developer shop/',
     'token create shop/app --for 90d >token',
-    'mirror create keys --scope / --consul --target-prefix keys/',
-    'mirror create blobs --scope / --consul --target-prefix blobs/ --layout blob',
+    // The command line of 0.4.0 has no --scope.
+    'mirror create keys --prefix shop/ --consul --target-prefix keys/',
+    'mirror create blobs --prefix shop/ --consul --target-prefix blobs/ --layout blob',
   ];
   for (const command of commands) await lab.sh(`umask 077; ${program} ${command}`);
   handOutCa(lab);
