@@ -40,10 +40,10 @@ export function largeEnvironmentName(clientIndex: number, n: number): string {
 
 /**
  * Returns random strings of `bytes` bytes. They differ from those of earlier runs, because writing the current value would change
- * nothing.
+ * nothing. They consist of short numbers, because a member would mark random letters as secrets, and reads would then omit them.
  */
 export function randomValues(count: number, bytes: number): string[] {
   const random = new Random(randomInt(2 ** 31));
-  const letter = (): string => String.fromCharCode(97 + Math.floor(random.fraction() * 26));
-  return Array.from({ length: count }, () => Array.from({ length: bytes }, letter).join(''));
+  const character = (_: unknown, at: number): string => (at % 8 === 7 ? '.' : String(Math.floor(random.fraction() * 10)));
+  return Array.from({ length: count }, () => Array.from({ length: bytes }, character).join(''));
 }
