@@ -32,8 +32,9 @@ export const exitCodes: Readonly<Record<string, number>> = {
 const program = '#!/bin/sh\n';
 export const exampleFiles: Readonly<Record<string, string>> = {
   ...Object.fromEntries(['node', 'npm', 'server', 'migrate'].map((name) => [name, program])),
-  ...Object.fromEntries(['.env', '.env.example', 'envs/qa.env', 'web/.env.production'].map((name) => [name, 'PORT=3000\n'])),
+  ...Object.fromEntries(['.env.example', 'envs/qa.env', 'web/.env.production'].map((name) => [name, 'PORT=3000\n'])),
   ...Object.fromEntries(['key.txt', 'key.pem', 'src/settings.ts', 'environments/all.yaml'].map((name) => [name, 'a-value'])),
+  '.env': 'PORT=3000\nBUILD_HASH=9f86d081884c\n',
   'prod.json': '{"API_KEY":"a-key","DB_PASSWORD":"a-password"}',
   'appsettings.json': '{"Logging":{"Level":"info"}}',
   'compose.yaml': 'services:\n  api:\n    environment:\n      PORT: "3000"\n',
@@ -73,7 +74,7 @@ export const preparations: readonly (readonly [RegExp, ...string[]])[] = [
   [/\{infra|^link revoke/, 'link grant infra/db payments/prod'],
   [/^link parents .*eu/, 'link grant payments/base payments/', 'link grant regions/eu payments/'],
   [/^scan/, 'set shop/prod --create --secret API_KEY=a-key-that-is-in-no-file'],
-  [/^mark/, 'import prod.json payments/prod'],
+  [/^mark/, 'import prod.json payments/prod --plain-names API_KEY,DB_PASSWORD'],
   [/^move payments\/test/, 'move payments/staging payments/test'],
   [/^undelete/, 'delete payments/old'],
   [/^redact/, 'set payments/prod STRIPE_KEY=another'],

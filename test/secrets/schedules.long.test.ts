@@ -27,7 +27,7 @@ test('a secret that is written while its variable is marked as secret reaches no
     const name = `KEY_${round}`;
     await Promise.all([
       client.environments.set('turn', { [name]: { value: 'first', secret: true } }),
-      client.environments.set('turn', { [name]: text }),
+      client.environments.set('turn', { [name]: { value: text, noGuess: true } }),
     ]);
   }
   const { environment } = await client.environments.get('turn', { consistency: 'strong' });
@@ -55,7 +55,7 @@ test('a condition never writes the value of a secret to a disk, even while its v
   await client.environments.create('condition', { variables: { OTHER: '' } });
   for (const [round, value] of planted.values.entries()) {
     const variable = `KEY_${round}`;
-    await client.environments.set('condition', { [variable]: 'first' });
+    await client.environments.set('condition', { [variable]: { value: 'first', noGuess: true } });
     await Promise.allSettled([
       client.environments.set('condition', { [variable]: { value, secret: true } }),
       client.environments.write({
