@@ -47,7 +47,7 @@ export async function measureHttp(directory: string): Promise<string> {
         ),
       );
     const values = Object.fromEntries(
-      Array.from({ length: 20 }, (_, n) => [`${n < 5 ? 'SECRET' : 'PLAIN'}_${n}`, 'x.'.repeat(16)]),
+      Array.from({ length: 20 }, (_, n) => [`${n < 5 ? 'SECRET' : 'PLAIN'}_${n}`, 'x'.repeat(32)]),
     );
     await user.call('Environments/Write', writeOf('create', 'web', values));
     const reports = [await costsOf({ member, user, read }), await readsUnderLoad({ member, user, read })];
