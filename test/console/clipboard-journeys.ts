@@ -11,7 +11,8 @@ const right = (selector: string): string => `document.querySelector('${selector}
 export function clipboardJourneys(stage: Stage): void {
   test('Ctrl C copies the true value: of a cell, of a selected key with line breaks, and of a value that is cut on screen', async () => {
     const [key, long] = ['-----BEGIN KEY-----\r\nnot-real\n-----END KEY-----\n', `${'x'.repeat(320)} end `];
-    await stage.admin.environments.create('copied', { variables: { KEY: { value: key, secret: true }, LONG: long, PORT: '80' } });
+    const variables = { KEY: { value: key, secret: true }, LONG: { value: long, noGuess: true }, PORT: '80' };
+    await stage.admin.environments.create('copied', { variables });
     const visitor = await stage.holder('developer', 'copied');
     const copied = async (name: string, start = 'range.selectNodeContents(value)'): Promise<string> => {
       await visitor.row(name).locator('code.value').waitFor();
@@ -114,7 +115,8 @@ export function clipboardJourneys(stage: Stage): void {
   });
 
   test('the editor starts with a revealed secret, and can remove pasted carriage returns', async () => {
-    await stage.admin.environments.create('edited', { variables: { KEY: { value: 'not-real', secret: true }, TOKEN: 'a' } });
+    const variables = { KEY: { value: 'not-real', secret: true }, TOKEN: { value: 'a', noGuess: true } };
+    await stage.admin.environments.create('edited', { variables });
     const visitor = await stage.holder('developer', 'edited');
     await visitor.select('KEY');
     await visitor.press('r');

@@ -52,7 +52,7 @@ export function editingJourneys(stage: Stage): void {
   });
 
   test('a pasted export keeps its secret marks, and the dialog offers the options that it needs', async () => {
-    await stage.admin.environments.create('moved', { variables: { KEY: 'equal' } });
+    await stage.admin.environments.create('moved', { variables: { KEY: { value: 'equal', noGuess: true } } });
     const visitor = await stage.holder('developer', 'moved');
     await visitor.select('KEY');
     await visitor.paste('{"lease_duration": 0, "renewable": false, "data": {"KEY": "equal", "DB": {"port": 1}}}');
@@ -212,7 +212,8 @@ export function editingJourneys(stage: Stage): void {
       ['__proto__']: 'p',
       PASTED: '',
     };
-    await stage.admin.environments.create('odd', { variables });
+    const LARGE = { value: variables.LARGE, noGuess: true };
+    await stage.admin.environments.create('odd', { variables: { ...variables, LARGE } });
     const visitor = await stage.holder('developer', 'odd');
     for (const name of Object.keys(variables)) {
       await visitor.select(name);

@@ -135,7 +135,7 @@ export function linkJourneys(stage: Stage): void {
     await visitor.inspect('rollback-links');
     await visitor.push('Roll back');
     await visitor.sees('Rolled back keep/prod.');
-    expect(await stage.defined('keep/prod')).toEqual(unchanged);
+    expect(await stage.defined('keep/prod')).toEqual({ ...unchanged, SITE: `secret:${unchanged.SITE}` });
   });
 
   test('a dependent that refuses is frozen only on request, and the console shows the cause', async () => {

@@ -88,7 +88,7 @@ export function requestJourneys(stage: Stage): void {
   test('a review shows the end of a long value on demand, and names a freeze of dependents', async () => {
     await stage.admin.environments.create('long/prod', { variables: { POOL: '8' } });
     await protect('long/');
-    const variables = { TEXT: `${'x'.repeat(10_000)}the end` };
+    const variables = { TEXT: { value: `${'x'.repeat(10_000)}the end`, noGuess: true } };
     const { request } = await stage.admin.environments.set('long/prod', variables, { request: true, freezeDependents: true });
     const visitor = await stage.person(`/requests/${request!.number}`);
     await visitor.sees('Each dependent that cannot be resolved');
@@ -168,7 +168,7 @@ export function requestJourneys(stage: Stage): void {
   test('a temporary value shows its end, outlasts the edit of another variable, and is not promoted', async () => {
     const { environments, requests } = stage.admin;
     const expiring = { value: 'k', expireTime: new Date(Date.now() + 500 * hourMs) };
-    await environments.create('web/staging', { variables: { LOG_LEVEL: 'info', POOL: '8', LICENCE: expiring } });
+    await environments.create('web/staging', { variables: { LOG_LEVEL: 'info', POOL: '8', OFFER: expiring } });
     await environments.create('web/prod');
     await environments.set('web/staging', { LOG_LEVEL: 'debug' }, { temporaryMs: 2 * hourMs });
     const temporaryValues = async () => (await requests.temporaryValues({ scope: 'web/' }).pages().next()).value!.items;
@@ -176,7 +176,7 @@ export function requestJourneys(stage: Stage): void {
     const visitor = await stage.person('/environments/web/staging');
     await visitor.row('LOG_LEVEL').getByText('temporary, ends in 2 hours').waitFor();
     await visitor
-      .row('LICENCE')
+      .row('OFFER')
       .getByText(/^until /)
       .waitFor({ state: 'attached' });
     await visitor.inspect('temporary');
@@ -188,7 +188,7 @@ export function requestJourneys(stage: Stage): void {
     await visitor.inspect('promotion-temporary');
     await visitor.push('Promote 2 changes');
     await visitor.sees('Promoted web/staging');
-    expect(await stage.stored('web/prod')).toEqual({ LICENCE: 'k', POOL: '9' });
+    expect(await stage.stored('web/prod')).toEqual({ OFFER: 'k', POOL: '9' });
     expect([before.length, await temporaryValues()]).toEqual([1, before]);
     await visitor.visit('/environments/web/staging');
     await visitor.edit('LOG_LEVEL', 'warn');

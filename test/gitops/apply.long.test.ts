@@ -237,7 +237,7 @@ describeWhere('encrypted files', programs.find((each) => 'missing' in each)?.mis
     );
     const decrypted = execute(`${decrypt} ${encrypted}`);
     expect(await cli('apply -f -', decrypted)).toMatchObject(applied);
-    expect(await valuesOf(name)).toEqual({ KEY: { secret }, UNMARKED: { secret } });
+    expect(await valuesOf(name)).toEqual({ KEY: { secret }, UNMARKED: secret });
     expect(await cli('diff -f -', decrypted)).toMatchObject(matches);
   });
 });

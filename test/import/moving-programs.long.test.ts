@@ -156,6 +156,6 @@ describeWhere('Compose', missing(compose), () => {
     );
     await page.sh('env-cli import dollars.env shop/prod --create --format compose-env --resolve-references');
     expect(await page.stored()).toEqual(await page.stored('real'));
-    expect((await page.stored()).plain['V0']).toBe('pass$1234');
+    expect((await page.stored()).secrets['V0']).toBe('pass$1234');
   });
 });

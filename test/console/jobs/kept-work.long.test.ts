@@ -114,7 +114,10 @@ describeWhere('the console loses no work and shows no secret by accident', chrom
       received: [],
       stop: null,
     });
-    await environments.create('db-state', { variables: { [stateVariable]: state }, labels: { [stateLabel]: 'true' } });
+    await environments.create('db-state', {
+      variables: { [stateVariable]: { value: state, secret: false } },
+      labels: { [stateLabel]: 'true' },
+    });
     const visitor = await stage.person('/environments/db');
     await visitor.select('LOGIN');
     await visitor.press('F2');

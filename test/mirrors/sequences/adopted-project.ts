@@ -80,7 +80,7 @@ export class AdoptedProject {
     this.#values.set(key, null);
     await this.#write(`unset ${this.#environment} ${key}`);
     this.#values.set(key, value);
-    await this.#write(`rollback ${this.#environment} ${environment.modifyRevision}`);
+    await this.#write(`rollback ${this.#environment} ${environment.modifyRevision} --yes`);
     if (this.#isBroken) return;
     const [{ labels }] = await this.#parts.secrets.client.getSecret({ name: this.#pathOf(key) });
     const [versions] = await this.#parts.secrets.client.listSecretVersions({ parent: this.#pathOf(key) });
@@ -111,7 +111,7 @@ export class AdoptedProject {
 
   async copy(key: string): Promise<void> {
     const [copy, added] = [`${this.#environment}-${this.#steps.length}`, `${key}-test`];
-    await this.#run(`copy ${this.#environment} ${copy}`);
+    await this.#run(`copy ${this.#environment} ${copy} --yes`);
     await this.#run(`set ${copy} ${added}=true`);
     this.#values.set(added, null);
     await this.scan(rules.copy);
