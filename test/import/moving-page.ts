@@ -24,7 +24,10 @@ export class MovingPage {
     this.#user = admin.with({ env: { PATH: `${folder}/bin:${process.env['PATH']}` } });
     this.program('env-cli', `exec "${cliCommand.join('" "')}" "$@"`);
     afterEach(async () => {
-      for await (const { name } of client.environments.list()) await client.environments.delete(name);
+      let revision = 0;
+      for await (const { name } of client.environments.list()) ({ revision } = await client.environments.delete(name));
+      // The history would give the next test the marks of this one.
+      if (revision > 0) await client.cluster.compact(revision);
     });
   }
 

@@ -119,7 +119,7 @@ function* unmarkedSecrets(facts: Facts): Generator<Finding> {
     yield warning(
       'secret-unmarked',
       `Every viewer can read ${formatCount(all.length, 'value')} that may be secret: ${names.join(', ')}.`,
-      `env-cli mark / --detect-secrets${namespaceFlag(facts, namespace)}`,
+      `env-cli mark /${namespaceFlag(facts, namespace)} --detect-secrets`,
     );
   }
 }

@@ -56,8 +56,7 @@ export function edited(
   if ('updates' in edit) return updated(draft ?? created, edit);
   if (edit.kind === 'restore') {
     const past = versionAt(edit.revision);
-    const { grants, before } = draft ?? created;
-    return typeof past === 'string' ? past : { ...draftOf(past), grants, before };
+    return typeof past === 'string' ? past : restored(draft ?? created, past);
   }
   if (draft === null) return 'not-found';
   switch (edit.kind) {
@@ -78,6 +77,20 @@ export function edited(
     default:
       return unreachable(edit);
   }
+}
+
+/** An own variable that was no secret gets the present mark of its name, unless that comes from the parts of a template. */
+function restored(present: Draft, past: Version): Draft | string {
+  const draft = draftOf(past);
+  const [own, marks] = [new Map(draft.own), new Map(draft.marks)];
+  for (const [name, variable] of draft.own) {
+    const hasMark = present.marks.has(name) && (present.own.get(name) ?? present.before?.get(name)?.own)?.secret;
+    if (!hasMark || draft.marks.get(name)) continue;
+    if (variable.form === 'plain') return 'restore-unmarks';
+    own.set(name, { ...variable, secret: true });
+    marks.set(name, true);
+  }
+  return { ...draft, own, marks, grants: present.grants, before: present.before };
 }
 
 function updated(draft: Draft, { kind, updates, isDefinition }: Edit & { readonly kind: 'set' | 'replace' }): Draft | string {

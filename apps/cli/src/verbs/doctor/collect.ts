@@ -30,6 +30,14 @@ const callsMsDefault = 5_000;
 /** After an incomplete scan, the proposed time is this many times longer. */
 const timeoutGrowth = 10;
 const scanItemsMax = 10_000;
+/** The search for plain secrets reads all values, so it would use up the time in a large cluster. */
+const searchedEnvironmentsMax = 2_000;
+const unsearched: Gap = {
+  cause: 'limit',
+  reason: '',
+  message: `Only the first ${searchedEnvironmentsMax} environments were searched for plain values that may be secrets.`,
+  next: 'env-cli mark / --detect-secrets --dry-run',
+};
 
 const unasked = { items: [], gap: { cause: 'unasked', reason: '', message: 'There is no connection.' } } as const;
 const withoutConnection: ClusterFacts = {
@@ -149,6 +157,7 @@ async function askCluster(client: Client, { io, settings }: Invocation, hasToken
   };
   const progress = new RateProgress(io, 'environment', null);
   let checkedCount = 0;
+  let searchedCount = 0;
   const pending = [
     see(() => client.access.whoAmI(call)),
     see(async () => {
@@ -181,9 +190,12 @@ async function askCluster(client: Client, { io, settings }: Invocation, hasToken
       }
     }),
     inNamespaces(async function* unmarkedOf(namespace) {
-      for await (const each of client.environments.list({ ...call, namespace, consistency: 'eventual', home: false }))
+      if (searchedCount > searchedEnvironmentsMax) return;
+      for await (const each of client.environments.list({ ...call, namespace, consistency: 'eventual', home: false })) {
+        if (++searchedCount > searchedEnvironmentsMax) return;
         for (const variable of unmarkedSecretsOf(each)) yield { namespace, environment: each.name, variable };
-    }),
+      }
+    }).then(({ items, gap }) => ({ items, gap: searchedCount > searchedEnvironmentsMax ? unsearched : gap })),
     inNamespaces(async function* rotationsOf(namespace) {
       const options = { ...call, namespace, consistency: 'eventual', home: false } as const;
       const read = async (name: string, variables: string[]) => {
