@@ -49,9 +49,9 @@ test('a resolved value that replaces a template with a secret part stays a secre
   expect(await valuesOf('replaced')).toEqual({ A: '*hush2', B: '*/hush2' });
 });
 
-test('the proposed mark of a probable secret includes the values that contain it', async () => {
-  const result = await cli('import - hint --create --resolve-references', 'TOKEN=hush-of-the-feed\nFEED=/${TOKEN}');
-  for (const name of ['FEED', 'TOKEN']) expect(result).toMatchObject(ends(0, `mark hint ${name} --secret`));
+test('the mark of a probable secret includes the values that contain it', async () => {
+  await cli('import - hint --create --resolve-references', 'TOKEN=hush-of-the-feed\nFEED=/${TOKEN}');
+  expect(await valuesOf('hint')).toEqual({ FEED: '*/hush-of-the-feed', TOKEN: '*hush-of-the-feed' });
 });
 
 test.each(['templates', 'resolve-references', 'create'])('import --%s names a $NAME of an inherited variable', async (flag) => {
@@ -76,7 +76,7 @@ test.each([
     '\uFEFF// "a\r\n{"A": {/* "B": 1,\r\n */ "B": [3, /**/], // [\r\n"C": "x://\\"/*,]*/",},} //',
     { A__B__0: '3', A__C: 'x://"/*,]*/' },
   ],
-  ['{"Mail:Api:Key": "a:b"}', { Mail__Api__Key: 'a:b' }],
+  ['{"Mail:Api:Key": "a:b"}', { Mail__Api__Key: '*a:b' }],
   ['{"$schema": "x", "A:B": {"C:D": 1}}', { A__B__C__D: '1' }],
 ])('import reads the settings of .NET in %j', async (file, values) => {
   expect(await cli('import - net --create --replace --nested flatten', file)).toMatchObject(ends(0));

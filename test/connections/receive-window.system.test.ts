@@ -7,7 +7,9 @@ import { HoldingProxy } from '../support/holding-proxy.ts';
 
 const valueBytes = 256 * 1024;
 /** 1 MiB of variables. */
-const variables = Object.fromEntries(['A', 'B', 'C', 'D'].map((name) => [name, { value: name.repeat(valueBytes), noGuess: true }]));
+const variables = Object.fromEntries(
+  ['A', 'B', 'C', 'D'].map((name) => [name, { value: name.repeat(valueBytes), noGuess: true }]),
+);
 const bytes = 4 * valueBytes;
 
 /** One proxy for the API of the member, and one for its peer port. */

@@ -9,7 +9,7 @@ const isProposed = ({ name, value, valueOf }: Setting): boolean => proposesSecre
 // docs/marks.md states the figures of the unseen part. The test prints no names, so that this part stays unseen.
 test.each([
   ['tuning', { secrets: 137, missed: 0, settings: 256, marked: 11 }],
-  ['unseen', { secrets: 146, missed: 0, settings: 279, marked: 10 }],
+  ['unseen', { secrets: 146, missed: 0, settings: 279, marked: 9 }],
 ])('detection misses at most 2 in 100 secrets, and marks at most 5 in 100 other settings: the %s part', (part, figures) => {
   const [secrets = [], settings = []] = [true, false].map((label) =>
     corpus.filter((each) => each.part === part && each.isSecret === label),

@@ -17,7 +17,7 @@ spec:
         - -ec
         - |
           ulimit -c 0
-          env-cli set "helm-test/$RUN" "RUN=$RUN" --create
+          env-cli set "helm-test/$RUN" "RUN=$RUN" --create --no-secret
           found=$(env-cli get "helm-test/$RUN" RUN --consistency strong) || true
           env-cli delete "helm-test/$RUN"
           test "$found" = "$RUN"

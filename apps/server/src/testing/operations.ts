@@ -6,7 +6,9 @@ type OperationInit = MessageInitShape<typeof OperationSchema>;
 
 /** Sets variables and creates the environment if it does not exist. Without `secret`, the variables keep their secret mark. */
 export function setOperation(environment: string, values: Readonly<Record<string, string>>, secret?: boolean): OperationInit {
-  const variables = Object.entries(values).map(([name, value]) => (secret === undefined ? undeclared(name, value) : { name, value, secret }));
+  const variables = Object.entries(values).map(([name, value]) =>
+    secret === undefined ? undeclared(name, value) : { name, value, secret },
+  );
   return { environment, action: { case: 'set', value: { createIfAbsent: true, variables } } };
 }
 

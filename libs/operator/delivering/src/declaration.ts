@@ -127,8 +127,11 @@ function markConflictOf({ set }: VariableChanges, environment: StoredEnvironment
       'VariableIsSecret',
       `The object has a plain value for a secret of the cluster: ${listed(unmarked)}. Seal the value, or use valueFrom. To remove the mark, add 'secret: false'.`,
     );
-  const exposed = undeclared.flatMap(([name, value]) => 
-    isPublicName(name) && ('generate' in value || ('value' in value && !value.secret && isCredential(name, value.value))) ? name : []);
+  const exposed = undeclared.flatMap(([name, value]) =>
+    isPublicName(name) && ('generate' in value || ('value' in value && !value.secret && isCredential(name, value.value)))
+      ? name
+      : [],
+  );
   if (exposed.length === 0) return null;
   return fails(
     'Refused',

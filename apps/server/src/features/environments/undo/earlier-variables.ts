@@ -82,7 +82,9 @@ class EarlierVariables {
     return {
       ...contentOf(variable, text),
       // A secret stays one. A guess is no part of the fingerprint, so it can depend on the state.
-      ...(cursor.secret ? { secret: hasOwnMark(cursor) } : { noGuess: !snapshot.laterSecrets.wasRemovedSecret(place, name, revision) }),
+      ...(cursor.secret
+        ? { secret: hasOwnMark(cursor) }
+        : { noGuess: !snapshot.laterSecrets.wasRemovedSecret(place, name, revision) }),
       comment: decodeUtf8(variable.comment),
       ...(expires && { expireTime: timestampFromMs(variable.details?.expireMs ?? 0) }),
     };
