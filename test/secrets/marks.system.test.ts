@@ -212,6 +212,15 @@ test('a temporary credential is refused if the earlier value could not return as
   expect((await admin.attempt(`set temporary DATABASE=${url} --for 1h`)).stderr).toContain('Mark it as a secret first');
 });
 
+test('a member without a master key takes each setting of the corpus, and refuses a credential', async () => {
+  const keyless = await useCluster({ masterKeyFlags: () => [] });
+  const settings = readSettingsCorpus().filter(({ name, isSecret }) => !isSecret && variablePattern.test(name));
+  const variables = Object.fromEntries(settings.map(({ name, value }) => [name, value]));
+  expect(await keyless.client.environments.create('app', { variables })).not.toHaveProperty('marked');
+  await expect(keyless.client.environments.set('app', { DATABASE: url })).rejects.toMatchObject({ reason: 'SECRETS_LOCKED' });
+  await keyless.admin.run(`set app DATABASE=${url} --no-secret`);
+});
+
 test('a manifest converges with a guessed mark', async () => {
   const spec = { name: 'manifest', variables: [{ name: 'DB_PASSWORD', value: 'otter' }] };
   const stdin = JSON.stringify({ apiVersion: 'env-cli.io/v1', kind: 'Environment', metadata: { name: 'manifest' }, spec });
