@@ -42,8 +42,12 @@ const hexadecimal = /^(?=.*\d)(?=.*[a-f])[\da-f]{8,}$/i;
 const termLimit = { charactersMin: 8, irregularityMax: 0.34 };
 const valueLimit = { charactersMin: 14, irregularityMax: 0.45 };
 
+/** Many settings are such a value, which is too short for any of the tests. */
+const shortTerm = /^[A-Za-z\d]{0,7}$/;
+
 /** Whether a value consists only of words, numbers and punctuation, as settings do. A password that a person chose can be ordinary too. */
 export function isOrdinaryValue(value: string): boolean {
+  if (shortTerm.test(value)) return true;
   if (secretShapes.some((shape) => shape.test(value))) return false;
   const text = publicParts.reduce((rest, part) => rest.replaceAll(part, ''), value);
   if (overlong.test(text) || (text.length >= 4 && withSpecialCharacter.test(text) && !structured.test(value))) return false;
@@ -57,7 +61,18 @@ function isRandom(terms: readonly string[], { charactersMin, irregularityMax }: 
 
 /** For each character, the number of unusual pairs of letters and of changes to a new word or number, as in `Argon2Hasher`. */
 function irregularityOf(terms: readonly string[]): number {
-  const pieces = terms.flatMap((term) => term.match(/[A-Z]?[a-z]+|[A-Z]+(?![a-z])|\d+/g)!);
-  const pairs = pieces.flatMap((piece) => Array.from(piece.toLowerCase().matchAll(/(?=([a-z]{2}))/g), ([, pair]) => pair!));
-  return (pieces.length - terms.length + pairs.filter((pair) => !usualPairs.has(pair)).length) / terms.join('').length;
+  let [count, characters] = [-terms.length, 0];
+  for (const term of terms) {
+    characters += term.length;
+    for (const piece of term.match(/[A-Z]?[a-z]+|[A-Z]+(?![a-z])|\d+/g)!) count += 1 + unusualPairsIn(piece.toLowerCase());
+  }
+  return count / characters;
+}
+
+function unusualPairsIn(piece: string): number {
+  let count = 0;
+  // A piece has only digits, or only letters.
+  for (let at = piece < 'a' ? piece.length : 1; at < piece.length; at++)
+    if (!usualPairs.has(piece.slice(at - 1, at + 1))) count++;
+  return count;
 }

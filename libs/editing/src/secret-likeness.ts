@@ -44,6 +44,9 @@ const innerSettings = [
   /"(?:name|key)": ?"([^"]{1,128})",\s{0,64}"value": ?"([^"]{1,256})/gi,
 ];
 
+/** Each of these forms contains it. `matchAll` is slow, and a member examines each new variable. */
+const innerSeparator = /[= "']/;
+
 /** A user with a password, under a name that says only the first: `DB_LOGIN=shop:otter`. Bundler names the host. */
 const userName = /(?:login|users?|account|user.?info)$|^BUNDLE_\w+__[A-Z]+$/i;
 const userWithPassword = /^(?!arn:|system:)[\w.@-]+:(?!\/\/|\d+$)\S+$|^(?:Basic|Bearer) \S+$/;
@@ -83,7 +86,7 @@ export function proposesSecret(name: string, value: string, siblings: Siblings =
   if (value.length > searchedCharactersMax) return true;
   const kind = kindAmong(name, siblings);
   if (isSecretByName(kind, value) || (userName.test(name) && userWithPassword.test(value))) return true;
-  const inner = innerSettings.flatMap((form) => [...value.matchAll(form)]);
+  const inner = innerSeparator.test(value) ? innerSettings.flatMap((form) => [...value.matchAll(form)]) : [];
   if (inner.some(([, key, text]) => text !== '$' && isSecretByName(kindOfName(key!), text!))) return true;
   return !(kind === 'identifier' && /^[\w.,:/+=-]*$/.test(value)) && !isOrdinaryValue(value);
 }

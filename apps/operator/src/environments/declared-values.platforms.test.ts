@@ -18,7 +18,10 @@ test.each([
   ],
   [{ value: 'sealed:v1:x' }, { sealed: 'sealed:v1:x' }],
   [{ value: 'sealed:v2:x' }, { sealed: 'sealed:v2:x' }],
-  [{ value: 'sealed:v1:x', secret: true }, { sealed: 'sealed:v1:x' }],
+  [
+    { value: 'sealed:v1:x', secret: true },
+    { sealed: 'sealed:v1:x', isDeclared: true },
+  ],
 ])('the variable %j declares %j', async (variable, expected) => {
   expect(await valueOf(variable)).toEqual(expected);
 });

@@ -57,8 +57,8 @@ async function outcomeOf(
 test.each<Declared>([
   { name: 'KEY', ...from('empty') },
   { name: 'KEY', ...from('masked') },
-  { name: 'KEY', value: '' },
-  { name: 'KEY', template: '' },
+  { name: 'KEY', value: '', secret: false },
+  { name: 'KEY', template: '', secret: false },
 ])('the declaration %j does not replace a secret', async (variable) => {
   expect(await outcomeOf(variable)).toEqual([expect.stringContaining('a placeholder would replace KEY.'), 0]);
 });
@@ -85,7 +85,7 @@ test.each<[string, object | null, object[]]>([
   ['a failed preview, which stops no write', null, [written, { message: expect.stringContaining('preview failed') }]],
 ])('a declaration logs %s', async (_what, preview, expected) => {
   const events: object[] = [];
-  await outcomeOf({ name: 'KEY', value: 'visible' }, { events, preview });
+  await outcomeOf({ name: 'KEY', value: 'visible', secret: false }, { events, preview });
   expect(events).toMatchObject(expected);
 });
 
