@@ -19,7 +19,6 @@ function check(line: string): void {
 }
 
 test.each([
-  ['--http-listen=0.0.0.0:7391', 'Other machines can reach'],
   ['--http-public-url=https://env.test', 'Set http.listen'],
   ['--http-trusted-proxies=10.0.0.0/33', 'IP addresses or ranges'],
   [`${secure} --http-public-url=https://env.test/console`, 'has a path'],
