@@ -65,7 +65,6 @@ export {
   undeclaredLevel,
   returnsLevel,
   writeBufferLevel,
-  tagsLevel,
 } from './commands/feature-levels.ts';
 export { limitsOf } from './limits/limits-codec.ts';
 export { growsState } from './limits/state-quota.ts';

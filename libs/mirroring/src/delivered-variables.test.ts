@@ -3,7 +3,7 @@ import { expect, test } from '@jest/globals';
 
 import { deliveredVariablesOf } from './delivered-variables.ts';
 import type { Delivered, DeliveryRow, Failed } from './delivery-rows.ts';
-import { type DeliveryState, type DeliveryStatus, encodeStatus, statusCausesLevel, statusOfAll, synced } from './status.ts';
+import { type DeliveryState, type DeliveryStatus, encodeStatus, statusOfAll, synced } from './status.ts';
 
 const none = new Uint8Array();
 const variables = [
@@ -16,7 +16,7 @@ function delivered(revision: number, detail: Uint8Array = none): Delivered {
 }
 
 function failed(revision: number, status: DeliveryStatus): Failed {
-  return { revision: toRevision(revision), timeMs: 0, status: status.state, detail: encodeStatus(status, statusCausesLevel) };
+  return { revision: toRevision(revision), timeMs: 0, status: status.state, detail: encodeStatus(status) };
 }
 
 function withA(state: DeliveryState): DeliveryStatus {
@@ -24,16 +24,12 @@ function withA(state: DeliveryState): DeliveryStatus {
 }
 
 const outage = statusOfAll('TARGET_ERROR', '');
-const onlySecrets = encodeStatus({ ...synced, choice: 'secret' }, statusCausesLevel);
+const onlySecrets = encodeStatus({ ...synced, choice: 'secret' });
 const cases: readonly (readonly [string, DeliveryRow | null, readonly string[]])[] = [
   ['there is no report', null, []],
   ['the newest revision is delivered', { delivered: delivered(5), failed: null }, ['A', 'B']],
   ['B changed after the delivery', { delivered: delivered(4), failed: null }, ['A']],
-  [
-    'the policy skipped A',
-    { delivered: delivered(5, encodeStatus(withA('BLOCKED_BY_POLICY'), statusCausesLevel)), failed: null },
-    ['B'],
-  ],
+  ['the policy skipped A', { delivered: delivered(5, encodeStatus(withA('BLOCKED_BY_POLICY'))), failed: null }, ['B']],
   ['the first delivery failed for all keys', { delivered: null, failed: failed(5, outage) }, []],
   ['the first delivery failed only for A', { delivered: null, failed: failed(5, withA('TARGET_ERROR')) }, ['B']],
   ['the deletion of A is reported', { delivered: null, failed: failed(5, withA('UNSYNCED')) }, ['A', 'B']],

@@ -27,7 +27,6 @@ export {
   type StoredBinding,
   bindingLevel,
   type CustodyChange,
-  custodyLevel,
   readCustodyChange,
   writeCustodyChange,
 } from './custody-change.ts';
@@ -95,7 +94,6 @@ export {
   type DeliveryStatus,
   encodeStatus,
   type Explanation,
-  statusCausesLevel,
   type StateWithReason,
   statusOfAll,
   synced,

@@ -11,7 +11,7 @@ import { type MirrorCache, MirrorRows, mirrorsCeiling } from './mirror-rows.ts';
 import { type OutboxKind, OutboxRows } from './outbox-rows.ts';
 import { canAbandon, isResponsible, mayExistElsewhere, responsibilityChanges } from './region-scope.ts';
 import { coversName, selects } from './selection.ts';
-import { mirrorsCollide } from './shared-places.ts';
+import { collideAtLevel } from './shared-places.ts';
 
 /** An outbox row that a change of an environment requires. */
 export interface OutboxChange {
@@ -348,7 +348,7 @@ export class MirrorState {
     const level = this.#featureLevel();
     let found: MirrorRow | null = null;
     for (const mirror of this.#mirrors.all()) {
-      if (!mirrorsCollide(mirror.definition, definition, level)) continue;
+      if (!collideAtLevel(mirror.definition, definition, level)) continue;
       // Several mirrors can overlap. All members must name the same one, whatever order they read the mirrors in.
       if (found === null || mirror.id < found.id) found = mirror;
     }

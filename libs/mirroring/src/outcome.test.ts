@@ -5,7 +5,7 @@ import { noteOf, outcomeOf, outcomeOfFailure, outcomeOfNoPlan, type StepResult }
 import type { Hold } from './holds.ts';
 import type { PlanItem } from './plan.ts';
 import { defaultRetryPolicy, type Failure, type FailureClass, isRetried, waitBeforeRetry } from './retry.ts';
-import { decodeStatus, type DeliveryStatus, deliveryStates, encodeStatus, statusCausesLevel, synced } from './status.ts';
+import { decodeStatus, type DeliveryStatus, deliveryStates, encodeStatus, synced } from './status.ts';
 
 const found = { key: '', stamps: [], landed: true, valueHash: 'h', version: '' };
 
@@ -61,7 +61,7 @@ describe('the outcome of a delivery attempt', () => {
     const unchanged = { ...item('K', ['A']), step: null, found: { ...found, note: 'web runs revision 3' } };
     const { kind, status } = outcomeOf([unchanged], [], first);
     expect({ kind, status }).toEqual({ kind: 'done', status: { ...synced, reason: 'web runs revision 3' } });
-    expect(decodeStatus(encodeStatus(status, statusCausesLevel))).toEqual(status);
+    expect(decodeStatus(encodeStatus(status))).toEqual(status);
   });
 
   test('a blocked key makes the delivery fail permanently', () => {
@@ -153,7 +153,7 @@ describe('the encoding of a status', () => {
 
   test('a status is unchanged after encoding and decoding', () => {
     fc.assert(
-      fc.property(status, (before) => expect(decodeStatus(encodeStatus(before, statusCausesLevel))).toEqual(before)),
+      fc.property(status, (before) => expect(decodeStatus(encodeStatus(before))).toEqual(before)),
       { numRuns: 200 },
     );
   });
@@ -162,7 +162,7 @@ describe('the encoding of a status', () => {
     const reason = 'x'.repeat(300);
     const variables = Array.from({ length: 4096 }, (_, i) => ({ variable: `V${i}`, state: 'TARGET_ERROR' as const, reason }));
     const before: DeliveryStatus = { state: 'TARGET_ERROR', reason, variables, others: { state: 'SYNCED', reason: '' } };
-    const bytes = encodeStatus(before, statusCausesLevel);
+    const bytes = encodeStatus(before);
     const after = decodeStatus(bytes);
     expect(bytes.length).toBeLessThanOrEqual(48 * 1024);
     expect(after.variables.length).toBeGreaterThan(100);

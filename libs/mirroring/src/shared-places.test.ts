@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 
 import type { MirrorDefinition } from './definition.ts';
-import { mirrorsCollide } from './shared-places.ts';
+import { collideAtLevel } from './shared-places.ts';
 
 /** `names` is a template, with `PREFIX|` before it if the mirror has a prefix. */
 function targetOf(names: string, provider: string): Pick<MirrorDefinition, 'provider' | 'targetKey' | 'layout' | 'options'> {
@@ -33,9 +33,9 @@ test.each([
   ['/prod{environment}/{variable}', '/prod-eu/{environment}/{variable}', true, true],
 ] as const)('mirrors to Secrets Manager collide if a name can fit both: %s and %s', (first, second, atLevel7, atLevel8) => {
   const [a, b] = [targetOf(first, 'aws-secrets-manager'), targetOf(second, 'aws-secrets-manager')];
-  expect([mirrorsCollide(a, b, 7), mirrorsCollide(a, b, 8), mirrorsCollide(b, a, 8)]).toEqual([atLevel7, atLevel8, atLevel8]);
+  expect([collideAtLevel(a, b, 7), collideAtLevel(a, b, 8), collideAtLevel(b, a, 8)]).toEqual([atLevel7, atLevel8, atLevel8]);
 });
 
 test('a template that starts with / shares no place in Parameter Store, where all names do', () => {
-  expect(mirrorsCollide(targetOf('/{environment}', 'aws-ssm'), targetOf('{environment}', 'aws-ssm'), 8)).toBe(true);
+  expect(collideAtLevel(targetOf('/{environment}', 'aws-ssm'), targetOf('{environment}', 'aws-ssm'), 8)).toBe(true);
 });

@@ -11,10 +11,14 @@ const sharingProviders: readonly string[] = ['aws-ssm', 'aws-secrets-manager'];
 type Target = Pick<MirrorDefinition, 'provider' | 'targetKey' | 'layout' | 'options'>;
 
 /** Whether the cluster refuses to have both mirrors, because they could claim the same object. */
-export function mirrorsCollide(a: Target, b: Target, featureLevel: number): boolean {
-  if (!targetsOverlap(a.targetKey, b.targetKey)) return false;
-  if (featureLevel >= leadingSlashLevel) return !sharePlace(a, b);
-  return featureLevel < sharedPlacesLevel || !areStacked(a, b);
+export function mirrorsCollide(a: Target, b: Target): boolean {
+  return targetsOverlap(a.targetKey, b.targetKey) && !sharePlace(a, b);
+}
+
+/** As {@link mirrorsCollide}, for apply, which also replays the logs of earlier levels. */
+export function collideAtLevel(a: Target, b: Target, featureLevel: number): boolean {
+  if (featureLevel >= leadingSlashLevel) return mirrorsCollide(a, b);
+  return targetsOverlap(a.targetKey, b.targetKey) && (featureLevel < sharedPlacesLevel || !areStacked(a, b));
 }
 
 /** For overlapping targets: whether no name fits both mirrors. */

@@ -5,7 +5,7 @@ import { blocked, type Hold, outrankedBy, publicSummaryOf } from './holds.ts';
 import { disabledByOthers, lostChangesHold } from './kept-holds.ts';
 import { statusOf } from './outcome.ts';
 import type { RestoreFacts } from './restore-facts.ts';
-import { decodeStatus, type DeliveryStatus, deliveryStates, encodeStatus, statusCausesLevel } from './status.ts';
+import { decodeStatus, type DeliveryStatus, deliveryStates, encodeStatus } from './status.ts';
 
 const place = { mirror: 'default/m', environment: 'shop/prod' };
 const lost = (newer: string[], removed: string[], sources: [string, string][] = []): Hold =>
@@ -27,7 +27,7 @@ test.each([
   ['derived', lost(['A'], [], [['A', 'shop/base']])],
   ['derived', lost([], ['A'], [['A', 'shop/base']])],
 ])('a stored status has the cause %s and the key of a kept object (%#)', (cause, hold) => {
-  expect(decodeStatus(encodeStatus(heldStatus(hold), statusCausesLevel))).toMatchObject({
+  expect(decodeStatus(encodeStatus(heldStatus(hold)))).toMatchObject({
     cause,
     heldKey: 'shop/A',
     variables: [{ variable: 'A', cause }],
@@ -39,14 +39,14 @@ test.each([
   ['withdraw', 'To remove its variables'],
 ] as const)('the summary for a reader names no protected environment: %s', (kind, step) => {
   const status = heldStatus({ ...blocked(''), ...outrankedBy('vault/prod', kind) });
-  const summary = publicSummaryOf(decodeStatus(encodeStatus(status, statusCausesLevel)).cause);
+  const summary = publicSummaryOf(decodeStatus(encodeStatus(status)).cause);
   expect(summary).toContain(step);
   expect(summary).not.toContain('vault/prod');
 });
 
-test('from its feature level on, the words of a reason do not give it a cause', () => {
+test('the words of a reason give a new status no cause', () => {
   const { cause: _cause, ...hold } = disabledByOthers(place);
-  expect(decodeStatus(encodeStatus(heldStatus(hold), statusCausesLevel)).cause).toBeUndefined();
+  expect(decodeStatus(encodeStatus(heldStatus(hold))).cause).toBeUndefined();
 });
 
 const outranked =
@@ -58,9 +58,8 @@ test.each([
   ['UNSYNCED', 'a/K: another program changed it at the target: it failed', { heldKey: 'a/K' }],
   ['BLOCKED_BY_POLICY', `K: ${outranked}. Use another name`, { cause: 'outranked-delivery' }],
   ['BLOCKED_BY_POLICY', `K: ${outranked}. To remove its variables, ask`, { cause: 'outranked-withdrawal' }],
-] as const)('a status of version 0.7.0 keeps its bytes, and gets its fields from its words: %s %s', (state, reason, fields) => {
+] as const)('a status of version 0.7.0 gets its fields from its words: %s %s', (state, reason, fields) => {
   const stored = new ByteWriter().u8(1).u8(deliveryStates.indexOf(state)).text(reason).u8(0).text('').varint(0).varint(0).take();
   const status = decodeStatus(stored);
   expect(status).toEqual({ state, reason, variables: [], others: { state: 'SYNCED', reason: '' }, ...fields });
-  expect(encodeStatus(status, statusCausesLevel - 1)).toEqual(stored);
 });

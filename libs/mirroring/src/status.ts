@@ -79,8 +79,8 @@ const statusBytesMax = 48 * 1024;
 /** Maximum length of a stored reason in characters. Messages of targets can be long. */
 const reasonCharactersMax = 500;
 
-/** From this feature level on, a status has format 2, which stores the causes and the held key. Earlier versions cannot read it. */
-export const statusCausesLevel = 8;
+/** Stored statuses can also have format 1, which lacks the causes and the held key. */
+const statusFormat = 2;
 
 /** The index is stored. */
 const causes = [
@@ -97,15 +97,14 @@ const causes = [
 
 const choices = ['secret', 'plain'] as const;
 
-/** Encodes a status in at most 48 KiB. The index of a choice is the last byte. Only mirrors of feature level 6 have one. */
-export function encodeStatus(status: DeliveryStatus, featureLevel: number): Uint8Array {
-  const format = featureLevel < statusCausesLevel ? 1 : 2;
-  const start = writeState(writeState(new ByteWriter().u8(format), status, format), status.others, format);
-  const head = (format === 1 ? start : start.text(status.heldKey ?? '')).take();
+/** Encodes a status in at most 48 KiB. The index of a choice is the last byte. */
+export function encodeStatus(status: DeliveryStatus): Uint8Array {
+  const start = writeState(writeState(new ByteWriter().u8(statusFormat), status), status.others);
+  const head = start.text(status.heldKey ?? '').take();
   const listed: Uint8Array[] = [];
   let remainingBytes = statusBytesMax - head.length;
   for (const variable of status.variables) {
-    const bytes = writeState(new ByteWriter().text(variable.variable), variable, format).take();
+    const bytes = writeState(new ByteWriter().text(variable.variable), variable).take();
     remainingBytes -= bytes.length;
     if (remainingBytes < 0) break;
     listed.push(bytes);
@@ -144,9 +143,8 @@ function readChoice(reader: ByteReader): (typeof choices)[number] {
   return choice;
 }
 
-function writeState(writer: ByteWriter, { state, reason, cause }: StateWithReason, format: 1 | 2): ByteWriter {
-  writer.u8(deliveryStates.indexOf(state)).text(reason.slice(0, reasonCharactersMax));
-  return format === 1 ? writer : writer.u8(causes.indexOf(cause));
+function writeState(writer: ByteWriter, { state, reason, cause }: StateWithReason): ByteWriter {
+  return writer.u8(deliveryStates.indexOf(state)).text(reason.slice(0, reasonCharactersMax)).u8(causes.indexOf(cause));
 }
 
 function readState(reader: ByteReader, format: 1 | 2): StateWithReason {

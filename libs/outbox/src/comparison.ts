@@ -98,7 +98,7 @@ async function planRequestOf(context: DeliveryContext, environment: string, job:
     observed.keys.flatMap((found) => (originOf(found, claim) === 'adopted' ? [[found.key, found] as const] : [])),
   );
   const secrets = new Set(job.variables?.flatMap((variable) => (variable.secret ? variable.name : [])));
-  const rules = { hash, secrets, adoptsOtherForms: !job.isBelowAdoptionLevel, encrypts: adoption?.encrypt ?? false };
+  const rules = { hash, secrets, encrypts: adoption?.encrypt ?? false };
   const readable = new Map(observed.keys.flatMap((found) => (found.readable ? [[found.key, found] as const] : [])));
   const keys = wanted
     .map((key) => withoutExposure(inStoredForm(key, adopted.get(key.key), rules), adopted.get(key.key), secrets))

@@ -72,7 +72,6 @@ export interface Job {
   /** Whether the source contains secrets. */
   readonly hasSecrets: boolean;
   /** See `EnvironmentContent`. */
-  readonly isBelowAdoptionLevel?: boolean | undefined;
   readonly earlierRevisions?: readonly number[] | undefined;
   /** See `EnvironmentContent`. */
   readonly secretOrigins?: readonly string[] | undefined;
@@ -207,7 +206,6 @@ function delivery({ provider, hash }: DeliveryContext, environment: string, cont
         valueBytes,
         hasSecrets,
         earlierRevisions: content.earlierRevisions,
-        isBelowAdoptionLevel: content.isBelowAdoptionLevel,
         secretOrigins: content.secretOrigins,
       };
     }

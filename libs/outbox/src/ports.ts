@@ -144,8 +144,6 @@ export type EnvironmentContent =
       readonly modifyRevision: number;
       /** The revisions of the last few states before this one. Only a new home with the drift policy `report` needs them. */
       readonly earlierRevisions?: readonly number[];
-      /** Set while a member of version 0.5.0 can still become the leader. */
-      readonly isBelowAdoptionLevel?: boolean;
       /** The result of `deliveredVariablesOf`. */
       readonly delivered?: ReadonlySet<string>;
       /** The other environments whose secrets it contains, for the audit log. */

@@ -4,7 +4,7 @@ import { expect, test } from '@jest/globals';
 
 import { inStoredForm } from './stored-form.ts';
 
-const rules = { hash: decodeUtf8, secrets: new Set<string>(), encrypts: false, adoptsOtherForms: true };
+const rules = { hash: decodeUtf8, secrets: new Set<string>(), encrypts: false };
 const equal = { host: 'h', port: '1' };
 const found: ObservedKey = {
   key: 'db',
@@ -43,11 +43,6 @@ test.each(['', '007', '1\n', '1,"admin":true'])('the value %j does not replace a
     kind: 'refused',
     refusals: [{ variable: 'port' }],
   });
-});
-
-test('an object of another form is not adopted while an earlier version could replace it', () => {
-  const { content } = inStoredForm(wanted(equal), found, { ...rules, adoptsOtherForms: false });
-  expect(content).toHaveProperty('refusals.0.reason', expect.stringContaining('feature level 6'));
 });
 
 test.each([

@@ -7,17 +7,12 @@ import { contentHash, type KeyedHash } from './provider.ts';
 const unencrypted =
   'it is a secret, and programs read its key unencrypted: let them ask for decryption, and then update the mirror with --encrypt-adopted';
 
-const levelTooLow =
-  'its value is equal, but the adoption of another type or format needs feature level 6: see `env-cli cluster level`';
-
 interface FormRules {
   readonly hash: KeyedHash;
   /** The names of the secret variables. */
   readonly secrets: ReadonlySet<string>;
   /** See `Adoption.encrypt`. */
   readonly encrypts: boolean;
-  /** False while an earlier version can become the leader. It would replace a stamped key of another form. */
-  readonly adoptsOtherForms: boolean;
 }
 
 /**
@@ -27,7 +22,7 @@ interface FormRules {
 export function inStoredForm(
   wanted: WantedKey,
   found: ObservedKey | undefined,
-  { hash, secrets, encrypts, adoptsOtherForms }: FormRules,
+  { hash, secrets, encrypts }: FormRules,
 ): WantedKey {
   const { content } = wanted;
   if (found === undefined || content.kind !== 'value') return wanted;
@@ -47,11 +42,6 @@ export function inStoredForm(
   const attributes = (exposed.length === 0 ? form.attributes : undefined) ?? content.attributes;
   // Other spaces or escapes are no reason for a write. A renewal writes the bytes, so it needs their own hash.
   const isEqual = attributes === (form.attributes ?? '') && hash(content.bytes) === form.variablesHash;
-  if (isEqual && content.hash !== found.valueHash && found.stamps.length === 0 && !adoptsOtherForms)
-    return refused(
-      wanted,
-      wanted.variables.map((variable) => ({ variable, reason: levelTooLow })),
-    );
   const isKept = isEqual && !(found.needsRenewal && found.stamps.at(-1)?.valueHash === found.valueHash);
   return {
     ...wanted,

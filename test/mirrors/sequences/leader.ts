@@ -8,7 +8,7 @@ import { hexOf } from '@env-cli/support';
 import { plainSecrets } from '../../../apps/server/src/calls/secrets/secrets.ts';
 import { MemberOutboxSource } from '../../../apps/server/src/features/mirrors/outbox-source.ts';
 import { MemberReportSink } from '../../../apps/server/src/features/mirrors/report-sink.ts';
-import type { Member, MemberView } from '../../../apps/server/src/member/member.ts';
+import type { Member } from '../../../apps/server/src/member/member.ts';
 import type { Cluster } from '../../../libs/simulation/src/regions/cluster.ts';
 import type { Scheduler } from '../../../libs/simulation/src/regions/scheduler.ts';
 
@@ -29,9 +29,9 @@ export function keyedHashOf({ name }: Cluster): KeyedHash {
 
 /** Runs the mirror worker of a member, with its real source and reports, on a simulated cluster. Returns a function that kills it. */
 export function startLeader(cluster: Cluster, scheduler: Scheduler, open: OpenProvider): () => void {
-  const { clusterId, epoch, featureLevel } = readClusterIdentity(cluster.first.tables)!;
+  const { clusterId, epoch } = readClusterIdentity(cluster.first.tables)!;
   let isAlive = true;
-  const member: Pick<Member, 'read' | 'propose' | 'view'> = {
+  const member: Pick<Member, 'read' | 'propose'> = {
     read: async (_need, work) => {
       const result = work(cluster.first.tables);
       await scheduler.sleep(readMs);
@@ -42,7 +42,6 @@ export function startLeader(cluster: Cluster, scheduler: Scheduler, open: OpenPr
       if (!isAlive) return new Promise(() => {});
       return { result: cluster.commit(body), appliedIndex: cluster.first.appliedIndex };
     },
-    view: () => ({ featureLevel }) as MemberView,
   };
   const worker = new OutboxWorker({
     cluster: { clusterId: hexOf(clusterId), epoch },

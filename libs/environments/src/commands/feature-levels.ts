@@ -164,7 +164,7 @@ function isEditOfLevel4(edit: AccessEdit): boolean {
 const blockedSecretsLevel = 9;
 
 /** The feature level from which a mirror can have the option `tags`. */
-export const tagsLevel = 7;
+const tagsLevel = 7;
 
 /** A member at a lower level cannot list a mirror with an unknown file format or location, and would ignore the locations of replicas. */
 function levelOfMirror({ provider, options, regions, adoption, scanIntervalMs, variables, isExact }: MirrorDefinition): number {

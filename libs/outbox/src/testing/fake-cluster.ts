@@ -10,7 +10,6 @@ import {
   reportedContentOf,
   scopesOver,
   type Stamp,
-  statusCausesLevel,
   type StoredBinding,
   type VariableRefusal,
 } from '@env-cli/mirroring';
@@ -362,7 +361,7 @@ export class FakeCluster implements OutboxSource, ReportSink, ImportSink {
 
   #store({ kind, mirror, environment, revision, contentHash, status }: DeliveryReport): void {
     const key = `${mirror}/${environment}`;
-    const common = { revision, timeMs: this.nowMs(), detail: encodeStatus(status, statusCausesLevel) };
+    const common = { revision, timeMs: this.nowMs(), detail: encodeStatus(status) };
     if (kind === 'withdrawn') this.#rows.delete(key);
     else if (kind === 'failed') {
       this.#rows.set(key, { delivered: this.#rows.get(key)?.delivered ?? null, failed: { ...common, status: status.state } });

@@ -44,8 +44,6 @@ export interface TargetSite {
 }
 
 export interface ListFacts {
-  /** The feature level of the first version with this kind. An earlier leader could not deliver. */
-  readonly featureLevel: number;
   /** When programs get a delivered change, as a sentence. */
   readonly takesEffect: string;
   /** Which changes by others a mirror cannot notice, as a sentence. */

@@ -4,7 +4,7 @@ import { InvalidOption, TargetError } from '@env-cli/outbox';
 import type { TargetOption } from './target-option.ts';
 
 /**
- * An option that no request can set, from feature level 6: the time of the change that allows the upkeep of objects, in milliseconds since 1970.
+ * An option that no request can set: the time of the change that allows the upkeep of objects, in milliseconds since 1970.
  * Upkeep destroys versions, so neither an upgrade nor a later write may start it.
  */
 export const upkeepOption = 'upkeep_ms';

@@ -1,5 +1,5 @@
 import { protectedAmong } from '@env-cli/environments';
-import { adoptionLabelOf, adoptionLevel, coversName, soleEnvironmentOf } from '@env-cli/mirroring';
+import { adoptionLabelOf, coversName, soleEnvironmentOf } from '@env-cli/mirroring';
 import type { ProviderSettings } from '@env-cli/provider-registry';
 import { FederationReader } from '@env-cli/regions';
 import { hexOf, shellWord } from '@env-cli/support';
@@ -16,7 +16,7 @@ import { GrpcMethod } from '@nestjs/microservices';
 
 import { PROVIDER_SETTINGS } from '../../base/options/provider-settings.ts';
 import type { CallContext } from '../../calls/admission/call-context.ts';
-import { invalid, Refused } from '../../calls/errors/refusal.ts';
+import { invalid } from '../../calls/errors/refusal.ts';
 import { forwardedChange, forwardedRead, LeaderCalls } from '../../calls/leader-calls.ts';
 import { Reads } from '../../calls/reads/reads.ts';
 import { headerOf, type Snapshot } from '../../calls/reads/snapshot.ts';
@@ -65,15 +65,12 @@ export class AdoptionController {
       return await this.leader.forward(address, forwardedRead(`/${service}/Survey`, CloudsSurveyRequestSchema, request), context);
     if (request.into !== '') environmentName(request.into.replace(/\/$/, ''), 'into');
     const requested = await this.#read(context, (snapshot) => requestedMirrorOf(snapshot, request.mirror, this.providerSettings));
-    // A leader of an earlier version would delete the adopted objects.
-    const level = this.member.view().featureLevel;
-    if (level < adoptionLevel) throw new Refused({ code: 'level-too-low', needed: adoptionLevel, level });
     requireSameChoices(requested, request);
     requireAllVariables(requested);
     const { namespace, current } = requested;
     const otherMirrors = await this.#read(context, (snapshot) => otherMirrorsOf(snapshot, requested));
     const open: WithStore = (each, work) => withStore(this.mirrorWorker, context, each, work);
-    const { definition, ...found } = await surveyStore(requested, { ...request, level }, otherMirrors, open);
+    const { definition, ...found } = await surveyStore(requested, request, otherMirrors, open);
     // Without an environment in the names, only the plan finds the objects that do not fit.
     const mayHaveRest = found.skipped.length > 0 || soleEnvironmentOf(definition) !== null;
     const restCommand = mayHaveRest

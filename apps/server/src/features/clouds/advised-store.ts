@@ -1,7 +1,5 @@
 import { deliveryFactsOf } from '@env-cli/environments';
-import { readClusterIdentity } from '@env-cli/keyspace';
 import {
-  choicesLevel,
   custodyOf,
   formatLabelSelector,
   isFenced,
@@ -71,7 +69,6 @@ export function adviceContextOf(
       isProtected: protectedAffectedBy(tables, row, scopes, { kind: 'delete' }) !== null,
     },
     mirrorsVersion: snapshot.progress.mirrorsVersion,
-    hasLevel6: (readClusterIdentity(tables)?.featureLevel ?? 0) >= choicesLevel,
     isNameFree: (name) => !names.has(name),
     isTargetFree: (key) => !targetKeys.some((other) => targetsOverlap(other, key)),
   };

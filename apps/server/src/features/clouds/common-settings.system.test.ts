@@ -16,12 +16,9 @@ async function* objects(): AsyncGenerator<StoredObject> {
   };
 }
 
-test.each([
-  [6, '--kms-key-id alias/shop'],
-  [7, '--tag team=shop --kms-key-id alias/shop'],
-])('at feature level %i, the plan of an adoption proposes %s', async (level, flags) => {
+test('the plan of an adoption proposes the tags and the key that all objects have', async () => {
   const definition = { options: [] } as unknown as MirrorDefinition;
-  expect(await settingsNotesOf(definition, new Set(['shop/A']), objects(), level)).toEqual([
-    expect.stringContaining(`with ${flags}.`),
+  expect(await settingsNotesOf(definition, new Set(['shop/A']), objects())).toEqual([
+    expect.stringContaining('with --tag team=shop --kms-key-id alias/shop.'),
   ]);
 });

@@ -1,4 +1,3 @@
-import { tagsLevel } from '@env-cli/environments';
 import type { MirrorDefinition } from '@env-cli/mirroring';
 import { type StoredObject, TargetDenial } from '@env-cli/outbox';
 import { optionOf } from '@env-cli/provider-common';
@@ -14,10 +13,9 @@ export async function settingsNotesOf(
   definition: MirrorDefinition,
   keys: ReadonlySet<string>,
   objects: AsyncIterable<StoredObject>,
-  featureLevel: number,
 ): Promise<readonly string[]> {
   // Undefined until an object has been compared.
-  let tags: readonly string[] | undefined = optionOf(definition)('tags') === '' && featureLevel >= tagsLevel ? undefined : [];
+  let tags: readonly string[] | undefined = optionOf(definition)('tags') === '' ? undefined : [];
   let kmsKeyId = optionOf(definition)('kms_key_id') === '' ? undefined : '';
   let count = 0;
   for await (const object of objects) {

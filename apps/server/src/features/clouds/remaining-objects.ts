@@ -1,4 +1,4 @@
-import { type MirrorDefinition, slashTemplateOf, soleEnvironmentOf } from '@env-cli/mirroring';
+import { type MirrorDefinition, mirrorsCollide, slashTemplateOf, soleEnvironmentOf } from '@env-cli/mirroring';
 import { optionOf } from '@env-cli/provider-common';
 import { candidatesOf, targetWordsOf } from '@env-cli/provider-registry';
 import { shellWord } from '@env-cli/support';
@@ -44,7 +44,7 @@ export async function commandForRest(
 async function secondMirrorOf(
   { adoption: _adoption, options, ...requested }: MirrorDefinition,
   surveyed: MirrorDefinition,
-  { collide, overlapOf }: OtherMirrors,
+  { overlapOf }: OtherMirrors,
   withStore: WithStore,
 ): Promise<MirrorDefinition | null> {
   const plain = { ...requested, options: options.filter(({ key }) => key !== 'name_template') };
@@ -52,15 +52,12 @@ async function secondMirrorOf(
   const base = own === '' ? plain : forWholeStore(plain, own);
   const isWholeStore = slashFolderOf(base) === '/' && ['', '/'].includes(own);
   const adoptsManaged = surveyed.adoption?.managed ?? false;
-  const isFree = (each: MirrorDefinition): boolean => !collide(surveyed, each) && overlapOf(each) === null;
+  const isFree = (each: MirrorDefinition): boolean => !mirrorsCollide(surveyed, each) && overlapOf(each) === null;
   for (const folder of isWholeStore ? [own, own === '' ? '/' : ''] : [own]) {
     const free = layoutsOf(base, folder).filter(isFree);
     // Only a sample shows whether JSON objects prevail. It can miss the names that are sought, so the other layouts follow.
     const best = free.some(({ layout }) => layout === 'blob')
-      ? [
-          (await withBestLayout(base, { keepsLayout: false, adoptsManaged, folder }, { collide, overlapOf }, withStore))
-            .definition,
-        ]
+      ? [(await withBestLayout(base, { keepsLayout: false, adoptsManaged, folder }, { overlapOf }, withStore)).definition]
       : [];
     for (const each of [...best, ...free.filter(({ layout }) => layout !== 'blob')])
       if (isFree(each) && (await findingOf(each, adoptsManaged, withStore)) === 'adoptable') return each;

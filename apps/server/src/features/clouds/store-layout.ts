@@ -1,4 +1,4 @@
-import { type MirrorDefinition, type MirrorLayout, unnamedEnvironment } from '@env-cli/mirroring';
+import { type MirrorDefinition, type MirrorLayout, mirrorsCollide, unnamedEnvironment } from '@env-cli/mirroring';
 import { type CloudProvider, omitsEnvironments, type StoredObject } from '@env-cli/outbox';
 import { forEachConcurrently, optionOf } from '@env-cli/provider-common';
 import { formatCount, shellWord } from '@env-cli/support';
@@ -66,7 +66,7 @@ export interface LaidOut {
 export async function withBestLayout(
   requested: MirrorDefinition,
   { keepsLayout, adoptsManaged, folder = '' }: LayoutChoices,
-  { collide, overlapOf }: Pick<OtherMirrors, 'collide' | 'overlapOf'>,
+  { overlapOf }: Pick<OtherMirrors, 'overlapOf'>,
   withStore: WithStore,
 ): Promise<LaidOut> {
   const candidates = (candidatesOf[requested.provider] ?? [])
@@ -78,7 +78,7 @@ export async function withBestLayout(
   const samples = await samplesOf(free, adoptsManaged, withStore);
   // A prefix selects the environments of only one mirror.
   const partnerOf = ({ definition }: Sample) =>
-    samples.find((each) => requested.prefix === '' && !collide(each.definition, definition));
+    samples.find((each) => requested.prefix === '' && !mirrorsCollide(each.definition, definition));
   const totalOf = (sample: Sample): number => sample.count + (partnerOf(sample)?.count ?? 0);
   const [best, ...others] = samples.toSorted((a, b) => totalOf(b) - totalOf(a) || b.count - a.count);
   if (best === undefined) return { definition: candidates.find(({ candidate }) => candidate !== blobs)!.definition, notes: [] };

@@ -35,7 +35,7 @@ export interface Survey {
 /** Lists a store, and proposes the definition of a mirror that keeps its names. */
 export async function surveyStore(
   { definition: requested, current }: ProposedMirror,
-  { mirror, into, keepLayout, level }: CloudsSurveyRequest & { readonly level: number },
+  { mirror, into, keepLayout }: CloudsSurveyRequest,
   otherMirrors: OtherMirrors,
   withStore: WithStore,
 ): Promise<Survey> {
@@ -83,7 +83,7 @@ export async function surveyStore(
   const settings =
     current === null
       ? await withStore(laidOut, (objects) =>
-          settingsNotesOf(definition, found, objects(isUnnamed ? unnamedEnvironment : null, false), level),
+          settingsNotesOf(definition, found, objects(isUnnamed ? unnamedEnvironment : null, false)),
         )
       : [];
   return {

@@ -20,7 +20,7 @@ export function isSpelling(name: string): boolean {
 }
 
 /**
- * Converts the adoption of a request. Without one, a mirror keeps its own, because earlier clients do not know the field. It always keeps
+ * Converts the adoption of a request. Without one, a mirror keeps its own. It always keeps
  * its names, because it would not find its keys under others.
  */
 export function adoptionOf(mirror: Mirror, current: MirrorDefinition | null): Pick<MirrorDefinition, 'adoption'> {

@@ -64,11 +64,11 @@ function define({ client }: TestRegion, method: 'create' | 'update', policy: Reg
 }
 
 /** Starts two regions. `eu` is the home of `p/`, and has a running mirror worker. */
-async function start(level = 5): Promise<void> {
+async function start(): Promise<void> {
   directory = mkdtempSync(join(tmpdir(), 'env-cli-custody-'));
   regions = await TestRegions.federated(['eu', 'us'], (name) => ({
     secrets: plainSecrets,
-    member: FakeMember.alone({}, level, new Uint8Array(16).fill(name.charCodeAt(0))),
+    member: FakeMember.alone({}, undefined, new Uint8Array(16).fill(name.charCodeAt(0))),
   }));
   [eu, us] = [regions.get('eu'), regions.get('us')];
   const providerSettings = eu.server.modules.get(PROVIDER_SETTINGS);
@@ -87,20 +87,20 @@ async function start(level = 5): Promise<void> {
   await holds(us, 'copy');
 }
 
-async function startDelivered(level = 5): Promise<void> {
-  await start(level);
+async function startDelivered(): Promise<void> {
+  await start();
   await define(eu, 'create', RegionPolicy.HOME);
   expect(await write(eu, 'one')).toMatchObject(settled);
 }
 
-async function startMoved(level = 5): Promise<void> {
-  await startDelivered(level);
+async function startMoved(): Promise<void> {
+  await startDelivered();
   expect(await move('us')).toEqual(['files']);
 }
 
 /** `eu` mirrors its copy of `p/a`, which inherits from `p/base`. */
-async function startLinkedCopy(level = 5): Promise<void> {
-  await start(level);
+async function startLinkedCopy(): Promise<void> {
+  await start();
   const operations = [setOperation('p/base', { A: '1' }), grantOperation('p/base', 'p/'), ...childOperations('p/a', 'p/base')];
   await eu.client.call(Environments, 'write', { operations });
   await move('us');
@@ -181,13 +181,11 @@ test('a write warns of an earlier home that does not respond', async () => {
   expect(await write(us, 'two')).toMatchObject({ mirrorsBehind: [], mirrorsStuck: [{ reason: StuckReason.UNCHECKED }] });
 });
 
-test('at feature level 4 a move stores nothing new and waits fail by the prefix, and at level 5 a scan finds the objects', async () => {
-  await startMoved(4);
-  expect((await eu.client.call(Mirrors, 'status', files)).environments).toEqual([]);
-  expect(await write(eu, 'two')).toMatchObject(stuckBy(StuckReason.ABANDONED));
-  expect(await write(eu, 'two', 'p/other')).toMatchObject(settled);
-  await expect(eu.client.call(Mirrors, 'retry', { ...files, takeBack: true })).rejects.toThrow(/feature level/);
-  await eu.member.propose(internalProposal({ kind: 'raise-level', featureLevel: 5 }, { principal: 'test' }), Infinity);
+test('a scan finds abandoned objects that the state does not record', async () => {
+  await startMoved();
+  await eu.client.call(Mirrors, 'delete', { ...files, abandon: true });
+  await until(async () => (await alarms()).length === 0);
+  await define(eu, 'create', RegionPolicy.HOME);
   await until(async () => (await alarms()).length > 0);
   expect(await write(us, 'three')).toMatchObject(stuckBy(StuckReason.ABANDONED));
 });
@@ -271,19 +269,13 @@ test('a frozen dependent fails both waits at a copy, until it is repaired', asyn
   expect([(await eu.client.call(Mirrors, 'wait', {})).behind, atTarget()]).toEqual([[], '3']);
 });
 
-test.each([
-  [4, []],
-  [5, ['p/a']],
-])(
-  'at feature level %i, the list of frozen copies is %j at the copy and empty at the home, also after a move',
-  async (level, names) => {
-    const lists = () => [eu, us].map(({ member }) => readLinkList(member.tables, linkLists.frozenCopies('default'), '', 2));
-    await startLinkedCopy(level);
-    await revoke();
-    expect(lists()).toEqual([names, []]);
-    await move('eu');
-    await holds(us, 'copy');
-    for (const region of [eu, us]) await resolve(region);
-    expect(lists()).toEqual([[], names]);
-  },
-);
+test('the list of frozen copies has an environment at its copy, and is empty at the home, also after a move', async () => {
+  const lists = () => [eu, us].map(({ member }) => readLinkList(member.tables, linkLists.frozenCopies('default'), '', 2));
+  await startLinkedCopy();
+  await revoke();
+  expect(lists()).toEqual([['p/a'], []]);
+  await move('eu');
+  await holds(us, 'copy');
+  for (const region of [eu, us]) await resolve(region);
+  expect(lists()).toEqual([[], ['p/a']]);
+});

@@ -30,15 +30,10 @@ const listedRowsMax = 50;
 
 /**
  * Converts a mirror of a request. `current` is an existing mirror, whose target stays if the request names none. Null for
- * a new mirror. Only an update needs `allowsUpkeep`.
+ * a new mirror.
  */
-export function definitionOf(
-  mirror: Mirror,
-  current: MirrorDefinition | null,
-  settings: ProviderSettings,
-  allowsUpkeep = false,
-): MirrorDefinition {
-  const definition = unsurveyedDefinitionOf(mirror, current, settings, allowsUpkeep);
+export function definitionOf(mirror: Mirror, current: MirrorDefinition | null, settings: ProviderSettings): MirrorDefinition {
+  const definition = unsurveyedDefinitionOf(mirror, current, settings);
   if (!definition.adoption?.omittedPrefix) requireEnvironmentInNames(definition);
   requireReadableImports(definition);
   requireExplicitSelection(mirror, definition, current);
@@ -50,7 +45,6 @@ export function unsurveyedDefinitionOf(
   mirror: Mirror,
   current: MirrorDefinition | null,
   settings: ProviderSettings,
-  allowsUpkeep = false,
 ): MirrorDefinition {
   const brake = mirror.deleteBrakePercent ?? deleteBrakePercentDefault;
   if (brake < 0 || brake > 100) throw invalid('mirror.delete_brake_percent', 'must be 0 to 100');
@@ -60,7 +54,7 @@ export function unsurveyedDefinitionOf(
     name: mirror.name,
     ...names,
     labels: selectorOf(mirror.selector, 'mirror.selector'),
-    ...withUpkeep(target, current, allowsUpkeep),
+    ...withUpkeep(target, current),
     onLeave: leavePolicyOf(mirror.withdrawal),
     onDrift: driftPolicyOf(mirror.drift),
     deleteShareMaxPercent: brake,
@@ -141,7 +135,7 @@ function targetDefinitionFor(
     const isWholeStore = current?.options.some(({ key, value }) => key === 'prefix' && value === '') === true;
     const given =
       isWholeStore && 'prefix' in provider.value ? { ...provider.value, prefix: provider.value.prefix || '/' } : provider.value;
-    // A client of 0.6.0 does not know the tags, and must not remove them.
+    // An update that names no tags keeps them.
     const tags = ('tags' in given ? given.tags : undefined) ?? (current === null ? '' : optionOf(current)('tags'));
     const value = tags === '' ? given : { ...given, tags };
     const wanted = refusingInvalidTarget(() =>

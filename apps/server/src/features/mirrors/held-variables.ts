@@ -1,4 +1,4 @@
-import { type EnvironmentReader, readClusterIdentity } from '@env-cli/keyspace';
+import type { EnvironmentReader } from '@env-cli/keyspace';
 import {
   decodeStatus,
   type Failed,
@@ -14,9 +14,6 @@ import type { Snapshot } from '../../calls/reads/snapshot.ts';
 import type { HeldVariable } from '../../calls/writes/proposal-result.ts';
 import { canSee } from './mirror-rights.ts';
 import { stateAt } from './removals.ts';
-
-/** From this level on, a dead letter with a kept object also names the removals that the target lacks. */
-const stayingKeysLevel = 8;
 
 /** Maximum number of variables in a response. */
 const namedMax = 20;
@@ -50,7 +47,7 @@ export class HeldVariables {
   /** Whether the target has the write, although the delivery of the environment has failed. */
   spare({ tables, progress, rights }: Snapshot, mirror: MirrorRow, environment: string, { detail }: Failed): boolean {
     const held = keptVariablesOf(detail);
-    if (held === null || readClusterIdentity(tables)!.featureLevel < stayingKeysLevel) return false;
+    if (held === null) return false;
     const now = stateAt(tables, mirror, environment, progress.revision);
     const before = this.#revision === null ? now : stateAt(tables, mirror, environment, this.#revision - 1);
     if (now === null || before === null || !selects(mirror, environment, now.labels())) return false;

@@ -9,9 +9,7 @@ import {
   limitsOf,
   positionOf,
   type RefusalCode,
-  requestsLevel,
   typesOfValue,
-  undeclaredLevel,
   type VariableInput,
   type WriteBody,
 } from '@env-cli/environments';
@@ -73,8 +71,7 @@ export class MemberImportSink implements ImportSink {
       kind: 'write',
       conditions: [{ kind: 'environment-at-revision', environment, revision: toRevision(modifyRevision) }],
       operations: [{ kind: 'set', environment, createIfAbsent: false, variables: made.inputs }],
-      // Below this level, no protection exists.
-      ...(made.featureLevel >= requestsLevel && { options: { isAtomic: false, freezes: false, checks: [], cause: 'import' } }),
+      options: { isAtomic: false, freezes: false, checks: [], cause: 'import' },
     };
     const reason = `imported from the target of mirror ${made.mirror}`;
     const proposal = {
@@ -150,7 +147,6 @@ function writeOf(
   readonly accessVersion: number;
   readonly namespace: string;
   readonly mirror: string;
-  readonly featureLevel: number;
   readonly limits: Limits;
   readonly hashKey: KeyObject;
   readonly inputs: readonly VariableInput[];
@@ -165,10 +161,8 @@ function writeOf(
   const found = getEnvironment(tables, { namespace: row.namespace, name: environment, revision: null });
   if (found.kind !== 'found' || found.environment.modifyRevision !== modifyRevision) return null;
   const { featureLevel } = positionOf(tables);
-  const isOpen = secrets.isOpen && featureLevel >= undeclaredLevel;
   const rules = {
     hashKey: secrets.hashKeyIn(tables),
-    isOpen,
     secrets,
     guesses: featureLevel >= guessesLevel && row.definition.adoption === undefined && row.definition.variables !== 'plain',
   };
@@ -180,7 +174,6 @@ function writeOf(
     accessVersion,
     namespace,
     mirror: definition.name,
-    featureLevel,
     limits: limitsOf(tables),
     hashKey: rules.hashKey,
     inputs,
@@ -192,8 +185,6 @@ function writeOf(
 /** The rules for encrypting a value. */
 interface InputRules {
   readonly hashKey: KeyObject;
-  /** Whether apply decides if a variable is secret (feature level 3). Then all values are encrypted here. */
-  readonly isOpen: boolean;
   /** Whether a credential makes a plain variable a secret. An adopted store has its own marks, and a mirror of plain variables would delete the object. */
   readonly guesses: boolean;
   readonly secrets: Secrets;
@@ -203,7 +194,7 @@ interface InputRules {
 function inputOf(
   environment: EnvironmentReader,
   { name, value }: ImportedVariable,
-  { hashKey, isOpen, guesses, secrets }: InputRules,
+  { hashKey, guesses, secrets }: InputRules,
 ): VariableInput | null {
   const stored = environment.cursorAt(name);
   const hash = keyedHash(hashKey, value);
@@ -218,6 +209,7 @@ function inputOf(
   const isSame = stored.hash === null ? equalBytes(stored.valueBytes, value) : equalBytes(stored.hash, hash);
   if (isSame) return null;
   const secret = guesses && !isPublicName(name) && isUtf8(value) && isCredential(name, decodeUtf8(value)) ? true : null;
-  if (isOpen) return { ...common, secret, hash, facts: { types: typesOfValue(value), unchangedSince: toRevision(0) } };
+  // Apply decides whether the variable is secret, so each value is encrypted here.
+  if (secrets.isOpen) return { ...common, secret, hash, facts: { types: typesOfValue(value), unchangedSince: toRevision(0) } };
   return { ...common, secret: null, hash: stored.secret ? hash : null, facts: null };
 }

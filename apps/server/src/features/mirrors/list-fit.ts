@@ -1,8 +1,8 @@
-import { readClusterIdentity, type ReadTables } from '@env-cli/keyspace';
+import type { ReadTables } from '@env-cli/keyspace';
 import { isSameSelection, type MirrorDefinition, type MirrorRow } from '@env-cli/mirroring';
 import { optionOf } from '@env-cli/provider-common';
 
-import { invalid, Refused } from '../../calls/errors/refusal.ts';
+import { invalid } from '../../calls/errors/refusal.ts';
 import { selectedPage } from './plan.ts';
 import { targetAdapters } from './target-adapters.ts';
 
@@ -12,12 +12,7 @@ const searchedRowsMax = 100;
 /** Checks a mirror to a list of variables against the state. The caller must be able to read all that the mirror can select. */
 export function requireFitForList(tables: ReadTables, wanted: MirrorRow, current: MirrorDefinition | null): void {
   const { definition } = wanted;
-  const needed = targetAdapters.kindOf(definition)?.list?.featureLevel;
-  if (needed === undefined) return;
-  // The level proves that every member knows the kind. Any other leader would only produce dead letters.
-  const level = readClusterIdentity(tables)!.featureLevel;
-  if (level < needed) throw new Refused({ code: 'level-too-low', needed, level });
-
+  if (targetAdapters.kindOf(definition)?.list === undefined) return;
   if ((current && isSameSelection(current, definition)) || optionOf(definition)('name_template').includes('{environment}'))
     return;
   const [first, second] = selectedPage(tables, wanted, null, searchedRowsMax).names;

@@ -66,7 +66,7 @@ import { requireFollowedPlacement } from './region-policy.ts';
 import { requireReleasable } from './release.ts';
 import { mirrorOf, statusResponse, storedMirrorOf } from './status.ts';
 import { refusalOf, targetAdapters } from './target-adapters.ts';
-import { allowsUpkeep, requireNoDowngrade } from './upkeep.ts';
+import { requireNoDowngrade } from './upkeep.ts';
 import { requireSecretsForWorkloads } from './variable-choice.ts';
 import { MIRROR_WAITS, waitForMirrors, type WaitServices } from './wait.ts';
 
@@ -140,10 +140,7 @@ export class MirrorsController {
   async #update(mirror: Mirror, context: CallContext): Promise<Encoded> {
     const current = await this.#currentDefinition(context, mirror);
     const frame = { namespace: namespaceOf(mirror), session: null, reason: '' };
-    const isAllowed = await this.reads.readLocal(context, { freshness: { kind: 'any' }, appliedIndex: 0 }, ({ tables }) =>
-      allowsUpkeep(tables),
-    );
-    const definition = definitionOf(mirror, current, this.providerSettings, isAllowed);
+    const definition = definitionOf(mirror, current, this.providerSettings);
     const check = await this.#checked(() => {
       this.#requireControl(context, mirror);
       requireDefinition(this.access.rightsOf(context.identity), frame.namespace, definition);

@@ -1,4 +1,3 @@
-import { positionOf } from '@env-cli/environments';
 import {
   admitRegion,
   destinationOf,
@@ -11,7 +10,7 @@ import {
   RegionError,
   requestOf,
 } from '@env-cli/federation';
-import { custodyLevel, hasRowsIn, homeMirrorsOf, mirrorsCeiling, readMirror } from '@env-cli/mirroring';
+import { hasRowsIn, homeMirrorsOf, mirrorsCeiling, readMirror } from '@env-cli/mirroring';
 import {
   boundShape,
   type Federation,
@@ -51,7 +50,7 @@ const responseShape = object({
       name: text(64, /^[a-z0-9._-]+$/),
       prefix: boundShape,
       regions: optional(oneOf('follow-home')),
-      /** Whether only the prefix is known to match, because the feature level of the region is too low to record abandoned objects. */
+      /** Always false. Regions of 0.8.0 require the field. */
       isAssumed: flag,
     }),
     mirrorsCeiling,
@@ -93,12 +92,7 @@ export class OtherRegions {
         earlierHomes(federation, placement).map(async (region) => {
           const response = await this.#ask(federation, region, placement, timeoutMs);
           if (response instanceof RegionError) return [unchecked(region, response.message)];
-          const wasHome = placement.tenure.lineage.some((earlier) => earlier.region === region.number);
-          const mirrors = response.mirrors.filter(({ isAssumed }) => wasHome || !isAssumed);
-          const stuck = await read((snapshot) => abandonedBy(snapshot, region, { mirrors }, write));
-          return mirrors.length === response.mirrors.length
-            ? stuck
-            : [...stuck, unchecked(region, `its feature level is below ${custodyLevel}`)];
+          return await read((snapshot) => abandonedBy(snapshot, region, response, write));
         }),
       ),
     );
@@ -125,7 +119,7 @@ export class OtherRegions {
         const response = mirrors.some(({ regions }) => regions)
           ? await this.#ask(federation, to, placement, responseMsMax)
           : null;
-        // A region of an earlier version does not say whether it has the mirror.
+        // A region that does not respond can have the mirror.
         const continues = (name: string): boolean =>
           response instanceof RegionError || response!.mirrors.some((other) => other.regions && other.name === name);
         return mirrors
@@ -150,17 +144,15 @@ async function* serve(local: LocalRegion, { peer, body }: Received): AsyncGenera
     if (placed === null || !maySee(placed.placement.settings, peer)) return { mirrors: [] };
     const { placement } = placed;
     const isSharing = placement.settings.merge !== null && isHome(federation, placed);
-    const all = homeMirrorsOf(tables, placement).filter(({ definition }) => definition.regions || !isSharing);
-    const mirrors = all.map((mirror) => {
-      const { name, prefix, regions } = mirror.definition;
-      return {
+    const mirrors = homeMirrorsOf(tables, placement)
+      .filter((mirror) => mirror.definition.regions || (!isSharing && hasRowsIn(tables, mirror, placement)))
+      .map(({ definition: { name, prefix, regions } }) => ({
         name,
         prefix,
         ...(regions === 'follow-home' && { regions }),
-        isAssumed: !regions && !hasRowsIn(tables, mirror, placement),
-      };
-    });
-    return { mirrors: mirrors.filter(({ isAssumed }) => !isAssumed || positionOf(tables).featureLevel < custodyLevel) };
+        isAssumed: false,
+      }));
+    return { mirrors };
   });
 }
 
@@ -184,9 +176,8 @@ function abandonedBy(
     const reaches = (written: string): boolean => reachesPrefix(tables, namespace, written, prefix);
     const isSeen = rights.rangesOf('read', { namespace, name: prefix }).length > 0;
     if (!environments.some(reaches) || (names.length > 0 && !(isSeen && names.includes(name)))) return [];
-    const note = mirror.isAssumed ? `. That region needs feature level ${custodyLevel} to list or forget the objects` : '';
     return isSeen
-      ? { mirror: name, reason, error: `in the region ${region.name}, ${obstacleMessage('abandoned', mirror)}${note}` }
+      ? { mirror: name, reason, error: `in the region ${region.name}, ${obstacleMessage('abandoned', mirror)}` }
       : { mirror: hiddenMirror, reason };
   });
 }

@@ -10,7 +10,6 @@ import {
   toRevision,
 } from '@env-cli/keyspace';
 import {
-  adoptionLevel,
   bindingLevel,
   canAbandon,
   type ChangedVariable,
@@ -351,11 +350,9 @@ function contentOf(
   const changed: ChangedVariable[] = [];
   const cursor = environment.variables();
   while (cursor.next()) changed.push({ name: cursor.name, secret: cursor.secret, changedRevision: cursor.changedRevision });
-  const isBelowAdoptionLevel = readClusterIdentity(tables)!.featureLevel < adoptionLevel;
   const newSecrets = mirror.definition.variables === 'plain' ? newSecretsOf(delivery, changed) : [];
   return {
     ...content,
-    isBelowAdoptionLevel,
     delivered: deliveredVariablesOf(delivery, changed),
     ...(newSecrets.length > 0 && { newSecrets }),
   };

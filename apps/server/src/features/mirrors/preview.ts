@@ -15,7 +15,6 @@ import { requireFitForList } from './list-fit.ts';
 import { requireControl, requireDefinition, requireSharedPlace } from './mirror-rights.ts';
 import { demandsOfChange } from './protected-mirrors.ts';
 import { requireFollowedPlacement } from './region-policy.ts';
-import { allowsUpkeep } from './upkeep.ts';
 import { requireSecretsForWorkloads } from './variable-choice.ts';
 
 /** Creates the response to `Preview`. It needs the rights of the change itself, because defaults show settings of the members. */
@@ -50,7 +49,7 @@ export function checkedMirrorOf(
 ): MirrorRow {
   const namespace = namespaceOf(mirror);
   if (current !== null) requireControl(snapshot.rights, current);
-  const definition = definitionOf(mirror, current?.definition ?? null, settings, allowsUpkeep(snapshot.tables));
+  const definition = definitionOf(mirror, current?.definition ?? null, settings);
   requireDefinition(snapshot.rights, namespace, definition);
   if (current === null) requireSharedPlace(snapshot.rights, new MirrorSelections(readMirrors(snapshot.tables, null)), definition);
   requireFollowedPlacement(snapshot.tables, namespace, { wanted: definition, current: current?.definition ?? null });

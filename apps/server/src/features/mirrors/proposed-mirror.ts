@@ -1,5 +1,4 @@
 import { validateMirrorName } from '@env-cli/environments';
-import { readClusterIdentity } from '@env-cli/keyspace';
 import {
   type MirrorDefinition,
   type MirrorRow,
@@ -66,7 +65,6 @@ export function requestedMirrorOf(snapshot: Snapshot, mirror: Mirror | undefined
 
 /** The other mirrors of the cluster. It stays usable after its snapshot has ended. */
 export interface OtherMirrors {
-  readonly collide: (a: MirrorDefinition, b: MirrorDefinition) => boolean;
   /** Null if none of them could claim an object of this mirror. */
   readonly overlapOf: (definition: MirrorDefinition) => Refused | null;
   /** Whether the caller sees no mirror with this name in the namespace. */
@@ -80,14 +78,11 @@ export function otherMirrorsOf(
   { namespace, current, definition: requested }: Omit<ProposedMirror, 'definition'> & Partial<ProposedMirror>,
 ): OtherMirrors {
   const { tables, rights } = snapshot;
-  const { featureLevel } = readClusterIdentity(tables)!;
   const others = readMirrors(tables, null).filter(({ id }) => id !== current?.id);
   const visible = others.filter((each) => canSee(rights, each));
-  const collide: OtherMirrors['collide'] = (a, b) => mirrorsCollide(a, b, featureLevel);
   return {
-    collide,
     overlapOf(asked) {
-      const other = others.find(({ definition }) => collide(definition, asked));
+      const other = others.find(({ definition }) => mirrorsCollide(definition, asked));
       if (other === undefined) return null;
       const { name, targetKey } = other.definition;
       const shown = visible.includes(other) && { mirror: name, namespace: other.namespace, targetKey };

@@ -22,7 +22,7 @@ const mirrorOf = async ({ client }: TestRegion) => (await client.call(Mirrors, '
 async function start(): Promise<readonly [eu: TestRegion, us: TestRegion]> {
   regions = await TestRegions.federated(['eu', 'us'], (name) => ({
     secrets: plainSecrets,
-    member: FakeMember.alone({}, 6, new Uint8Array(16).fill(name.charCodeAt(0))),
+    member: FakeMember.alone({}, undefined, new Uint8Array(16).fill(name.charCodeAt(0))),
   }));
   const [eu, us] = [regions.get('eu'), regions.get('us')];
   await eu.client.call(Regions, 'setPlacement', scope);

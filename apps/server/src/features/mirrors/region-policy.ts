@@ -10,7 +10,7 @@ const followHome = { setting: 'follow_home' };
 
 export const wireRegionPolicies = { copies: RegionPolicy.COPIES, 'follow-home': RegionPolicy.FOLLOW_HOME } as const;
 
-/** Converts the policy of a request. Without one, a mirror keeps its policy, because earlier clients do not know the field. */
+/** Converts the policy of a request. Without one, a mirror keeps its policy. */
 export function regionPolicyOf(policy: RegionPolicy, current: MirrorDefinition | null): Pick<MirrorDefinition, 'regions'> {
   if (policy === RegionPolicy.UNSPECIFIED) return current?.regions === undefined ? {} : { regions: current.regions };
   if (current !== null && (current.regions === 'follow-home') !== (policy === RegionPolicy.FOLLOW_HOME)) {

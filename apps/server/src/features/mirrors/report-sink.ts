@@ -1,6 +1,6 @@
 import { type CommandBody } from '@env-cli/environments';
 import { toRevision } from '@env-cli/keyspace';
-import { type CustodyChange, custodyLevel, encodeStatus } from '@env-cli/mirroring';
+import { type CustodyChange, encodeStatus } from '@env-cli/mirroring';
 import type { DeliveryReport, MirrorRecord, ReportSink } from '@env-cli/outbox';
 import { encodeUtf8, unreachable } from '@env-cli/support';
 
@@ -29,12 +29,10 @@ export class MemberReportSink implements ReportSink {
 
   async propose(term: number, reports: readonly DeliveryReport[]): Promise<void> {
     const deadline = performance.now() + reportTimeoutMs;
-    const { featureLevel } = this.#member.view();
-    await Promise.all(reports.map((report) => this.#propose(bodyOf(report, term, featureLevel), deadline)));
+    await Promise.all(reports.map((report) => this.#propose(bodyOf(report, term), deadline)));
   }
 
   async record({ namespace, definition }: MirrorRecord, change: CustodyChange): Promise<boolean> {
-    if (this.#member.view().featureLevel < custodyLevel) return false;
     const proposal = internalProposal({ kind: 'change-custody', mirror: definition.name, change }, { principal, namespace });
     return await this.#member.propose(proposal, performance.now() + reportTimeoutMs).then(
       ({ result }) => result.kind !== 'refused',
@@ -55,19 +53,18 @@ export class MemberReportSink implements ReportSink {
 function bodyOf(
   { kind, mirror, environment, revision, enqueuedIndex, contentHash, remoteVersion, status }: DeliveryReport,
   term: number,
-  featureLevel: number,
 ): CommandBody {
   const report = { mirror, environment, revision: toRevision(revision), enqueuedIndex, term };
   switch (kind) {
     case 'delivered': {
       const isPlain = status.variables.length === 0 && status.state === 'SYNCED' && status.reason === '' && !status.choice;
-      const detail = isPlain ? new Uint8Array() : encodeStatus(status, featureLevel);
+      const detail = isPlain ? new Uint8Array() : encodeStatus(status);
       return { kind: 'delivered', ...report, contentHash, remoteVersion: encodeUtf8(remoteVersion), detail };
     }
     case 'withdrawn':
       return { kind: 'withdrawn', ...report };
     case 'failed':
-      return { kind: 'delivery-failed', ...report, status: status.state, detail: encodeStatus(status, featureLevel) };
+      return { kind: 'delivery-failed', ...report, status: status.state, detail: encodeStatus(status) };
     default:
       return unreachable(kind);
   }

@@ -11,7 +11,7 @@ const field = 'mirror.scan_interval';
 const scanIntervalMsMin = 1_000;
 const scanIntervalMsMax = 7 * 86_400_000;
 
-/** Converts the interval of a request. Without one, a mirror keeps its own, because earlier clients do not know the field. */
+/** Converts the interval of a request. Without one, a mirror keeps its own. */
 export function scanIntervalOf(
   requested: Duration | undefined,
   target: TargetDefinition,

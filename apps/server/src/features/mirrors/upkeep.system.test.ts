@@ -15,20 +15,19 @@ const definitionOf = (provider: string, values: Values) =>
 const [google, aws] = ['gcp-secret-manager', 'aws-ssm'];
 const now = /^\d{13}$/;
 
-test.each<readonly [string, string, Values | null, Values, boolean, RegExp]>([
-  ['a new mirror', google, null, { keep_versions: '1' }, true, /^$/],
-  ['an unchanged number of versions', google, { keep_versions: '5' }, { keep_versions: '5' }, true, /^$/],
-  ['more versions', google, {}, { keep_versions: '5' }, true, /^$/],
-  ['fewer versions', google, { keep_versions: '10' }, {}, true, now],
-  ['fewer versions than the default', google, {}, { keep_versions: '1' }, true, now],
-  ['fewer versions at feature level 5', google, { keep_versions: '10' }, {}, false, /^$/],
-  ['an update during the removal of versions', google, { [upkeepOption]: '7' }, {}, true, /^7$/],
-  ['a new downgrade', aws, {}, { downgrade: 'on' }, true, now],
-  ['a new mirror with a downgrade', aws, null, { downgrade: 'on' }, false, now],
-  ['an update during a downgrade', aws, { downgrade: 'on', [upkeepOption]: '7' }, { downgrade: 'on' }, true, /^7$/],
-  ['the end of a downgrade', aws, { downgrade: 'on', [upkeepOption]: '7' }, {}, true, /^$/],
-])('the time of the upkeep after %s', (_change, provider, before, after, isAllowed, time) => {
-  const target = withUpkeep(definitionOf(provider, after), before && definitionOf(provider, before), isAllowed);
+test.each<readonly [string, string, Values | null, Values, RegExp]>([
+  ['a new mirror', google, null, { keep_versions: '1' }, /^$/],
+  ['an unchanged number of versions', google, { keep_versions: '5' }, { keep_versions: '5' }, /^$/],
+  ['more versions', google, {}, { keep_versions: '5' }, /^$/],
+  ['fewer versions', google, { keep_versions: '10' }, {}, now],
+  ['fewer versions than the default', google, {}, { keep_versions: '1' }, now],
+  ['an update during the removal of versions', google, { [upkeepOption]: '7' }, {}, /^7$/],
+  ['a new downgrade', aws, {}, { downgrade: 'on' }, now],
+  ['a new mirror with a downgrade', aws, null, { downgrade: 'on' }, now],
+  ['an update during a downgrade', aws, { downgrade: 'on', [upkeepOption]: '7' }, { downgrade: 'on' }, /^7$/],
+  ['the end of a downgrade', aws, { downgrade: 'on', [upkeepOption]: '7' }, {}, /^$/],
+])('the time of the upkeep after %s', (_change, provider, before, after, time) => {
+  const target = withUpkeep(definitionOf(provider, after), before && definitionOf(provider, before));
   expect(optionOf(target)(upkeepOption)).toMatch(time);
 });
 

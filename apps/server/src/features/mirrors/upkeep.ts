@@ -1,21 +1,15 @@
-import { readClusterIdentity, type ReadTables } from '@env-cli/keyspace';
-import { choicesLevel, type MirrorDefinition, type MirrorRow } from '@env-cli/mirroring';
+import type { MirrorDefinition, MirrorRow } from '@env-cli/mirroring';
 import { optionOf, type TargetDefinition, upkeepOption } from '@env-cli/provider-common';
 import { mirrorProviders } from '@env-cli/provider-registry';
 import { shellWord } from '@env-cli/support';
 
 import { invalid } from '../../calls/errors/refusal.ts';
 
-/** Whether all members know the option for upkeep. */
-export function allowsUpkeep(tables: ReadTables): boolean {
-  return (readClusterIdentity(tables)?.featureLevel ?? 0) >= choicesLevel;
-}
-
 /** Records the time of a change that turns on the downgrade of parameters, or that lowers the number of kept versions. */
-export function withUpkeep(target: TargetDefinition, current: MirrorDefinition | null, isAllowed: boolean): TargetDefinition {
+export function withUpkeep(target: TargetDefinition, current: MirrorDefinition | null): TargetDefinition {
   const options = target.options.filter(({ key }) => key !== upkeepOption);
   const earlier = current === null ? '' : optionOf(current)(upkeepOption);
-  const isLowered = isAllowed && current !== null && keptVersionsOf(target) < keptVersionsOf(current);
+  const isLowered = current !== null && keptVersionsOf(target) < keptVersionsOf(current);
   const needsTime = downgrades(target) || isLowered || (earlier !== '' && keptVersionsOf(target) > 0);
   if (!needsTime) return { ...target, options };
   const upkeep = { key: upkeepOption, value: earlier || String(Date.now()) };

@@ -13,7 +13,7 @@ export const wireVariableChoices = { secret: VariableChoice.SECRET, plain: Varia
 /** These stores exist for secrets, and references in other targets rely on finding them there. */
 const secretStores: readonly string[] = ['aws-secrets-manager', 'azure-key-vault', 'gcp-secret-manager'];
 
-/** Converts the choice of a request. Without one, a mirror keeps its own, because earlier clients do not know the field. */
+/** Converts the choice of a request. Without one, a mirror keeps its own. */
 export function variableChoiceOf(
   choice: VariableChoice,
   target: TargetDefinition,

@@ -12,7 +12,6 @@ export const githubActions: Platform = {
   name: 'github-actions',
   text: 'write secrets and variables to GitHub Actions',
   site: { vendor: 'GitHub', service: 'Actions', account: ['repository', 'organization'], region: 'environment' },
-  featureLevel: 8,
   takesEffect: 'A change takes effect in the next run of a workflow.',
   unnoticed:
     'GitHub does not return secrets, so the mirror compares their times. It cannot notice a change right after its own write.',

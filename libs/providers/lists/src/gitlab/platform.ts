@@ -12,7 +12,6 @@ export const gitlabCi: Platform = {
   name: 'gitlab-ci',
   text: 'write CI/CD variables to GitLab',
   site: { vendor: 'GitLab', service: 'CI/CD', account: ['project', 'group'], region: 'scope' },
-  featureLevel: 8,
   takesEffect: 'A change takes effect in the next pipeline.',
   unnoticed:
     'GitLab returns neither the value nor the time of a hidden variable, so the mirror cannot notice a change of its value.',

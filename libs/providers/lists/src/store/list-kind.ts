@@ -32,14 +32,14 @@ type ListAdapter = ProviderAdapter<Options, Options, ListSettings>;
 
 /** Makes a kind of target from a platform. */
 export function listKindOf(platform: Platform): TargetKind<ListAdapter> {
-  const { name, text, site, featureLevel, takesEffect, unnoticed } = platform;
+  const { name, text, site, takesEffect, unnoticed } = platform;
   return {
     name,
     text,
     site: { ...site, account: site.account.map(propertyOf), ...(site.region && { region: propertyOf(site.region) }) },
     options: optionsOf(platform),
     store: null,
-    list: { featureLevel, takesEffect, unnoticed },
+    list: { takesEffect, unnoticed },
     load: async () => adapterOf(platform),
   };
 }

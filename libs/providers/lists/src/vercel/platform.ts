@@ -16,7 +16,6 @@ export const vercel: Platform = {
   name: 'vercel',
   text: 'write environment variables to a project at Vercel',
   site: { vendor: 'Vercel', service: 'Environment Variables', account: ['project'], region: 'environment' },
-  featureLevel: 8,
   takesEffect: 'A change takes effect with the next deployment.',
   unnoticed:
     'Vercel lists only the time of a sensitive or encrypted variable, so the mirror cannot notice a change within five minutes of its own write.',

@@ -64,7 +64,7 @@ export function plainValuesToParameters(store: AdvisedStore, mirror: AdvisedMirr
   const { input } = store;
   const name = freeNameOf(store, mirror, 'plain');
   const target = parameterTargetOf(store);
-  if (!store.hasLevel6 || name === undefined || target === undefined) return null;
+  if (name === undefined || target === undefined) return null;
   const prefix = optionOf(target)('prefix');
   const plain = input.objects.filter(isPlain);
   const parameters = plain.map(({ environment, variables, bytes }) =>

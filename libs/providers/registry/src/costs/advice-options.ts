@@ -16,7 +16,7 @@ const defaultScanIntervalMs = 600_000;
 
 export function fewerVersions(store: AdvisedStore, { name }: AdvisedMirror): Proposal | null {
   const { input } = store;
-  if (!store.hasLevel6 || (input.target.keepVersions ?? keptVersions) <= keptVersions) return null;
+  if ((input.target.keepVersions ?? keptVersions) <= keptVersions) return null;
   const surplusOf = ({ owner, destroyableVersions }: InventoryObject): number =>
     owner === 'mirror' ? Math.max(0, destroyableVersions + 1 - keptVersions) : 0;
   const count = input.objects.reduce((sum, object) => sum + surplusOf(object), 0);
@@ -34,7 +34,7 @@ export function fewerVersions(store: AdvisedStore, { name }: AdvisedMirror): Pro
 
 export function fewerScans(store: AdvisedStore, { name }: AdvisedMirror): Proposal | null {
   const { input } = store;
-  if (!store.hasLevel6 || input.scanIntervalMs === null || input.scanIntervalMs >= scanIntervalMs) return null;
+  if (input.scanIntervalMs === null || input.scanIntervalMs >= scanIntervalMs) return null;
   const [before, after] = [durationText(input.scanIntervalMs), durationText(scanIntervalMs)];
   return {
     kind: 'scan-interval',
@@ -50,7 +50,7 @@ export function fewerScans(store: AdvisedStore, { name }: AdvisedMirror): Propos
 export function standardTier(store: AdvisedStore): Proposal | null {
   const { input, mirror, target } = store;
   const name = mirror?.name ?? candidatesOf('params').find(store.isNameFree);
-  if (!store.hasLevel6 || name === undefined || (mirror === null && !store.isTargetFree(target.targetKey))) return null;
+  if (name === undefined || (mirror === null && !store.isTargetFree(target.targetKey))) return null;
   const objects = input.objects.map((object) => ({
     ...object,
     owner: isDelivered(object) ? ('mirror' as const) : object.owner,

@@ -33,8 +33,6 @@ export interface AdvisedStore {
   readonly mirror: AdvisedMirror | null;
   /** Whether the store was listed. Only a list shows tiers, versions and adoptions. */
   readonly isListed: boolean;
-  /** Whether the cluster has feature level 6, which most changes need. */
-  readonly hasLevel6: boolean;
   /** Whether a new mirror of the namespace can have this name. */
   readonly isNameFree: (name: string) => boolean;
   /** Whether a new mirror can have this target key. */

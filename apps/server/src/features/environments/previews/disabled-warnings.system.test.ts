@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 
 import { toRevision } from '@env-cli/keyspace';
-import { disabledByOthers, encodeStatus, statusCausesLevel, synced } from '@env-cli/mirroring';
+import { disabledByOthers, encodeStatus, synced } from '@env-cli/mirroring';
 import { Environments } from '@env-cli/wire';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 
@@ -28,7 +28,7 @@ beforeAll(async () => {
   const definition = { name: 'm', prefix: 'app/p', ...target, ...rules };
   const hold = disabledByOthers({ mirror: 'default/m', environment: prod });
   const { state } = hold;
-  const detail = encodeStatus({ ...hold, variables: [{ ...hold, variable: 'KEY' }], others: synced.others }, statusCausesLevel);
+  const detail = encodeStatus({ ...hold, variables: [{ ...hold, variable: 'KEY' }], others: synced.others });
   const report = { mirror: 1, environment: prod, revision, enqueuedIndex: 0, term: member.view().term, status: state, detail };
   for (const body of [
     { kind: 'create-mirror', definition },
