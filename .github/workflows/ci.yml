@@ -27,7 +27,7 @@ jobs:
         uses: actions/cache@v5
         with:
           path: ~/.cache/env-cli-tests
-          key: test-tools-${{ hashFiles('.github/workflows/ci.yml', 'test/support/*.ts', 'test/sdks/tools.ts', 'test/**/go.mod') }}
+          key: test-tools-${{ hashFiles('.github/workflows/ci.yml', 'test/support/*.ts', 'test/clients/sdks/tools.ts', 'test/**/go.mod') }}
       - run: .ci/run ${{ matrix.part }}
 
   macos:
@@ -67,4 +67,4 @@ jobs:
       - run: npm install ./env-cli-[0-9]*.tgz ./env-cli-client-*.tgz
         shell: bash
         working-directory: ${{ runner.temp }}/user
-      - run: node test/windows/smoke.ts "$env:RUNNER_TEMP/user"
+      - run: node test/operations/windows/smoke.ts "$env:RUNNER_TEMP/user"

@@ -22,4 +22,4 @@ jobs:
         with: { persist-credentials: false, fetch-depth: 0 }
       - uses: ./.github/actions/test-tools
       # The real node needs cgroup v1, and hosted runners have only v2.
-      - run: npm run test:all -- --shard=${{ matrix.part }}/${{ strategy.job-total }} --testPathIgnorePatterns=test/kubernetes/real-node
+      - run: npm run test:all -- --shard=${{ matrix.part }}/${{ strategy.job-total }} --testPathIgnorePatterns=test/operator/kubernetes/real-node

@@ -3,7 +3,7 @@ import { encodeEntryData, StateMachine } from '@env-cli/environments';
 import { MemoryTables, type Row, type TableName, type Tables } from '@env-cli/keyspace';
 import { assert } from '@env-cli/support';
 
-import { bootstrapOf, bytesOf, input, setOf, writeOf } from '../../libs/environments/src/testing/commands.ts';
+import { bootstrapOf, bytesOf, input, setOf, writeOf } from '../../libs/state/environments/src/testing/commands.ts';
 
 /**
  * Prints how many bytes of the heap the state machine allocates for each variable that it writes. Run it with a young generation that

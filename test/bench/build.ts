@@ -25,7 +25,8 @@ function buildIn(directory: string): Build {
     node: resolve(directory, 'node_modules/.bin/node'),
     member: resolve(directory, bundledMember),
     cli: resolve(directory, 'dist/lib/env-cli.js'),
-    sdk: resolve(directory, 'libs/client/src/index.ts'),
+    // The folder of the SDK differs between versions.
+    sdk: resolve(directory, 'node_modules/@env-cli/client/src/index.ts'),
   };
 }
 

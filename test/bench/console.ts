@@ -3,7 +3,7 @@ import type { Browser, BrowserContext } from 'playwright-core';
 
 import { loadExample } from '../../apps/server/src/subcommands/trial/example.ts';
 import { freePorts } from '../../apps/server/src/testing/free-ports.ts';
-import { launchChromium } from '../console/browser.ts';
+import { launchChromium } from '../clients/console/browser.ts';
 import { LocalCluster } from '../support/cluster.ts';
 import { environmentName, variablesOf } from './scale-environments.ts';
 

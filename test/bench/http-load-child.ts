@@ -2,7 +2,7 @@
 import { globalAgent } from 'node:http';
 import { setTimeout } from 'node:timers/promises';
 
-import { HttpUser, writeOf } from '../http/requests.ts';
+import { HttpUser, writeOf } from '../api/http/requests.ts';
 
 // Each waiting client keeps its connection.
 globalAgent.maxFreeSockets = Infinity;

@@ -9,7 +9,7 @@ import { Environments, grpcService, View } from '@env-cli/wire';
 import { Client, credentials } from '@grpc/grpc-js';
 
 import { freePorts } from '../../apps/server/src/testing/free-ports.ts';
-import { HttpUser, type Sent, writeOf } from '../http/requests.ts';
+import { HttpUser, type Sent, writeOf } from '../api/http/requests.ts';
 import { LocalCluster, type MemberProcess } from '../support/cluster.ts';
 import { quantile } from './quantile.ts';
 import { figure, textTable } from './text-table.ts';

@@ -4,7 +4,7 @@ import { join, resolve } from 'node:path';
 import { type Client, connect } from '@env-cli/client';
 
 import { freePorts } from '../../apps/server/src/testing/free-ports.ts';
-import { FaultyDisk } from '../faults/faulty-disk.ts';
+import { FaultyDisk } from '../consensus/faults/faulty-disk.ts';
 import { type ClusterOptions, type LocalCluster, loopback } from '../support/cluster.ts';
 import type { Build } from './build.ts';
 import type { IsolationCase } from './isolation-cases.ts';

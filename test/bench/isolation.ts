@@ -3,7 +3,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 
 import type { Client } from '@env-cli/client';
 
-import { hangFault } from '../faults/hanging-disks.ts';
+import { hangFault } from '../consensus/faults/hanging-disks.ts';
 import { type Build, ownBuild, sdkOf } from './build.ts';
 import { ended, nextEvent, startClient } from './client-process.ts';
 import { type IsolationCase, isolationGroups } from './isolation-cases.ts';

@@ -1,6 +1,6 @@
 import { until } from '@env-cli/support/testing';
 
-import { buildPorcupine } from '../faults/porcupine.ts';
+import { buildPorcupine } from '../consensus/faults/porcupine.ts';
 import type { LocalFederation } from '../regions/federation.ts';
 import { RegionLoad } from '../regions/region-load.ts';
 import { read, write } from '../regions/values.ts';

@@ -3,9 +3,9 @@ import { resolve } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 
 import { endScope } from '../kit/lifetime.ts';
-import { Driver } from '../sdks/driver.ts';
-import { type SdkCluster, useSdkCluster } from '../sdks/sdk-cluster.ts';
-import { buildDrivers, type Sdk } from '../sdks/tools.ts';
+import { Driver } from '../clients/sdks/driver.ts';
+import { type SdkCluster, useSdkCluster } from '../clients/sdks/sdk-cluster.ts';
+import { buildDrivers, type Sdk } from '../clients/sdks/tools.ts';
 import { quantile } from './quantile.ts';
 import { figure, textTable } from './text-table.ts';
 

@@ -24,7 +24,7 @@ export function ownerOf(place: string): string {
   if (place === '') return 'native';
   if (place.startsWith('node:')) return 'node';
   const [, pack] = /node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(place) ?? [];
-  return pack ?? (/^(?:libs\/providers|libs|apps)\/[^/]+/.exec(place)?.[0] || place);
+  return pack ?? (/^(?:libs\/mirrors\/providers|libs\/[^/]+|apps)\/[^/]+/.exec(place)?.[0] || place);
 }
 
 function mapOf(url: string): SourceMap | null {

@@ -1,6 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises';
 
-import { delayMs, StretchedCluster } from '../faults/stretched-cluster.ts';
+import { delayMs, StretchedCluster } from '../consensus/faults/stretched-cluster.ts';
 import { Ledger } from '../support/ledger.ts';
 import { callIntervalMs, callKinds, RegionLoad } from './stretched-load.ts';
 import { figure, textTable } from './text-table.ts';

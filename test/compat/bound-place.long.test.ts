@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 
-import { underTest as gitlab } from '../../libs/providers/lists/src/gitlab/testing/under-test.ts';
+import { underTest as gitlab } from '../../libs/mirrors/providers/lists/src/gitlab/testing/under-test.ts';
 import { usePlatformCluster } from '../mirrors/platforms/platform-cluster.ts';
 import { bundledMember } from '../support/cluster.ts';
 import { serverOf } from './packed-build.ts';

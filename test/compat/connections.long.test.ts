@@ -5,20 +5,20 @@ import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 
 import { writeIn } from '../kit/folder.ts';
 import { runProgram } from '../kit/program.ts';
-import { Driver, keyHash } from '../sdks/driver.ts';
-import { useSdkCluster } from '../sdks/sdk-cluster.ts';
-import { buildDrivers, type Sdk, sdksMissing } from '../sdks/tools.ts';
+import { Driver, keyHash } from '../clients/sdks/driver.ts';
+import { useSdkCluster } from '../clients/sdks/sdk-cluster.ts';
+import { buildDrivers, type Sdk, sdksMissing } from '../clients/sdks/tools.ts';
 import { describeWhere } from '../support/capability.ts';
 import { bundledMember } from '../support/cluster.ts';
 import { condaPrograms } from '../support/conda-programs.ts';
 import { buildEnvCliRun } from '../support/env-cli-run.ts';
-import { useProviderHome } from '../terraform/machine.ts';
-import { requirements } from '../terraform/provider-suite.ts';
+import { useProviderHome } from '../clients/terraform/machine.ts';
+import { requirements } from '../clients/terraform/provider-suite.ts';
 import { serverOf } from './packed-build.ts';
 
 jest.setTimeout(900_000);
 
-const program = `import { connect } from ${JSON.stringify(resolve('libs/client/src/index.ts'))};
+const program = `import { connect } from ${JSON.stringify(resolve('libs/clients/client/src/index.ts'))};
 const client = await connect();
 console.log((await client.live('shop/prod').ready).current.LEVEL);
 await client.close();`;

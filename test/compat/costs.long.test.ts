@@ -1,8 +1,8 @@
 import { status } from '@grpc/grpc-js';
 import { beforeAll, describe, expect, test } from '@jest/globals';
 
-import { Refused } from '../../libs/providers/google/src/testing/fake-google.ts';
-import { FakeSecretManager } from '../../libs/providers/google/src/testing/fake-secret-manager.ts';
+import { Refused } from '../../libs/mirrors/providers/google/src/testing/fake-google.ts';
+import { FakeSecretManager } from '../../libs/mirrors/providers/google/src/testing/fake-secret-manager.ts';
 import { stoppedAtEnd } from '../kit/lifetime.ts';
 import { emulatorOrSkip, RunningEmulator } from '../support/aws-emulators.ts';
 import { UpgradedMember } from './upgraded-member.ts';

@@ -3,10 +3,10 @@ import { join } from 'node:path';
 
 import { beforeAll, expect, test } from '@jest/globals';
 
-import { keyHash } from '../sdks/driver.ts';
-import { Scene } from '../sdks/scene.ts';
-import { type SdkCluster, useSdkCluster } from '../sdks/sdk-cluster.ts';
-import { buildDrivers, sdksMissing } from '../sdks/tools.ts';
+import { keyHash } from '../clients/sdks/driver.ts';
+import { Scene } from '../clients/sdks/scene.ts';
+import { type SdkCluster, useSdkCluster } from '../clients/sdks/sdk-cluster.ts';
+import { buildDrivers, sdksMissing } from '../clients/sdks/tools.ts';
 import { describeWhere } from '../support/capability.ts';
 import { folderOf, releasedBuilds, unpackBuild } from './packed-build.ts';
 

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, jest, test } from '@jest/globals';
 import * as fc from 'fast-check';
 
-import { type FileOptions, parseVariables } from '../../libs/formats/src/variables-file.ts';
+import { type FileOptions, parseVariables } from '../../libs/shared/formats/src/variables-file.ts';
 import { useCluster } from '../kit/cluster.ts';
 import { writeIn } from '../kit/folder.ts';
 import type { Result } from '../kit/program.ts';

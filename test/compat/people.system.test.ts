@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 
 import { useCluster } from '../kit/cluster.ts';
-import { inviteAtMember, newMachine } from '../people/team.ts';
+import { inviteAtMember, newMachine } from '../security/people/team.ts';
 import { bundledMember } from '../support/cluster.ts';
 import { cliOf, serverOf } from './packed-build.ts';
 

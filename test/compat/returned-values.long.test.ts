@@ -6,7 +6,7 @@ import { until } from '@env-cli/support/testing';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 
 import { storedVariablesOf } from '../../apps/server/src/member/backup/stored-variables.ts';
-import { BackupReader } from '../../libs/snapshot-file/src/index.ts';
+import { BackupReader } from '../../libs/state/snapshot-file/src/index.ts';
 import { useFolder, writeIn } from '../kit/folder.ts';
 import { userAt } from '../kit/user.ts';
 import { LocalFederation } from '../regions/federation.ts';

@@ -7,14 +7,14 @@ import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
 
 import { writeIn } from '../kit/folder.ts';
 import type { User } from '../kit/user.ts';
-import { TestCluster } from '../kubernetes/support/test-cluster.ts';
+import { TestCluster } from '../operator/kubernetes/support/test-cluster.ts';
 import { describeWhere } from '../support/capability.ts';
 import { condaPrograms } from '../support/conda-programs.ts';
 import { goMissing } from '../support/go-checks.ts';
 import { kubernetesOrSkip } from '../support/kubernetes-server.ts';
-import { useMachine } from '../terraform/machine.ts';
-import { environment, requirements } from '../terraform/provider-suite.ts';
-import type { Workspace } from '../terraform/workspace.ts';
+import { useMachine } from '../clients/terraform/machine.ts';
+import { environment, requirements } from '../clients/terraform/provider-suite.ts';
+import type { Workspace } from '../clients/terraform/workspace.ts';
 import { UpgradedMember } from './upgraded-member.ts';
 
 jest.setTimeout(600_000);

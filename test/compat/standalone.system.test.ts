@@ -5,7 +5,7 @@ import { expect, jest, test } from '@jest/globals';
 
 import { useCluster } from '../kit/cluster.ts';
 import { writeIn } from '../kit/folder.ts';
-import { expectNoAlarm, refusalOf, Server } from '../standalone/server.ts';
+import { expectNoAlarm, refusalOf, Server } from '../operations/standalone/server.ts';
 import { describeWhere } from '../support/capability.ts';
 import { bundledMember } from '../support/cluster.ts';
 import { serverOf } from './packed-build.ts';

@@ -6,7 +6,7 @@ import { beforeAll, describe, expect, test } from '@jest/globals';
 
 import { copyDirectory } from '../../apps/server/src/testing/copy-directory.ts';
 import { writeIn } from '../kit/folder.ts';
-import { Rotation } from '../rotation/rotation.ts';
+import { Rotation } from '../clients/rotation/rotation.ts';
 import { UpgradedMember } from './upgraded-member.ts';
 
 const adoptedContent = '{\n  "A": "1"\n}\n';

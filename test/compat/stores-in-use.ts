@@ -1,8 +1,8 @@
 import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { FakeSecretManager } from '../../libs/providers/google/src/testing/fake-secret-manager.ts';
-import { RawSecrets } from '../../libs/providers/google/src/testing/google-stores.ts';
+import { FakeSecretManager } from '../../libs/mirrors/providers/google/src/testing/fake-secret-manager.ts';
+import { RawSecrets } from '../../libs/mirrors/providers/google/src/testing/google-stores.ts';
 import { RunningEmulator } from '../support/aws-emulators.ts';
 import { EmulatedStore } from '../support/aws-store.ts';
 import { AzureFake } from '../support/azure/azure-fake.ts';

@@ -2,8 +2,8 @@ import { join, resolve } from 'node:path';
 
 import { expect, test } from '@jest/globals';
 
-import { addConsumer } from '../agent/consumer.ts';
-import { examine } from '../cluster/examine.ts';
+import { addConsumer } from '../clients/agent/consumer.ts';
+import { examine } from '../consensus/cluster/examine.ts';
 import { useCluster } from '../kit/cluster.ts';
 import { useFolder } from '../kit/folder.ts';
 import { runProgram } from '../kit/program.ts';

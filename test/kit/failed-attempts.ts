@@ -3,7 +3,7 @@ import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { failedAttemptsChannel } from '../../libs/client/src/connection/connect-failure.ts';
+import { failedAttemptsChannel } from '../../libs/clients/client/src/connection/connect-failure.ts';
 import { useFolder, writeIn } from './folder.ts';
 import { atEnd } from './lifetime.ts';
 

@@ -3,14 +3,14 @@ import { join } from 'node:path';
 
 import { beforeAll, describe, expect, test } from '@jest/globals';
 
-import { type EmulatedAccount, startAccount } from '../../libs/providers/aws/src/testing/emulated-account.ts';
-import { manualPolicy } from '../../libs/providers/aws/src/testing/policy.ts';
+import { type EmulatedAccount, startAccount } from '../../libs/mirrors/providers/aws/src/testing/emulated-account.ts';
+import { manualPolicy } from '../../libs/mirrors/providers/aws/src/testing/policy.ts';
 import { type Cluster, useCluster } from '../kit/cluster.ts';
 import { useFolder } from '../kit/folder.ts';
 import { closedAtEnd } from '../kit/lifetime.ts';
 import { runProgram } from '../kit/program.ts';
-import { GlobalPrefix } from '../readme/global-prefix.ts';
-import { installMsMax, userEnv } from '../readme/installation.ts';
+import { GlobalPrefix } from '../manual/readme/global-prefix.ts';
+import { installMsMax, userEnv } from '../manual/readme/installation.ts';
 import { emulatorOrSkip } from '../support/aws-emulators.ts';
 import { EmulatedStore } from '../support/aws-store.ts';
 import { packedFile } from '../support/packed.ts';

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 
-import { type EmulatedAccount, startAccount } from '../../libs/providers/aws/src/testing/emulated-account.ts';
-import { manualPolicy } from '../../libs/providers/aws/src/testing/policy.ts';
+import { type EmulatedAccount, startAccount } from '../../libs/mirrors/providers/aws/src/testing/emulated-account.ts';
+import { manualPolicy } from '../../libs/mirrors/providers/aws/src/testing/policy.ts';
 import { useCluster } from '../kit/cluster.ts';
 import { useFolder } from '../kit/folder.ts';
 import { closedAtEnd } from '../kit/lifetime.ts';

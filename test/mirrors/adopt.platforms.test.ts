@@ -1,8 +1,8 @@
 import type { Client } from '@env-cli/client';
 import { beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
 
-import { type EmulatedAccount, startAccount } from '../../libs/providers/aws/src/testing/emulated-account.ts';
-import { denial, type Statement } from '../../libs/providers/aws/src/testing/policy.ts';
+import { type EmulatedAccount, startAccount } from '../../libs/mirrors/providers/aws/src/testing/emulated-account.ts';
+import { denial, type Statement } from '../../libs/mirrors/providers/aws/src/testing/policy.ts';
 import { useCluster } from '../kit/cluster.ts';
 import { closedAtEnd } from '../kit/lifetime.ts';
 import type { User } from '../kit/user.ts';

@@ -1,10 +1,10 @@
 import { beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
 
-import { RawParameters, RawSecrets } from '../../libs/providers/aws/src/testing/aws-stores.ts';
-import { RawServices } from '../../libs/providers/aws/src/testing/ecs-services.ts';
-import { type EmulatedAccount, startAccount } from '../../libs/providers/aws/src/testing/emulated-account.ts';
-import { RawFunctions } from '../../libs/providers/aws/src/testing/lambda-functions.ts';
-import { manualBlocks, manualPolicy } from '../../libs/providers/aws/src/testing/policy.ts';
+import { RawParameters, RawSecrets } from '../../libs/mirrors/providers/aws/src/testing/aws-stores.ts';
+import { RawServices } from '../../libs/mirrors/providers/aws/src/testing/ecs-services.ts';
+import { type EmulatedAccount, startAccount } from '../../libs/mirrors/providers/aws/src/testing/emulated-account.ts';
+import { RawFunctions } from '../../libs/mirrors/providers/aws/src/testing/lambda-functions.ts';
+import { manualBlocks, manualPolicy } from '../../libs/mirrors/providers/aws/src/testing/policy.ts';
 import { useCluster } from '../kit/cluster.ts';
 import { closedAtEnd } from '../kit/lifetime.ts';
 import type { User } from '../kit/user.ts';

@@ -1,8 +1,8 @@
 import type { Client } from '@env-cli/client';
 import { beforeAll, describe, expect, test } from '@jest/globals';
 
-import { RawServices } from '../../libs/providers/aws/src/testing/ecs-services.ts';
-import { RawFunctions } from '../../libs/providers/aws/src/testing/lambda-functions.ts';
+import { RawServices } from '../../libs/mirrors/providers/aws/src/testing/ecs-services.ts';
+import { RawFunctions } from '../../libs/mirrors/providers/aws/src/testing/lambda-functions.ts';
 import { useCluster } from '../kit/cluster.ts';
 import { stoppedAtEnd } from '../kit/lifetime.ts';
 import { emulatorOrSkip, RunningEmulator } from '../support/aws-emulators.ts';

@@ -5,7 +5,7 @@ import type { CostAdvice } from '@env-cli/client';
 import { until } from '@env-cli/support/testing';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 
-import { manualPolicy } from '../../libs/providers/aws/src/testing/policy.ts';
+import { manualPolicy } from '../../libs/mirrors/providers/aws/src/testing/policy.ts';
 import { User } from '../kit/user.ts';
 import { emulatorOrSkip } from '../support/aws-emulators.ts';
 import { type Clouds, useClouds } from './adopted-stores/clouds.ts';

@@ -11,9 +11,9 @@ import { ServerCredentials } from '@grpc/grpc-js';
 import { describe, expect, test } from '@jest/globals';
 
 import { TestAuthority } from '../../apps/server/src/testing/certificates.ts';
-import { FakeCloudRun } from '../../libs/providers/google/src/testing/fake-cloud-run.ts';
-import { FakeParameterManager } from '../../libs/providers/google/src/testing/fake-parameter-manager.ts';
-import { FakeSecretManager } from '../../libs/providers/google/src/testing/fake-secret-manager.ts';
+import { FakeCloudRun } from '../../libs/mirrors/providers/google/src/testing/fake-cloud-run.ts';
+import { FakeParameterManager } from '../../libs/mirrors/providers/google/src/testing/fake-parameter-manager.ts';
+import { FakeSecretManager } from '../../libs/mirrors/providers/google/src/testing/fake-secret-manager.ts';
 import { folderOf } from '../compat/packed-build.ts';
 import { type Cluster, useCluster } from '../kit/cluster.ts';
 import { useFolder } from '../kit/folder.ts';

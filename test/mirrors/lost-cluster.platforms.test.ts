@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { eventually } from '@env-cli/support/testing';
 import { beforeAll, describe, expect, test } from '@jest/globals';
 
-import { sdkClientsOf } from '../../libs/providers/aws/src/testing/sdk-clients.ts';
+import { sdkClientsOf } from '../../libs/mirrors/providers/aws/src/testing/sdk-clients.ts';
 import { emulatorOrSkip } from '../support/aws-emulators.ts';
 import { type Clouds, useClouds } from './adopted-stores/clouds.ts';
 

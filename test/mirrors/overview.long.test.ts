@@ -4,10 +4,10 @@ import type { CloudOverview } from '@env-cli/client';
 import { until } from '@env-cli/support/testing';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 
-import { chromiumMissing } from '../console/browser.ts';
-import { Stage } from '../console/stage.ts';
-import type { Visitor } from '../console/visitor.ts';
-import { DemoClouds } from '../demo/clouds.ts';
+import { chromiumMissing } from '../clients/console/browser.ts';
+import { Stage } from '../clients/console/stage.ts';
+import type { Visitor } from '../clients/console/visitor.ts';
+import { DemoClouds } from '../manual/demo/clouds.ts';
 import { emulatorOrSkip } from '../support/aws-emulators.ts';
 import { azureError } from '../support/azure/fake-http.ts';
 import { describeWhere } from '../support/capability.ts';

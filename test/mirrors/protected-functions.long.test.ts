@@ -3,8 +3,8 @@ import { dirname, join } from 'node:path';
 import { until } from '@env-cli/support/testing';
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 
-import { RawFunctions } from '../../libs/providers/aws/src/testing/lambda-functions.ts';
-import { type PaymentsTeam, usePaymentsTeam } from '../access/payments-team.ts';
+import { RawFunctions } from '../../libs/mirrors/providers/aws/src/testing/lambda-functions.ts';
+import { type PaymentsTeam, usePaymentsTeam } from '../security/access/payments-team.ts';
 import { serverOf } from '../compat/packed-build.ts';
 import { closedAtEnd, stoppedAtEnd } from '../kit/lifetime.ts';
 import { wordsOf } from '../kit/user.ts';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { until } from '@env-cli/support/testing';
 import { beforeAll, beforeEach, describe, expect, jest, test } from '@jest/globals';
 
-import { type EmulatedAccount, startAccount } from '../../libs/providers/aws/src/testing/emulated-account.ts';
+import { type EmulatedAccount, startAccount } from '../../libs/mirrors/providers/aws/src/testing/emulated-account.ts';
 import { useCluster } from '../kit/cluster.ts';
 import { closedAtEnd } from '../kit/lifetime.ts';
 import type { User, UserOptions } from '../kit/user.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { EnvCliError } from '@env-cli/client';
 import { afterAll, afterEach, beforeAll, expect, test } from '@jest/globals';
 
-import { buildPorcupine } from '../faults/porcupine.ts';
+import { buildPorcupine } from '../consensus/faults/porcupine.ts';
 import { describeWhere } from '../support/capability.ts';
 import { hashDifferences, settled } from '../support/equality.ts';
 import { isFullRun } from '../support/full-run.ts';

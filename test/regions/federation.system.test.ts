@@ -6,7 +6,7 @@ import { until } from '@env-cli/support/testing';
 import { afterAll, afterEach, beforeAll, expect, test } from '@jest/globals';
 
 import { userAt } from '../kit/user.ts';
-import { PlantedSecrets } from '../secrets/planted.ts';
+import { PlantedSecrets } from '../security/secrets/planted.ts';
 import { LocalFederation } from './federation.ts';
 import { arrived, read, write } from './values.ts';
 

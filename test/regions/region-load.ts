@@ -3,8 +3,8 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { type Client, EnvCliError } from '@env-cli/client';
 import { until } from '@env-cli/support/testing';
 
-import { endMicrosNow, History, type Operation, type Seen, startMicrosNow } from '../faults/history.ts';
-import { checkLinearizable, linearizabilityViolations } from '../faults/porcupine.ts';
+import { endMicrosNow, History, type Operation, type Seen, startMicrosNow } from '../consensus/faults/history.ts';
+import { checkLinearizable, linearizabilityViolations } from '../consensus/faults/porcupine.ts';
 import type { LocalFederation } from './federation.ts';
 import { write } from './values.ts';
 

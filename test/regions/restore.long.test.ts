@@ -7,7 +7,7 @@ import type { Client } from '@env-cli/client';
 import { eventually, until } from '@env-cli/support/testing';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 
-import { withDecompressedRows } from '../secrets/decompressed-rows.ts';
+import { withDecompressedRows } from '../security/secrets/decompressed-rows.ts';
 import { bundledMember } from '../support/cluster.ts';
 import { LocalFederation } from './federation.ts';
 

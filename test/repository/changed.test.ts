@@ -20,8 +20,8 @@ test('each folder and pattern of a subject exists', () => {
 });
 
 test('each platform, SDK and program of the command line is a subject', () => {
-  const folders = globSync(['libs/providers/*/', 'sdk/*/', 'apps/cli/src/programs/*/'], {
-    exclude: ['libs/providers/{common,file,registry}', '**/*.*'],
+  const folders = globSync(['libs/mirrors/providers/*/', 'sdk/*/', 'apps/cli/src/programs/*/'], {
+    exclude: ['libs/mirrors/providers/{common,file,registry}', '**/*.*'],
   });
   expect(folders).toContain('sdk/go');
   expect(folders.filter((folder) => !Object.values(subjects).some((subject) => isInFolders(subject, `${folder}/a`)))).toEqual([]);
@@ -38,19 +38,19 @@ test.each(Object.entries(subjects))(
 );
 
 test('a change of one cloud selects its suites and none of another cloud', () => {
-  const chosen = slower('libs/providers/azure/src/index.ts');
-  expect(chosen).toContain('libs/providers/azure/src/conformance.platforms.test.ts');
-  expect(chosen.filter((suite) => suite.startsWith('libs/providers/aws'))).toEqual([]);
+  const chosen = slower('libs/mirrors/providers/azure/src/index.ts');
+  expect(chosen).toContain('libs/mirrors/providers/azure/src/conformance.platforms.test.ts');
+  expect(chosen.filter((suite) => suite.startsWith('libs/mirrors/providers/aws'))).toEqual([]);
 });
 
 test('a changed suite runs whatever it costs, and a changed page or a deleted suite adds nothing', () => {
-  const suite = 'test/machines/upgrade.long.test.ts';
-  expect(slower(suite, 'test/machines/README.md', 'test/gone.system.test.ts')).toEqual([suite]);
+  const suite = 'test/operations/machines/upgrade.long.test.ts';
+  expect(slower(suite, 'test/operations/machines/README.md', 'test/gone.system.test.ts')).toEqual([suite]);
 });
 
 test('a change outside of all subjects selects the suites beside it, and names the command for the others', () => {
-  const file = 'libs/log-file/src/index.ts';
-  expect(new Set(slower(file).map((suite) => suite.split('/src/')[0]))).toEqual(new Set(['libs/log-file']));
+  const file = 'libs/state/log-file/src/index.ts';
+  expect(new Set(slower(file).map((suite) => suite.split('/src/')[0]))).toEqual(new Set(['libs/state/log-file']));
   expect(describeChoice(chooseSuites([file], suites))).toContain(`${file}. To run them: npm test -- --tier=system,platforms`);
 });
 

@@ -91,7 +91,7 @@ test.each([
 ])('a turn of CI %s the GitOps controllers if their programs are %s', (_effect, state, CACHED) => {
   run({ CACHED }, '--turn=a.test.ts');
   expect(read('options')).toMatch(/--turn=abcdef0 .*--turn=a.test.ts/);
-  expect(read('options').includes('--testPathIgnorePatterns=test/gitops/controllers')).toBe(state === 'missing');
+  expect(read('options').includes('--testPathIgnorePatterns=test/operator/gitops/controllers')).toBe(state === 'missing');
 });
 
 test.each([

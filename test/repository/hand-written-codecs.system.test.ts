@@ -15,9 +15,9 @@ import { FakeMember } from '../../apps/server/src/testing/fake-member.ts';
 import { child, grant, revoke, set } from '../../apps/server/src/testing/linked-api.ts';
 import { PlacedRegions } from '../../apps/server/src/testing/placed-regions.ts';
 import { TestClient, TestServer } from '../../apps/server/src/testing/test-server.ts';
-import { encodeBatchGet, encodeGet, encodeWrite, writeAtHome } from '../../libs/client/src/encoding/request-codec.ts';
-import { encodePipelineRequest } from '../../libs/client/src/pipeline/pipeline-codec.ts';
-import { decodedByGeneratedCode, decodedBySdk } from '../../libs/client/src/testing/pipeline-responses.ts';
+import { encodeBatchGet, encodeGet, encodeWrite, writeAtHome } from '../../libs/clients/client/src/encoding/request-codec.ts';
+import { encodePipelineRequest } from '../../libs/clients/client/src/pipeline/pipeline-codec.ts';
+import { decodedByGeneratedCode, decodedBySdk } from '../../libs/clients/client/src/testing/pipeline-responses.ts';
 
 const { Environments, PipelineRequestSchema, PipelineResponseSchema, WatchResponseSchema } = wire;
 

@@ -10,14 +10,14 @@ function patternIn(path: string, constant: string): string {
   return found;
 }
 
-const rules = 'libs/environments/src/validation/name-rules.ts';
+const rules = 'libs/state/environments/src/validation/name-rules.ts';
 
 // These workspaces cannot import the rules: see .dependency-cruiser.mjs.
 test.each([
-  ['libs/formats/src/variable-limits.ts', 'variablePattern', patternIn(rules, 'variablePattern')],
+  ['libs/shared/formats/src/variable-limits.ts', 'variablePattern', patternIn(rules, 'variablePattern')],
   ['apps/cli/src/verbs/import/import-folder.ts', 'environmentPattern', patternIn(rules, 'environmentPattern')],
   // One segment of the name of an environment.
-  ['libs/providers/file/src/names.ts', 'segment', patternIn(rules, 'environmentPattern').replace(/\(\?:.*\)\*/, '')],
+  ['libs/mirrors/providers/file/src/names.ts', 'segment', patternIn(rules, 'environmentPattern').replace(/\(\?:.*\)\*/, '')],
 ])('the copy of a name rule in %s is equal to the rule', (path, constant, rule) => {
   expect(patternIn(path, constant)).toBe(rule);
 });

@@ -9,7 +9,12 @@ const hiddenSpelling =
 const exceptions = /\.test\.tsx?$|(released-spellings|backup-commands)\.ts$|upgrading\.md$/;
 
 test('messages, the console, alert rules and the manual propose no hidden spelling of the command line', () => {
-  const files = globSync(['{apps,libs,libs/*}/*/src/**/*.{ts,tsx}', 'deploy/**/*.{yaml,yml,txt,md}', 'docs/*.md', 'README.md']);
+  const files = globSync([
+    '{apps,libs/*,libs/*/*}/*/src/**/*.{ts,tsx}',
+    'deploy/**/*.{yaml,yml,txt,md}',
+    'docs/*.md',
+    'README.md',
+  ]);
   expect(files.length).toBeGreaterThan(500);
   const found = files
     .filter((file) => !exceptions.test(file))

@@ -27,7 +27,7 @@ test('the name of a test file has at most one tier, at its end', () => {
 
 test('npm test runs the tier quick, or the given files of any tier', () => {
   expect(listed()).toEqual(filesOf('quick'));
-  expect(listed('test/audit/collector')).toEqual(['test/audit/collector.long.test.ts']);
+  expect(listed('test/security/audit/collector')).toEqual(['test/security/audit/collector.long.test.ts']);
 });
 
 test('the parts of the nightly run together contain each suite once', () => {

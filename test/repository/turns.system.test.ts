@@ -62,7 +62,7 @@ test('test:changed prints its choice, and refuses an unknown commit', async () =
   expect(await Promise.all([list(), list('--since=no-such-commit'), list('main')])).toMatchObject([
     {
       exitCode: 0,
-      stdout: expect.stringContaining('libs/raft/src/writes.test.ts'),
+      stdout: expect.stringContaining('libs/consensus/raft/src/writes.test.ts'),
       stderr: expect.stringContaining('Expected time'),
     },
     { exitCode: 2, stderr: expect.stringContaining('--since=no-such-commit is no commit') },
@@ -122,12 +122,12 @@ test('after a change of only Markdown, a run repeats the suites that read, copy 
 });
 
 test.each([
-  ['test/rotation/page.long', true],
-  ['test/deploy/git-url.long', true],
-  ['test/machines/renew.long', true],
-  ['libs/raft/src/writes', false],
-  ['test/cluster/leader-loss', false],
-  ['libs/simulation/src/standard-seeds.long', false],
+  ['test/clients/rotation/page.long', true],
+  ['test/operations/deploy/git-url.long', true],
+  ['test/operations/machines/renew.long', true],
+  ['libs/consensus/raft/src/writes', false],
+  ['test/consensus/cluster/leader-loss', false],
+  ['libs/consensus/simulation/src/standard-seeds.long', false],
 ])('a change of a page repeats %s: %s', (suite, isRepeated) => {
   expect(readsPages(`${suite}.test.ts`)).toBe(isRepeated);
 });

@@ -38,7 +38,7 @@ describe.each(manifests)('%s', (path) => {
     const forTests = new Set([...Object.keys(root.devDependencies ?? {}), ...Object.keys(manifest.devDependencies ?? {})]);
     // The simulator runs only in tests.
     const isTest = (file: string): boolean =>
-      ['test', 'libs/simulation'].includes(folder) || file.endsWith('.test.ts') || file.includes('/testing/');
+      ['test', 'libs/consensus/simulation'].includes(folder) || file.endsWith('.test.ts') || file.includes('/testing/');
     const undeclared = globSync(`${folder}/${folder === 'test' ? '**' : 'src/**'}/*.{ts,tsx}`, {
       exclude: ['**/node_modules/**', '**/dist/**', '**/gen/**'],
     })

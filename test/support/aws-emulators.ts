@@ -1,7 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 
 import { freePorts } from '../../apps/server/src/testing/free-ports.ts';
-import { python as pythonWith } from '../clients/tools.ts';
+import { python as pythonWith } from '../clients/grpc/tools.ts';
 
 /** An emulator of AWS, or the reason why it is not available on this machine. */
 export type Emulator = { readonly python: string; readonly name: EmulatorName } | { readonly missing: string };

@@ -4,11 +4,11 @@
  */
 import { globSync, readFileSync } from 'node:fs';
 
-import { oldestNode } from '../client/oldest-node.ts';
-import { buildPorcupine } from '../faults/porcupine.ts';
-import { prometheusProgram } from '../observability/prometheus.ts';
-import { buildExample } from '../sdks/java/build.ts';
-import { pythonTools } from '../sdks/tools.ts';
+import { oldestNode } from '../clients/client/oldest-node.ts';
+import { buildPorcupine } from '../consensus/faults/porcupine.ts';
+import { prometheusProgram } from '../operations/observability/prometheus.ts';
+import { buildExample } from '../clients/sdks/java/build.ts';
+import { pythonTools } from '../clients/sdks/tools.ts';
 import { emulator } from './aws-emulators.ts';
 import { condaPrograms } from './conda-programs.ts';
 import { dockerOrSkip } from './docker-engine.ts';

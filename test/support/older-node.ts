@@ -3,7 +3,7 @@ import { join } from 'node:path';
 
 import { OwnPackage } from '../../apps/cli/src/programs/machines/init/own-package.ts';
 import { runProgram } from '../kit/program.ts';
-import { userEnv } from '../readme/installation.ts';
+import { userEnv } from '../manual/readme/installation.ts';
 
 interface Manifest {
   readonly optionalDependencies: Record<string, string>;

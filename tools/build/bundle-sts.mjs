@@ -10,7 +10,7 @@ export async function bundleSts() {
     absWorkingDir: process.cwd(),
     stdin: {
       contents: "export { STSClient, GetWebIdentityTokenCommand } from '@aws-sdk/client-sts';",
-      resolveDir: 'libs/providers/aws',
+      resolveDir: 'libs/mirrors/providers/aws',
     },
     outfile: stsFile,
     write: false,

@@ -78,7 +78,7 @@ export const withoutAdapters = {
   name: 'without-adapters',
   setup({ onResolve }) {
     onResolve({ filter: /./ }, ({ kind, importer }) =>
-      kind === 'dynamic-import' && /[/\\]libs[/\\]providers[/\\]/.test(importer) ? { external: true } : undefined,
+      kind === 'dynamic-import' && /[/\\]libs[/\\]mirrors[/\\]providers[/\\]/.test(importer) ? { external: true } : undefined,
     );
   },
 };

@@ -17,7 +17,7 @@ if (given === undefined) {
     '--json',
     `--outputFile=${path}`,
   ];
-  spawnSync(process.execPath, [...jest, 'libs/providers/.*/conformance[.]'], {
+  spawnSync(process.execPath, [...jest, 'libs/mirrors/providers/.*/conformance[.]'], {
     stdio: ['ignore', 'ignore', 'inherit'],
   });
 }

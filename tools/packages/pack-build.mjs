@@ -53,7 +53,8 @@ const { outputFiles, metafile } = await build({
     ...Object.fromEntries(
       workers.map((worker) => [worker, join('apps/server', server.exports[`./${worker}`]['@env-cli/source'])]),
     ),
-    sdk: 'libs/client/src/index.ts',
+    // The folder of the SDK differs between versions.
+    sdk: 'node_modules/@env-cli/client/src/index.ts',
     cli: 'apps/cli/src/main.ts',
   },
   ...moduleOptions,

@@ -1,5 +1,5 @@
 /**
- * Creates the package of the SDK in libs/client/dist/package, and its tarball beside it: `npm run pack:client`. With a path as
+ * Creates the package of the SDK in libs/clients/client/dist/package, and its tarball beside it: `npm run pack:client`. With a path as
  * argument, the tarball goes to that folder.
  *
  * Code of other workspaces is bundled into one index.cjs and one index.d.cts. The ES module only exports them again, so a program
@@ -21,16 +21,32 @@ const read = (path) => JSON.parse(readFileSync(path, 'utf8'));
 
 /** The oldest supported version of Node.js. */
 const nodeMajorMin = 20;
-const workspaces = ['libs/client', 'libs/adoption', 'libs/host-lookup', 'libs/wire', 'libs/support', 'libs/http'];
-const target = 'libs/client/dist/package';
-const types = 'libs/client/dist/package-types';
-const tarballs = process.argv[2] ?? 'libs/client/dist';
+const workspaces = [
+  'libs/clients/client',
+  'libs/mirrors/adoption',
+  'libs/shared/host-lookup',
+  'libs/api/wire',
+  'libs/shared/support',
+  'libs/shared/http',
+];
+const target = 'libs/clients/client/dist/package';
+const types = 'libs/clients/client/dist/package-types';
+const tarballs = process.argv[2] ?? 'libs/clients/client/dist';
 
 /** Compiles the declarations without members that are marked `@internal`. */
 function compile() {
-  run(process.execPath, [tsc, '-b', 'libs/client']);
+  run(process.execPath, [tsc, '-b', 'libs/clients/client']);
   const only = ['--emitDeclarationOnly', '--stripInternal', '--declarationMap', 'false'];
-  run(process.execPath, [tsc, '-p', 'libs/client', ...only, '--outDir', types, '--tsBuildInfoFile', `${types}/.tsbuildinfo`]);
+  run(process.execPath, [
+    tsc,
+    '-p',
+    'libs/clients/client',
+    ...only,
+    '--outDir',
+    types,
+    '--tsBuildInfoFile',
+    `${types}/.tsbuildinfo`,
+  ]);
 }
 
 /** Whether a module stays outside the bundle. Only workspaces are bundled. */
@@ -75,7 +91,7 @@ function writeModule(names) {
 /** Returns a manifest with the dependencies that the bundle imports, at the tested version or a later compatible one. */
 function manifestOf(imported) {
   const { version } = read('package.json');
-  const { name, description, type, license, keywords } = read('libs/client/package.json');
+  const { name, description, type, license, keywords } = read('libs/clients/client/package.json');
   const declared = Object.assign({}, ...workspaces.map((path) => read(`${path}/package.json`).dependencies ?? {}));
   const dependencies = Object.fromEntries(
     [...imported].toSorted((a, b) => (a < b ? -1 : 1)).map((each) => [each, `^${declared[each]}`]),
@@ -108,12 +124,12 @@ rmSync(types, { recursive: true, force: true });
 mkdirSync(target, { recursive: true });
 mkdirSync(tarballs, { recursive: true });
 compile();
-const code = await bundle('libs/client/dist/index.js', 'index.cjs', 'cjs', []);
+const code = await bundle('libs/clients/client/dist/index.js', 'index.cjs', 'cjs', []);
 const typed = await bundle(`./${types}/index.d.ts`, 'index.d.cts', 'es', [dts({ dtsOnly: true, tsconfig: false })]);
 writeModule(code.exports);
 const manifest = manifestOf(new Set([...code.packages, ...typed.packages]));
 writeFileSync(`${target}/package.json`, `${JSON.stringify(manifest, null, 2)}\n`);
-copyFileSync('libs/client/README.md', `${target}/README.md`);
+copyFileSync('libs/clients/client/README.md', `${target}/README.md`);
 copyFileSync('LICENSE', `${target}/LICENSE`);
 for (const folder of ['proto/envcli', 'proto/google']) cpSync(folder, join(target, folder), { recursive: true });
 process.stdout.write(`${packFolder(`./${target}`, tarballs)}\n`);

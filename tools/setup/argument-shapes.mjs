@@ -1,6 +1,6 @@
 /**
- * Writes libs/client/src/arguments/shapes.ts from the types of the SDK: the shape of each argument of each public function. With
- * `--check`, it fails if the file is outdated. libs/client/src/arguments/shape.ts describes the shapes.
+ * Writes libs/clients/client/src/arguments/shapes.ts from the types of the SDK: the shape of each argument of each public function. With
+ * `--check`, it fails if the file is outdated. libs/clients/client/src/arguments/shape.ts describes the shapes.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
@@ -9,8 +9,8 @@ import { format, resolveConfig } from 'prettier';
 import ts from 'typescript';
 
 process.chdir(fileURLToPath(new URL('../..', import.meta.url)));
-const index = 'libs/client/src/index.ts';
-const target = 'libs/client/src/arguments/shapes.ts';
+const index = 'libs/clients/client/src/index.ts';
+const target = 'libs/clients/client/src/arguments/shapes.ts';
 
 const program = ts.createProgram([index], {
   strict: true,

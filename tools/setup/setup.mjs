@@ -22,7 +22,7 @@ const purposes = {
   test: {
     flags: [
       '--include-workspace-root',
-      ...['apps', 'libs', 'libs/operator', 'libs/providers', 'test', 'tools/build'].map((path) => `--workspace=${path}`),
+      ...['apps', 'libs/*', 'libs/mirrors/providers', 'test', 'tools/build'].map((path) => `--workspace=${path}`),
     ],
     tools: ['tools/build', '.', 'test'],
   },
@@ -84,11 +84,13 @@ await once(installedStamp, lock(), () => {
   process.stderr.write(`setup: installed in ${Math.round((performance.now() - began) / 1000)} s\n`);
 });
 
-const generated = 'libs/wire/src/gen';
+const generated = 'libs/api/wire/src/gen';
 const schema = createHash('sha256').update(readFileSync('buf.gen.yaml')).update(readFileSync('buf.yaml')).update(lock().digest());
-for (const file of [...filesUnder('proto'), ...filesUnder('libs/wire/openapi')]) schema.update(file).update(readFileSync(file));
+for (const file of [...filesUnder('proto'), ...filesUnder('libs/api/wire/openapi')])
+  schema.update(file).update(readFileSync(file));
 await once(join(generated, '.generated'), schema, () => {
-  rmSync(generated, { recursive: true, force: true });
+  // The second folder is left in a clone that was set up for 0.8.0.
+  for (const folder of [generated, 'libs/wire/src/gen']) rmSync(folder, { recursive: true, force: true });
   const path = `${join(process.cwd(), 'node_modules', '.bin')}${process.platform === 'win32' ? ';' : ':'}${process.env['PATH']}`;
   const { status } = spawnSync('buf', ['generate'], {
     stdio: ['ignore', 2, 2],

@@ -8,7 +8,7 @@ import { until } from '@env-cli/support/testing';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { Environments, Mirrors } from '@env-cli/wire';
 
-import { sendPlain } from '../../../test/proxy/raw-callers.ts';
+import { sendPlain } from '../../../test/api/proxy/raw-callers.ts';
 import { freePorts } from './testing/free-ports.ts';
 import { setOperation } from './testing/operations.ts';
 import { Program } from './testing/program.ts';

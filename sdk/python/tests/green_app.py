@@ -1,4 +1,4 @@
-"""The application of test/sdks/green-workers.platforms.test.ts. gunicorn loads it. As a program, it forks by itself."""
+"""The application of test/clients/sdks/green-workers.platforms.test.ts. gunicorn loads it. As a program, it forks by itself."""
 
 import importlib
 import os

@@ -1,4 +1,4 @@
-"""The application of test/sdks/uwsgi.long.test.ts. uWSGI loads it, and then forks its workers."""
+"""The application of test/clients/sdks/uwsgi.long.test.ts. uWSGI loads it, and then forks its workers."""
 
 import hashlib
 import os

@@ -1,5 +1,5 @@
-import type { AwsTestEndpoint } from '../../../libs/providers/aws/src/testing/aws-stores.ts';
-import { sdkClientsOf } from '../../../libs/providers/aws/src/testing/sdk-clients.ts';
+import type { AwsTestEndpoint } from '../../../libs/mirrors/providers/aws/src/testing/aws-stores.ts';
+import { sdkClientsOf } from '../../../libs/mirrors/providers/aws/src/testing/sdk-clients.ts';
 import { type SeenObject, teamNote, teamTags, type VendorStore } from './vendor-store.ts';
 
 const described = { Description: teamNote, Tags: Object.entries(teamTags).map(([Key, Value]) => ({ Key, Value })) };

@@ -1,13 +1,13 @@
-import { configurationClientOf } from '../../../libs/providers/azure/src/app-configuration-client.ts';
+import { configurationClientOf } from '../../../libs/mirrors/providers/azure/src/app-configuration-client.ts';
 import {
   appConfigurationDefinition,
   appConfigurationTargetOf,
-} from '../../../libs/providers/azure/src/app-configuration-target.ts';
-import { secretClientOf } from '../../../libs/providers/azure/src/key-vault-client.ts';
-import { keyVaultDefinition, keyVaultTargetOf } from '../../../libs/providers/azure/src/key-vault-target.ts';
-import { SettingNames } from '../../../libs/providers/azure/src/setting-names.ts';
-import { SettingReader } from '../../../libs/providers/azure/src/setting-reader.ts';
-import { settingsOf } from '../../../libs/providers/azure/src/testing/azure-stores.ts';
+} from '../../../libs/mirrors/providers/azure/src/app-configuration-target.ts';
+import { secretClientOf } from '../../../libs/mirrors/providers/azure/src/key-vault-client.ts';
+import { keyVaultDefinition, keyVaultTargetOf } from '../../../libs/mirrors/providers/azure/src/key-vault-target.ts';
+import { SettingNames } from '../../../libs/mirrors/providers/azure/src/setting-names.ts';
+import { SettingReader } from '../../../libs/mirrors/providers/azure/src/setting-reader.ts';
+import { settingsOf } from '../../../libs/mirrors/providers/azure/src/testing/azure-stores.ts';
 import type { AzureFake } from '../../support/azure/azure-fake.ts';
 import { type SeenObject, teamNote, teamTags, type VendorStore } from './vendor-store.ts';
 

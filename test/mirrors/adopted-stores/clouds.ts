@@ -1,7 +1,7 @@
-import { startAccount } from '../../../libs/providers/aws/src/testing/emulated-account.ts';
-import { manualPolicy } from '../../../libs/providers/aws/src/testing/policy.ts';
-import { FakeSecretManager } from '../../../libs/providers/google/src/testing/fake-secret-manager.ts';
-import { RawSecrets, settingsOf } from '../../../libs/providers/google/src/testing/google-stores.ts';
+import { startAccount } from '../../../libs/mirrors/providers/aws/src/testing/emulated-account.ts';
+import { manualPolicy } from '../../../libs/mirrors/providers/aws/src/testing/policy.ts';
+import { FakeSecretManager } from '../../../libs/mirrors/providers/google/src/testing/fake-secret-manager.ts';
+import { RawSecrets, settingsOf } from '../../../libs/mirrors/providers/google/src/testing/google-stores.ts';
 import { useCluster } from '../../kit/cluster.ts';
 import { closedAtEnd, stoppedAtEnd } from '../../kit/lifetime.ts';
 import type { Emulator } from '../../support/aws-emulators.ts';

@@ -1,5 +1,5 @@
-import type { FakeSecretManager } from '../../../libs/providers/google/src/testing/fake-secret-manager.ts';
-import type { RawSecrets } from '../../../libs/providers/google/src/testing/google-stores.ts';
+import type { FakeSecretManager } from '../../../libs/mirrors/providers/google/src/testing/fake-secret-manager.ts';
+import type { RawSecrets } from '../../../libs/mirrors/providers/google/src/testing/google-stores.ts';
 import { type SeenObject, teamNote, teamTags, type VendorStore } from './vendor-store.ts';
 
 export function secretManager(fake: FakeSecretManager, { client }: RawSecrets, project: string): VendorStore {

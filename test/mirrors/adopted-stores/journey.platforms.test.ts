@@ -1,7 +1,7 @@
 import { until } from '@env-cli/support/testing';
 import { beforeAll, describe, expect, test } from '@jest/globals';
 
-import { manualPolicy } from '../../../libs/providers/aws/src/testing/policy.ts';
+import { manualPolicy } from '../../../libs/mirrors/providers/aws/src/testing/policy.ts';
 import { emulatorOrSkip } from '../../support/aws-emulators.ts';
 import { inAllStores } from './all-stores.ts';
 import { type Clouds, useClouds, type StoreCall } from './clouds.ts';

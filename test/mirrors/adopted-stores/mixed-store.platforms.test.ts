@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 
-import { manualPolicy } from '../../../libs/providers/aws/src/testing/policy.ts';
+import { manualPolicy } from '../../../libs/mirrors/providers/aws/src/testing/policy.ts';
 import { emulatorOrSkip } from '../../support/aws-emulators.ts';
 import { type Clouds, useClouds } from './clouds.ts';
 import type { VendorStore } from './vendor-store.ts';

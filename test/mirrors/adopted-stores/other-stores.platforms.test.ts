@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, test } from '@jest/globals';
 
-import { FakeParameterManager } from '../../../libs/providers/google/src/testing/fake-parameter-manager.ts';
-import { RawParameters, settingsOf } from '../../../libs/providers/google/src/testing/google-stores.ts';
+import { FakeParameterManager } from '../../../libs/mirrors/providers/google/src/testing/fake-parameter-manager.ts';
+import { RawParameters, settingsOf } from '../../../libs/mirrors/providers/google/src/testing/google-stores.ts';
 import { useCluster } from '../../kit/cluster.ts';
 import { closedAtEnd, stoppedAtEnd } from '../../kit/lifetime.ts';
 import type { User } from '../../kit/user.ts';

@@ -1,10 +1,10 @@
 import { afterAll, beforeEach } from '@jest/globals';
 
-import { type EmulatedAccount, startAccount } from '../../../libs/providers/aws/src/testing/emulated-account.ts';
-import type { Statement } from '../../../libs/providers/aws/src/testing/policy.ts';
-import { field } from '../../console/jobs/form.ts';
-import { Stage } from '../../console/stage.ts';
-import { type Appearances, secretMark, type Visitor } from '../../console/visitor.ts';
+import { type EmulatedAccount, startAccount } from '../../../libs/mirrors/providers/aws/src/testing/emulated-account.ts';
+import type { Statement } from '../../../libs/mirrors/providers/aws/src/testing/policy.ts';
+import { field } from '../../clients/console/jobs/form.ts';
+import { Stage } from '../../clients/console/stage.ts';
+import { type Appearances, secretMark, type Visitor } from '../../clients/console/visitor.ts';
 import type { Emulator } from '../../support/aws-emulators.ts';
 import { EmulatedStore } from '../../support/aws-store.ts';
 

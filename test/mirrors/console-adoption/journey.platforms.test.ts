@@ -5,10 +5,10 @@ import { adoptionNoteOf } from '@env-cli/adoption';
 import { until } from '@env-cli/support/testing';
 import { describe, expect, test } from '@jest/globals';
 
-import { chromiumMissing } from '../../console/browser.ts';
-import { field } from '../../console/jobs/form.ts';
-import { secretMark, type Visitor } from '../../console/visitor.ts';
-import { person } from '../../http/login-cluster.ts';
+import { chromiumMissing } from '../../clients/console/browser.ts';
+import { field } from '../../clients/console/jobs/form.ts';
+import { secretMark, type Visitor } from '../../clients/console/visitor.ts';
+import { person } from '../../api/http/login-cluster.ts';
 import { emulatorOrSkip } from '../../support/aws-emulators.ts';
 import { describeWhere } from '../../support/capability.ts';
 import { AdoptionStage, rowsOf } from './adoption-stage.ts';

@@ -1,10 +1,10 @@
 import { until } from '@env-cli/support/testing';
 import { describe, expect, jest, test } from '@jest/globals';
 
-import { denial } from '../../../libs/providers/aws/src/testing/policy.ts';
-import { chromiumMissing } from '../../console/browser.ts';
-import { field, refusedAt } from '../../console/jobs/form.ts';
-import type { Visitor } from '../../console/visitor.ts';
+import { denial } from '../../../libs/mirrors/providers/aws/src/testing/policy.ts';
+import { chromiumMissing } from '../../clients/console/browser.ts';
+import { field, refusedAt } from '../../clients/console/jobs/form.ts';
+import type { Visitor } from '../../clients/console/visitor.ts';
 import { emulatorOrSkip } from '../../support/aws-emulators.ts';
 import { describeWhere } from '../../support/capability.ts';
 import { isFullRun } from '../../support/full-run.ts';

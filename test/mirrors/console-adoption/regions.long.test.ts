@@ -3,9 +3,9 @@ import type { Browser } from 'playwright-core';
 
 import { run } from '../../../apps/cli/src/testing/run-program.ts';
 import { freePorts } from '../../../apps/server/src/testing/free-ports.ts';
-import { chromiumMissing, launchChromium } from '../../console/browser.ts';
-import { field, refusedAt } from '../../console/jobs/form.ts';
-import { Visitor } from '../../console/visitor.ts';
+import { chromiumMissing, launchChromium } from '../../clients/console/browser.ts';
+import { field, refusedAt } from '../../clients/console/jobs/form.ts';
+import { Visitor } from '../../clients/console/visitor.ts';
 import { LocalFederation } from '../../regions/federation.ts';
 import { emulatorOrSkip, RunningEmulator } from '../../support/aws-emulators.ts';
 import { EmulatedStore } from '../../support/aws-store.ts';

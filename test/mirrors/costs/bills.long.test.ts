@@ -3,12 +3,12 @@ import { until } from '@env-cli/support/testing';
 import { status } from '@grpc/grpc-js';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 
-import { type EmulatedAccount, startAccount } from '../../../libs/providers/aws/src/testing/emulated-account.ts';
-import { manualPolicy } from '../../../libs/providers/aws/src/testing/policy.ts';
-import { sdkClientsOf } from '../../../libs/providers/aws/src/testing/sdk-clients.ts';
-import { Refused } from '../../../libs/providers/google/src/testing/fake-google.ts';
-import { FakeParameterManager } from '../../../libs/providers/google/src/testing/fake-parameter-manager.ts';
-import { FakeSecretManager } from '../../../libs/providers/google/src/testing/fake-secret-manager.ts';
+import { type EmulatedAccount, startAccount } from '../../../libs/mirrors/providers/aws/src/testing/emulated-account.ts';
+import { manualPolicy } from '../../../libs/mirrors/providers/aws/src/testing/policy.ts';
+import { sdkClientsOf } from '../../../libs/mirrors/providers/aws/src/testing/sdk-clients.ts';
+import { Refused } from '../../../libs/mirrors/providers/google/src/testing/fake-google.ts';
+import { FakeParameterManager } from '../../../libs/mirrors/providers/google/src/testing/fake-parameter-manager.ts';
+import { FakeSecretManager } from '../../../libs/mirrors/providers/google/src/testing/fake-secret-manager.ts';
 import { type Cluster, useCluster } from '../../kit/cluster.ts';
 import { closedAtEnd, stoppedAtEnd } from '../../kit/lifetime.ts';
 import { emulatorOrSkip } from '../../support/aws-emulators.ts';

@@ -1,7 +1,7 @@
 /** Bills as the vendors would write them, from what their imitations hold and have received. It shares no code with the product. */
-import type { EmulatedAccount } from '../../../libs/providers/aws/src/testing/emulated-account.ts';
-import { sdkClientsOf } from '../../../libs/providers/aws/src/testing/sdk-clients.ts';
-import type { FakeSecretManager } from '../../../libs/providers/google/src/testing/fake-secret-manager.ts';
+import type { EmulatedAccount } from '../../../libs/mirrors/providers/aws/src/testing/emulated-account.ts';
+import { sdkClientsOf } from '../../../libs/mirrors/providers/aws/src/testing/sdk-clients.ts';
+import type { FakeSecretManager } from '../../../libs/mirrors/providers/google/src/testing/fake-secret-manager.ts';
 import type { AzureFake } from '../../support/azure/azure-fake.ts';
 
 const monthDays = 30.4375;

@@ -1,8 +1,8 @@
 import { expect, test } from '@jest/globals';
 
-import { underTest as github } from '../../../libs/providers/lists/src/github/testing/under-test.ts';
-import { underTest as gitlab } from '../../../libs/providers/lists/src/gitlab/testing/under-test.ts';
-import type { PlatformUnderTest } from '../../../libs/providers/lists/src/testing/platform-under-test.ts';
+import { underTest as github } from '../../../libs/mirrors/providers/lists/src/github/testing/under-test.ts';
+import { underTest as gitlab } from '../../../libs/mirrors/providers/lists/src/gitlab/testing/under-test.ts';
+import type { PlatformUnderTest } from '../../../libs/mirrors/providers/lists/src/testing/platform-under-test.ts';
 import { usePlatformCluster } from './platform-cluster.ts';
 
 const proposal = "'env-cli mirror bind ci ENVIRONMENT'";

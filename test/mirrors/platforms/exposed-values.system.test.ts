@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 
-import { underTest as github } from '../../../libs/providers/lists/src/github/testing/under-test.ts';
-import { underTest as gitlab } from '../../../libs/providers/lists/src/gitlab/testing/under-test.ts';
+import { underTest as github } from '../../../libs/mirrors/providers/lists/src/github/testing/under-test.ts';
+import { underTest as gitlab } from '../../../libs/mirrors/providers/lists/src/gitlab/testing/under-test.ts';
 import { usePlatformCluster } from './platform-cluster.ts';
 
 const exposure = 'the plain value of ZONE is still exposed at the target';

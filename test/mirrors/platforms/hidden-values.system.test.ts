@@ -3,8 +3,8 @@ import { join } from 'node:path';
 
 import { expect, test } from '@jest/globals';
 
-import { underTest as github } from '../../../libs/providers/lists/src/github/testing/under-test.ts';
-import { underTest as vercel } from '../../../libs/providers/lists/src/vercel/testing/under-test.ts';
+import { underTest as github } from '../../../libs/mirrors/providers/lists/src/github/testing/under-test.ts';
+import { underTest as vercel } from '../../../libs/mirrors/providers/lists/src/vercel/testing/under-test.ts';
 import { useFolder } from '../../kit/folder.ts';
 import { usePlatformCluster } from './platform-cluster.ts';
 

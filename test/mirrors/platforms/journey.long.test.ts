@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { until } from '@env-cli/support/testing';
 import { expect, test } from '@jest/globals';
 
-import { platformsUnderTest } from '../../../libs/providers/lists/src/testing/platform-under-test.ts';
+import { platformsUnderTest } from '../../../libs/mirrors/providers/lists/src/testing/platform-under-test.ts';
 import { usePlatformCluster } from './platform-cluster.ts';
 
 test.each(await platformsUnderTest())(

@@ -3,8 +3,8 @@ import { join } from 'node:path';
 
 import { describe, expect, test } from '@jest/globals';
 
-import { underTest as github } from '../../../libs/providers/lists/src/github/testing/under-test.ts';
-import { underTest as gitlab } from '../../../libs/providers/lists/src/gitlab/testing/under-test.ts';
+import { underTest as github } from '../../../libs/mirrors/providers/lists/src/github/testing/under-test.ts';
+import { underTest as gitlab } from '../../../libs/mirrors/providers/lists/src/gitlab/testing/under-test.ts';
 import { serverOf } from '../../compat/packed-build.ts';
 import { useCluster } from '../../kit/cluster.ts';
 import { bundledMember } from '../../support/cluster.ts';

@@ -1,7 +1,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-import type { PlatformUnderTest } from '../../../libs/providers/lists/src/testing/platform-under-test.ts';
+import type { PlatformUnderTest } from '../../../libs/mirrors/providers/lists/src/testing/platform-under-test.ts';
 import { type KitOptions, useCluster } from '../../kit/cluster.ts';
 import { useFolder } from '../../kit/folder.ts';
 import { atEnd } from '../../kit/lifetime.ts';

@@ -1,7 +1,7 @@
 import type { MirrorStatusPage } from '@env-cli/client';
 import { expect, test } from '@jest/globals';
 
-import { underTest as github } from '../../../libs/providers/lists/src/github/testing/under-test.ts';
+import { underTest as github } from '../../../libs/mirrors/providers/lists/src/github/testing/under-test.ts';
 import { usePlatformCluster } from './platform-cluster.ts';
 
 test('each client shows a failing delivery during its next attempt, and a retry through a follower ends the wait', async () => {

@@ -1,4 +1,4 @@
-import { Random } from '../../../libs/simulation/src/random.ts';
+import { Random } from '../../../libs/consensus/simulation/src/random.ts';
 import { targetKinds } from './target.ts';
 
 export const environments = ['shop/a', 'shop/b'];

@@ -11,7 +11,7 @@ import {
 } from '@env-cli/outbox';
 import { decodeUtf8, encodeUtf8 } from '@env-cli/support';
 
-import type { Scheduler } from '../../../libs/simulation/src/regions/scheduler.ts';
+import type { Scheduler } from '../../../libs/consensus/simulation/src/regions/scheduler.ts';
 
 /** The time that a call needs to reach the store. It also arrives if its caller has ended. */
 export const callMs = 40;

@@ -5,10 +5,10 @@ import { decodeStatus, type Explanation, isKeptCause, readDeliveries, readMirror
 import { decodeUtf8, type KeptCause } from '@env-cli/support';
 
 import { epochOfRestore } from '../../../apps/server/src/member/bootstrap/first-entry.ts';
-import { Violation } from '../../../libs/simulation/src/checks.ts';
-import { namespace } from '../../../libs/simulation/src/regions/commands.ts';
-import { type Backup, World } from '../../../libs/simulation/src/regions/world.ts';
-import { liveIn } from '../../../libs/simulation/src/regions/write-record.ts';
+import { Violation } from '../../../libs/consensus/simulation/src/checks.ts';
+import { namespace } from '../../../libs/consensus/simulation/src/regions/commands.ts';
+import { type Backup, World } from '../../../libs/consensus/simulation/src/regions/world.ts';
+import { liveIn } from '../../../libs/consensus/simulation/src/regions/write-record.ts';
 import { keyedHashOf, scanIntervalMs, startLeader } from '../sequences/leader.ts';
 import { type Expected, Model, type Variable, type Variables } from './model.ts';
 import { pull, setVariableOf } from './pull.ts';

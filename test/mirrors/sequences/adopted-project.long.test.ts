@@ -3,8 +3,8 @@ import { join } from 'node:path';
 
 import { expect, jest, test } from '@jest/globals';
 
-import { FakeSecretManager } from '../../../libs/providers/google/src/testing/fake-secret-manager.ts';
-import { RawSecrets, settingsOf } from '../../../libs/providers/google/src/testing/google-stores.ts';
+import { FakeSecretManager } from '../../../libs/mirrors/providers/google/src/testing/fake-secret-manager.ts';
+import { RawSecrets, settingsOf } from '../../../libs/mirrors/providers/google/src/testing/google-stores.ts';
 import { folderOf } from '../../compat/packed-build.ts';
 import { useCluster } from '../../kit/cluster.ts';
 import { closedAtEnd, stoppedAtEnd } from '../../kit/lifetime.ts';

@@ -1,8 +1,8 @@
 import type { Client } from '@env-cli/client';
 
-import type { FakeSecretManager } from '../../../libs/providers/google/src/testing/fake-secret-manager.ts';
-import type { RawSecrets } from '../../../libs/providers/google/src/testing/google-stores.ts';
-import { Random } from '../../../libs/simulation/src/random.ts';
+import type { FakeSecretManager } from '../../../libs/mirrors/providers/google/src/testing/fake-secret-manager.ts';
+import type { RawSecrets } from '../../../libs/mirrors/providers/google/src/testing/google-stores.ts';
+import { Random } from '../../../libs/consensus/simulation/src/random.ts';
 import { secretManager } from '../adopted-stores/google-stores.ts';
 import { teamNote, teamTags, type VendorStore } from '../adopted-stores/vendor-store.ts';
 

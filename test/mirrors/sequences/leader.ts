@@ -9,8 +9,8 @@ import { plainSecrets } from '../../../apps/server/src/calls/secrets/secrets.ts'
 import { MemberOutboxSource } from '../../../apps/server/src/features/mirrors/outbox-source.ts';
 import { MemberReportSink } from '../../../apps/server/src/features/mirrors/report-sink.ts';
 import type { Member } from '../../../apps/server/src/member/member.ts';
-import type { Cluster } from '../../../libs/simulation/src/regions/cluster.ts';
-import type { Scheduler } from '../../../libs/simulation/src/regions/scheduler.ts';
+import type { Cluster } from '../../../libs/consensus/simulation/src/regions/cluster.ts';
+import type { Scheduler } from '../../../libs/consensus/simulation/src/regions/scheduler.ts';
 
 export const scanIntervalMs = 8_000;
 /** The state can change before the worker gets the result of a read. */

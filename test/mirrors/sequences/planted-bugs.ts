@@ -1,4 +1,4 @@
-import type { SourceEdit } from '../../../libs/simulation/src/source-edit.ts';
+import type { SourceEdit } from '../../../libs/consensus/simulation/src/source-edit.ts';
 
 const wrongDeletion = 'an object is deleted only if its variable was';
 
@@ -9,9 +9,6 @@ export interface PlantedBug {
   /** Set if the sequences of restores must find it. */
   readonly isOfRestores?: true;
 }
-
-/** The place of the server's sources, from the folder of the libraries. */
-const server = '../apps/server';
 
 /** Each bug exists only in the memory of `planted-child.ts`. `rule` is the one that a sequence must then break. */
 export const plantedBugs: readonly PlantedBug[] = [
@@ -53,19 +50,19 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'a pull imports the objects that the restored cluster has written, as in 0.7.0',
     rule: 'a second run changes nothing',
-    edit: { library: server, function: 'withoutOutdated', find: 'isOutdated(name)', replace: 'false' },
+    edit: { library: 'server', function: 'withoutOutdated', find: 'isOutdated(name)', replace: 'false' },
     isOfRestores: true,
   },
   {
     name: 'an import does not consult the other targets',
     rule: 'a variable has its own mark',
-    edit: { library: server, function: 'rescuedFrom', find: 'before.others', replace: '[]' },
+    edit: { library: 'server', function: 'rescuedFrom', find: 'before.others', replace: '[]' },
     isOfRestores: true,
   },
   {
     name: 'an import takes the name that a store has changed',
     rule: 'a second run changes nothing',
-    edit: { library: server, function: 'spellerOf', find: 'byKey.get(key)', replace: 'undefined' },
+    edit: { library: 'server', function: 'spellerOf', find: 'byKey.get(key)', replace: 'undefined' },
     isOfRestores: true,
   },
   {

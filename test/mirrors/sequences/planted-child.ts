@@ -1,5 +1,5 @@
 /** Plants the bug whose name is the argument, and prints the first failure as JSON. The bug stays in the loaded modules of this process. */
-import { importPlanted } from '../../../libs/simulation/src/mutant-loader.ts';
+import { importPlanted } from '../../../libs/consensus/simulation/src/mutant-loader.ts';
 import { plantedBugs } from './planted-bugs.ts';
 import type * as Seeds from './seeds.ts';
 

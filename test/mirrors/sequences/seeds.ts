@@ -1,4 +1,4 @@
-import { Violation } from '../../../libs/simulation/src/checks.ts';
+import { Violation } from '../../../libs/consensus/simulation/src/checks.ts';
 import { restoreSequenceOf } from '../restores/sequence.ts';
 import { RestoreWorld } from '../restores/world.ts';
 import { sequenceOf } from './sequence.ts';

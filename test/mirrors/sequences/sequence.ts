@@ -1,4 +1,4 @@
-import { Random } from '../../../libs/simulation/src/random.ts';
+import { Random } from '../../../libs/consensus/simulation/src/random.ts';
 
 export const regions = ['eu', 'us'];
 /** Each region has a store of its own. The mirrors to `both` follow the home. */

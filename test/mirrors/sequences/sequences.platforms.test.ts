@@ -1,6 +1,6 @@
 import { expect, jest, test } from '@jest/globals';
 
-import { locateEdit } from '../../../libs/simulation/src/source-edit.ts';
+import { locateEdit } from '../../../libs/consensus/simulation/src/source-edit.ts';
 import { isFullRun } from '../../support/full-run.ts';
 import { plantedBugTests } from './planted-bug-tests.ts';
 import { plantedBugs } from './planted-bugs.ts';

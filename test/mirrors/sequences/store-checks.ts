@@ -12,12 +12,12 @@ import {
 } from '@env-cli/mirroring';
 import { decodeUtf8 } from '@env-cli/support';
 
-import { Violation } from '../../../libs/simulation/src/checks.ts';
-import type { Cluster } from '../../../libs/simulation/src/regions/cluster.ts';
-import { namespace } from '../../../libs/simulation/src/regions/commands.ts';
-import { pay } from '../../../libs/simulation/src/regions/scenario.ts';
-import type { World } from '../../../libs/simulation/src/regions/world.ts';
-import { liveIn } from '../../../libs/simulation/src/regions/write-record.ts';
+import { Violation } from '../../../libs/consensus/simulation/src/checks.ts';
+import type { Cluster } from '../../../libs/consensus/simulation/src/regions/cluster.ts';
+import { namespace } from '../../../libs/consensus/simulation/src/regions/commands.ts';
+import { pay } from '../../../libs/consensus/simulation/src/regions/scenario.ts';
+import type { World } from '../../../libs/consensus/simulation/src/regions/world.ts';
+import { liveIn } from '../../../libs/consensus/simulation/src/regions/write-record.ts';
 import { environments, originalValue } from './sequence.ts';
 import { Store } from './store.ts';
 

@@ -2,7 +2,7 @@ import type { ObservedKey, Stamp, Step } from '@env-cli/mirroring';
 import { type CloudProvider, type ProviderContext, type ReadCalls, TargetError } from '@env-cli/outbox';
 import { decodeUtf8, encodeUtf8 } from '@env-cli/support';
 
-import type { Scheduler } from '../../../libs/simulation/src/regions/scheduler.ts';
+import type { Scheduler } from '../../../libs/consensus/simulation/src/regions/scheduler.ts';
 
 /** The time that a call needs to reach the store. It also arrives if its caller has ended. */
 const callMs = 40;

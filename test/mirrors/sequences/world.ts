@@ -4,12 +4,12 @@ import type { CommandBody, Operation } from '@env-cli/environments';
 import { removePlacement } from '@env-cli/federation';
 import { type MirrorDefinition, readMirrors } from '@env-cli/mirroring';
 
-import type { Applied } from '../../../libs/simulation/src/regions/cluster.ts';
-import { setOf } from '../../../libs/simulation/src/regions/commands.ts';
-import { recover, request } from '../../../libs/simulation/src/regions/operators.ts';
-import { problemOf, unrestOf } from '../../../libs/simulation/src/regions/rest-checks.ts';
-import { pay, Scenario } from '../../../libs/simulation/src/regions/scenario.ts';
-import type { Backup } from '../../../libs/simulation/src/regions/world.ts';
+import type { Applied } from '../../../libs/consensus/simulation/src/regions/cluster.ts';
+import { setOf } from '../../../libs/consensus/simulation/src/regions/commands.ts';
+import { recover, request } from '../../../libs/consensus/simulation/src/regions/operators.ts';
+import { problemOf, unrestOf } from '../../../libs/consensus/simulation/src/regions/rest-checks.ts';
+import { pay, Scenario } from '../../../libs/consensus/simulation/src/regions/scenario.ts';
+import type { Backup } from '../../../libs/consensus/simulation/src/regions/world.ts';
 import { scanIntervalMs, startLeader } from './leader.ts';
 import { originalValue, regions, storeNames } from './sequence.ts';
 import { StoreChecks, valuesIn } from './store-checks.ts';

@@ -5,9 +5,9 @@ import { until } from '@env-cli/support/testing';
 import { beforeAll, expect, test } from '@jest/globals';
 
 import { closedAtEnd } from '../../kit/lifetime.ts';
-import type { StartedCluster } from '../../readme/installation.ts';
-import { filesBelow } from '../../readme/package-size.ts';
-import { cloudsTranscript, replayTranscript } from '../../readme/transcript.ts';
+import type { StartedCluster } from '../../manual/readme/installation.ts';
+import { filesBelow } from '../../manual/readme/package-size.ts';
+import { cloudsTranscript, replayTranscript } from '../../manual/readme/transcript.ts';
 import { emulator } from '../../support/aws-emulators.ts';
 import { describeWhere, linuxMissing } from '../../support/capability.ts';
 import { RecordingServer } from '../../support/recording-server.ts';

@@ -5,7 +5,7 @@ import { useFolder } from '../../kit/folder.ts';
 import { atEnd } from '../../kit/lifetime.ts';
 import { runProgram } from '../../kit/program.ts';
 import { type User, userAt } from '../../kit/user.ts';
-import { StartedCluster, userEnv } from '../../readme/installation.ts';
+import { StartedCluster, userEnv } from '../../manual/readme/installation.ts';
 
 const program = resolve('apps/cli/bin/env-cli.js');
 

@@ -5,9 +5,9 @@ import { until } from '@env-cli/support/testing';
 import { beforeAll, expect, test } from '@jest/globals';
 
 import { trialSettings } from '../../../apps/server/src/subcommands/trial/settings.ts';
-import { oldPython } from '../../demo/clouds.ts';
+import { oldPython } from '../../manual/demo/clouds.ts';
 import { useFolder } from '../../kit/folder.ts';
-import type { StartedCluster } from '../../readme/installation.ts';
+import type { StartedCluster } from '../../manual/readme/installation.ts';
 import { describeWhere, linuxMissing } from '../../support/capability.ts';
 import { descendantsOf, isRunning, proposedBy, TrialUser } from './user.ts';
 

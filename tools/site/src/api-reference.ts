@@ -14,7 +14,7 @@ import {
 import { nestedTypes } from '@bufbuild/protobuf/reflect';
 import { slug } from 'github-slugger';
 
-import { commentOf } from '../../../libs/wire/openapi/comments.mjs';
+import { commentOf } from '../../../libs/api/wire/openapi/comments.mjs';
 import { isApiFile, summaryOf } from './api-schema.ts';
 
 type Type = DescMessage | DescEnum;

@@ -215,7 +215,7 @@ export interface Member {
   onScrubbed(listener: (scrubbed: ScrubResult, index: number) => void): () => void;
 
   /**
-   * Writes the newest applied state to a new backup file (libs/snapshot-file). Reads and writes continue in the meantime.
+   * Writes the newest applied state to a new backup file (libs/state/snapshot-file). Reads and writes continue in the meantime.
    *
    * Rejects with a message for operators, also when `signal` aborts.
    * After an error, the caller must remove the incomplete file.

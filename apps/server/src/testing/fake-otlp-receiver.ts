@@ -24,7 +24,7 @@ const badRequest: FakeResponse = { status: 400, body: '{"message":"the request i
 
 /**
  * A contract fake: a receiver of OTLP over HTTP that was written from the specification of OTLP 1.10, and not tested against another
- * client. It listens on 127.0.0.1. `test/audit/collector.long.test.ts` uses a real receiver.
+ * client. It listens on 127.0.0.1. `test/security/audit/collector.long.test.ts` uses a real receiver.
  */
 export class FakeOtlpReceiver {
   readonly requests: FakeRequest[] = [];

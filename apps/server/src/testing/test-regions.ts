@@ -23,7 +23,7 @@ export interface TestRegion {
   readonly server: TestServer;
   readonly client: TestClient;
   readonly region: MemberRegion;
-  /** For `setPlacement`, `moveHome` and the other requests of `libs/federation`. */
+  /** For `setPlacement`, `moveHome` and the other requests of `libs/regions/federation`. */
   readonly operation: Operation;
   readonly audited: readonly AuditedEvent[];
   /** Waits until the state of this region satisfies a condition. */

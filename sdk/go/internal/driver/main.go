@@ -1,4 +1,4 @@
-// The driver of the scenarios. test/sdks/driver.ts describes its arguments and its output.
+// The driver of the scenarios. test/clients/sdks/driver.ts describes its arguments and its output.
 package main
 
 import (

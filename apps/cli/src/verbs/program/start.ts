@@ -56,7 +56,7 @@ export async function trialModule(purpose = 'a trial cluster'): Promise<TrialClu
 
 /** `env-cli start`. Runs the trial cluster in this process until it is stopped. */
 export async function start(flags: StartFlags): Promise<number> {
-  if (flags.clouds === true && !existsSync(join(installationRoot(), 'test/demo'))) {
+  if (flags.clouds === true && !existsSync(join(installationRoot(), 'test/manual/demo'))) {
     throw refusedError(
       "--clouds needs a clone of the repository, because no package contains the imitations of the clouds. In a clone, run 'npm start -- --clouds'",
     );

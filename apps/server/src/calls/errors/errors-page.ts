@@ -2,7 +2,7 @@ import { clientReasons, clusterReasons, httpReasons } from '@env-cli/wire';
 
 const introduction = `# Errors of the API
 
-<!-- Generated from libs/wire/src/reasons.ts by \`npm run docs\`. Changes here are overwritten. -->
+<!-- Generated from libs/api/wire/src/reasons.ts by \`npm run docs\`. Changes here are overwritten. -->
 
 A failed call ends with a gRPC status.
 The message of the status says what was wrong, where it was wrong, and what to do next.

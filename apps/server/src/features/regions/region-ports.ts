@@ -31,7 +31,7 @@ export interface PortParts {
   readonly options: OptionValues;
 }
 
-/** Connects `libs/federation` to a member. */
+/** Connects `libs/regions/federation` to a member. */
 export function regionPortsOf({ member, secrets, transport, options }: PortParts, report: RegionPorts['report']): RegionPorts {
   const regionMember = regionMemberOf(member);
   const sites = new SiteWatch();

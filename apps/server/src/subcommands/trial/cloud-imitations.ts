@@ -18,7 +18,7 @@ export class CloudImitations {
 
   /** The process keeps its temporary files in `folder`, because it cannot remove them if it is killed. */
   constructor(node: string, folder: string, report: (message: string) => void) {
-    const program = new URL('../test/demo/clouds-process.ts', import.meta.resolve('@env-cli/server/package.json'));
+    const program = new URL('../test/manual/demo/clouds-process.ts', import.meta.resolve('@env-cli/server/package.json'));
     const args = ['--conditions=@env-cli/source', '--disable-warning=ExperimentalWarning', fileURLToPath(program)];
     // pip needs the user's proxy. With these two variables, calls to the emulator would use it too.
     const { NODE_OPTIONS: _options, NODE_USE_ENV_PROXY: _proxy, ...env } = process.env;

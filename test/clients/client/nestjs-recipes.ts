@@ -1,0 +1,80 @@
+import { cpSync, readFileSync, writeFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+
+import { beforeAll, expect, test } from '@jest/globals';
+
+import { useCluster } from '../../kit/cluster.ts';
+import { writeIn } from '../../kit/folder.ts';
+import { runProgram } from '../../kit/program.ts';
+import { cliCommand } from '../../kit/user.ts';
+import { replaced } from '../../support/examples.ts';
+
+const page = readFileSync('docs/nestjs.md', 'utf8');
+const [setup, sdk, grpc, start] = [...page.matchAll(/^```\w+\n(.*?)^```/gms)].map(([, block]) => block!);
+
+/** The packages of the recipes, at the versions of this repository. */
+export const nestPackages: readonly string[] = [
+  '@nestjs/common',
+  '@nestjs/core',
+  '@nestjs/microservices',
+  '@grpc/grpc-js',
+  '@grpc/proto-loader',
+  '@types/node',
+  'reflect-metadata',
+  'rxjs',
+].map(
+  (name) => `${name}@${(JSON.parse(readFileSync(`node_modules/${name}/package.json`, 'utf8')) as { version: string }).version}`,
+);
+
+/** Starts a recipe, and prints its value before and after a change. */
+const main = `
+  import { execFileSync } from 'node:child_process';
+  const { AppModule, Payments, Settings } = await import(process.argv[2]);
+  ${start}
+  console.log(await app.get(Payments).apiKey());
+  const changed = Settings && new Promise((done) => app.get(Settings).live.onChange(({ kind }) => kind === 'values' && done()));
+  execFileSync('env-cli', ['set', 'shop/prod', 'API_KEY=second']);
+  await changed;
+  console.log(await app.get(Payments).apiKey());
+  await app.close();`;
+
+/** The tests of docs/nestjs.md. `install` returns a project with the packed SDK and {@link nestPackages}. */
+export function nestjsRecipes(install: () => string): void {
+  let folder: string;
+
+  const sh = async (command: string): Promise<string> => {
+    const env = { PATH: `${folder}:${process.env['PATH']}`, HOME: folder };
+    return (await runProgram(['sh', '-ec', command], { cwd: folder, env })).stdout;
+  };
+
+  beforeAll(async () => {
+    folder = install();
+    const cluster = await useCluster({ access: true });
+    cpSync(cluster.pem('ca'), join(folder, 'ca.pem'));
+    const words = [...Object.entries(cluster.admin.env).map((pair) => pair.join('=')), ...cliCommand];
+    writeIn(folder, 'env-cli', `#!/bin/sh\nexec env '${words.join("' '")}' "$@"\n`, 0o755);
+    await cluster.admin.run('create shop/prod POOL_SIZE=8');
+    await sh(setup!);
+    for (const [name, source] of Object.entries({ sdk, grpc }))
+      writeFileSync(join(folder, `${name}.ts`), replaced(source!, { 'env.example.com:7371': cluster.addresses }));
+    writeFileSync(join(folder, 'main.js'), main);
+    const flags =
+      '--strict --skipLibCheck --experimentalDecorators --emitDecoratorMetadata --module nodenext --target es2023 --types node';
+    await sh(`node "${resolve('node_modules/typescript/bin/tsc')}" ${flags} sdk.ts grpc.ts >&2`);
+  }, 400_000);
+
+  test.each(['sdk', 'grpc'])(
+    'the NestJS recipe %s reads a secret, sees its change, and lets the process end',
+    async (name) => {
+      await sh('echo API_KEY=first | env-cli import - shop/prod --secret');
+      expect(await sh(`exec node main.js ./${name}.js`)).toBe('first\nsecond\n');
+    },
+    180_000,
+  );
+
+  test('both NestJS recipes fail with the token of a service without a grant', async () => {
+    await sh('env-cli token create blog/api > token');
+    for (const name of ['sdk', 'grpc'])
+      await expect(sh(`exec node main.js ./${name}.js`)).rejects.toThrow('service:default/blog/api');
+  }, 180_000);
+}

@@ -1,0 +1,114 @@
+import { execFileSync } from 'node:child_process';
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+
+import { beforeAll, describe, expect, test } from '@jest/globals';
+
+import { oldestNode } from '../../clients/client/oldest-node.ts';
+import { pathOf } from '../../clients/grpc/tools.ts';
+import { useFolder } from '../../kit/folder.ts';
+import { startAlteredRegistry } from '../../support/altered-registry.ts';
+import { describeWhere } from '../../support/capability.ts';
+import { packedFile } from '../../support/packed.ts';
+import { GlobalPrefix } from './global-prefix.ts';
+import { install, installMsMax, StartedCluster, userEnv, version } from './installation.ts';
+import { describeInstalledPackage } from './installed-tests.ts';
+import { describeOutsideCalls } from './outside-tests.ts';
+import { fileBytes, filesBelow, packageBytesMax } from './package-size.ts';
+
+const fullFile = `env-cli-${version}.tgz`;
+const node = pathOf(oldestNode());
+const env = userEnv(node ?? process.execPath);
+const folder = useFolder();
+let user: string;
+
+beforeAll(async () => {
+  user = install(await packedFile('full'), folder, env);
+}, installMsMax);
+
+describeWhere('the oldest Node.js', node === null ? 'it needs Node.js 20' : null, () => {
+  describeInstalledPackage('the file that npm run pack makes', node!, () => user);
+
+  test('this Node.js can bundle the console, as the first start of a clone does', () => {
+    const code =
+      "const { bundleConsole } = await import('./tools/build/bundle-console.mjs'); console.log((await bundleConsole()).files.length > 0)";
+    expect(execFileSync(node!, ['--input-type=module', '--eval', code], { encoding: 'utf8' })).toBe('true\n');
+  });
+
+  test('env-cli start refuses an altered Node.js, and keeps nothing of it', async () => {
+    const { url, spec, close } = await startAlteredRegistry(`node-linux-${process.arch}`);
+    const home = useFolder();
+    const settings = {
+      XDG_CACHE_HOME: home,
+      npm_config_cache: join(folder, 'npm'),
+      npm_config_registry: url,
+      npm_config_fetch_retries: '0',
+      npm_config_noproxy: '127.0.0.1',
+    };
+    const cluster = await StartedCluster.start(home, { ...env, ...settings }, [join(user, 'node_modules/.bin/env-cli')]);
+    try {
+      await expect(cluster.ready()).rejects.toThrow(new RegExp(`EINTEGRITY.*could not install ${spec}`, 's'));
+      expect(filesBelow(home)).toEqual([]);
+    } finally {
+      close();
+      await cluster.stop();
+    }
+  });
+});
+
+describe('the slim package, installed globally', () => {
+  let slim: GlobalPrefix;
+
+  beforeAll(async () => {
+    slim = new GlobalPrefix(folder, env);
+    slim.install(await packedFile('slim'), '--offline');
+  }, installMsMax);
+
+  test('the slim package is within its size limit, and has no native code, scripts or dependencies', () => {
+    expect(fileBytes(slim.folder)).toBeLessThan(packageBytesMax.slim);
+    expect(filesBelow(slim.folder).filter((path) => /\.(node|gyp|wasm)$/.test(path))).toEqual([]);
+    const manifest = JSON.parse(readFileSync(join(slim.packageFolder, 'package.json'), 'utf8')) as object;
+    expect(Object.keys(manifest).filter((key) => /scripts|dependencies/i.test(key))).toEqual([]);
+  });
+
+  test.each(['sbom.cdx.json', 'THIRD-PARTY-LICENSES.txt'])('%s of the slim package names its own packages', (name) => {
+    const text = readFileSync(join(slim.packageFolder, 'dist', name), 'utf8');
+    const named = ['grpc-js', 'react-dom', 'lmdb', 'client-sts', 'client-s3'].filter((each) => text.includes(each));
+    expect(named).toEqual(['grpc-js', 'react-dom', 'client-sts']);
+  });
+
+  test('every module of the slim package can be loaded', () => {
+    const bundle = readFileSync(join(slim.packageFolder, 'dist/lib/env-cli.js'), 'utf8');
+    // esbuild turns each import() into a promise for this call, which runs the module.
+    const imports = [...bundle.replaceAll('\n', '').matchAll(/Promise\.resolve\(\)\.then\(\(\)=>(\([\w$]+\(\),[\w$]+\))/g)].map(
+      ([, call]) => call!,
+    );
+    expect(imports.length).toBeGreaterThan(50);
+    const path = join(slim.packageFolder, 'dist/lib/load.js');
+    writeFileSync(path, `${bundle}\n${imports.map((call) => `void ${call};`).join('\n')}\nconsole.log('loaded');\n`);
+    try {
+      expect(slim.sh(`node '${path}' --version`)).toContain('loaded');
+    } finally {
+      rmSync(path);
+    }
+  });
+
+  test('the slim package says that start --clouds needs a clone', () => {
+    expect(() => slim.sh('env-cli start --clouds')).toThrow('--clouds needs a clone');
+  });
+
+  test.each([
+    'env-cli start',
+    'env-cli trial cut eu',
+    'env-cli trial heal',
+    'env-cli trial drift',
+    'env-cli backup list s3://bucket?endpoint=http://127.0.0.1:1',
+    'env-cli cluster init prod --machines 10.0.0.1,10.0.0.2,10.0.0.3 --admin alice',
+  ])('the slim package refuses %s, and names the full package', (line) => {
+    expect(() => slim.sh(line)).toThrow(new RegExp(`exit code 1\\): env-cli: .* needs the full package.* Install ${fullFile}`));
+    expect(['.data', 'prod'].filter((name) => existsSync(join(slim.home, name)))).toEqual([]);
+  });
+});
+
+// A call through a proxy loads all code of a direct call. package.long.test.ts makes the direct calls.
+describeOutsideCalls('proxied', () => join(user, 'node_modules/.bin/env-cli-server'));

@@ -1,6 +1,0 @@
-// The whole suite of the SDK, with gRPC inside a WebSocket.
-
-import { serveFakeMembersInWebSockets } from './web-socket-members.ts';
-
-serveFakeMembersInWebSockets();
-await import('../../libs/client/src/watch/watch.system.test.ts');
