@@ -5,7 +5,7 @@ import { type ClientHttp2Stream, connect as connectHttp2 } from 'node:http2';
 import { create, toBinary } from '@bufbuild/protobuf';
 import { connect } from '@env-cli/client';
 import { until } from '@env-cli/support/testing';
-import { Cluster, Environments, WatchRequestSchema } from '@env-cli/wire';
+import { Environments, WatchRequestSchema } from '@env-cli/wire';
 import { afterEach, expect, jest, test } from '@jest/globals';
 
 import { ClientConnections } from '../../../apps/server/src/calls/connections/client-connections.ts';
@@ -83,7 +83,7 @@ test('a plain client with grpc-js keeps its connection for a call that began dur
   await until(() => attach.mock.calls[0]?.[1].isBusy() ?? false);
   const [, connection] = attach.mock.calls[0]!;
   const close = jest.spyOn(connection, 'close');
-  connection.renew(0);
+  connection.renew();
   const second = begin();
   for (const call of [begin(), first]) await once(call.end(framed(new Uint8Array())), 'close');
   expect(close).not.toHaveBeenCalled();
@@ -138,21 +138,4 @@ test('a trusted proxy keeps its connection of HTTP/2 at a renewal, because it wo
   addReader();
   await until(() => figure('client_connections_aged_total') > 0);
   expect([(await proxy.send('/readyz')).status, proxy.session!.closed]).toEqual([200, false]);
-});
-
-test('a client with grpc-js keeps its connection through the renewal after a call that it could not repeat', async () => {
-  api = await ServedApi.start(undefined, { 'server.connection_age_max': 0 });
-  const attach = jest.spyOn(ClientConnections.prototype, 'attach');
-  const client = new TestClient(api.server.address);
-  ends.push(() => client.close());
-  const clock = jest.spyOn(performance, 'now').mockReturnValue(performance.now());
-  await client.call(Cluster, 'setQuota', { quotaBytes: 2n ** 28n });
-  const [, connection] = attach.mock.calls[0]!;
-  await until(() => !connection.isBusy());
-  const close = jest.spyOn(connection, 'close');
-  connection.renew(0);
-  expect(close).not.toHaveBeenCalled();
-  clock.mockReturnValue(performance.now() + 60_000);
-  connection.renew(0);
-  expect(close).toHaveBeenCalled();
 });

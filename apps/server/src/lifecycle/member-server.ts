@@ -33,6 +33,7 @@ import { HealthService } from '../transport/grpc/health.ts';
 import { PulledServer } from '../transport/grpc/pulled-server.ts';
 import { dataRefusalOf } from './data-refusal.ts';
 import { ensureHomeDirectory } from './home-directory.ts';
+import { reachLevelFloor } from './level-floor.ts';
 import { apiListenerService, httpService } from './listeners.ts';
 import { memberService } from './member-service.ts';
 import { refuseOpenBootstrap } from './open-access.ts';
@@ -125,6 +126,10 @@ export class MemberServer {
     await refuseMemberWithAlarm(member, readRepaired(dataDir));
     await checkRunsAlone(member, options);
     await checkMapSize(member, options, log);
+    await reachLevelFloor(member, options, log, {
+      signal: services.stopping,
+      onWaiting: (problem) => this.#readiness.wait(problem),
+    });
     await services.start(regionNameCheck(member, options['distributed.region'], this.#failed.reject));
 
     const root = ServerModule.on([

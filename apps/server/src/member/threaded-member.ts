@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { MessagePort } from 'node:worker_threads';
 
-import { commandRows, encodeCommandView, positionOf, type StateHashes } from '@env-cli/environments';
+import { commandRows, encodeCommandView, featureLevelMin, positionOf, type StateHashes } from '@env-cli/environments';
 import { readProgress, type ReadTables } from '@env-cli/keyspace';
 import { type DataDirectory, type BootstrappedIdentity, StoreReader } from '@env-cli/store-lmdb';
 
@@ -161,8 +161,8 @@ export class ThreadedMember implements Member {
   }
 
   propose(proposal: Proposal, deadline: MonotonicMs): Promise<Applied> {
-    // Every cluster supports level 1. A member without the first entry rejects the proposal later.
-    const isAbove = proposal.level > Math.max(1, this.#view.featureLevel);
+    // Below the floor, a member proposes nothing but the raise. A member without the first entry rejects the proposal later.
+    const isAbove = proposal.level > Math.max(featureLevelMin, this.#view.featureLevel);
     return isAbove ? this.#proposeAbove(proposal, deadline) : this.#proposeNow(proposal, deadline);
   }
 

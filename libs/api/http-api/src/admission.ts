@@ -7,8 +7,8 @@ export type NoteCaller = (name: string, isProven: boolean) => void;
 export interface ConnectionProtocol {
   /** Whether a call is running. */
   isBusy(): boolean;
-  /** Makes the client connect again, as soon as that costs it no call. `idleMs` is the time since its last call. */
-  renew(idleMs: number): void;
+  /** Makes the client connect again, as soon as that costs it no call. */
+  renew(): void;
   /** Accepts no further call, and ends after the running ones. */
   close(): void;
 }

@@ -11,7 +11,7 @@ export const noticeDelayMs = 20;
  */
 export class CommitNotices {
   readonly #flush: () => void;
-  /** Whether the receiver waits for commits. True until it reports otherwise, which earlier versions never do. */
+  /** Whether the receiver waits for commits. True until it reports otherwise. */
   #isAwaited = true;
   /** The index of the last configuration that was sent. */
   #configurationIndex = 0;

@@ -11,18 +11,15 @@ const reportBytes = 256 * 1024;
 export interface ConsumptionReport {
   readonly consumedBytes: number;
   readonly diskClaims: DiskClaims;
-  /** Whether a call on the receiver waits for commits. Always true before protocol version 3. */
+  /** Whether a call on the receiver waits for commits. */
   readonly awaitsCommits: boolean;
 }
-
-/** The first protocol version with `awaitsCommits`. */
-const awaitsCommitsProtocol = 3;
 
 export function readConsumptionReport(reader: ByteReader): ConsumptionReport {
   const report = {
     consumedBytes: reader.u64(),
     diskClaims: readDiskClaims(reader),
-    awaitsCommits: reader.remaining === 0 || reader.u8() !== 0,
+    awaitsCommits: reader.u8() !== 0,
   };
   reader.end();
   return report;
@@ -31,20 +28,16 @@ export function readConsumptionReport(reader: ByteReader): ConsumptionReport {
 /** Counts the consumed bytes of an incoming stream and reports them to its sender. */
 export class ConsumptionReporter {
   readonly #stream: Pick<AcceptedStream, 'write'>;
-  readonly #reportsAwaiting: boolean;
   #awaitsCommits: boolean;
   #reportedAwaiting = true;
   #bytes = 0;
   #reportedBytes = 0;
   #diskClaims: DiskClaims;
 
-  /** `protocolMax` is the highest protocol version of the sender. */
   constructor(
     stream: Pick<AcceptedStream, 'write'>,
-    protocolMax: number,
     { diskClaims, awaitsCommits }: Omit<ConsumptionReport, 'consumedBytes'>,
   ) {
-    this.#reportsAwaiting = protocolMax >= awaitsCommitsProtocol;
     this.#awaitsCommits = awaitsCommits;
     this.#stream = stream;
     this.#diskClaims = diskClaims;
@@ -77,10 +70,7 @@ export class ConsumptionReporter {
   #write(): void {
     this.#reportedBytes = this.#bytes;
     const writer = writeDiskClaims(new ByteWriter(48).u64(this.#bytes), this.#diskClaims);
-    if (this.#reportsAwaiting) {
-      writer.u8(this.#awaitsCommits ? 1 : 0);
-      this.#reportedAwaiting = this.#awaitsCommits;
-    }
-    this.#stream.write(writer.take());
+    this.#reportedAwaiting = this.#awaitsCommits;
+    this.#stream.write(writer.u8(this.#awaitsCommits ? 1 : 0).take());
   }
 }

@@ -99,23 +99,6 @@ describe('members authenticate each other with certificates', () => {
 });
 
 describe('two connected members', () => {
-  test('members with different protocol versions exchange only messages that both support', async () => {
-    hosts[1].protocolMax = 1;
-    connectPeers();
-    await until(() => peers[0].connected.length === 1 && peers[1].connected.length === 1);
-    const timeoutNow: PeerMessage = { kind: 'timeout-now', term: 1 as Term };
-    for (const message of [timeoutNow, heartbeat(1)]) {
-      peers[0].send(2 as MemberId, message);
-      peers[1].send(1 as MemberId, message);
-    }
-    for (const each of peers) each.flush();
-    await until(() => hosts[1].messages.length > 0 && hosts[0].messages.length > 1);
-    expect(hosts[1].messages).toEqual([[1, heartbeat(1)]]);
-    expect(hosts[0].messages).toEqual([
-      [2, timeoutNow],
-      [2, heartbeat(1)],
-    ]);
-  });
 
   test('members exchange hellos, then messages in order, with one frame per turn', async () => {
     connectPeers();

@@ -391,7 +391,7 @@ export class GrpcPeers implements Peers {
         links?.messages.redial();
         links?.forwards.redial();
         const state = { diskClaims: this.#host.diskClaims(), awaitsCommits: this.#awaitsCommits };
-        this.#consumptions.set(stream, new ConsumptionReporter(stream, hello.protocolMax, state));
+        this.#consumptions.set(stream, new ConsumptionReporter(stream, state));
       },
       onFrame: (stream, bytes) => {
         const reader = new ByteReader(bytes);

@@ -1,11 +1,11 @@
 import type { MemberId, PeerMessage } from '@env-cli/raft';
-import { detectStop, type DiskClaims, type Hello, protocolRange } from '@env-cli/replica';
+import { detectStop, type DiskClaims, type Hello } from '@env-cli/replica';
 import { ByteReader, ByteWriter } from '@env-cli/support';
 
 import { CommitNotices, withoutRepeatedNotices } from './commit-notices.ts';
 import { readConsumptionReport } from './consumption-reporter.ts';
 import { Link, type LinkOptions } from './link.ts';
-import { appendBytes, inProtocol, wireBytesOf, writePeerMessage } from './peer-message.ts';
+import { appendBytes, wireBytesOf, writePeerMessage } from './peer-message.ts';
 import type { PeerPort } from './peer-port.ts';
 import { peersService } from './peers-service.ts';
 
@@ -100,8 +100,7 @@ export class MessageLink {
   }
 
   send(message: PeerMessage): void {
-    const understood = this.#link.open ? inProtocol(message, this.#hello?.protocolMax ?? protocolRange.min) : null;
-    if (understood !== null) this.#waiting.push(understood);
+    if (this.#link.open) this.#waiting.push(message);
     else this.#droppedMessages++;
   }
 

@@ -3,7 +3,7 @@ import * as fc from 'fast-check';
 import type { Append, Entry, PeerMessage } from '@env-cli/raft';
 import { ByteReader, ByteWriter, equalBytes, hexOf, MalformedBytes } from '@env-cli/support';
 
-import { appendBytes, inProtocol, readPeerMessage, wireBytesOf, writePeerMessage } from './peer-message.ts';
+import { appendBytes, readPeerMessage, wireBytesOf, writePeerMessage } from './peer-message.ts';
 
 function bytesOf(message: PeerMessage): Uint8Array {
   const writer = new ByteWriter();
@@ -103,7 +103,7 @@ describe('the encoding of peer messages', () => {
 const entry = (index: number, term: number, kind: Entry['kind'], text: string): Entry =>
   ({ index, term, kind, data: new TextEncoder().encode(text) }) as unknown as Entry;
 
-// The encoding in protocol version 1. A change needs a new version, because members of both versions must understand each other.
+// A change of the encoding needs a new protocol version, because members of both versions must understand each other.
 test.each([
   [{ kind: 'pre-vote-request', term: 5, lastIndex: 300, lastTerm: 4 }, '0005ac0204'],
   [{ kind: 'pre-vote-reply', term: 5, granted: true }, '010501'],
@@ -129,30 +129,14 @@ test.each([
   [{ kind: 'read-request', term: 5, id: 77 }, '0b054d'],
   [{ kind: 'read-reply', term: 5, id: 77, index: 303 }, '0c054daf02'],
   [{ kind: 'snapshot', term: 5, index: 303, indexTerm: 5 }, '0d05af0205'],
-] as const)('the encoding of $kind in protocol version 1 never changes', (each, hex) => {
+  [{ kind: 'timeout-now', term: 5 }, '0e05'],
+  [{ kind: 'committed', term: 5, commit: 303, commitTerm: 5 }, '1005af0205'],
+  [{ kind: 'vote-request', term: 5, lastIndex: 300, lastTerm: 4, transfer: true }, '0f05ac0204'],
+] as const)('the encoding of $kind never changes', (each, hex) => {
   const written = each as unknown as PeerMessage;
   expect(hexOf(bytesOf(written))).toBe(hex);
   expect(inProtocol(written, 1)).toBe(written);
 });
-
-// The messages that version 2 added.
-test.each([
-  [{ kind: 'timeout-now', term: 5 }, '0e05', null],
-  [{ kind: 'committed', term: 5, commit: 303, commitTerm: 5 }, '1005af0205', null],
-  [
-    { kind: 'vote-request', term: 5, lastIndex: 300, lastTerm: 4, transfer: true },
-    '0f05ac0204',
-    { kind: 'vote-request', term: 5, lastIndex: 300, lastTerm: 4, transfer: false },
-  ],
-] as const)(
-  'the encoding of $kind in protocol version 2 never changes, and a member of version 1 receives what it supports',
-  (each, hex, inFirst) => {
-    const written = each as unknown as PeerMessage;
-    expect(hexOf(bytesOf(written))).toBe(hex);
-    expect(inProtocol(written, 2)).toBe(written);
-    expect(inProtocol(written, 1)).toEqual(inFirst);
-  },
-);
 
 describe('an append with the same entries for several followers', () => {
   const same: readonly Entry[] = [{ index: 8, term: 3, kind: 'command', data: Uint8Array.of(1, 2, 3) } as Entry];

@@ -3,8 +3,7 @@ import { type ByteReader, ByteWriter, MalformedBytes, unreachable } from '@env-c
 
 /**
  * The kinds of messages. The position in this list is the code on the wire, so add new kinds at the end and with a new protocol
- * version ({@link inProtocol}). A vote request with the transfer flag is a separate kind, which keeps the encoding of the others
- * unchanged.
+ * version. A vote request with the transfer flag is a separate kind.
  */
 const kinds = [
   'pre-vote-request',
@@ -35,16 +34,6 @@ const codeOfEntryKind = Object.fromEntries(entryKinds.map((kind, code) => [kind,
 
 /** The minimum encoded size of an entry in an append. Used to reject an impossible count early. */
 const entryBytesMin = 3;
-
-/**
- * Converts a message for a member that supports protocol versions up to `version`. Returns null if that version has no such
- * message.
- */
-export function inProtocol(message: PeerMessage, version: number): PeerMessage | null {
-  if (version >= 2) return message;
-  if (message.kind === 'timeout-now' || message.kind === 'committed') return null;
-  return message.kind === 'vote-request' && message.transfer ? { ...message, transfer: false } : message;
-}
 
 /** An upper bound of the encoded size of a message. */
 export function wireBytesOf(message: PeerMessage): number {

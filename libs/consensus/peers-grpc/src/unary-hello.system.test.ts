@@ -16,7 +16,7 @@ const hello: Hello = {
   toMemberId: 1,
   protocolMin: protocolRange.min,
   protocolMax: protocolRange.max,
-  featureLevel: 1,
+  featureLevel: 8,
   apiAddress: 'api2:1',
   coordinatorDiskId: null,
   startNonce: 7,

@@ -55,7 +55,7 @@ function member(
       memberId,
       diskId: disk(diskName),
       apiAddress: '',
-      featureLevel: 1,
+      featureLevel: 8,
       startNonce: 1,
       initialMembers,
       compose,
@@ -161,10 +161,10 @@ describe('a cluster is bootstrapped only once', () => {
         },
         new MemoryBootstrapStore(),
       );
-    const [one, two, three] = [memberAtLevel(1, 4), memberAtLevel(2, 2), memberAtLevel(3, 3)];
+    const [one, two, three] = [memberAtLevel(1, 10), memberAtLevel(2, 8), memberAtLevel(3, 9)];
     exchangeHello(one, 1, two, 2);
     exchangeHello(one, 1, three, 3);
-    expect(levels).toEqual([2]);
+    expect(levels).toEqual([8]);
   });
 
   test('a cluster with one member bootstraps without peers', () => {
@@ -174,7 +174,7 @@ describe('a cluster is bootstrapped only once', () => {
       memberId: 1,
       diskId: disk(1),
       apiAddress: '',
-      featureLevel: 1,
+      featureLevel: 8,
       startNonce: 1,
       compose,
       read,
@@ -198,7 +198,7 @@ describe('the check of a hello', () => {
     ]),
     memberIdLast: 3,
     initialMembers: [],
-    featureLevel: 3,
+    featureLevel: 9,
   };
   const hello: Hello = {
     bootstrapId,
@@ -209,7 +209,7 @@ describe('the check of a hello', () => {
     toMemberId: 1,
     protocolMin: protocolRange.min,
     protocolMax: protocolRange.max,
-    featureLevel: 3,
+    featureLevel: 9,
     apiAddress: 'a:1',
     coordinatorDiskId: null,
     startNonce: 1,
@@ -246,7 +246,7 @@ describe('the check of a hello', () => {
       'protocol',
     ],
     ['is refused with an earlier protocol version', { protocolMin: 0, protocolMax: protocolRange.min - 1 }, 'protocol'],
-    ['is refused from a version without support for all commands', { featureLevel: 2 }, 'feature-level'],
+    ['is refused from a version without support for all commands', { featureLevel: 8 }, 'feature-level'],
   ] as const)('a hello %s', (_why, changes, code) => {
     expect(refuseHello(own, { ...hello, ...changes })?.code ?? null).toBe(code);
   });

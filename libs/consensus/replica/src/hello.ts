@@ -1,13 +1,10 @@
+import { featureLevelMin } from '@env-cli/environments';
 import { equalBytes, hexOf } from '@env-cli/support';
 
 import type { DiskClaims } from './disk-claims.ts';
 
-/**
- * The lowest and highest version of the peer protocol that this program supports. Version 2 added the messages for membership
- * changes and leadership transfers (`timeout-now`, `committed`, the transfer flag of a vote request). Members with version 1 do
- * not receive them. From version 3 on, a member reports whether it waits for commits.
- */
-export const protocolRange = { min: 1, max: 3 } as const;
+/** The lowest and highest version of the peer protocol that this program supports. */
+export const protocolRange = { min: 3, max: 3 } as const;
 
 /** The first message on every connection between members. It identifies the sender. */
 export interface Hello {
@@ -118,17 +115,25 @@ export function refuseHello(own: HelloExpectation, hello: Hello): HelloRefusal |
       " unused id ('env-cli member add').";
     return { code: 'other-disk', message };
   }
+  const tooOld = refuseFeatureLevel(own.featureLevel, hello);
+  if (tooOld !== null) return tooOld;
   if (hello.protocolMax < protocolRange.min || hello.protocolMin > protocolRange.max) {
     const message =
       `member ${hello.memberId} supports the peer protocol versions ${hello.protocolMin} to ${hello.protocolMax}, and member ${own.memberId} supports` +
       ` ${protocolRange.min} to ${protocolRange.max}. Update the older one.`;
     return { code: 'protocol', message };
   }
-  return refuseFeatureLevel(own.featureLevel, hello);
+  return null;
 }
 
-/** Checks that a member supports the cluster's feature level. Returns null if it does. */
+/** Checks that a member supports the floor and the cluster's feature level. Returns null if it does. */
 export function refuseFeatureLevel(featureLevel: number, hello: Pick<Hello, 'memberId' | 'featureLevel'>): HelloRefusal | null {
+  if (hello.featureLevel < featureLevelMin) {
+    const message =
+      `member ${hello.memberId} supports feature level ${hello.featureLevel}, but this version needs level ${featureLevelMin} on all members, so the cluster cannot roll to it.` +
+      ' Make a backup, stop all members, and start all of them with the newer version (docs/upgrading.md).';
+    return { code: 'feature-level', message };
+  }
   if (hello.featureLevel >= featureLevel) return null;
   const message =
     `member ${hello.memberId} supports feature level ${hello.featureLevel}, but the cluster uses level ${featureLevel}.` +

@@ -1,10 +1,9 @@
-export { failoverRiskOf } from './admin/failover.ts';
 export { isGivenUp, lostRegionsOf, lostSlotsOf } from './admin/lost-slots.ts';
 export { addRegion, rejoin, removeRegion } from './admin/membership.ts';
 export { mayHaveBeenForced, moveHome, outsideError, takeHome, takeSlots } from './admin/moves.ts';
 export { activeFederation, findPlacement, type Operation, regionNamed, requirePlacement, scopeWords } from './admin/operation.ts';
 export { adoptPlacement, catchUp, type PlacementRequest, removePlacement, setPlacement } from './admin/placements.ts';
-export { awaitProtectedCopies, requireProtectableCopies } from './admin/protected-copies.ts';
+export { awaitProtectedCopies } from './admin/protected-copies.ts';
 export { runGossip } from './gossip.ts';
 export { LocalRegion } from './local-region.ts';
 export { type HoldingReport, siteProblemLengthMax, type SiteRisk } from './messages.ts';

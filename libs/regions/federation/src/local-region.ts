@@ -1,4 +1,4 @@
-import { type CommandResult, correctionsLevel, positionOf } from '@env-cli/environments';
+import type { CommandResult } from '@env-cli/environments';
 import type { ReadTables } from '@env-cli/keyspace';
 import {
   type Directory,
@@ -9,7 +9,6 @@ import {
   learn,
   type Region,
   type RegionIdentity,
-  withoutFailover,
 } from '@env-cli/regions';
 
 import type { Freshness, Propose, RegionPorts } from './ports.ts';
@@ -66,12 +65,9 @@ export class LocalRegion {
   }
 
   /** Commits the records of a directory, unless this region knows them. */
-  async learn(received: Directory, sender: RegionIdentity, propose?: Propose): Promise<void> {
-    if (received.regions.length + received.placements.length === 0) return;
-    const { known, directory } = await this.read('any', (state, tables) => ({
-      known: state,
-      directory: storable(received, tables),
-    }));
+  async learn(directory: Directory, sender: RegionIdentity, propose?: Propose): Promise<void> {
+    if (directory.regions.length + directory.placements.length === 0) return;
+    const known = await this.federation('any');
     if (known !== null && learn(known, directory, sender) !== known)
       await this.change({ kind: 'learn', directory, sender }, propose);
   }
@@ -116,20 +112,10 @@ export class LocalRegion {
   }
 }
 
-/** A directory without the fields that the feature level of this region does not have. */
-export function storable(directory: Directory, tables: ReadTables): Directory {
-  if (positionOf(tables).featureLevel >= correctionsLevel) return directory;
-  return { ...directory, placements: directory.placements.map(withoutFailover) };
-}
-
 export function requireAccepted(result: CommandResult): void {
   if (result.kind !== 'refused') return;
   const { refusal } = result;
   if (refusal.code === 'regions-changed')
     throw RegionError.withNextStep('changed', 'the regions or placements changed meanwhile. Run the command again');
-  if (refusal.code === 'level-too-low') {
-    const problem = `regions need feature level ${refusal.needed}, and the cluster has level ${refusal.level}`;
-    throw RegionError.withNextStep('not-ready', `${problem}. Upgrade its members, and check \`env-cli cluster level\``);
-  }
   throw new RegionError('unavailable', `the cluster refused a command of the federation: ${refusal.code}`);
 }

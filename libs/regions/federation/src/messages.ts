@@ -113,7 +113,6 @@ const protectionFields = {
   exempt: subjects,
 };
 
-/** A region below feature level 5 rejects a protection, and then lacks the policies of the placement. */
 const policyShape = shape.variants({
   schema: {
     name: boundShape,
@@ -123,7 +122,6 @@ const policyShape = shape.variants({
     variables: list(ruleShape, linkLimits.schemaRulesMax),
   },
   protection: protectionFields,
-  // A kind of its own, because version 0.5.0 would store the protection without the fields that it does not know.
   'protection-with-lists': { ...protectionFields, emergency: optional(subjects), pipelines: optional(subjects) },
 });
 
@@ -218,7 +216,7 @@ export const methods = {
     request: object({
       federation: idShape,
       scopes: list(object(scopeFields), knownPlacementsMax),
-      /** The id of the placement that the caller creates for the only scope. From feature level 5 on, the receiver keeps it free. */
+      /** The id of the placement that the caller creates for the only scope. The receiver keeps it free. */
       reservation: optional(natural),
     }),
     response: object({ taken: list(object({ ...scopeFields, by: oneOf('environments', 'placement') }), knownPlacementsMax) }),
@@ -237,7 +235,7 @@ export const methods = {
       featureLevel: natural,
       directory: directoryShape,
       reports: list(reportShape, knownPlacementsMax),
-      /** From feature level 5 on, a region without it survives the loss of any one site. */
+      /** A region without it survives the loss of any one site. */
       siteRisk: optional(siteRiskShape),
     }),
   },

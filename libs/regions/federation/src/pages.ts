@@ -101,7 +101,7 @@ export class RangeDigest {
 
   #contentOf(environment: EnvironmentReader): string {
     const hash = createHash('sha256').update(environment.labelBytes).update(environment.description);
-    // A region below feature level 5 lacks this mark.
+    // Stored copies can lack this mark.
     hash.update(JSON.stringify(linksOf(environment.properties.with('frozen', null)) ?? null));
     for (const cursor = environment.variables(); cursor.next();) {
       for (const part of partsOf(cursor.variable())) {

@@ -1,4 +1,3 @@
-import { correctionsLevel, positionOf } from '@env-cli/environments';
 import { type Federation, otherRegions, type Reservation } from '@env-cli/regions';
 
 import type { LocalRegion } from './local-region.ts';
@@ -16,7 +15,6 @@ const questionPauseMs = 500;
  * Apply does not refuse such a write. Its value is in the log by then, so the placement must fail instead.
  */
 export async function acceptReservation(local: LocalRegion, reservation: Reservation, signal: AbortSignal): Promise<boolean> {
-  if ((await local.read('any', (_, tables) => positionOf(tables).featureLevel)) < correctionsLevel) return true;
   const event = { kind: 'accept-reservation', ...reservation } as const;
   await local.change(event);
   await local.pause(routedWritesMs, signal);

@@ -4,6 +4,7 @@ import type { LocalRegion } from './local-region.ts';
 import type { Destination, Received } from './ports.ts';
 import { askRegion, destinationOf } from './region-calls.ts';
 import { orError, RegionError } from './region-error.ts';
+import { RegionTooOld, requireRegionLevel } from './region-level.ts';
 import type { RegionState } from './source/region-state.ts';
 
 /** The questions to one address. A load balancer can pass each to another member. None begins after the time. */
@@ -28,8 +29,8 @@ export function surveyRegions(
 }
 
 /** {@link surveyRegions} for a decision that gives up a region. One failed member must not make its healthy cluster count as lost. */
-export function surveyAllMembers(local: LocalRegion, federation: Federation, signal: AbortSignal): Promise<Survey> {
-  return surveyWith(local, otherRegions(federation), async (region) => {
+export async function surveyAllMembers(local: LocalRegion, federation: Federation, signal: AbortSignal): Promise<Survey> {
+  const survey = await surveyWith(local, otherRegions(federation), async (region) => {
     const done = new AbortController();
     const destinations = region.addresses.map((address) => destinationOf({ ...region, addresses: [address] }));
     try {
@@ -45,6 +46,8 @@ export function surveyAllMembers(local: LocalRegion, federation: Federation, sig
       done.abort();
     }
   });
+  for (const { error } of survey.unreached) if (error instanceof RegionTooOld) throw error;
+  return survey;
 }
 
 async function askRepeatedly(
@@ -67,7 +70,12 @@ async function surveyWith(
   regions: readonly Region[],
   ask: (region: Region) => Promise<Received<RegionState>>,
 ): Promise<Survey> {
-  const responses = await Promise.all(regions.map((region) => orError(ask(region))));
+  const stateOf = async (region: Region): Promise<Received<RegionState>> => {
+    const response = await ask(region);
+    requireRegionLevel(region.name, response.body);
+    return response;
+  };
+  const responses = await Promise.all(regions.map((region) => orError(stateOf(region))));
   const reached: Survey['reached'][number][] = [];
   const unreached: Survey['unreached'][number][] = [];
   for (const [at, response] of responses.entries()) {

@@ -33,9 +33,9 @@ export const eventShape = variants({
   /** This region becomes the home of a reserved placement. */
   confirm: { id },
   abandon: { id },
-  /** Another region creates a placement, and this one keeps its names free. Feature level 5. */
+  /** Another region creates a placement, and this one keeps its names free. */
   'accept-reservation': { id, ...scopeFields, homeName: regionNameShape },
-  /** That placement will not take effect here. Feature level 5. */
+  /** That placement will not take effect here. */
   'end-reservation': { id },
   ...stepFields,
   /** Steps of different slots, all or none. They cost one version, and their tenures end at one revision. */
@@ -57,9 +57,3 @@ export const eventShape = variants({
 /** A change of the federation, as a command contains it. */
 export type FederationEvent = Of<typeof eventShape>;
 
-/** Whether an event has settings with `failover`, which a member below feature level 5 would not store. */
-export function containsFailover(event: FederationEvent): boolean {
-  if ('steps' in event) return event.steps.some(containsFailover);
-  if ('directory' in event) return event.directory.placements.some(({ settings }) => settings.failover !== undefined);
-  return 'settings' in event && event.settings.failover !== undefined;
-}

@@ -1,7 +1,6 @@
-import type { Placement, PlacementSettings } from './placement.ts';
+import type { PlacementSettings } from './placement.ts';
 
-// A region below feature level 5 stores and passes on settings without `failover`. So the field is merged separately, and its absence
-// never replaces a choice.
+// Stored settings can lack `failover`. So the field is merged separately, and its absence never replaces a choice.
 
 /** Whether the home must survive the loss of any one site. */
 export function hasAutomaticFailover({ failover }: PlacementSettings): boolean {
@@ -17,10 +16,4 @@ export function withNewestFailover(merged: PlacementSettings, sources: readonly 
     if (newest === undefined || failover.stamp > newest.stamp) newest = failover;
   }
   return newest === undefined || newest === merged.failover ? merged : { ...merged, failover: newest };
-}
-
-/** A record as a region below feature level 5 stores it. */
-export function withoutFailover(placement: Placement): Placement {
-  const { failover, ...settings } = placement.settings;
-  return failover === undefined ? placement : { ...placement, settings };
 }

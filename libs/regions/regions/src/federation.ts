@@ -49,7 +49,7 @@ export interface Federation {
   readonly placements: readonly KnownPlacement[];
   /** By the id of the placement. */
   readonly holdings: ReadonlyMap<number, Holding>;
-  /** Absent until the first one, and so below feature level 5. */
+  /** Absent until the first one. */
   readonly reservations?: readonly Reservation[];
 }
 

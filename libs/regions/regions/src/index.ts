@@ -1,8 +1,8 @@
 export { afterRestore, applyEvent, canJoin, withPlaced } from './apply-event.ts';
 export { type Conflict, type ConflictId, conflictKey, conflictsIn, decodeConflict, storeConflict } from './conflict.ts';
 export { type Directory, directoryFor, directoryShape, learn } from './directory.ts';
-export { containsFailover, eventShape, type FederationEvent, type SlotStep } from './event.ts';
-export { hasAutomaticFailover, withoutFailover } from './failover.ts';
+export { eventShape, type FederationEvent, type SlotStep } from './event.ts';
+export { hasAutomaticFailover } from './failover.ts';
 export {
   allPlaced,
   type Federation,

@@ -56,7 +56,7 @@ export const settingsShape = object({
   merge: nullable(oneOf('variable', 'environment')),
   /** Only in the head of a spread placement. Its `copies` are the regions that can get slots. */
   spread: optional(spreadShape),
-  /** Feature level 5. Absent if it was never automatic. `stamp` is that of the first settings with this choice. */
+  /** Absent if it was never automatic. `stamp` is that of the first settings with this choice. */
   failover: optional(object({ isAutomatic: flag, stamp: natural })),
 });
 

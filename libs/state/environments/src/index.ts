@@ -50,21 +50,18 @@ export {
   wrappedKeyBytesMax,
 } from './secrets/keyring-row.ts';
 export {
+  anyLevel,
   commandLevel,
-  compressedCopyLevel,
   correctionsLevel,
   featureLevelMax,
+  featureLevelMin,
   guessesLevel,
-  keptValueLevel,
-  ciphersLevel,
   linksLevel,
   regionsLevel,
-  levelOfProtections,
   requestsLevel,
   trackedRequestsLevel,
   undeclaredLevel,
   returnsLevel,
-  writeBufferLevel,
 } from './commands/feature-levels.ts';
 export { limitsOf } from './limits/limits-codec.ts';
 export { growsState } from './limits/state-quota.ts';
@@ -151,7 +148,6 @@ export {
   protectionsOfRequest,
   refusalOfApproval,
   type RequestState,
-  tracksRequests,
 } from './change-requests/request-status.ts';
 export { contentOfInput, inputsOfRequestRow, storedInputsFrom } from './change-requests/stored-inputs.ts';
 export { revertReason } from './temporary/temporary-values.ts';

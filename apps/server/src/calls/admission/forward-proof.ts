@@ -90,7 +90,6 @@ export class ForwardProofs {
 function macOf(key: Uint8Array, { memberId, principal, groups, path }: ForwardClaim): Uint8Array {
   return (
     createHmac('sha256', key)
-      // Earlier versions know no groups.
       .update(JSON.stringify([memberId, principal, path, ...(groups.length === 0 ? [] : [groups])]))
       .digest()
   );

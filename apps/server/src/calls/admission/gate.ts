@@ -115,11 +115,7 @@ export class Gate {
   async #prove(call: IncomingCall, token: string): Promise<void> {
     const { access, tokens } = this.#options;
     if (!access.isLoaded) await access.load();
-    await tokens.prove(token, addressCaller(call.clientAddress())).catch((error: unknown) => {
-      const hasExpired = error instanceof Refused && error.refusal.code === 'token-expired' && isServiceToken(token);
-      // A client of 0.6.0 would repeat this call, and report its write as a timeout. No client withdraws values because of a session.
-      throw hasExpired && call.getPath() === openSessionPath ? new Refused({ code: 'token-rejected', known: 'expiry' }) : error;
-    });
+    await tokens.prove(token, addressCaller(call.clientAddress()));
   }
 
   /** Why the certificate or the access token of a running call no longer proves an identity. Null if it still does. */
@@ -278,7 +274,6 @@ function blockOf({ rules }: AccessControl, principal: string): Refused {
   });
 }
 
-const openSessionPath = '/envcli.v1.Sessions/Open';
 const bearer = /^Bearer +(\S+)$/i;
 
 /** The access token of a call from a client. It counts more than the certificate of the connection, which can belong to a proxy. */

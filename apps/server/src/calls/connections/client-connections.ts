@@ -178,7 +178,7 @@ export class ClientConnections {
       // Voters do it too. Otherwise, they would collect all clients that can reach both voters and readers.
       if (connection.standing === 'member' || !this.#options.hasReaders()) continue;
       this.#renewals++;
-      connection.protocol.renew(nowMs - connection.usedMs);
+      connection.protocol.renew();
     }
   }
 

@@ -159,7 +159,7 @@ export type ApiOnlyRefusal =
   /** The access token has ended. */
   | { readonly code: 'token-expired' }
   /** The access token proves no identity. Only the audit names the reason. `known`: what the state has of it, or of its issuer. */
-  | { readonly code: 'token-rejected'; readonly known?: 'nothing' | 'deletion' | 'expiry' }
+  | { readonly code: 'token-rejected'; readonly known?: 'nothing' | 'deletion' }
   /** The connection of an access token has no TLS. */
   | { readonly code: 'token-unencrypted' }
   /** This member has no keys of the issuer of the access token. */

@@ -290,7 +290,7 @@ export const refusalRows: Rows = {
   'token-expired': { reason: 'TOKEN_EXPIRED', problem: () => 'the access token has expired' },
   'token-rejected': {
     reason: 'TOKEN_REJECTED',
-    problem: ({ known }) => `the access token ${known === 'expiry' ? 'has expired' : 'does not prove an identity'}`,
+    problem: () => 'the access token does not prove an identity',
   },
   'token-unencrypted': {
     reason: 'TOKEN_UNENCRYPTED',

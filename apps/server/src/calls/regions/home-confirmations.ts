@@ -32,7 +32,7 @@ export interface Confirmation {
   readonly askedMs: MonotonicMs;
   readonly epoch: number;
   readonly revision: number;
-  /** For a copy with a delay: the newest revision that was so old by the clock of the home. Homes before 0.6.0 omit it. */
+  /** For a copy with a delay: the newest revision that was so old by the clock of the home. */
   readonly due?: shape.Of<typeof dueShape>;
 }
 

@@ -224,7 +224,7 @@ export class RegionReads implements PlacedReads {
       this.seen.note(context, { region: home.number, revision: Number(header?.revision ?? 0) });
       return withHeader(reads.headerOf(context, progress), rest);
     } catch (error) {
-      // A region of version 0.4.0 serves no read from its copy.
+      // A holder can have lost its copy meanwhile.
       const hasFailed = error instanceof RegionError || isLeaderless(error) || (isCopy && isOutdatedRoute(error));
       if (hasFailed && acceptsCopy && isSlot(placement)) {
         this.holders.failed(home);

@@ -3,7 +3,7 @@ import { expect, test } from '@jest/globals';
 import { callShape, replyShape } from './received-call.ts';
 import { writeDetailsShape } from './write-route.ts';
 
-// These are the forms of release 0.4.0. Never change them.
+// Released regions send these forms. Never change them.
 const details = { tenures: [{ id: 7, epoch: 1_048_576 }], sessionAgeMs: 20, marks: [{ region: 3, revision: 14 }, null] };
 const call = {
   federation: '0123456789abcdef0123456789abcdef',
@@ -25,6 +25,6 @@ test.each<[string, (value: unknown) => unknown, object]>([
   ['a write with marks', writeDetailsShape, details],
   ['a write with revisions of the home', writeDetailsShape, { ...details, marks: null }],
   ['a reply', replyShape, { isFailure: false, message: 'CgFh' }],
-])('a region reads each field of %s from release 0.4.0', (_name, shape, message) => {
+])('a region reads each field of %s from a released region', (_name, shape, message) => {
   expect(shape(message)).toEqual(message);
 });

@@ -1,15 +1,9 @@
-import { randomBytes } from 'node:crypto';
-
-import { regionsLevel } from '@env-cli/environments';
 import { type PlacementRequest, type Propose, setPlacement } from '@env-cli/federation';
 import { afterAll, afterEach, expect, jest, test } from '@jest/globals';
 
-import { FakeMember } from '../../testing/fake-member.ts';
 import { PlacedRegions } from '../../testing/placed-regions.ts';
 
-const earlier = FakeMember.alone({}, regionsLevel, new Uint8Array(randomBytes(16)));
-earlier.featureLevelMax = regionsLevel;
-const regions = await PlacedRegions.start(['eu', 'us', 'old'], (name) => (name === 'old' ? { member: earlier } : {}));
+const regions = await PlacedRegions.start(['eu', 'us', 'ap']);
 const [eu, us] = [regions.all.get('eu'), regions.all.get('us')];
 
 afterEach(() => {
@@ -64,11 +58,4 @@ test('a write that overtakes the reservation makes the placement fail', async ()
   });
   await expect(place('race/', () => undefined)).rejects.toMatchObject({ code: 'names-exist' });
   await regions.set('us', 'race/a', '2');
-});
-
-test('a region at feature level 4 takes part in a new placement without a reservation', async () => {
-  const { local } = regions.all.get('old').region;
-  await regions.place('mixed/');
-  expect(await local.federation('any')).not.toHaveProperty('reservations');
-  await expect(local.change({ kind: 'end-reservation', id: 1 })).rejects.toThrow('level 5');
 });

@@ -102,7 +102,6 @@ function checkedSettings(message: IssuerMessage, field: string): IssuerSettings 
     keysUrl,
     ca,
     clientId,
-    // Settings with this key need feature level 4.
     ...(publicClientSecret !== '' && { publicClientSecret }),
     scopes,
   };

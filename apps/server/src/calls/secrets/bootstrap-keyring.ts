@@ -1,15 +1,13 @@
 import { type CipherName, createKey, dataKeyPurpose, hashKeyPurpose, type MasterKey } from '@env-cli/encryption';
-import { type CommandBody, positionOf } from '@env-cli/environments';
+import type { CommandBody } from '@env-cli/environments';
 import { hexOf } from '@env-cli/support';
 
 import type { Log } from '../../base/observability/log.ts';
 import type { Member } from '../../member/member.ts';
 import { type CipherChoice, cipherOfNewKey } from './cipher-choice.ts';
-import { type KeyHolders, KeyHoldersAway } from './key-holders.ts';
+import type { KeyHolders } from './key-holders.ts';
 import { localReadNeed, proposeKeyringCommand, readHeldKeyring } from './keyring-proposals.ts';
 import type { MasterKeySources } from './usable-master-keys.ts';
-
-const levelRetryMs = 5_000;
 
 /** Creates the first keys of a cluster. Changes nothing if another member was faster. */
 export async function bootstrapKeyring(
@@ -18,18 +16,11 @@ export async function bootstrapKeyring(
 ): Promise<void> {
   const isHeld = keyHolders !== null && keyHolders.names.length > 0;
   // Call a key service only after the cluster has confirmed that it has no keys.
-  const featureLevel = await member.read({ ...localReadNeed(), freshness: { kind: 'strong' } }, (tables) =>
-    readHeldKeyring(tables) === null ? positionOf(tables).featureLevel : null,
-  );
-  if (featureLevel === null) return;
-  const cipher = cipherOfNewKey(choice, featureLevel, null);
+  if ((await member.read({ ...localReadNeed(), freshness: { kind: 'strong' } }, readHeldKeyring)) !== null) return;
+  const cipher = cipherOfNewKey(choice, null);
   const body = isHeld ? await heldKeysOf(keyHolders, cipher) : await keysOf(masterKeys.keys().at(-1)!, cipher);
   const { result } = await proposeKeyringCommand(member, body);
   if (result.kind === 'applied') log.info({ masterKey: hexOf(body.masterKey) }, 'created the encryption keys of the cluster');
-  if (result.kind === 'refused' && result.refusal.code === 'level-too-low') {
-    const { needed } = result.refusal;
-    throw new KeyHoldersAway(`a key service can hold the master key from feature level ${needed} on`, levelRetryMs);
-  }
 }
 
 async function keysOf(master: MasterKey, cipher: CipherName) {

@@ -414,12 +414,10 @@ describe('ciphers', () => {
   const [aes, chacha] = cipherNames;
 
   test.each([
-    [4, 'auto', chacha],
-    [4, aes, aes],
-    [3, 'auto', aes],
-    [3, chacha, aes],
-  ] as const)('at feature level %i with the option %s, data keys use %s', async (level, cipher, expected) => {
-    const keyring = await opened(FakeMember.alone({}, level), { cipher });
+    ['auto', chacha],
+    [aes, aes],
+  ] as const)('with the option %s, data keys use %s', async (cipher, expected) => {
+    const keyring = await opened(member, { cipher });
     await keyring.rotateDataKey();
     expect([keyring.cipherOf(1), keyring.cipherOf(2)]).toEqual([expected, expected]);
   });

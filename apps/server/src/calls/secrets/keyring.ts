@@ -15,14 +15,7 @@ import {
   type UnwrappedKey,
   unwrapWithAny,
 } from '@env-cli/encryption';
-import {
-  type CommandBody,
-  type DataKey,
-  type KeyHolder,
-  sealsPerDataKeyMax,
-  sealsTakenAtOnceMax,
-  undeclaredLevel,
-} from '@env-cli/environments';
+import { type CommandBody, type DataKey, type KeyHolder, sealsPerDataKeyMax, sealsTakenAtOnceMax } from '@env-cli/environments';
 import { readProgress, type Variable, type VariableValue } from '@env-cli/keyspace';
 import { assert, equalBytes, hexOf } from '@env-cli/support';
 
@@ -291,14 +284,9 @@ export class Keyring implements Secrets {
       const master = await this.#masterKeyInUse();
       const present = this.cipherOf(id - 1);
       if (present === null) throw wrongMasterKey(this.#row, this.#options);
-      const { featureLevel } = this.#member.view();
-      const key = await createKey(master, dataKeyPurpose(id), cipherOfNewKey(this.#options, featureLevel, present));
+      const key = await createKey(master, dataKeyPurpose(id), cipherOfNewKey(this.#options, present));
       // The version lets apply refuse the new key if the master key was replaced in the meantime.
-      const isVersioned = featureLevel >= undeclaredLevel;
-      const body = isVersioned
-        ? ({ kind: 'extend-keyring', version, key } as const)
-        : ({ kind: 'add-data-key', id, key } as const);
-      const { changed } = await propose(body);
+      const { changed } = await propose({ kind: 'extend-keyring', version, key });
       if (!changed) continue;
       await this.refresh();
       return id;

@@ -80,7 +80,7 @@ export async function openSecrets(
     if (cipher !== 'auto' && cipher !== keyring.cipherOf(keyring.newestId))
       log.warn(
         { cipher },
-        "the data key has another cipher than security.cipher. From feature level 4 on, 'env-cli cluster rotate-data-key' changes it",
+        "the data key has another cipher than security.cipher. 'env-cli cluster rotate-data-key' changes it",
       );
     const resealer = new Resealer(member, keyring, { log });
     const checks = new KeyHolderChecks(member, sources.keyHolders, { log });

@@ -1,16 +1,6 @@
 import { originOf } from '@env-cli/encryption';
-import { contentOfInput, readKeyring, type ResealedValue, returnsLevel, sealIdOf, storedInputsFrom } from '@env-cli/environments';
-import {
-  type EnvironmentReader,
-  keyAfter,
-  nameOfKey,
-  namespaceOfKey,
-  partsOf,
-  readClusterIdentity,
-  readLive,
-  type ReadTables,
-  type VariableContent,
-} from '@env-cli/keyspace';
+import { contentOfInput, readKeyring, type ResealedValue, sealIdOf, storedInputsFrom } from '@env-cli/environments';
+import { type EnvironmentReader, keyAfter, nameOfKey, namespaceOfKey, partsOf, readLive, type ReadTables, type VariableContent } from '@env-cli/keyspace';
 
 import type { Log } from '../../base/observability/log.ts';
 import { type Member, MemberUnavailable } from '../../member/member.ts';
@@ -187,11 +177,7 @@ export class Resealer {
     }
     if (rows.length === rowsAtOnce)
       return { namespace, values, next: { table: 'environments', from: keyAfter(rows.at(-1)!.key) } };
-    return {
-      namespace,
-      values,
-      next: readClusterIdentity(tables)!.featureLevel < returnsLevel ? null : { table: 'requests', from: '' },
-    };
+    return { namespace, values, next: { table: 'requests', from: '' } };
   }
 
   /** Encrypts values of one open request, or of the reverts of one environment, again. The next step reads that row again. */

@@ -3,7 +3,6 @@ import { Environments, Sessions, VariableType, View } from '@env-cli/wire';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
 
 import { grantOf } from '../../testing/access-rules.ts';
-import { FakeMember } from '../../testing/fake-member.ts';
 import { GuardedApi, outcomeOf } from '../../testing/guarded-api.ts';
 import { keepOperation, restoreOperation, setOperation } from '../../testing/operations.ts';
 
@@ -94,11 +93,4 @@ test('a retry in a session gets its first result, also after the value has chang
   await api.write('root', setOperation(name, { KEY: 'newer' }));
   expect(await api.calls.call(Environments.method.write, request, 'root')).toMatchObject({ replayed: true });
   expect(await stored()).toMatchObject({ value: 'newer', secret: true });
-});
-
-test('a cluster at feature level 3 refuses keep_value', async () => {
-  const earlier = await GuardedApi.start([], FakeMember.alone({}, 3));
-  await earlier.write('root', setOperation(name, { KEY: value }));
-  expect(await outcomeOf(earlier.write('root', keepOperation(name, 'KEY', { comment: 'why' })))).toBe('level-too-low');
-  await earlier.close();
 });

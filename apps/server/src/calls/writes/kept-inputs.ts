@@ -1,11 +1,11 @@
 import type { KeyObject } from 'node:crypto';
 
-import { type Condition, guessesLevel, keptValueLevel, typesOfValue, type VariableInput } from '@env-cli/environments';
+import { type Condition, guessesLevel, typesOfValue, type VariableInput } from '@env-cli/environments';
 import { toRevision, type VariableCursor } from '@env-cli/keyspace';
 import { encodeUtf8, equalBytes } from '@env-cli/support';
 import type { VariableUpdate, WriteRequest } from '@env-cli/wire';
 
-import { invalid, Refused } from '../errors/refusal.ts';
+import { invalid } from '../errors/refusal.ts';
 import { namespaceOf } from '../requests/requested-names.ts';
 import { commonInputOf, updatesOf, type VariableInputs } from '../requests/variable-inputs.ts';
 import { keyedHash } from '../secrets/keyed-hash.ts';
@@ -50,7 +50,6 @@ export class KeptInputs implements VariableInputs {
     if (!update.keepValue) return this.#others.input(environment, update, field);
     const { variables, featureLevel, secrets, hashKey } = this.#source;
     if (update.value !== '') throw invalid(field, 'can contain value or keep_value, not both');
-    if (featureLevel < keptValueLevel) throw new Refused({ code: 'level-too-low', needed: keptValueLevel, level: featureLevel });
     // The copied value is the one from before the write, so apply would refuse every attempt.
     if (wasChanged) throw invalid(`${field}.keep_value`, 'cannot follow a change of the variable in the same write');
     const common = commonInputOf(update, field);

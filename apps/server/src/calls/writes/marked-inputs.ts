@@ -11,7 +11,7 @@ import { keyedHash } from '../secrets/keyed-hash.ts';
 import type { KnownVariables } from './undeclared-inputs.ts';
 
 /**
- * Decides before the proposal whether a variable is secret. Used below feature level 3 and at members without keys.
+ * Decides before the proposal whether a variable is secret. Only members without keys use it.
  *
  * If the secret mark changes before the write is applied, apply refuses the write.
  */

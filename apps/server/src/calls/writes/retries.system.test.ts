@@ -164,6 +164,8 @@ test('a retry returns the stored result for any state, data key and nonces of it
       if (rotates && place % 8 === 0) await keyring.rotateDataKey();
       states.push(leader.tables.clone());
       const again = await outcomeOf(newest, init, place);
+      // This refusal depends on the state and is never proposed, so the retry is a first attempt.
+      if (first === 'restore-unmarks') return;
       // An invalid write is never proposed, and is refused in the same way each time.
       const expected = first.startsWith('done') ? [first.replace('done', 'replayed')] : [first, 'replayed-refusal'];
       expect(expected).toContain(again);
@@ -182,13 +184,30 @@ test('a retry returns the stored result for any state, data key and nonces of it
   expect(keyIds.size).toBeGreaterThan(1);
 });
 
+test('a retry of a rollback gets its first result, although one of its variables has become a secret and was removed', async () => {
+  leader = FakeMember.alone();
+  const writes = new Writes(leader, await openKeyring(), new AccessControl(leader));
+  await openSession();
+  const run = (place: number | null, ...actions: object[]): Promise<string> =>
+    outcomeOf(writes, { operations: actions.map((each) => ({ environment: 'a', action: each })) } as Init, place);
+  const set = (fields: object) => ({ case: 'set', value: { createIfAbsent: true, variables: [{ name: 'A', ...fields }] } });
+  const restore = { case: 'restore', value: { revision: 1n } };
+  const invalid = set({ name: 'B', value: '', secret: false, type: 2 });
+  for (const value of ['1', '2']) await run(null, set({ value, secret: false }));
+  expect([await run(1, restore), await run(2, restore, invalid)]).toEqual(['done 3', 'invalid']);
+  await run(null, set({ value: '1', secret: true }));
+  await run(null, { case: 'unset', value: { names: ['A'] } });
+  const retries = [await run(1, restore), await run(2, restore, invalid)];
+  expect([...retries, await run(3, restore)]).toEqual(['replayed 3', 'invalid', 'restore-unmarks']);
+});
+
 test('a retry is never refused while members raise the feature level, have no keys, or receive a keyring', async () => {
-  leader = FakeMember.alone({}, 2);
+  leader = FakeMember.alone({}, 8);
   const requests = fc.sample(request, { numRuns: 300, seed: 1 });
   for (const init of requests.slice(0, 20))
     await outcomeOf(new Writes(leader, plainSecrets, new AccessControl(leader)), init, null);
   const below = leader.tables.clone();
-  await leader.propose(internalProposal({ kind: 'raise-level', featureLevel: 3 }, { principal }), 0);
+  await leader.propose(internalProposal({ kind: 'raise-level', featureLevel: 9 }, { principal }), 0);
   await openSession();
   const raised = leader.tables.clone();
   const members = [

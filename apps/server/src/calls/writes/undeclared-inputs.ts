@@ -21,7 +21,7 @@ export interface KnownVariables {
 const notHeld = 0 as Revision;
 
 /**
- * Lets apply decide whether a variable is secret, and which type it has (feature level 3).
+ * Lets apply decide whether a variable is secret, and which type it has.
  *
  * Every value is hashed and encrypted, unless the request declares that it is not secret. Another client can mark the variable as
  * secret at any time before the write is applied. No state that this member can read would therefore justify a plain value in the

@@ -5,7 +5,7 @@ import { expect, test } from '@jest/globals';
 import { FakeMember } from '../../testing/fake-member.ts';
 import { AuditAnchors } from './audit-anchors.ts';
 
-test('a member anchors new records, and proposes nothing without new records or below feature level 3', async () => {
+test('a member anchors new records, and proposes nothing without new records', async () => {
   const member = FakeMember.alone();
   const audit = { end: { sequence: 0, hash: '' } };
   let nowMs = 0;
@@ -22,8 +22,4 @@ test('a member anchors new records, and proposes nothing without new records or 
   const { appliedIndex } = member.view();
   await anchors.anchor();
   expect(member.view().appliedIndex).toBe(appliedIndex);
-
-  const earlier = FakeMember.alone({}, 2);
-  await new AuditAnchors(earlier, audit, () => nowMs).anchor();
-  expect(readAuditAnchors(earlier.tables, 1)).toEqual([]);
 });

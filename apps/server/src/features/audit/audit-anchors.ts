@@ -1,5 +1,3 @@
-import { commandLevel } from '@env-cli/environments';
-
 import { internalProposal } from '../../calls/requests/internal-proposal.ts';
 import { type Member, MemberUnavailable } from '../../member/member.ts';
 import type { AuditLog } from './audit-log.ts';
@@ -34,7 +32,6 @@ export class AuditAnchors {
     if (sequence !== this.#anchored) {
       const { memberId } = this.#member.identity;
       const body = { kind: 'anchor-audit', memberId, sequence, hash: new Uint8Array(Buffer.from(hash, 'hex')) } as const;
-      if (this.#member.view().featureLevel < commandLevel(body)) return;
       const proposal = internalProposal(body, { principal: `member ${memberId}` });
       try {
         await this.#member.propose(proposal, performance.now() + proposalTimeoutMs);

@@ -31,17 +31,13 @@ test('a member raises one alarm for all audit files that it deleted early, and a
   expect(alarmsOf(member)).toEqual(raised);
 });
 
-test('a deletion is reported as soon as a leader exists and the cluster has feature level 3', async () => {
+test('a deletion is reported as soon as a leader exists', async () => {
   const audit = { deletedEarly: 1 };
-  const earlier = FakeMember.alone({}, 2);
-  const deletions = new EarlyDeletions(earlier, audit);
+  const member = FakeMember.alone();
+  const deletions = new EarlyDeletions(member, audit);
+  member.proposalsFailWith = 'no-leader';
   await deletions.report();
-  expect(alarmsOf(earlier)).toEqual([]);
-  const raise = { kind: 'raise-level', featureLevel: 3 } as const;
-  await earlier.propose(internalProposal(raise, { principal: 'root' }), performance.now() + 5_000);
-  earlier.proposalsFailWith = 'no-leader';
+  member.proposalsFailWith = null;
   await deletions.report();
-  earlier.proposalsFailWith = null;
-  await deletions.report();
-  expect(alarmsOf(earlier)).toEqual(raised);
+  expect(alarmsOf(member)).toEqual(raised);
 });

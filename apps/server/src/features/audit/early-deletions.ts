@@ -1,4 +1,4 @@
-import { commandLevel, readIntegrity } from '@env-cli/environments';
+import { readIntegrity } from '@env-cli/environments';
 
 import { internalProposal } from '../../calls/requests/internal-proposal.ts';
 import { type Member, MemberUnavailable } from '../../member/member.ts';
@@ -24,9 +24,9 @@ export class EarlyDeletions {
   async report(): Promise<void> {
     const { deletedEarly } = this.#audit;
     const { memberId } = this.#member.identity;
-    const { appliedIndex: index, featureLevel } = this.#member.view();
+    const { appliedIndex: index } = this.#member.view();
     const alarm = { kind: 'raise-alarm', alarm: 'audit-deleted-early', member: memberId, index } as const;
-    if (deletedEarly === this.#reported || featureLevel < commandLevel(alarm)) return;
+    if (deletedEarly === this.#reported) return;
     const deadline = performance.now() + timeoutMs;
     try {
       const { alarms } = await this.#member.read({ freshness: { kind: 'any' }, appliedIndex: 0, deadline }, readIntegrity);

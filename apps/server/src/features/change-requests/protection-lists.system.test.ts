@@ -1,13 +1,10 @@
 import { generateKeyPairSync, sign } from 'node:crypto';
 
-import { readProgress } from '@env-cli/keyspace';
 import { Access, AlarmKind, Cluster, Environments, Protections } from '@env-cli/wire';
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
 
 import { internalProposal } from '../../calls/requests/internal-proposal.ts';
 import { changeAccess, grantOf } from '../../testing/access-rules.ts';
-import { FakeMember } from '../../testing/fake-member.ts';
-import { GuardedApi } from '../../testing/guarded-api.ts';
 import { InProcessApi } from '../../testing/in-process-calls.ts';
 import { child, grant, set } from '../../testing/linked-api.ts';
 import { ProtectedApi } from '../../testing/protected-api.ts';
@@ -220,20 +217,6 @@ test('a client that does not know the lists for emergencies and pipelines neithe
   const protections = [{ scope: 'app/prod', approvers: ['lea', 'leo'] }];
   await app.api.calls.call(Protections.method.put, { protections, clearLists: true }, 'root');
   expect(await mayWrite('eve')).toBe(false);
-});
-
-test('at feature level 5, the lists are refused, and a protection changes no other row than before', async () => {
-  const old = await GuardedApi.start([], FakeMember.alone({}, 5));
-  try {
-    const put = (fields: object) =>
-      old.calls.call(Protections.method.put, { protections: [{ scope: 'a', approvers: ['lea', 'leo'], ...fields }] }, 'root');
-    await expect(put({ emergency: ['eve'] })).rejects.toMatchObject({ refusal: { code: expect.stringContaining('level') } });
-    const { accessVersion } = readProgress(old.member.tables);
-    await put({});
-    expect([readProgress(old.member.tables).accessVersion, old.member.tables.size('policies')]).toEqual([accessVersion, 2]);
-  } finally {
-    await old.close();
-  }
 });
 
 describe('the check of protections', () => {

@@ -10,7 +10,7 @@ import {
   readProtectionChanges,
   unauthenticatedPrincipal,
 } from '@env-cli/environments';
-import { awaitProtectedCopies, requireProtectableCopies } from '@env-cli/federation';
+import { awaitProtectedCopies } from '@env-cli/federation';
 import { isHead, ownerOfScope } from '@env-cli/regions';
 import {
   type Protection as ProtectionMessage,
@@ -80,7 +80,7 @@ export class ProtectionsController {
       if (at >= 0 && !request.clearLists)
         throw invalid(
           `protections[${at}].scope`,
-          'has a protection with names for emergencies or with pipelines, which this call would remove. Use a client of version 0.6.0 or newer, and repeat the names or set clear_lists',
+          'has a protection with names for emergencies or with pipelines, which this call would remove. Repeat the names, or set clear_lists',
         );
       // A stored one can be repeated, so that a manifest or a plan still converges.
       const locked = put.findIndex((each) => hasNoWriters(each) && JSON.stringify(each) !== JSON.stringify(presentOf(each)));
@@ -94,7 +94,6 @@ export class ProtectionsController {
     await requireProtectedSources(this.reads, context, namespace, put);
     const local = this.reads.regions?.known.local;
     const copies = local && { local, survey: quickSurvey, namespace, scopes: put.map(({ scope }) => scope) };
-    if (copies) await requireProtectableCopies(copies, put);
     const done = await this.writes.propose(context, body, metadata);
     const regionsBehind = copies ? await awaitProtectedCopies(copies, waitEndOf(context) - performance.now()) : [];
     return responseOf(method.put.output, this.reads.headerOf(context, done), {

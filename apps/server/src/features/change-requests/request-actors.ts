@@ -1,16 +1,6 @@
 import type { AccessRules } from '@env-cli/access';
-import {
-  type Actor,
-  type Approval,
-  type ChangeRequest,
-  lackingApprovals,
-  protectionsOfRequest,
-  type RequestState,
-  trackedRequestsLevel,
-  tracksRequests,
-} from '@env-cli/environments';
+import { type Actor, type Approval, type ChangeRequest, protectionsOfRequest, type RequestState } from '@env-cli/environments';
 
-import type { ApiRefusal } from '../../calls/errors/refusal.ts';
 import { CallerRights } from '../../calls/rights/caller-rights.ts';
 import type { Demand } from '../../calls/rights/demand.ts';
 import { noMirrors } from '../../calls/rights/mirror-selections.ts';
@@ -30,14 +20,6 @@ export function lapsedApprovalsOf(state: RequestState, rules: AccessRules, reque
   return request.approvals.filter(
     (each) => hasEnded(state, rules, each, each.timeMs) || !allows(rules, each, demandsOfApprover(request, protections, each)),
   );
-}
-
-/** At an earlier feature level, apply counts a void approval until the request is due, and would drop the one that replaces it. */
-export function refusalOfReplacement(state: RequestState, rules: AccessRules, request: ChangeRequest): ApiRefusal | null {
-  if (tracksRequests(state) || lapsedApprovalsOf(state, rules, request).length === 0) return null;
-  return lackingApprovals(protectionsOfRequest(state, request), request).length > 0
-    ? null
-    : { code: 'level-too-low', needed: trackedRequestsLevel, level: state.identity!.featureLevel };
 }
 
 function allows(rules: AccessRules, actor: Actor, demands: readonly Demand[]): boolean {

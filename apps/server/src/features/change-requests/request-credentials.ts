@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto';
 
 import { type AccessRules, type Issuer, listTokens, readCredential, readToken, tokenRowsOfServiceMax } from '@env-cli/access';
-import { type Actor, type Credential, type RequestState, tracksRequests } from '@env-cli/environments';
+import type { Actor, Credential, RequestState } from '@env-cli/environments';
 import { namingRulesOf } from '@env-cli/identity';
 
 import { isRenewedAutomatically } from '../../base/tls/client-certificates.ts';
@@ -23,7 +23,7 @@ export function credentialFieldOf(
   { principal, proof, identityStartMs: issuedMs, identityEndMs }: Caller,
   role: 'author' | 'approver',
 ): Pick<Actor, 'credential'> {
-  if (!tracksRequests(state) || issuedMs === null) return {};
+  if (issuedMs === null) return {};
   const endMs = identityEndMs ?? 0;
   const kind = kindOf(principal);
   if (kind === 'service') return { credential: { id: serviceTokenIdOf({ principal, proof }), issuedMs, endMs } };

@@ -26,7 +26,7 @@ export function hiddenOriginsOf({ tables, rights }: Snapshot, request: ChangeReq
 
 /**
  * What a listed approver needs to see copied secrets. Otherwise, an author could hide any secret from it with a false reason.
- * Only a new approval needs these rights, because version 0.5.0 showed the secrets without them.
+ * Only a new approval needs these rights, because a stored one can have been given without them.
  */
 export function demandsOfOrigins(
   tables: ReadTables,

@@ -1,15 +1,4 @@
-import {
-  type ChangeRequest,
-  dueRequests,
-  dueReverts,
-  movedTargetOf,
-  obstacleOf,
-  refusalOfHome,
-  requestLimits,
-  requestsAfter,
-  type RequestState,
-  tracksRequests,
-} from '@env-cli/environments';
+import { type ChangeRequest, dueRequests, dueReverts, movedTargetOf, obstacleOf, refusalOfHome, requestLimits, requestsAfter, type RequestState } from '@env-cli/environments';
 import { readProgress, type ReadTables } from '@env-cli/keyspace';
 import { FederationReader } from '@env-cli/regions';
 import { EvictingMap } from '@env-cli/support';
@@ -158,7 +147,7 @@ export class RequestWorker {
   /** The requests with a void approval, or whose author has lost its credential. A change of the rules starts a search at once. */
   *#tasksOfLapses(state: RequestState): Generator<Task> {
     let isDone = true;
-    for (const request of tracksRequests(state) ? requestsAfter(state.tables, 'open') : []) {
+    for (const request of requestsAfter(state.tables, 'open')) {
       const task = this.#taskOfRequest(state, request);
       if (!task.isNews) continue;
       isDone = false;
@@ -176,7 +165,7 @@ export class RequestWorker {
     access.follow(state.tables, authorisationRevision);
     const [standing, lapsed] = [standingOfAuthor(state, access.rules, request), lapsedApprovalsOf(state, access.rules, request)];
     const denied = [...(standing === 'valid' ? [] : [author]), ...lapsed].map((actor) => actor.principal);
-    const end = standing === 'ended' && tracksRequests(state) ? ({ isEnded: true } as const) : {};
+    const end = standing === 'ended' ? ({ isEnded: true } as const) : {};
     const body = { kind: 'run-request', number, denied, ...end, checks: [] } as const;
     return {
       subject: `request ${number}`,

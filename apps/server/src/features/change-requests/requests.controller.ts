@@ -41,7 +41,6 @@ import { reasonOfWrite } from '../../calls/writes/write-body.ts';
 import { Writes } from '../../calls/writes/writes.ts';
 import { MEMBER, type Member } from '../../member/member.ts';
 import { CheckedPreviews } from '../environments/checked-previews.ts';
-import { refusalOfReplacement } from './request-actors.ts';
 import { credentialFieldOf } from './request-credentials.ts';
 import { respondToList } from './request-list.ts';
 import { requestMessageOf } from './request-messages.ts';
@@ -117,7 +116,7 @@ export class RequestsController {
       const [state, found] = [this.#stateOf(snapshot), visibleRequest(snapshot, call.number)];
       // This refusal says more than a missing right. Apply decides about a closed request, because the call can be a retry.
       const refusal =
-        found.closure === null ? (refusalOfApproval(state, found, identity) ?? refusalOfReplacement(state, rules, found)) : null;
+        found.closure === null ? refusalOfApproval(state, found, identity) : null;
       if (refusal !== null) throw new Refused(refusal);
       const covering = protectionsOfRequest(state, found);
       return {

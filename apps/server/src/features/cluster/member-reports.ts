@@ -16,7 +16,6 @@ import { membersOf } from './members.controller.ts';
 const shortWaitMs = 2_000;
 /** The share of its remaining time for which a call waits, so that a silent member does not make it fail. */
 const waitShare = 0.5;
-/** Earlier versions understand this request too. */
 const statusCall = forwardedRead('/envcli.v1.Cluster/Status', ClusterStatusRequestSchema, create(ClusterStatusRequestSchema));
 
 type Report<Response> = { readonly member: ReturnType<typeof membersOf>[number] } & (

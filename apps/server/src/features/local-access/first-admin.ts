@@ -1,9 +1,6 @@
-import { peopleLevel } from '@env-cli/access';
-import { positionOf } from '@env-cli/environments';
 import { readProgress } from '@env-cli/keyspace';
 
 import type { Log } from '../../base/observability/log.ts';
-import { StartRefused } from '../../base/options/exit-codes.ts';
 import { Refused } from '../../calls/errors/refusal.ts';
 import { internalProposal } from '../../calls/requests/internal-proposal.ts';
 import { proposalResultOf } from '../../calls/writes/proposal-result.ts';
@@ -14,8 +11,7 @@ const waitMs = 250;
 
 /**
  * Switches access control on with one administrator, or with none if `name` is empty, unless the cluster has had access rules before. The member must not serve
- * clients earlier, so this waits for a leader. It ends early if `stopping` aborts. Throws {@link StartRefused} if the feature level
- * is too low.
+ * clients earlier, so this waits for a leader. It ends early if `stopping` aborts.
  */
 export async function ensureFirstAdmin(member: Member, name: string, log: Log, stopping: AbortSignal): Promise<void> {
   const grant = { subject: name, role: 'admin', namespace: '*', names: '', untilMs: 0, targets: [] } as const;
@@ -32,30 +28,8 @@ export async function ensureFirstAdmin(member: Member, name: string, log: Log, s
       if (name !== '') log.info({ admin: name }, 'access control is on, with one administrator');
       return;
     } catch (error) {
-      if (error instanceof Refused && error.refusal.code === 'level-too-low') {
-        throw new StartRefused(
-          'options',
-          `security.first_admin needs feature level ${error.refusal.needed}, and the cluster has level ${error.refusal.level}. Remove the option until all members are upgraded`,
-        );
-      }
       if (!(error instanceof MemberUnavailable) && !(error instanceof Refused)) throw error;
       // There is no leader yet, the cluster is not bootstrapped, or the result is unknown. All members propose the same rules.
-      await new Promise((done) => setTimeout(done, waitMs));
-    }
-  }
-}
-
-/** A standalone member admits people only by invitations. It has no peers to wait for, so it raises the level of older data at once. */
-export async function ensurePeopleLevel(member: Member, stopping: AbortSignal): Promise<void> {
-  const proposal = internalProposal({ kind: 'raise-level', featureLevel: peopleLevel }, { principal: 'feature levels' });
-  while (!stopping.aborted && member.view().featureLevel < peopleLevel) {
-    const deadline = performance.now() + attemptMs;
-    try {
-      const need = { freshness: { kind: 'strong' }, appliedIndex: 0, deadline } as const;
-      if ((await member.read(need, positionOf)).featureLevel >= peopleLevel) return;
-      await member.propose(proposal, deadline);
-    } catch (error) {
-      if (!(error instanceof MemberUnavailable)) throw error;
       await new Promise((done) => setTimeout(done, waitMs));
     }
   }

@@ -14,7 +14,7 @@ import { MEMBER } from '../../member/member.ts';
 import { PeopleModule } from '../people/people.module.ts';
 import { grantEmergencyAccess, refusedResponse } from './emergency-access.ts';
 import { EmergencySocket } from './emergency-socket.ts';
-import { ensureFirstAdmin, ensurePeopleLevel } from './first-admin.ts';
+import { ensureFirstAdmin } from './first-admin.ts';
 import { exportKey } from './key-export.ts';
 import { LocalInvitations } from './local-invitations.ts';
 
@@ -29,7 +29,6 @@ import { LocalInvitations } from './local-invitations.ts';
       (member, access, audit, options, log, stopping, invitations) => ({
         start: async () => {
           const firstAdmin = options['security.first_admin'];
-          if (options['server.standalone']) await ensurePeopleLevel(member, stopping);
           if (firstAdmin !== '' || options['server.standalone']) {
             await ensureFirstAdmin(member, firstAdmin, log, stopping);
             await access.refresh('any');

@@ -1,4 +1,4 @@
-import { peopleLevel, readAccessRules, readPerson } from '@env-cli/access';
+import { readAccessRules, readPerson } from '@env-cli/access';
 import { refusalOfPersonEdit } from '@env-cli/environments';
 import { readProgress } from '@env-cli/keyspace';
 import { formatLoginLink } from '@env-cli/support';
@@ -42,8 +42,6 @@ export class LocalInvitations {
     const [principal, deadline] = [`member ${member.identity.memberId}`, performance.now() + timeoutMs];
     const malformed = refusalOfPersonEdit({ ...stored, name, startsTerm: true, allowsCertificate: false, resets: false });
     if (malformed?.code === 'invalid') throw new Refused(malformed);
-    const { featureLevel: level } = member.view();
-    if (level < peopleLevel) throw new Refused({ code: 'level-too-low', needed: peopleLevel, level });
     const grants = admin ? [{ subject: name, role: 'admin', namespace: '*', names: '', untilMs: 0, targets: [] } as const] : [];
     const notes = await whileRulesChange(async () => {
       const { rules, isInUse, plan } = await member.read(

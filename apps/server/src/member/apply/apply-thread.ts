@@ -1,4 +1,4 @@
-import { positionOf, StateMachine, writeBufferLevel } from '@env-cli/environments';
+import { positionOf, StateMachine } from '@env-cli/environments';
 import { readClusterIdentity, readMembership, readRoster, type ReadTables, type Tables } from '@env-cli/keyspace';
 import { type AppliedBatch, ApplyLoop, type MachineTransaction } from '@env-cli/replica';
 import {
@@ -15,7 +15,7 @@ import {
 import { spaceMarginBytes } from '../backup/disk-space.ts';
 import { DiskActivity } from '../disk/disk-activity.ts';
 import type { ClusterMembership } from '../peers/peer-registry.ts';
-import { allowsCompression } from '../snapshots/copy-format.ts';
+import { hasReachedFloor } from '../reached-floor.ts';
 import { storePositionOf } from '../snapshots/store-position.ts';
 import { EntryTimes, steps } from '../threads/entry-times.ts';
 import { unflattenEntries, flattenApplied } from '../threads/flat-messages.ts';
@@ -156,7 +156,7 @@ export class ApplyThread implements ThreadService<StateReport> {
       activity: new DiskActivity(start.diskActivity),
       writeBuffer: {
         thresholdBytes: start.writeBufferThresholdBytes,
-        isAllowed: (tables) => (readClusterIdentity(tables)?.featureLevel ?? 0) >= writeBufferLevel,
+        isAllowed: hasReachedFloor,
       },
       ...(start.mapBytes === null ? {} : { mapBytes: start.mapBytes }),
     };
@@ -312,7 +312,7 @@ export class ApplyThread implements ThreadService<StateReport> {
     const path = newSpoolPath(this.#start.dataDir);
     try {
       const position = storePositionOf(pin.tables);
-      const header = { clusterId: this.#start.clusterId, position, backup: null, isCompressed: allowsCompression(pin.tables) };
+      const header = { clusterId: this.#start.clusterId, position, backup: null, isCompressed: hasReachedFloor(pin.tables) };
       await spool(path, pin.tables, header, spaceMarginBytes);
       this.#toConsensus({ kind: 'spooled', path, index: position.appliedIndex, term: position.appliedTerm });
     } catch (error) {

@@ -7,7 +7,7 @@ import { spool, StoreReader, syncFile } from '@env-cli/store-lmdb';
 import { assert } from '@env-cli/support';
 
 import type { BackupResult } from '../member.ts';
-import { allowsCompression } from '../snapshots/copy-format.ts';
+import { hasReachedFloor } from '../reached-floor.ts';
 import { storePositionOf } from '../snapshots/store-position.ts';
 import type { BackupJob } from './backup-copy.ts';
 import { freeBytesOf, spaceMarginBytes } from './disk-space.ts';
@@ -29,7 +29,7 @@ async function copy({ statePath, path, mapBytes, mark, acceptsCompression }: Bac
     const identity = readClusterIdentity(pin.tables);
     if (identity === null) throw new Error('the cluster is not bootstrapped yet');
     const { clusterId, epoch } = identity;
-    const isCompressed = acceptsCompression && allowsCompression(pin.tables);
+    const isCompressed = acceptsCompression && hasReachedFloor(pin.tables);
     // A snapshot from the leader can replace the directory of the state, so check its parent.
     const state = { freeBytes: () => freeBytesOf(dirname(statePath)), release: releaseState };
     const { bytes } = await guardStateSpace(state, () =>

@@ -59,7 +59,7 @@ describe('two restores of one backup in the same moment', () => {
       memberId,
       diskId: id(memberId),
       apiAddress: '',
-      featureLevelMax: 1,
+      featureLevelMax: 8,
       startNonce: 1,
       firstEntry: new Uint8Array(),
     });

@@ -3,8 +3,8 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import {
+  anyLevel,
   type CommandBody,
-  commandLevel,
   decodeCommand,
   decodeEntryData,
   defaultLimits,
@@ -34,6 +34,8 @@ const drillMark: CommandBody = { kind: 'compact', revision: toRevision(0) };
 
 interface DecodedFirstEntry extends FirstEntry {
   readonly isDrill: boolean;
+  /** The level with which the cluster began. 0 after a restore, because only the state shows it. */
+  readonly featureLevel: number;
 }
 
 /**
@@ -74,7 +76,7 @@ function encodeFirstEntry(
 ): Uint8Array {
   const commands = bodies.map((body) =>
     encodeCommand({
-      level: commandLevel(body),
+      level: anyLevel,
       group: 1,
       namespace: 'default',
       principal: `member ${coordinator.memberId}`,
@@ -131,9 +133,9 @@ export function readFirstEntry(bytes: Uint8Array): DecodedFirstEntry {
   const isDrill = body?.kind === 'restore' && second?.kind === drillMark.kind;
   if (body === undefined || commands.length > (isDrill ? 2 : 1))
     throw new MalformedBytes(`a first entry with ${commands.length} commands`);
-  if (body.kind === 'restore') return { clusterId: body.clusterId, epoch: body.epoch, members: body.members, isDrill };
+  if (body.kind === 'restore') return { clusterId: body.clusterId, epoch: body.epoch, members: body.members, isDrill, featureLevel: 0 };
   if (body.kind !== 'bootstrap') throw new MalformedBytes(`a first entry with a command of kind ${body.kind}`);
-  return { clusterId: body.clusterId, epoch: 1, members: body.members, isDrill };
+  return { clusterId: body.clusterId, epoch: 1, members: body.members, isDrill, featureLevel: body.featureLevel };
 }
 
 /** Decodes the first entry from the data directory. Throws {@link MemberRefused} if it is invalid. */

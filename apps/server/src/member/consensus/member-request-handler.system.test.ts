@@ -13,9 +13,9 @@ const hello: Hello = {
   memberId: 4,
   diskId: new Uint8Array(16).fill(4),
   toMemberId: 1,
-  protocolMin: 1,
-  protocolMax: 2,
-  featureLevel: 2,
+  protocolMin: 3,
+  protocolMax: 3,
+  featureLevel: 8,
   apiAddress: 'd:7371',
   coordinatorDiskId: null,
   startNonce: 1,
@@ -50,8 +50,8 @@ test.each([
 });
 
 test('a waiting member is refused if it does not support the feature level of the cluster', async () => {
-  const message = 'member 4 supports feature level 2, but the cluster uses level 3. Start the member with a newer version.';
-  expect(await helloReply(3)).toEqual({ kind: 'rejected', refusal: { code: 'feature-level', message } });
+  const message = 'member 4 supports feature level 8, but the cluster uses level 9. Start the member with a newer version.';
+  expect(await helloReply(9)).toEqual({ kind: 'rejected', refusal: { code: 'feature-level', message } });
 });
 
 /** Returns the reply to a change in a cluster of three members. Member 1 is the leader or a follower. */

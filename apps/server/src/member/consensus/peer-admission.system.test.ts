@@ -12,7 +12,7 @@ const memberOf = (memberId: number) => ({ memberId, diskId: id(memberId), addres
 
 function registryOf(memberId: number): PeerRegistry {
   const who = { memberId, diskId: id(memberId), apiAddress: `api${memberId}:1`, startNonce: memberId };
-  return new PeerRegistry({ bootstrapId: id(9), clusterId: id(8), epoch: 1, featureLevelMax: 2, firstEntry, ...who });
+  return new PeerRegistry({ bootstrapId: id(9), clusterId: id(8), epoch: 1, featureLevelMax: 8, firstEntry, ...who });
 }
 
 test('an unverified peer that proves its membership may send messages and snapshots, and is connected to', () => {

@@ -30,7 +30,7 @@ export type MemberReply =
       readonly diskId: Uint8Array;
       readonly apiAddress: string;
       readonly location: MemberLocation;
-      /** The names of its master keys. Null from versions before 0.5.0. */
+      /** The names of its master keys. Null if it does not wait to join. */
       readonly masterKeys: readonly string[] | null;
     }
   /** There is no response from the address. */

@@ -22,7 +22,7 @@ function registryOf(memberId: number): PeerRegistry {
     memberId,
     diskId: id(memberId),
     apiAddress: `api${memberId}:1`,
-    featureLevelMax: 2,
+    featureLevelMax: 8,
     startNonce: memberId,
     firstEntry,
   });

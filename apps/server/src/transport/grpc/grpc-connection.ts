@@ -4,7 +4,7 @@ import type { Socket } from 'node:net';
 import type { ConnectionProtocol, GrpcWebSocket, NoteCaller } from '@env-cli/http-api';
 import { http2ServersOf } from '@env-cli/peers-grpc';
 import { assert } from '@env-cli/support';
-import { bundlesKey, reconnectsKey } from '@env-cli/wire';
+import { reconnectsKey } from '@env-cli/wire';
 import type { ConnectionInjector, Server } from '@grpc/grpc-js';
 
 import type { IncomingCall } from '../../calls/admission/call-context.ts';
@@ -13,16 +13,7 @@ import { keepAlive, pingIntervalMs, pingTimeoutMs, webSocketPingTimeoutMs } from
 
 const pipelinePath = '/envcli.v1.Environments/Pipeline';
 
-/** The SDK of 0.6.0 repeats the calls of these services if they cross a GOAWAY. It reports other changes with an unknown outcome. */
-const repeatedPath = /^\/(?:envcli\.v1\.(?:Environments|Sessions)|grpc\.health\.v1\.Health)\//;
-
-/** After another call of a client with grpc-js, the next one is likely within this time, so its connection skips a renewal. */
-const administrationMs = 2_000;
-
-/** An earlier SDK that has been idle for longer keeps its pipeline. It would make too few calls to return from the leader. */
-const earlierSdkIdleMsMax = 1_000;
-
-interface RunningStream extends Pick<IncomingCall, 'metadata' | 'getPath'> {
+interface RunningStream extends Pick<IncomingCall, 'metadata'> {
   /** Ends the stream with a status after which the SDK continues on a new connection. */
   askToReconnect(): void;
 }
@@ -71,7 +62,6 @@ export class GrpcConnection implements ConnectionProtocol {
   /** Running calls, except pipelines, which never end. */
   #calls = 0;
   #isRenewing = false;
-  #administeredMs = -Infinity;
   #isGrpcJs: boolean | undefined;
 
   static of(stream: ServerHttp2Stream): GrpcConnection | undefined {
@@ -115,25 +105,15 @@ export class GrpcConnection implements ConnectionProtocol {
     this.#session.close();
   }
 
-  renew(idleMs: number): void {
-    if (performance.now() - this.#administeredMs < administrationMs) return;
+  renew(): void {
     this.#isRenewing = true;
-    const streams = [...this.streams];
-    // The SDK of 0.6.0 would continue its watches at the leader, so only its calls move.
-    const isEarlierSdk = this.#isGrpcJs === true && streams.some((each) => has(each, bundlesKey) && !has(each, reconnectsKey));
-    const movesPipeline = isEarlierSdk && idleMs <= earlierSdkIdleMsMax;
-    for (const stream of streams)
-      if (has(stream, reconnectsKey) || (movesPipeline && stream.getPath() === pipelinePath)) stream.askToReconnect();
+    for (const stream of [...this.streams]) if (stream.metadata.get(reconnectsKey).length > 0) stream.askToReconnect();
     // After GOAWAY, a client with grpc-js drops its running calls at its next keepalive ping.
     if (this.#isGrpcJs !== true || this.#calls === 0) this.close();
   }
 
   #onCall(stream: ServerHttp2Stream, { ':path': path, 'user-agent': agent }: IncomingHttpHeaders): void {
     this.#isGrpcJs ??= agent?.includes('grpc-node-js');
-    if (this.#isGrpcJs === true && !repeatedPath.test(path ?? '')) {
-      this.#administeredMs = performance.now();
-      this.#isRenewing = false;
-    }
     if (path === pipelinePath) return;
     this.#calls++;
     stream.on('close', this.#onCallEnded);
@@ -142,8 +122,4 @@ export class GrpcConnection implements ConnectionProtocol {
   readonly #onCallEnded = (): void => {
     if (--this.#calls === 0 && this.#isRenewing) this.close();
   };
-}
-
-function has({ metadata }: RunningStream, key: string): boolean {
-  return metadata.get(key).length > 0;
 }

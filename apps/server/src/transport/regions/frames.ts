@@ -1,7 +1,6 @@
 import { once } from 'node:events';
 import type { Writable } from 'node:stream';
 import { RegionError, regionErrorCodes } from '@env-cli/federation';
-import { hasReleasedNextStep } from '@env-cli/support';
 
 // A call is one HTTP/2 stream. Each frame is a length of four bytes and JSON. The request is one frame, and the responses are `Reply`s.
 
@@ -17,7 +16,6 @@ const errorCharactersMax = 1_024;
 /** A stream without `end` or `error` was interrupted. */
 export type Reply =
   | { readonly kind: 'message'; readonly body: unknown }
-  /** Regions up to 0.7.0 do not send `namesNextStep`. */
   | { readonly kind: 'error'; readonly code: string; readonly message: string; readonly namesNextStep?: boolean }
   | { readonly kind: 'end' };
 
@@ -69,8 +67,7 @@ export function errorIn(reply: Reply | null): RegionError {
   if (reply?.kind !== 'error' || typeof reply.message !== 'string')
     return new RegionError('rejected', 'another region sent a malformed response');
   const code = regionErrorCodes.find((each) => each === reply.code) ?? 'rejected';
-  const namesNextStep = typeof reply.namesNextStep === 'boolean' ? reply.namesNextStep : hasReleasedNextStep(reply.message);
-  return new RegionError(code, printable(reply.message), { namesNextStep });
+  return new RegionError(code, printable(reply.message), { namesNextStep: reply.namesNextStep === true });
 }
 
 /** A string of another region, for logs and terminals. */

@@ -43,7 +43,6 @@ export class RecordingHost implements PeersHost {
   readonly admitted: number[] = [];
   readonly diskClaimsReceived: [number, DiskClaims][] = [];
   clusterId = id(7);
-  protocolMax: number = protocolRange.max;
   readonly memberId: number;
 
   constructor(memberId: number) {
@@ -59,8 +58,8 @@ export class RecordingHost implements PeersHost {
       diskId: id(this.memberId),
       toMemberId,
       protocolMin: protocolRange.min,
-      protocolMax: this.protocolMax,
-      featureLevel: 1,
+      protocolMax: protocolRange.max,
+      featureLevel: 8,
       apiAddress: `api${this.memberId}:1`,
       coordinatorDiskId: null,
       startNonce: this.memberId,
@@ -92,7 +91,7 @@ export class RecordingHost implements PeersHost {
         diskIds,
         memberIdLast: 0,
         initialMembers: [],
-        featureLevel: 1,
+        featureLevel: 8,
       },
       hello,
     );

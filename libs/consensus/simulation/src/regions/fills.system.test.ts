@@ -29,7 +29,7 @@ async function interruptFill(world: Scenario): Promise<void> {
   expect([world.get('us', 'pay/a'), world.get('us', 'pay/z')]).toEqual(['2', '1']);
 }
 
-test.each([4, 5])('a forced move refuses a copy with half of a write, and names the older range (level %i)', (level) =>
+test('a forced move refuses a copy with half of a write, and names the older range',
   scenario(async (world) => {
     await interruptFill(world);
     const range = /the environments after pay\/m\d can be older than the others/;
@@ -37,7 +37,7 @@ test.each([4, 5])('a forced move refuses a copy with half of a write, and names 
     expect(world.holding('us')?.kind).toBe('copy');
     expect(await world.force('us', true)).toEqual([expect.stringMatching(range)]);
     expect(world.holding('us')?.kind).toBe('home');
-  }, level)(),
+  }),
 );
 
 test(
@@ -51,15 +51,12 @@ test(
   }),
 );
 
-test.each([
-  [4, 2],
-  [5, 1],
-])('at feature level %i, a page of a fill with two environments takes %i revisions', (level, count) =>
+test('a page of a fill with two environments takes one revision',
   scenario(async (world) => {
     await missWrite(world);
     await world.heal();
-    expect(new Set(['pay/a', 'pay/z'].map((name) => liveIn(world.cluster('us'), name)!.modifyRevision)).size).toBe(count);
-  }, level)(),
+    expect(new Set(['pay/a', 'pay/z'].map((name) => liveIn(world.cluster('us'), name)!.modifyRevision)).size).toBe(1);
+  }),
 );
 
 test(
@@ -82,12 +79,7 @@ test(
   }),
 );
 
-test.each([
-  ['compacted its history', 5, ['pay/a=deleted']],
-  ['was removed', 5, ['pay/a=deleted']],
-  ['compacted its history', 4, []],
-  ['was removed', 4, []],
-])('a lost deletion of an old home that %s gives these conflicts at level %i: %j', (what, level, conflicts) =>
+test.each(['compacted its history', 'was removed'])('a lost deletion of an old home that %s gives a conflict', (what) =>
   scenario(async (world) => {
     world.set('eu', 'pay/earlier', '1');
     world.write('eu', [{ kind: 'delete', environment: 'pay/earlier' }]);
@@ -100,7 +92,7 @@ test.each([
     else world.compact('eu');
     await world.heal();
     await world.pass(30);
-    expect(world.conflicts('eu')).toEqual(conflicts);
+    expect(world.conflicts('eu')).toEqual(['pay/a=deleted']);
     expect(world.conflicts('ap')).toEqual([]);
-  }, level)(),
+  })(),
 );

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { brotliDecompressSync } from 'node:zlib';
 
-import { correctionsLevel, regionsLevel, StateMachine } from '@env-cli/environments';
+import { StateMachine } from '@env-cli/environments';
 import { binaryString, bytesOfBinaryString, MemoryTables, metaKeys, type tableNames } from '@env-cli/keyspace';
 import { expect, test } from '@jest/globals';
 
@@ -16,7 +16,7 @@ interface GoldenLog {
   readonly entries: readonly { readonly data: string; readonly rows: Readonly<Record<string, string | null>> }[];
 }
 
-// Release 0.4.0 wrote these logs and rows. Never write the file again: a member with other bytes stops beside one of that release.
+// Release 0.4.0 wrote these logs and rows. Never write the file again: a replay must store the same bytes.
 const file = readFileSync(new URL('golden/level-4.json.br', import.meta.url));
 const logs = JSON.parse(brotliDecompressSync(file).toString()) as GoldenLog[];
 
@@ -48,10 +48,9 @@ test.each(logs)('at feature level 4, each entry stores the same bytes as in rele
 });
 
 test(
-  'from feature level 5 on, the rows of a federation have sorted keys, also beside regions at level 4',
+  'new rows of a federation have sorted keys',
   scenario(async (world) => {
     const us = world.cluster('us');
-    us.commit({ kind: 'raise-level', featureLevel: correctionsLevel });
     await world.move('eu', 'us');
     await world.place('eu', { prefix: 'flags/', merge: 'any' });
     await world.pass(5);
@@ -61,5 +60,5 @@ test(
       const keys = [...json.matchAll(/"(\w+)":/g)].map(([, key]) => key!);
       expect(json).toBe(JSON.stringify(JSON.parse(json), keys.toSorted()));
     }
-  }, regionsLevel),
+  }),
 );

@@ -1,4 +1,3 @@
-import { correctionsLevel, positionOf } from '@env-cli/environments';
 import type { Holding, Placed } from '@env-cli/regions';
 
 import { Violation } from '../checks.ts';
@@ -19,10 +18,8 @@ export class HomeStates {
   /** `steps` are the changes of the command in this placement. */
   check({ cluster, body }: Applied, { placement, holding }: Placed, earlier: Holding | undefined, steps: readonly Step[]): void {
     const what = `${placement.prefix} in ${cluster.name}`;
-    if (body.kind === 'take-changes' && positionOf(cluster.first.tables).featureLevel >= correctionsLevel) {
-      if ('name' in body.reaches && steps.some((a) => steps.some((b) => isDivided(a, b))))
-        throw new Violation('a page of a fill keeps a write in one revision', what);
-    }
+    if (body.kind === 'take-changes' && 'name' in body.reaches && steps.some((a) => steps.some((b) => isDivided(a, b))))
+      throw new Violation('a page of a fill keeps a write in one revision', what);
     if (holding.kind !== 'home' || (earlier?.kind === 'home' && steps.length === 0)) return;
     const history = this.#record.of(cluster);
     const names = history.names(placement).toSorted();

@@ -1,4 +1,4 @@
-import { type CommandResult, featureLevelMax } from '@env-cli/environments';
+import type { CommandResult } from '@env-cli/environments';
 import { addRegion, findPlacement, moveHome, type PlacementRequest, setPlacement, takeHome } from '@env-cli/federation';
 import type { EnvironmentReader } from '@env-cli/keyspace';
 import type { FederationEvent, Holding, Scope } from '@env-cli/regions';
@@ -78,10 +78,9 @@ export class Scenario extends World {
 }
 
 /** The body of a test. It begins with the regions eu, us and ap, and with `pay/a=1` in all of them. The home is eu. */
-export function scenario(steps: (world: Scenario) => Promise<void>, featureLevel = featureLevelMax): () => Promise<void> {
+export function scenario(steps: (world: Scenario) => Promise<void>): () => Promise<void> {
   return () => {
     const world = new Scenario(1);
-    world.levelOf = () => featureLevel;
     const run = async (): Promise<void> => {
       await world.federate(['eu', 'us', 'ap']);
       world.set('eu', 'pay/a', '1');

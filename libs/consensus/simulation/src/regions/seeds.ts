@@ -1,6 +1,6 @@
 import { setImmediate } from 'node:timers/promises';
 
-import { featureLevelMax, regionsLevel } from '@env-cli/environments';
+import { featureLevelMax, featureLevelMin } from '@env-cli/environments';
 import { findPlacement, setPlacement } from '@env-cli/federation';
 import { allPlaced, isHead } from '@env-cli/regions';
 
@@ -98,7 +98,7 @@ function worldOf(seed: number, trace?: Trace): World {
   if (isSharedSeed(seed)) return new SharedWorld(seed, trace);
   if ((seed + 1) % plainEvery !== 0) return new CombinedWorld(seed, trace);
   const world = new World(seed, trace);
-  world.levelOf = (name) => (name.startsWith('eu') ? regionsLevel : featureLevelMax);
+  world.levelOf = (name) => (name.startsWith('eu') ? featureLevelMin : featureLevelMax);
   return world;
 }
 

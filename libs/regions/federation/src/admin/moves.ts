@@ -23,7 +23,6 @@ import { type Survey, surveyAllMembers, surveyRegions } from '../survey.ts';
 import { requireFailoverAt } from './failover.ts';
 import { isGivenUp, lostRegionsOf, lostSlotsOf } from './lost-slots.ts';
 import { activeFederation, type Operation, regionNamed, requireHome, requirePlacement, scopeWords } from './operation.ts';
-import { requireProtectableHome } from './protected-copies.ts';
 import { configure, settingsAfter } from './settings.ts';
 import { sharedElsewhere } from './shared-placements.ts';
 import { type Accepted, requireTakeable } from './takeable-copy.ts';
@@ -113,7 +112,6 @@ async function awaitTarget(
     const { reached, unreached } = await surveyRegions(local, federation, signal, [target]);
     if (unreached[0] !== undefined) throw unreached[0].error;
     requireFailoverAt(target.name, reached[0]!.state, placement);
-    await requireProtectableHome(local, target.name, reached[0]!.state, placement);
     const problem = problemOfTarget(
       reached[0]!.state.reports.find((report) => report.id === id),
       tenure.epoch,

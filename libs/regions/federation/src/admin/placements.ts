@@ -38,7 +38,7 @@ export async function setPlacement(operation: Operation, request: PlacementReque
   if (findPlacement(federation, request) !== null) {
     const { placement } = requireHome(federation, request);
     const changed = withSpread(settingsAfter(federation, placement.settings, request), request, { isNew: false });
-    await configure(operation, placement, await withFailover(operation, changed, request));
+    await configure(operation, placement, withFailover(operation, changed, request));
     return;
   }
   const { local, propose } = operation;
@@ -47,7 +47,7 @@ export async function setPlacement(operation: Operation, request: PlacementReque
   const merge = request.merge === 'any' ? 'variable' : (request.merge ?? null);
   const chosen = settingsAfter(federation, { ...defaultSettings, merge }, { ...request, copies: request.copies ?? 'all' });
   const spread = withTable(federation, request, withSpread(chosen, request, { isNew: true }));
-  const settings = await withFailover(operation, spread, request);
+  const settings = withFailover(operation, spread, request);
   requireSpace(federation, settings.spread?.table.length ?? 0);
   await requireUncutLinks(operation, request, settings);
   const id = local.randomId();

@@ -1,4 +1,3 @@
-import { isSchemaHead, levelOfProtections, PolicySet, positionOf, type Protection, requestsLevel } from '@env-cli/environments';
 import {
   type Federation,
   isHome,
@@ -8,11 +7,9 @@ import {
   ownerOfScope,
   type Placement,
   type Region,
-  type Scope,
 } from '@env-cli/regions';
 
 import type { LocalRegion } from '../local-region.ts';
-import { RegionError } from '../region-error.ts';
 import type { RegionState } from '../source/region-state.ts';
 import type { Survey } from '../survey.ts';
 
@@ -20,20 +17,12 @@ import type { Survey } from '../survey.ts';
 const pauseMs = 50;
 
 /** The scopes of new protections. */
-export interface ProtectedCopies {
+interface ProtectedCopies {
   readonly local: LocalRegion;
   /** It must end within a few seconds. */
   readonly survey: (local: LocalRegion, federation: Federation, regions: Region[]) => Promise<Survey>;
   readonly namespace: string;
   readonly scopes: readonly string[];
-}
-
-/** Refuses protections that a region with a copy could not store. It could become the home without them. */
-export async function requireProtectableCopies(copies: ProtectedCopies, put: readonly Protection[]): Promise<void> {
-  const needed = levelOfProtections(put);
-  if ((await copies.local.read('any', (_, tables) => positionOf(tables).featureLevel)) < needed) return;
-  for (const { placement, region, state } of await statesOf(copies))
-    if (state !== null) requireLevel(region.name, state, placement, needed);
 }
 
 /** Waits until all regions with a copy have the protections. Returns the names of the others. */
@@ -45,30 +34,6 @@ export async function awaitProtectedCopies(copies: ProtectedCopies, waitMs: numb
     if (behind.every(({ state }) => state === null) || clock.monotonicMs() >= untilMs)
       return [...new Set(behind.map(({ region }) => region.name))].toSorted();
   }
-}
-
-/** Refuses a move to a region that cannot store the protections of a placement. The move would never end. */
-export async function requireProtectableHome(
-  local: LocalRegion,
-  name: string,
-  state: RegionState,
-  placement: Scope,
-): Promise<void> {
-  const protections = await local.read('any', (_, tables) => {
-    const policies = new PolicySet(tables);
-    return policies
-      .within(placement)
-      .flatMap((head) => (isSchemaHead(head) ? [] : [policies.policy(tables, head) as Protection]));
-  });
-  if (protections.length > 0) requireLevel(name, state, placement, levelOfProtections(protections));
-}
-
-function requireLevel(name: string, { featureLevel }: RegionState, { prefix }: Scope, needed: number): void {
-  if (featureLevel >= needed) return;
-  throw RegionError.withNextStep(
-    'not-ready',
-    `the region ${name} has a copy of ${prefix} and feature level ${featureLevel}, so it cannot store protections${needed > requestsLevel ? ' of this kind' : ''}. Upgrade it to level ${needed}, or remove its copy`,
-  );
 }
 
 function hasPolicies({ directory, reports }: RegionState, { id, tenure }: Placement): boolean {

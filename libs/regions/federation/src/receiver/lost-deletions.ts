@@ -1,4 +1,4 @@
-import { correctionsLevel, originOfRow, positionOf } from '@env-cli/environments';
+import { originOfRow } from '@env-cli/environments';
 import { afterPrefix, environmentKeyBytes, EnvironmentRow, keyAfter, nameOfKey, type ReadTables } from '@env-cli/keyspace';
 import { accountsFor, type Federation, isHead, keptByHome, type NameRange, placedById, selects } from '@env-cli/regions';
 
@@ -7,7 +7,7 @@ import { pageLimits } from '../pages.ts';
 /** The deleted names whose deletions the home lacks. `range` must be that of one page. */
 export function lostDeletionsIn(federation: Federation | null, tables: ReadTables, id: number, range: NameRange): string[] {
   const placed = federation && placedById(federation, id);
-  if (placed?.holding.kind !== 'dropping' || positionOf(tables).featureLevel < correctionsLevel) return [];
+  if (placed?.holding.kind !== 'dropping') return [];
   const { placement } = placed;
   if (isHead(placement)) return [];
   const { namespace, prefix, tenure } = placement;

@@ -1,4 +1,3 @@
-import { positionOf } from '@env-cli/environments';
 import { readProgress } from '@env-cli/keyspace';
 import { type Federation, otherRegions, ownRegion, type Region, standingOf } from '@env-cli/regions';
 
@@ -38,15 +37,14 @@ export class ReplicationManager {
       await attempt(local, 'plan', signal, async () => {
         await local.pause(readPauseMs, signal);
         const { appliedCount } = local;
-        const { federation, floor, level } = await local.read('any', (state, tables) => ({
+        const { federation, floor } = await local.read('any', (state, tables) => ({
           federation: state,
           floor: readProgress(tables).floor,
-          level: positionOf(tables).featureLevel,
         }));
         const atMs = local.ports.clock.monotonicMs();
         if (federation === null) return local.pause(planMsMax, signal);
         if (federation.version !== planned.version || atMs >= planned.atMs + planMsMax) {
-          tasks.update(this.#plan(federation, floor, level, atMs));
+          tasks.update(this.#plan(federation, floor, atMs));
           planned = { version: federation.version, atMs };
         }
         return local.advanced(appliedCount, planMsMax, signal);
@@ -62,7 +60,7 @@ export class ReplicationManager {
     return heartbeats;
   }
 
-  #plan(federation: Federation, floor: number, level: number, nowMs: number): Tasks {
+  #plan(federation: Federation, floor: number, nowMs: number): Tasks {
     const tasks: Tasks = new Map();
     const standing = standingOf(federation);
     if (standing === 'restored') return tasks;
@@ -73,8 +71,7 @@ export class ReplicationManager {
     const own = ownRegion(federation);
     for (const region of otherRegions(federation)) {
       const run = (signal: AbortSignal): Promise<void> => this.#followNews(federation, region, signal);
-      // At a higher feature level, this region stores more fields of the records, so it needs them again.
-      tasks.set(`news ${region.number} ${region.version} ${own.number} ${own.version} ${level}`, {
+      tasks.set(`news ${region.number} ${region.version} ${own.number} ${own.version}`, {
         name: `news from ${region.name}`,
         run,
       });

@@ -1,13 +1,5 @@
 import { linksOf } from '@env-cli/environments';
-import {
-  type ChangeReader,
-  environmentKeyBytes,
-  type EnvironmentReader,
-  propertyRules,
-  type PropertySection,
-  type ReadTables,
-  type VariableContent,
-} from '@env-cli/keyspace';
+import { type ChangeReader, environmentKeyBytes, type EnvironmentReader, type PropertySection, type ReadTables, type VariableContent } from '@env-cli/keyspace';
 import { type CopyProblem, type Federation, type KnownPlacement, type Origin, originOf } from '@env-cli/regions';
 import { decodeUtf8 } from '@env-cli/support';
 
@@ -101,10 +93,8 @@ export function sentState(sending: Sending, placement: KnownPlacement, environme
 
 function sentLinks({ receiver }: Sending, { id }: KnownPlacement, properties: PropertySection): SentChange['links'] {
   if (properties.isEmpty) return undefined;
-  // The mark changes no value, so it must not stop the feed of an earlier region.
-  const sent = receiver.featureLevel < propertyRules.frozen.level ? properties.with('frozen', null) : properties;
-  if (sent.level > receiver.featureLevel) throw new FeedStop(id, 'level');
-  return linksOf(sent);
+  if (properties.level > receiver.featureLevel) throw new FeedStop(id, 'level');
+  return linksOf(properties);
 }
 
 /** Decrypts a value and its parts. Throws {@link FeedStop}. */

@@ -4,6 +4,7 @@ import type { LocalRegion } from '../local-region.ts';
 import type { RequestOf, ResponseOf } from '../messages.ts';
 import type { Freshness, Received } from '../ports.ts';
 import { RegionError } from '../region-error.ts';
+import { requireRegionLevel } from '../region-level.ts';
 import { FeedCursor } from './feed-cursor.ts';
 import { FeedStop } from './sent-changes.ts';
 
@@ -25,6 +26,7 @@ export async function* serveFeed(
   { peer, body }: Received<RequestOf<'feed'>>,
   signal: AbortSignal,
 ): AsyncGenerator<ResponseOf<'feed'>> {
+  requireRegionLevel(peer.name, body);
   if (body.placements.length === 0) throw new RegionError('rejected', 'a feed must name a placement');
   const { clock } = local.ports;
   const cursor = new FeedCursor(local.ports, peer, body);

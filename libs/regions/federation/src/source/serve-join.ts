@@ -1,6 +1,6 @@
 import { canJoin, type Federation, overlapping, ownRegion, type Scope, standingOf } from '@env-cli/regions';
 
-import { type LocalRegion, storable } from '../local-region.ts';
+import type { LocalRegion } from '../local-region.ts';
 import type { RequestOf, ResponseOf } from '../messages.ts';
 import { hasOwnNames } from '../pages.ts';
 import type { Received } from '../ports.ts';
@@ -50,8 +50,7 @@ export async function serveJoin(local: LocalRegion, { peer, body }: Received<Req
   }
   requireFree(state);
   const region = local.newRecord(body.directory.regions);
-  const directory = await local.read('any', (_, tables) => storable(body.directory, tables));
-  await local.change({ kind: 'join', federation: body.federation, region, directory });
+  await local.change({ kind: 'join', federation: body.federation, region, directory: body.directory });
   local.ports.report({ kind: 'joined', region: peer.name });
   return { region };
 }

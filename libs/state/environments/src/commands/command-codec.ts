@@ -3,7 +3,7 @@ import { assert, ByteReader, ByteWriter, MalformedBytes } from '@env-cli/support
 
 import { readBody, writeBody } from './body-codec.ts';
 import type { Command, RequestId, SessionUse } from './command.ts';
-import { commandLevel, featureLevelMax } from './feature-levels.ts';
+import { commandLevel, featureLevelMax, featureLevelMin } from './feature-levels.ts';
 import { UnsupportedVersion } from './unsupported-version.ts';
 
 export const commandFormat = 1;
@@ -60,7 +60,8 @@ export function decodeCommand(bytes: Uint8Array): Command {
     body: readBody(reader),
   };
   reader.end();
-  if (level < commandLevel(command.body)) throw new MalformedBytes('a command at a lower feature level than it needs');
+  // Apply skips a malformed command. The commands in the logs of earlier releases have levels below the floor, and must pass.
+  if (Math.max(level, featureLevelMin) < commandLevel(command.body)) throw new MalformedBytes('a command at a lower feature level than it needs');
   return command;
 }
 

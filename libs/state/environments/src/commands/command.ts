@@ -37,7 +37,7 @@ export interface SessionUse {
 
 /** A proposed change of the replicated state. It contains everything that apply needs. */
 export interface Command {
-  /** The feature level that a member needs to understand the command. Defaults to `commandLevel(body)`. */
+  /** The feature level that a member needs to understand the command (`commandLevel`). It is not the level of the cluster. */
   readonly level: number;
   /** The Raft group. Always 1. */
   readonly group: number;

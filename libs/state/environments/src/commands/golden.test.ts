@@ -16,6 +16,7 @@ import { encodeLimitsRow, limitsOf } from '../limits/limits-codec.ts';
 import { withFrozenMark } from '../links/link-properties.ts';
 import { decodeResult, encodeResult } from '../results/result-codec.ts';
 import type { CommandResult } from '../results/command-result.ts';
+import { commandLevel } from './feature-levels.ts';
 import { bytesOf, commandOf, input, setOf, writeOf } from '../testing/commands.ts';
 import { formatGolden, parseGolden } from '../testing/golden.ts';
 import { sampleBodies, sampleLimits } from '../testing/sample-bodies.ts';
@@ -98,10 +99,13 @@ const bodiesOfLevel9: Record<string, CommandBody> = {
     via: 'b2',
   },
 };
+const file = new URL('./golden/commands-1.hex', import.meta.url);
+const stored = parseGolden(readFileSync(file, 'utf8'));
+/** A stored command keeps the level with which its release has proposed it. That is its second byte. */
 const commands = Object.fromEntries(
   Object.entries({ ...sampleBodies, ...bodiesOfLevel6, ...bodiesOfLevel8, ...bodiesOfLevel9 }).map(([name, body]) => [
     name,
-    commandOf(body, parts),
+    commandOf(body, { ...parts, level: stored[`command 1, ${name} (command-codec.ts)`]?.[1] ?? commandLevel(body) }),
   ]),
 );
 const integrity: Integrity = {
@@ -207,9 +211,9 @@ function samplesOfTrackedRequest(): Record<string, Uint8Array> {
   member.apply(writeOf([setOf('a', input('A', 'other'))]));
   const rowAt = (key: string): Uint8Array => member.tables.get('requests', encodeUtf8(key))!;
   return {
-    'submission with a credential (request-codec.ts)': bytesOf(submission),
-    'approval with a credential (request-codec.ts)': bytesOf(approval),
-    'end of a credential (request-codec.ts)': bytesOf({ ...denial, isEnded: true }),
+    'submission with a credential (request-codec.ts)': bytesOf(submission, { level: 6 }),
+    'approval with a credential (request-codec.ts)': bytesOf(approval, { level: 6 }),
+    'end of a credential (request-codec.ts)': bytesOf({ ...denial, isEnded: true }, { level: 6 }),
     'request with details (request-row-codec.ts)': rowAt('qo0000000000000001'),
     'outdated requests (outdated-marks.ts)': rowAt('qx'),
   };
@@ -266,7 +270,6 @@ samples['reverts with an obstacle (revert-rows.ts)'] = encodeReverts([
   },
 ]);
 
-const file = new URL('./golden/commands-1.hex', import.meta.url);
 if (env['GOLDEN'] === 'write') writeFileSync(file, formatGolden(samples));
 const golden = parseGolden(readFileSync(file, 'utf8'));
 const read = (name: string): Uint8Array => golden[name] ?? fill(0, 0);

@@ -3,16 +3,16 @@ import type { MirrorDefinition } from '@env-cli/mirroring';
 
 import { encodeCommand } from '../commands/command-codec.ts';
 import type { Command, CommandBody } from '../commands/command.ts';
-import { commandLevel } from '../commands/feature-levels.ts';
+import { anyLevel, commandLevel, featureLevelMin } from '../commands/feature-levels.ts';
 import { defaultLimits, type Limits } from '../limits/cluster-limits.ts';
 import type { Condition, Operation, VariableInput } from '../commands/operation.ts';
 
 const none = new Uint8Array(0);
 
-/** A command of the principal alice, without a session. */
+/** A command of the principal alice, without a session. Like those of old logs, it also applies to a state below the floor. */
 export function commandOf(body: CommandBody, parts: Partial<Command> = {}): Command {
   return {
-    level: commandLevel(body),
+    level: commandLevel(body) > featureLevelMin ? commandLevel(body) : anyLevel,
     group: 1,
     namespace: 'default',
     principal: 'alice',

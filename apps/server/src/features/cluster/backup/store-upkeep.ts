@@ -84,7 +84,7 @@ export class StoreUpkeep {
     }
   }
 
-  /** Null if there are none. Both rights are optional, because the policies for version 0.5.0 lack them. */
+  /** Null if there are none. Both rights are optional, because existing policies can lack them. */
   async hidden(): Promise<HiddenBackups | null> {
     const { store } = this.#options;
     const count = await backupsOf(store, { clusterId: this.#clusterId, signal: this.#signal }, 'hidden').then(

@@ -7,7 +7,6 @@ import type { ScheduleState } from '../backup/schedule-state.ts';
 
 /** Never an alarm: an alarm stops the rolling restart that installs the repair. */
 interface Warning {
-  /** `doctor` of 0.5.0 treats an unknown kind that starts with `certificate-` or `backup-` as a problem, and omits the others. */
   readonly kind:
     | 'ca-not-retired'
     | `master-key-${'old' | 'not-saved'}`
@@ -180,7 +179,6 @@ function timeOf(ms: number): string {
 export function historyWarnings(historyMs: number, nowMs: number): Warning[] {
   if (historyMs - nowMs <= historyLeadMsMax) return [];
   const description =
-    `New changes are dated ${formatTime(new Date(historyMs))} until that time, because the clock of a leader was ahead, or this one is behind. ` +
-    'Below feature level 7, tokens and grants that end earlier do not work.';
+    `New changes are dated ${formatTime(new Date(historyMs))} until that time, because the clock of a leader was ahead, or this one is behind.`;
   return [{ kind: 'history-ahead', description, command: 'env-cli cluster level' }];
 }

@@ -31,9 +31,6 @@ import { readyLevel, unreadyFor, unreadyMessage } from './ready-level.ts';
 const service = 'envcli.v1.Cluster';
 const frame = { namespace: defaultNamespace, session: null, reason: '' } as const;
 
-/** The feature level of the first version with these methods. */
-const firstLevel = 2;
-
 type LevelResponseSchema =
   typeof ClusterLevelResponseSchema | typeof ClusterRaiseLevelResponseSchema | typeof ClusterHoldLevelResponseSchema;
 
@@ -82,17 +79,10 @@ export class LevelsController {
     });
   }
 
-  /**
-   * Executes a call here if this member is the leader or knows none. Otherwise it forwards the call to the leader.
-   *
-   * A leader with an earlier version does not have these methods. It also prevents every higher level, so this member can respond
-   * instead.
-   */
+  /** Executes a call here if this member is the leader or knows none. Otherwise it forwards the call to the leader. */
   #atLeader(context: CallContext, call: ForwardedCall, work: () => Promise<Encoded>): Promise<Encoded> {
     const leader = this.leader.addressFor(context);
-    const { leaderId, members } = this.member.view();
-    const leaderLevelMax = members.find(({ memberId }) => memberId === leaderId)?.featureLevelMax ?? firstLevel;
-    return leader === null || leaderLevelMax < firstLevel ? work() : this.leader.forward(leader, call, context);
+    return leader === null ? work() : this.leader.forward(leader, call, context);
   }
 
   /** Returns the feature level in a state with at least `appliedIndex`. */

@@ -47,7 +47,7 @@ async function failureOf(call: Promise<unknown>): Promise<CallFailed> {
 }
 
 beforeEach(async () => {
-  leader = FakeMember.alone({}, 1);
+  leader = FakeMember.alone({}, 8);
   nowMs = 0;
   check = null;
   logged.length = 0;
@@ -77,11 +77,11 @@ describe('readiness for a feature level', () => {
   const cases = [
     // reason                              other members                                          ready  not ready
     ['all members support it', [peer(2), peer(3)], featureLevelMax, []],
-    ['a voter has an earlier version', [peer(2), peer(3, { featureLevelMax: 1 })], 1, [3]],
-    ['a learner has an earlier version', [peer(2), peer(3, { featureLevelMax: 1, voter: false })], 1, [3]],
-    ['a member is disconnected', [peer(2, { connected: false }), peer(3)], 1, [2]],
-    ['the version of a member is unknown', [peer(2, { featureLevelMax: null })], 1, [2]],
-    ['a member has a later version', [peer(2, { featureLevelMax: 9 })], featureLevelMax, []],
+    ['a voter has an earlier version', [peer(2), peer(3, { featureLevelMax: 8 })], 8, [3]],
+    ['a learner has an earlier version', [peer(2), peer(3, { featureLevelMax: 8, voter: false })], 8, [3]],
+    ['a member is disconnected', [peer(2, { connected: false }), peer(3)], 8, [2]],
+    ['the version of a member is unknown', [peer(2, { featureLevelMax: null })], 8, [2]],
+    ['a member has a later version', [peer(2, { featureLevelMax: 10 })], featureLevelMax, []],
   ] as const;
   test.each(cases)('a feature level needs all members: %s', (_why, others, ready, unready) => {
     const seen = view(...others);
@@ -91,11 +91,11 @@ describe('readiness for a feature level', () => {
 
   test('each member that is not ready is reported with the next step', () => {
     const unready = unreadyFor(
-      2,
-      view(peer(2, { connected: false }), peer(3, { featureLevelMax: 1 }), peer(4, { featureLevelMax: null })),
+      9,
+      view(peer(2, { connected: false }), peer(3, { featureLevelMax: 8 }), peer(4, { featureLevelMax: null })),
     );
-    expect(unreadyMessage(2, unready)).toBe(
-      'member 2 is not connected: start it, or remove it; member 3 supports only feature level 1, not 2: upgrade it; ' +
+    expect(unreadyMessage(9, unready)).toBe(
+      'member 2 is not connected: start it, or remove it; member 3 supports only feature level 8, not 9: upgrade it; ' +
         'the version of member 4 is not known yet: retry in a moment',
     );
   });
@@ -106,7 +106,7 @@ describe('the automatic raise of the feature level', () => {
     leader.others = [peer(2), peer(3)];
     leader.reportLeadership({ term: 1 });
     await pass(raiseAfterMs);
-    expect(levelNow()).toBe(1);
+    expect(levelNow()).toBe(8);
     expect(watch.raisesInMs()).toBe(checkIntervalMs);
     await pass(checkIntervalMs);
     expect(levelNow()).toBe(featureLevelMax);
@@ -118,7 +118,7 @@ describe('the automatic raise of the feature level', () => {
     leader.view = () => ({ ...current, featureLevel: 0 });
     logged.length = 0;
     await pass(raiseAfterMs + checkIntervalMs);
-    expect({ logged, level: levelNow() }).toEqual({ logged: [], level: 1 });
+    expect({ logged, level: levelNow() }).toEqual({ logged: [], level: 8 });
   });
 
   test('the waiting time starts again after a member was disconnected and after a change of the leader', async () => {
@@ -133,17 +133,17 @@ describe('the automatic raise of the feature level', () => {
     leader.reportLeadership(null);
     leader.reportLeadership({ term: 3 });
     await pass(raiseAfterMs);
-    expect(levelNow()).toBe(1);
+    expect(levelNow()).toBe(8);
     await pass(checkIntervalMs);
     expect(levelNow()).toBe(featureLevelMax);
     expect(logged.filter((line) => line.includes('any more'))).toHaveLength(1);
   });
 
   test('the level does not rise while a member has an earlier version', async () => {
-    leader.others = [peer(2, { featureLevelMax: 1 })];
+    leader.others = [peer(2, { featureLevelMax: 8 })];
     leader.reportLeadership({ term: 1 });
     await pass(3 * raiseAfterMs);
-    expect(levelNow()).toBe(1);
+    expect(levelNow()).toBe(8);
     expect(watch.raisesInMs()).toBeNull();
   });
 });
@@ -155,7 +155,7 @@ describe('calls for the feature level', () => {
     await pass(checkIntervalMs);
     const { featureLevel } = await client.call(Cluster, 'level', {});
     expect(featureLevel).toMatchObject({
-      level: 1,
+      level: 8,
       readyLevel: featureLevelMax,
       levelMax: featureLevelMax,
       held: false,
@@ -167,29 +167,29 @@ describe('calls for the feature level', () => {
       featureLevelMax,
       featureLevelMax,
     ]);
-    expect(await client.call(Cluster, 'status', {})).toMatchObject({ featureLevel: 1, featureLevelMax });
+    expect(await client.call(Cluster, 'status', {})).toMatchObject({ featureLevel: 8, featureLevelMax });
   });
 
   test('a manual raise works immediately and is refused with the next steps while a member is not ready', async () => {
-    leader.others = [peer(2, { connected: false }), peer(3, { featureLevelMax: 1 })];
+    leader.others = [peer(2, { connected: false }), peer(3, { featureLevelMax: 8 })];
     const failure = await failureOf(client.call(Cluster, 'raiseLevel', {}));
     expect(failure).toMatchObject({
       reason: 'MEMBERS_NOT_READY',
       code: 'FAILED_PRECONDITION',
-      facts: { asked: String(featureLevelMax), level: '1', members: '2,3' },
+      facts: { asked: String(featureLevelMax), level: '8', members: '2,3' },
     });
     expect(failure.message).toContain(
-      `member 2 is not connected: start it, or remove it; member 3 supports only feature level 1, not ${featureLevelMax}: upgrade it`,
+      `member 2 is not connected: start it, or remove it; member 3 supports only feature level 8, not ${featureLevelMax}: upgrade it`,
     );
     expect(await failureOf(client.call(Cluster, 'raiseLevel', { level: -1 }))).toMatchObject({ reason: 'INVALID_FIELD' });
     leader.others = [];
     const above = await failureOf(client.call(Cluster, 'raiseLevel', { level: featureLevelMax + 1 }));
     expect(above).toMatchObject({ reason: 'MEMBERS_NOT_READY', facts: { members: '1' } });
-    expect(levelNow()).toBe(1);
+    expect(levelNow()).toBe(8);
     const { featureLevel } = await client.call(Cluster, 'raiseLevel', {});
     expect(featureLevel).toMatchObject({ level: featureLevelMax, missing: '' });
     // A retry after a lost response.
-    expect((await client.call(Cluster, 'raiseLevel', { level: 1 })).featureLevel).toMatchObject({ level: featureLevelMax });
+    expect((await client.call(Cluster, 'raiseLevel', { level: 8 })).featureLevel).toMatchObject({ level: featureLevelMax });
   });
 
   test('a held level does not rise until it is released', async () => {
@@ -213,11 +213,5 @@ describe('calls for the feature level', () => {
     expect((await client.call(Cluster, 'holdLevel', { held: false })).featureLevel).toMatchObject({ held: false });
     await pass(checkIntervalMs);
     expect(proposed).toContainEqual({ kind: 'raise-level', featureLevel: later });
-  });
-
-  test('a level below 2 cannot be held', async () => {
-    const failure = await failureOf(client.call(Cluster, 'holdLevel', { held: true }));
-    expect(failure).toMatchObject({ reason: 'FEATURE_LEVEL_TOO_LOW', facts: { needed: '2', level: '1' } });
-    expect(failure.message).toContain('Upgrade every member');
   });
 });

@@ -1,6 +1,6 @@
 import { timestampFromMs } from '@bufbuild/protobuf/wkt';
 import { loadsCode } from '@env-cli/editing';
-import { hasOwnMark, isInherited, linksLevel, positionOf, refusalOfRedacted, templateText } from '@env-cli/environments';
+import { hasOwnMark, isInherited, refusalOfRedacted, templateText } from '@env-cli/environments';
 import { type EnvironmentReader, toRevision, type VariableContent, variableTypes } from '@env-cli/keyspace';
 import { decodeUtf8 } from '@env-cli/support';
 import type { VariableType, VariableUpdate, WriteRequest } from '@env-cli/wire';
@@ -78,7 +78,6 @@ class EarlierVariables {
     if ((this.#bytes += text.length) > valueBytesMax) throw tooLarge('writeBytesMax', valueBytesMax);
     if (loadsCode(name, decodeUtf8(text))) snapshot.rights.require(() => [demandOfCodeVariable(namespace, environment, name)]);
     // The fields must not depend on the present state, because a retry would then count as another write.
-    const expires = positionOf(snapshot.tables).featureLevel >= linksLevel;
     return {
       ...contentOf(variable, text),
       // A secret stays one. A guess is no part of the fingerprint, so it can depend on the state.
@@ -86,7 +85,7 @@ class EarlierVariables {
         ? { secret: hasOwnMark(cursor) }
         : { noGuess: !snapshot.laterSecrets.wasRemovedSecret(place, name, revision) }),
       comment: decodeUtf8(variable.comment),
-      ...(expires && { expireTime: timestampFromMs(variable.details?.expireMs ?? 0) }),
+      expireTime: timestampFromMs(variable.details?.expireMs ?? 0),
     };
   }
 

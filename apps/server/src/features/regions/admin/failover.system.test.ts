@@ -1,8 +1,7 @@
 import { randomBytes } from 'node:crypto';
 
 import type { MessageInitShape } from '@bufbuild/protobuf';
-import { correctionsLevel, regionsLevel } from '@env-cli/environments';
-import { directoryFor, hasAutomaticFailover, learn, ownRegion, placedAt, withoutFailover } from '@env-cli/regions';
+import { directoryFor, hasAutomaticFailover, learn, ownRegion, placedAt } from '@env-cli/regions';
 import { Cluster, Regions } from '@env-cli/wire';
 import { afterAll, afterEach, beforeAll, expect, test } from '@jest/globals';
 
@@ -11,13 +10,13 @@ import { locatedVoters } from '../../../testing/located-voters.ts';
 import { PlacedRegions } from '../../../testing/placed-regions.ts';
 
 const bounds = { deadlineMs: 30_000 };
-const usualSites = { eu: 'a b c', us: 'd', old: 'e f g' };
+const usualSites = { eu: 'a b c', us: 'd', ap: 'e f g' };
 const sites = { ...usualSites };
 let regions: PlacedRegions;
 
 beforeAll(async () => {
   regions = await PlacedRegions.start(Object.keys(sites), (name) => {
-    const member = FakeMember.alone({}, name === 'old' ? regionsLevel : correctionsLevel, new Uint8Array(randomBytes(16)));
+    const member = FakeMember.alone({}, undefined, new Uint8Array(randomBytes(16)));
     const view = member.view.bind(member);
     member.view = () => ({ ...view(), members: locatedVoters(sites[name as keyof typeof sites]) });
     return { member };
@@ -48,7 +47,6 @@ function force(prefix: string, to: string): Promise<unknown> {
 
 test.each([
   [{ home: 'us', force: true }, 'us cannot provide automatic failover for no/: it has fewer than three voters'],
-  [{ home: 'old' }, 'needs feature level 5, and the region old has level 4'],
   [{ shared: true }, 'needs no failover'],
   [{ hashedHome: true }, 'spread by hash'],
   [{ failover: 'auto' }, 'must be automatic or manual'],
@@ -64,7 +62,7 @@ test('automatic failover stays through other changes, and its state and alarm fo
   sites.eu = 'a b -c';
   expect(await statusOf('us', prefix)).toEqual(['interrupted', false]);
   await expect(set('us', { prefix, failover: 'automatic' })).rejects.toThrow('not connected: 3');
-  expect(await set('old', { prefix, home: 'eu', outside: 'forward' })).toBe('automatic');
+  expect(await set('ap', { prefix, home: 'eu', outside: 'forward' })).toBe('automatic');
   sites.eu = 'a a b';
   for (const at of ['eu', 'us']) expect(await statusOf(at, prefix)).toEqual(['ended', true]);
   // Restarts and the operator wait only for the alarms of the cluster.
@@ -84,7 +82,6 @@ test('a spread placement has automatic failover only with one home', async () =>
 test('a planned move needs a target that survives the loss of a site, and a forced one raises the alarm', async () => {
   await regions.place('moved/', { failover: 'automatic' });
   await expect(regions.move('moved/', 'eu', 'us')).rejects.toThrow('us cannot provide: it has fewer than three voters');
-  await expect(regions.move('moved/', 'eu', 'old')).rejects.toThrow('feature level 4');
   sites.us = 'd/1 d/2 d/3';
   await regions.move('moved/', 'eu', 'us');
   sites.eu = 'a';
@@ -97,7 +94,7 @@ test('a planned move needs a target that survives the loss of a site, and a forc
 test.each([
   ['automatic', 'manual'],
   ['manual', 'automatic'],
-] as const)('a change from %s to %s arrives although a region at level 4 has passed the settings on first', async (from, to) => {
+] as const)('a change from %s to %s arrives although another region has passed the settings on without it', async (from, to) => {
   const prefix = `${from}/`;
   await regions.place(prefix, { failover: from });
   const before = await federationOf('us');
@@ -106,28 +103,10 @@ test.each([
   const directory = directoryFor(home, ownRegion(before));
   const relayed = learn(
     before,
-    { ...directory, placements: directory.placements.map(withoutFailover) },
-    ownRegion(await federationOf('old')),
+    { ...directory, placements: directory.placements.map(({ settings: { failover: _failover, ...settings }, ...rest }) => ({ ...rest, settings })) },
+    ownRegion(await federationOf('ap')),
   );
   const after = learn(relayed, directory, ownRegion(home));
   expect(hasAutomaticFailover(placedAt(after, 'default', prefix)!.placement.settings)).toBe(to === 'automatic');
   expect(learn(after, directoryFor(relayed, ownRegion(before)), ownRegion(home))).toBe(after);
-});
-
-test('a region at level 4 stores no failover, cannot drop it as the home, and learns it at level 5', async () => {
-  const old = regions.all.get('old');
-  await regions.place('late/', { failover: 'automatic' });
-  expect(JSON.stringify(await federationOf('old'))).not.toContain('failover');
-  const home = await federationOf('eu');
-  const sender = ownRegion(home);
-  await expect(old.region.local.change({ kind: 'learn', directory: directoryFor(home, sender), sender })).rejects.toThrow(
-    'level 5',
-  );
-  regions.all.cut('eu');
-  await force('late/', 'old');
-  await set('old', { prefix: 'late/', outside: 'forward' });
-  expect(await statusOf('us', 'late/')).toEqual(['ended', true]);
-  await old.operation.propose({ kind: 'raise-level', featureLevel: correctionsLevel });
-  await old.until((federation) => hasAutomaticFailover(placedAt(federation, 'default', 'late/')!.placement.settings));
-  expect(await statusOf('us', 'late/')).toEqual(['ready', false]);
 });

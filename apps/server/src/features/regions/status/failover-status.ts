@@ -1,4 +1,3 @@
-import { failoverRiskOf } from '@env-cli/federation';
 import { hasAutomaticFailover, type Placement, slotsOf, standingOf } from '@env-cli/regions';
 
 import type { FederationView } from './federation-view.ts';
@@ -17,8 +16,8 @@ export function failoverStatusOf({ federation, regions }: FederationView, placem
   if (standing !== 'active') return { state: 'unknown', problem: `${federation.name} was ${standing}` };
   const state = regions.find(({ region }) => region.number === home)?.state ?? null;
   if (state === null) return { state: 'unknown', problem: `the home ${homeName} has not reported its state` };
-  const risk = failoverRiskOf(state);
-  if (risk !== null)
+  const risk = state.siteRisk;
+  if (risk !== undefined)
     return {
       state: risk.isLasting ? 'ended' : 'interrupted',
       problem: `the home ${homeName} cannot provide it: ${risk.problem}`,

@@ -142,20 +142,3 @@ test(
     }
   }),
 );
-
-test('a region at feature level 4 copies a frozen environment without its mark', async () => {
-  const world = new LinkedWorld(1);
-  world.levelOf = (region) => (region === 'ap' ? 4 : 5);
-  const steps = async (): Promise<void> => {
-    await world.federate(['eu', 'us', 'ap']);
-    world.createBase('eu', 'pay/base');
-    world.inherit('eu', 'pay/a', 'pay/base');
-    await world.place('eu');
-    await world.rest();
-    world.write('eu', [grantOf('pay/base', [])]);
-    world.setKey('eu', 'pay/a', '2');
-    await world.scheduler.sleep(60_000);
-    expect([marks(world), world.value('ap', 'pay/a')]).toEqual([[true, true, false], 'db://2']);
-  };
-  await world.scheduler.run(steps());
-});

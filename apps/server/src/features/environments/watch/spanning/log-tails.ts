@@ -58,8 +58,8 @@ const newsShape = object({
   /** The ids of the slots and the keys of the names that have changed. */
   keys: list(natural, nameKeyCount + regionLimits.knownPlacementsMax + 1),
   accessVersion: natural,
-  /** The next end of a grant or a token, which changes rights without a new version. Absent before version 0.7.0. */
-  nextEndMs: optional(natural),
+  /** The next end of a grant or a token, which changes rights without a new version. */
+  nextEndMs: natural,
   version: natural,
   /** The slots that the region holds, and since which revision. Null if the version of its federation is the same. */
   held: nullable(list(object({ id: natural, from: natural }), regionLimits.knownPlacementsMax)),
