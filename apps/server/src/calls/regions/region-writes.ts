@@ -14,7 +14,8 @@ import type { Secrets } from '../secrets/secrets.ts';
 import { type ProposalResult, proposalResultOf } from '../writes/proposal-result.ts';
 import { demandsOfRestores, demandsOfUnseenRestores, restores } from '../writes/restored-secrets.ts';
 import type { SpaceReserve } from '../writes/space-reserve.ts';
-import { type WriteCallbacks, writeOne, Writes } from '../writes/writes.ts';
+import { failBatch, resultOfWrite, type WriteBatch } from '../writes/write-batch.ts';
+import { Writes } from '../writes/writes.ts';
 import { ForwardedWrites, type ForwardingParts } from './forwarded-writes.ts';
 import { HomeSessions } from './home-sessions.ts';
 import { HomeWrites } from './home-writes.ts';
@@ -54,23 +55,17 @@ export class RegionWrites extends Writes {
     this.homeSessions = new HomeSessions(calls);
   }
 
-  override writeAll(context: CallContext, requests: readonly WriteRequest[], callbacks: WriteCallbacks): void {
+  override startBatch(batch: WriteBatch): void {
     const { member, known } = this.#parts;
-    if (member.view().role === 'leader') {
-      this.#startAll(context, requests, callbacks);
-      return;
-    }
+    if (member.view().role === 'leader') return this.#splitByHome(batch);
     // A follower can lack a placement that excludes this region.
-    known.newest(context.deadline).then(
-      () => this.#startAll(context, requests, callbacks),
-      (error: unknown) => {
-        requests.forEach((_request, at) => callbacks.failed(at, error));
-        callbacks.started?.({ error });
-      },
+    known.newest(batch.context.deadline).then(
+      () => this.#splitByHome(batch),
+      (error: unknown) => failBatch(batch, error),
     );
   }
 
-  #startAll(context: CallContext, requests: readonly WriteRequest[], callbacks: WriteCallbacks): void {
+  #splitByHome({ context, requests, callbacks }: WriteBatch): void {
     const federation = this.#parts.known.recent;
     const kept: KeptSessions = new Map();
     const route = (at: number): void => {
@@ -86,16 +81,17 @@ export class RegionWrites extends Writes {
       else route(at);
     }
     if (own.length === 0) return callbacks.started?.();
-    super.writeAll(context, own.length === requests.length ? requests : own.map((at) => requests[at]!), {
+    super.startBatch({
+context, requests: own.length === requests.length ? requests : own.map((at) => requests[at]!), callbacks: {
       done: (at, result) => callbacks.done(own[at]!, result),
       failed: (at, error) => (hasMoved(error) ? route(own[at]!) : callbacks.failed(own[at]!, error)),
       started: callbacks.started,
-    });
+    }});
   }
 
   /** Proposes in this region, without a search for the home. */
   #writeHere(context: CallContext, request: WriteRequest): Promise<ProposalResult> {
-    return writeOne({ writeAll: (...args) => super.writeAll(...args) }, context, request);
+    return resultOfWrite(context, request, (batch) => super.startBatch(batch));
   }
 
   async #route(context: CallContext, request: WriteRequest, kept: KeptSessions): Promise<ProposalResult> {

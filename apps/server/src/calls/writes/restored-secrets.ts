@@ -8,8 +8,9 @@ import {
   type LaterSecrets,
   parentsOf,
   positionOf,
+  type SessionUse,
 } from '@env-cli/environments';
-import { type EnvironmentReader, type ReadTables, toRevision } from '@env-cli/keyspace';
+import { type EnvironmentReader, readSession, type ReadTables, toRevision } from '@env-cli/keyspace';
 import { decodeUtf8, hexOf } from '@env-cli/support';
 import type { WriteRequest } from '@env-cli/wire';
 
@@ -57,10 +58,13 @@ export function demandsOfRestores(
 }
 
 /** Apply keeps the marks of present secrets. This refuses a restore that brings a removed secret back as a plain variable. */
-export function requireKeptMarks(request: WriteRequest, tables: ReadTables, later: LaterSecrets): void {
+export function requireKeptMarks(request: WriteRequest, use: SessionUse | null, tables: ReadTables, later: LaterSecrets): void {
+  if (positionOf(tables).featureLevel < guessesLevel) return;
+  // Apply responds to a retry with its first result.
+  if (use !== null && readSession(tables, use.session)?.results.get(use.sequence)) return;
   const namespace = namespaceOf(request);
   for (const [at, { environment: name, action }] of request.operations.entries()) {
-    if (action.case !== 'restore' || !isEnvironmentName(name) || positionOf(tables).featureLevel < guessesLevel) continue;
+    if (action.case !== 'restore' || !isEnvironmentName(name)) continue;
     const revision = toRevision(natural(action.value.revision, `operations[${at}].revision`));
     const past = getEnvironment(tables, { namespace, name, revision });
     const newest = getEnvironment(tables, { namespace, name, revision: null });

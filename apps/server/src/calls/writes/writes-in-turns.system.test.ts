@@ -10,7 +10,7 @@ import type { CallContext } from '../admission/call-context.ts';
 import { Callers } from '../callers/callers.ts';
 import { allowances } from '../callers/turns.ts';
 import { writeInTurns } from './writes-in-turns.ts';
-import type { WriteCallbacks } from './writes.ts';
+import type { WriteCallbacks } from './write-batch.ts';
 
 /** Sends six writes. Each fills a slice, which is a quarter of the window. */
 function sendSix(admit = () => ({}) as CallContext) {
@@ -20,7 +20,7 @@ function sendSix(admit = () => ({}) as CallContext) {
   });
   const [slices, failed]: [WriteCallbacks[], number[]] = [[], []];
   const sending = writeInTurns(
-    { writeAll: (_context, _requests, callbacks) => void slices.push(callbacks) },
+    { startBatch: ({ callbacks }) => void slices.push(callbacks) },
     new Callers(loop).turnsOf('bulk'),
     {
       requests: Array.from({ length: 6 }, () => request),

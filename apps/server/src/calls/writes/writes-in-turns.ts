@@ -3,7 +3,8 @@ import type { WriteRequest } from '@env-cli/wire';
 import type { CallContext } from '../admission/call-context.ts';
 import type { Turns } from '../callers/turns.ts';
 import { sizeOfWrite } from './write-size.ts';
-import type { WriteCallbacks, Writes } from './writes.ts';
+import type { WriteCallbacks } from './write-batch.ts';
+import type { Writes } from './writes.ts';
 
 /** A window has several slices, so that the threads of a member can work on different ones at the same time. */
 const slicesPerWindow = 4;
@@ -15,7 +16,7 @@ export interface StreamedWrites extends Omit<WriteCallbacks, 'started'> {
 }
 
 /** Starts the writes of a message in their order, one slice for each job. Resolves when the next message can follow. */
-export async function writeInTurns(writes: Pick<Writes, 'writeAll'>, turns: Turns, message: StreamedWrites): Promise<void> {
+export async function writeInTurns(writes: Pick<Writes, 'startBatch'>, turns: Turns, message: StreamedWrites): Promise<void> {
   const { requests, admit, done, failed } = message;
   let end = 0;
 
@@ -35,7 +36,8 @@ export async function writeInTurns(writes: Pick<Writes, 'writeAll'>, turns: Turn
     let open = end - first;
     // A slice can wait for the state or for a key, and the next one must not overtake it.
     const start = open === requests.length ? undefined : Promise.withResolvers<{ readonly error: unknown } | undefined>();
-    writes.writeAll(context, requests.slice(first, end), {
+    writes.startBatch({
+context, requests: requests.slice(first, end), callbacks: {
       done: (at, result) => {
         if (--open === 0) release(true);
         turns.usage.writtenBytes += bytes[at]!;
@@ -46,7 +48,7 @@ export async function writeInTurns(writes: Pick<Writes, 'writeAll'>, turns: Turn
         failed(first + at, error);
       },
       started: start?.resolve,
-    });
+    }});
     return start?.promise;
   };
 
