@@ -250,4 +250,11 @@ describe('the check of a hello', () => {
   ] as const)('a hello %s', (_why, changes, code) => {
     expect(refuseHello(own, { ...hello, ...changes })?.code ?? null).toBe(code);
   });
+
+  test('a member that supports less than the floor is refused with the way, also by a cluster at its own level', () => {
+    expect(refuseHello({ ...own, featureLevel: 7 }, { ...hello, featureLevel: 7 })).toEqual({
+      code: 'feature-level',
+      message: expect.stringContaining('stop all members, and start all of them with the newer version'),
+    });
+  });
 });

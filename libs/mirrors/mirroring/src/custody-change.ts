@@ -1,8 +1,5 @@
 import { type ByteReader, type ByteWriter, MalformedBytes } from '@env-cli/support';
 
-/** From this feature level on, mirrors store their custody. */
-export const custodyLevel = 5;
-
 /** From this feature level on, a mirror stores the environment of a place whose names contain none. */
 export const bindingLevel = 9;
 

@@ -6,12 +6,6 @@ import type { LabelSelector } from './selector.ts';
  */
 export type LeavePolicy = 'delete' | 'leave' | 'release';
 
-/** From this level on, mirrors can have an {@link Adoption}, and can release all of their keys. */
-export const adoptionLevel = 6;
-
-/** From this level on, mirrors can have their own scan interval, and a choice of variables. */
-export const choicesLevel = 6;
-
 /** From this level on, a mirror can select one environment by its name. */
 export const exactScopeLevel = 9;
 

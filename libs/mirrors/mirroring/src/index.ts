@@ -1,17 +1,7 @@
 export { readDefinition, targetsOverlap, writeDefinition } from './definition-codec.ts';
 export { applyDeleteBrake, brakeReason, type DeletionCounts, brakeWindowMs, deletesOf } from './brake.ts';
 export { type ChangedVariable, deliveredVariablesOf, newSecretsOf, reportedContentOf } from './delivered-variables.ts';
-export {
-  type Adoption,
-  adoptionLevel,
-  choicesLevel,
-  exactScopeLevel,
-  type DriftPolicy,
-  type LeavePolicy,
-  type MirrorDefinition,
-  type MirrorLayout,
-  type MirrorOption,
-} from './definition.ts';
+export { type Adoption, exactScopeLevel, type DriftPolicy, type LeavePolicy, type MirrorDefinition, type MirrorLayout, type MirrorOption } from './definition.ts';
 export {
   type Delivered,
   type DeliveryRow,
@@ -58,7 +48,7 @@ export { mirrorRowAfterRestore } from './restored-mirror.ts';
 export { renewingIntervalMsOf, scanIntervalMsOf, validityMsOf } from './scan-interval.ts';
 export { adoptionLabelOf, hasAdoptedStore, otherEnvironmentReason, soleEnvironmentOf } from './adopted-selection.ts';
 export { coveredNamesOf, coversName, isSameSelection, selects, selectsVariable } from './selection.ts';
-export { leadingSlashLevel, slashTemplateOf } from './leading-slash.ts';
+export { slashTemplateOf } from './leading-slash.ts';
 export { mirrorsCollide, sharePlace } from './shared-places.ts';
 export { clusterSpellingOf, StoredNames, unnamedEnvironment } from './stored-names.ts';
 export type { Manager, ObservedKey, ObservedTarget, StoredForm } from './observed.ts';

@@ -1,8 +1,5 @@
 import type { MirrorDefinition } from './definition.ts';
 
-/** From this level on, a mirror whose names start with `/` shares its place with others, and its names need no environment. */
-export const leadingSlashLevel = 8;
-
 /** A name template that starts with `/`, in two parts. */
 export interface SlashTemplate {
   /** The fixed folders, such as `/` or `/prod/`. */

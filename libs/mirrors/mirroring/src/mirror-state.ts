@@ -1,9 +1,9 @@
-import { type Label, readClusterIdentity, type Revision, type StateTransaction } from '@env-cli/keyspace';
+import { adoptionLevel, custodyLevel, type Label, readClusterIdentity, type Revision, type StateTransaction } from '@env-cli/keyspace';
 import type { Federation } from '@env-cli/regions';
 import { assert, unreachable } from '@env-cli/support';
 
-import { type CustodyChange, custodyLevel } from './custody-change.ts';
-import { adoptionLevel, type MirrorDefinition } from './definition.ts';
+import type { CustodyChange } from './custody-change.ts';
+import type { MirrorDefinition } from './definition.ts';
 import { type Delivered, type DeliveryRow, DeliveryRows, type Failed } from './delivery-rows.ts';
 import { MirrorPhases } from './mirror-phases.ts';
 import { custodyOf, type MirrorPhase, type MirrorRow, withCustody, withPhases } from './mirror-row.ts';

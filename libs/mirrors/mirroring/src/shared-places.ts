@@ -1,9 +1,8 @@
+import { leadingSlashLevel, sharedPlacesLevel } from '@env-cli/keyspace';
+
 import type { MirrorDefinition } from './definition.ts';
 import { targetsOverlap } from './definition-codec.ts';
-import { leadingSlashLevel, slashTemplateOf } from './leading-slash.ts';
-
-/** From this level on, the targets of mirrors can overlap if their objects cannot. */
-const sharedPlacesLevel = 7;
+import { slashTemplateOf } from './leading-slash.ts';
 
 /** Their prefixes end with `/`, and a name has another `/` between its environment and its variable. Apply depends on this list. */
 const sharingProviders: readonly string[] = ['aws-ssm', 'aws-secrets-manager'];

@@ -1,8 +1,5 @@
 import { binaryString, bytesOfBinaryString, type ReadTables } from '@env-cli/keyspace';
 
-/** From this feature level on, the state remembers deleted tokens. A member can then tell them from those that a restore has lost. */
-export const deletedTokensLevel = 6;
-
 const deletedPrefix = 'r';
 /** The random end of an id selects one of 62^3 rows, which limits their number. A later deletion with the same end replaces the row. */
 const keyDigits = 3;

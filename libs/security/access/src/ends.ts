@@ -1,7 +1,4 @@
-import { binaryString, bytesOfBinaryString, readClusterIdentity, type ReadTables, type StateProgress } from '@env-cli/keyspace';
-
-/** From this feature level on, ended grants and tokens stay until a limit needs their space (docs/decisions/0161-wrong-clocks.md). */
-export const keptEndsLevel = 7;
+import { binaryString, bytesOfBinaryString, keptEndsLevel, readClusterIdentity, type ReadTables, type StateProgress } from '@env-cli/keyspace';
 
 /** Rows that list the grants and tokens with an end, in the order of their ends: the prefix, the end as 6 bytes, the key of the row. */
 const endPrefix = 'x';

@@ -10,7 +10,7 @@ export {
 } from './access-rules.ts';
 export { type AccessEdit, accessEditsMax, grantTargetLengthMax, grantTargetsMax } from './change.ts';
 export { readEdit, writeEdit } from './edit-codec.ts';
-export { accessTimeMs, isEnded, keptEndsLevel, readNextEndMs } from './ends.ts';
+export { accessTimeMs, isEnded, readNextEndMs } from './ends.ts';
 export { type Grant, type GrantInput, type GrantKey } from './grant.ts';
 export { type AccessMode, decodeHead, headKey } from './head.ts';
 export { isMirrorOwnerKey, MirrorOwners, readMirrorOwner } from './mirror-owners.ts';
@@ -55,17 +55,6 @@ export {
   type Theft,
 } from './people/made-access.ts';
 export type { PersonRefusal } from './people/people-editor.ts';
-export {
-  type Login,
-  type LoginLink,
-  type Passkey,
-  peopleLevel,
-  peopleMax,
-  type Person,
-  type PersonCredential,
-  readCredential,
-  readPeople,
-  readPerson,
-} from './people/person.ts';
+export { type Login, type LoginLink, type Passkey, peopleMax, type Person, type PersonCredential, readCredential, readPeople, readPerson } from './people/person.ts';
 export { type InviteEdit, isPersonEdit, type LogInEdit, type PersonEdit, removedTokensMax } from './people/person-edit.ts';
 export { editsOfRemoval } from './people/removal.ts';

@@ -1,10 +1,7 @@
-import { bytesOfBinaryString, readClusterIdentity, type ReadTables } from '@env-cli/keyspace';
+import { bytesOfBinaryString, readClusterIdentity, type ReadTables, revocationsLevel } from '@env-cli/keyspace';
 import { encodeUtf8, sha256 } from '@env-cli/support';
 
 import { type Identity, subjectsOf } from './subject.ts';
-
-/** From this feature level on, the state remembers who has lost a grant. A member can then tell that from the loss by a restore. */
-export const revocationsLevel = 6;
 
 /** The row is a Bloom filter. It forgets nothing, and after 5,000 subjects it wrongly contains 1 of 200 others. */
 export const revocationsKey = 'v';

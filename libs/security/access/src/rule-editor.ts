@@ -1,10 +1,10 @@
-import { binaryString, bytesOfBinaryString, type CachedTable, readClusterIdentity, type StateProgress } from '@env-cli/keyspace';
+import { binaryString, bytesOfBinaryString, type CachedTable, deletedTokensLevel, keptEndsLevel, peopleLevel, readClusterIdentity, revocationsLevel, type StateProgress } from '@env-cli/keyspace';
 import { unreachable } from '@env-cli/support';
 
 import { type Author, originOfChange } from './author.ts';
 import type { AccessEdit } from './change.ts';
-import { deletedTokensLevel, rowOfDeletedToken } from './deleted-tokens.ts';
-import { accessTimeMs, endKey, isEnded, keptEndsLevel, readEndedKeys, readNextEndMs, type TimedState } from './ends.ts';
+import { rowOfDeletedToken } from './deleted-tokens.ts';
+import { accessTimeMs, endKey, isEnded, readEndedKeys, readNextEndMs, type TimedState } from './ends.ts';
 import {
   decodeGrant,
   earlierGrantsMax,
@@ -20,7 +20,6 @@ import { adminGrantsReserved, grantsMax, readAccessRules, readGrants } from './a
 import { originOf, originsLevel, type WithOrigin } from './origin.ts';
 import { PeopleEditor, type PersonRefusal } from './people/people-editor.ts';
 import { isPersonEdit, type PersonEdit } from './people/person-edit.ts';
-import { peopleLevel } from './people/person.ts';
 import { editsOfRemoval, editToEndToken } from './people/removal.ts';
 import { wholeCluster } from './scope.ts';
 import {
@@ -38,7 +37,7 @@ import {
   tokensOfServiceMax,
 } from './proof.ts';
 import { isProofEdit, type ProofChange, proofChangeOf, type ProofEdit } from './proof-edit.ts';
-import { anyIssuer, revocationsKey, revocationsLevel, withRevocation } from './revocations.ts';
+import { anyIssuer, revocationsKey, withRevocation } from './revocations.ts';
 import { isCertificateName } from './subject.ts';
 
 /** The state that the rules are part of. */

@@ -49,20 +49,7 @@ export {
   type WrappedKey,
   wrappedKeyBytesMax,
 } from './secrets/keyring-row.ts';
-export {
-  anyLevel,
-  commandLevel,
-  correctionsLevel,
-  featureLevelMax,
-  featureLevelMin,
-  guessesLevel,
-  linksLevel,
-  regionsLevel,
-  requestsLevel,
-  trackedRequestsLevel,
-  undeclaredLevel,
-  returnsLevel,
-} from './commands/feature-levels.ts';
+export { anyLevel, commandLevel, featureLevelMax, featureLevelMin, guessesLevel } from './commands/feature-levels.ts';
 export { limitsOf } from './limits/limits-codec.ts';
 export { growsState } from './limits/state-quota.ts';
 export { endOfFolder, list, type ListResult, type ListRequest, variablesWith } from './reads/list-environments.ts';

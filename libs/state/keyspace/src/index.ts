@@ -18,6 +18,7 @@ export {
 } from './row-keys.ts';
 export { bytesOfBinaryString, binaryString } from './binary-string.ts';
 export { decodeLabels, encodeLabels, isLabelKey, isLabelValue, type Label, labelLengthMax, sortedLabels } from './label.ts';
+export * from './replay-levels.ts';
 export { MemoryTables } from './memory-tables.ts';
 export { OverlayTables } from './overlay-tables.ts';
 export {

@@ -3,9 +3,6 @@ import { ByteReader, ByteWriter, MalformedBytes } from '@env-cli/support';
 
 import { readOrigin, type WithOrigin, writeOrigin } from '../origin.ts';
 
-/** From this feature level on, a cluster can have people of its own (docs/people.md). */
-export const peopleLevel = 8;
-
 export const peopleMax = 1_000;
 
 /** In the order of their codes. */

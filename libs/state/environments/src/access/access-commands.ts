@@ -1,5 +1,5 @@
-import { keptEndsLevel, RuleEditor } from '@env-cli/access';
-import type { StateTransaction } from '@env-cli/keyspace';
+import { RuleEditor } from '@env-cli/access';
+import { keptEndsLevel, type StateTransaction } from '@env-cli/keyspace';
 import { decodeUtf8 } from '@env-cli/support';
 
 import type { StateCaches } from '../apply/state-caches.ts';

@@ -1,15 +1,5 @@
-import {
-  type AccessEdit,
-  type Person,
-  peopleLevel,
-  peopleMax,
-  readAccessRules,
-  readCredential,
-  readPerson,
-  readToken,
-  readTokenUse,
-} from '@env-cli/access';
-import { readProgress } from '@env-cli/keyspace';
+import { type AccessEdit, type Person, peopleMax, readAccessRules, readCredential, readPerson, readToken, readTokenUse } from '@env-cli/access';
+import { peopleLevel, readProgress } from '@env-cli/keyspace';
 import { beforeEach, expect, test } from '@jest/globals';
 
 import { commandLevel } from '../commands/feature-levels.ts';

@@ -1,16 +1,5 @@
-import {
-  type AccessEdit,
-  grantsMax,
-  isTokenDeleted,
-  keptEndsLevel,
-  listTokens,
-  readAccessHead,
-  readAccessRules,
-  readToken,
-  readTokenUse,
-  type TokenInput,
-} from '@env-cli/access';
-import { readProgress } from '@env-cli/keyspace';
+import { type AccessEdit, grantsMax, isTokenDeleted, listTokens, readAccessHead, readAccessRules, readToken, readTokenUse, type TokenInput } from '@env-cli/access';
+import { keptEndsLevel, readProgress } from '@env-cli/keyspace';
 import { describe, expect, test } from '@jest/globals';
 
 import { TestMember } from '../testing/test-member.ts';

@@ -1,9 +1,8 @@
-import type { ReadTables } from '@env-cli/keyspace';
+import { type ReadTables, trackedRequestsLevel } from '@env-cli/keyspace';
 import { type Federation, hasMovedSince } from '@env-cli/regions';
 import { ByteWriter, equalBytes, sha256 } from '@env-cli/support';
 
 import type { StateCaches } from '../apply/state-caches.ts';
-import { trackedRequestsLevel } from '../commands/feature-levels.ts';
 import type { Condition } from '../commands/operation.ts';
 import { approvalsFor, canApprove, type Person, type Protection, writeProtection } from '../protections/protection.ts';
 import { refusalOfHome } from '../regions/region-rules.ts';

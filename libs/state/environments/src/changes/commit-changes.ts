@@ -1,9 +1,8 @@
-import { decodeLabels, type NetChange, type Revision, type StateTransaction, type VariableDraft } from '@env-cli/keyspace';
+import { decodeLabels, type NetChange, returnsLevel, type Revision, type StateTransaction, type VariableDraft } from '@env-cli/keyspace';
 import type { MirrorState, OutboxChange } from '@env-cli/mirroring';
 
 import type { StateCaches } from '../apply/state-caches.ts';
 import { Outdating } from '../change-requests/outdating.ts';
-import { returnsLevel } from '../commands/feature-levels.ts';
 import { cancelReverts } from '../temporary/cancel-reverts.ts';
 import type { Write } from '../writes/write.ts';
 import type { UncheckedCause } from './change-rules.ts';

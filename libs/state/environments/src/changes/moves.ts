@@ -1,11 +1,8 @@
-import { environmentAfter, type EnvironmentReader, type NetChange, type ReadTables } from '@env-cli/keyspace';
+import { environmentAfter, type EnvironmentReader, type NetChange, protectedMovesLevel, type ReadTables } from '@env-cli/keyspace';
 
 import { type Protection, strengthOf } from '../protections/protection.ts';
 import type { Refusal } from '../results/command-refusal.ts';
 import type { Write } from '../writes/write.ts';
-
-/** From this level on, a move cannot end a protection. */
-const protectedMovesLevel = 6;
 
 /** An environment that a write deletes or creates. */
 interface MoveSide {

@@ -1,15 +1,8 @@
-import {
-  encodeClusterIdentity,
-  encodeLevelHold,
-  encodeRoster,
-  type MemberIdentity,
-  readLevelHold,
-  type StateTransaction,
-} from '@env-cli/keyspace';
+import { correctionsLevel, encodeClusterIdentity, encodeLevelHold, encodeRoster, type MemberIdentity, readLevelHold, returnsLevel, type StateTransaction } from '@env-cli/keyspace';
 import { assert, equalBytes, unreachable } from '@env-cli/support';
 
 import type { CommandBody } from '../commands/command.ts';
-import { correctionsLevel, featureLevelMax, returnsLevel } from '../commands/feature-levels.ts';
+import { featureLevelMax } from '../commands/feature-levels.ts';
 import type { Limits } from '../limits/cluster-limits.ts';
 import { encodeLimitsRow } from '../limits/limits-codec.ts';
 import { scheduleFrozenMarks } from '../links/link-index.ts';

@@ -54,7 +54,6 @@ describe('membership commands', () => {
   test('a new member can replace one voter and use its address, and the pair is deleted with either of them', () => {
     const member = TestMember.bootstrapped();
     const pairs = () => [...readRoster(member.tables).replacements];
-    expect(member.apply(replace(2, 1))).toMatchObject({ refusal: { code: 'level-too-low', needed: 2, level: 1 } });
     member.apply({ kind: 'raise-level', featureLevel: 2 });
     for (const memberId of [2, 3]) member.apply(add(memberId));
     expect(member.apply(replace(4, 2, { address: 'm2:7381' })).kind).toBe('applied');

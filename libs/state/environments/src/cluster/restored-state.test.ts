@@ -5,7 +5,6 @@ import { readMirrors } from '@env-cli/mirroring';
 import { readAuditAnchors } from '../audit/audit-anchors.ts';
 import { changesAfter } from '../reads/changes-after.ts';
 import type { CommandBody } from '../commands/command.ts';
-import { keyHoldersLevel } from '../commands/feature-levels.ts';
 import { getEnvironment } from '../reads/get-environment.ts';
 import { history } from '../reads/environment-history.ts';
 import { positionOf } from '../reads/state-position.ts';
@@ -69,7 +68,7 @@ const shown = (tables: MemoryTables, revision: number | null) => {
 describe('a restored state', () => {
   test('a restored state contains the keys and the holders of their master key', () => {
     const source = loaded();
-    source.apply({ kind: 'raise-level', featureLevel: keyHoldersLevel });
+    source.apply({ kind: 'raise-level', featureLevel: 3 });
     const key = { wrapped: new Uint8Array(60), check: new Uint8Array(16) };
     const holders = [{ name: 'recovery:safe', wrapped: new Uint8Array(124) }];
     const masterKey = new Uint8Array(8);

@@ -1,18 +1,8 @@
-import {
-  environmentAfter,
-  type EnvironmentDraft,
-  type EnvironmentReader,
-  type NetChange,
-  resolvedBytesMax,
-  type StateTransaction,
-  type VariableContent,
-  type WriteStamp,
-} from '@env-cli/keyspace';
+import { correctionsLevel, environmentAfter, type EnvironmentDraft, type EnvironmentReader, type NetChange, resolvedBytesMax, type StateTransaction, type VariableContent, type WriteStamp } from '@env-cli/keyspace';
 import { isHome, isSharedSoon, placedAt } from '@env-cli/regions';
 
 import type { ChangeCause, DependentCause, WriteCause } from '../changes/change-cause.ts';
 import { applies } from '../changes/change-rules.ts';
-import { correctionsLevel } from '../commands/feature-levels.ts';
 import { rowsOfBytes } from '../limits/work-meter.ts';
 import { SchemaCheck } from '../policies/schema-check.ts';
 import type { ValueCheck } from '../policies/value-check.ts';

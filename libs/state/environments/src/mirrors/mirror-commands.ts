@@ -1,10 +1,9 @@
 import { MirrorOwners } from '@env-cli/access';
-import type { StateTransaction } from '@env-cli/keyspace';
+import { mirrorOwnerLevel, protectedMirrorLevel, type StateTransaction } from '@env-cli/keyspace';
 import { type MirrorChange, type MirrorChangeResult, type MirrorState, protectedAffectedBy } from '@env-cli/mirroring';
 import { unreachable } from '@env-cli/support';
 
 import type { Command, CommandBody } from '../commands/command.ts';
-import { mirrorOwnerLevel, protectedMirrorLevel } from '../commands/feature-levels.ts';
 import { raiseAlarm } from '../integrity/integrity.ts';
 import type { Limits } from '../limits/cluster-limits.ts';
 import { isSchemaHead, PolicySet } from '../policies/policy-set.ts';

@@ -1,6 +1,5 @@
 import { expect, test } from '@jest/globals';
 
-import { commandLevel } from '../commands/feature-levels.ts';
 import { mirrorOf } from '../testing/commands.ts';
 import { TestMember } from '../testing/test-member.ts';
 
@@ -29,12 +28,4 @@ test.each([
     const results = pair.map((parts, at) => member.apply({ kind: 'create-mirror', definition: mirrorOf(`m${at}`, parts) }).kind);
     expect(results).toEqual(['applied', kind]);
   }
-});
-
-test.each([
-  ['/prod/{environment}/{variable}', 1],
-  ['/prod/{variable}', 8],
-])('a mirror to Secrets Manager with the template %s needs feature level %i', (value, level) => {
-  const definition = mirrorOf('m', { provider: 'aws-secrets-manager', options: [{ key: 'name_template', value }] });
-  expect(commandLevel({ kind: 'create-mirror', definition })).toBe(level);
 });

@@ -1,9 +1,8 @@
-import { bytesOfBinaryString, type CachedTable, type ReadTables, type StateTransaction } from '@env-cli/keyspace';
+import { bytesOfBinaryString, type CachedTable, correctionsLevel, type ReadTables, type StateTransaction } from '@env-cli/keyspace';
 import { ByteWriter, encodeUtf8, equalBytes } from '@env-cli/support';
 
 import type { StateCaches } from '../apply/state-caches.ts';
 import type { Command, SetPolicyBody } from '../commands/command.ts';
-import { correctionsLevel } from '../commands/feature-levels.ts';
 import { LinkIndex } from '../links/link-index.ts';
 import { linkLimits } from '../links/link-limits.ts';
 import { linkLists } from '../links/link-rows.ts';

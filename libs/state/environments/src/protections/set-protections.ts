@@ -1,10 +1,9 @@
 import { MirrorOwners } from '@env-cli/access';
-import type { StateTransaction } from '@env-cli/keyspace';
+import { protectionListsLevel, type StateTransaction } from '@env-cli/keyspace';
 import { ByteWriter, encodeUtf8, equalBytes } from '@env-cli/support';
 
 import type { StateCaches } from '../apply/state-caches.ts';
 import type { Command, SetProtectionsBody } from '../commands/command.ts';
-import { protectionListsLevel } from '../commands/feature-levels.ts';
 import { raiseAlarm } from '../integrity/integrity.ts';
 import { LinkIndex } from '../links/link-index.ts';
 import { linkLists } from '../links/link-rows.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, expect, test } from '@jest/globals';
-import { metaKeys, tableNames, type Template } from '@env-cli/keyspace';
+import { metaKeys, returnsLevel, tableNames, type Template } from '@env-cli/keyspace';
 import {
   afterRestore,
   applyEvent,
@@ -14,7 +14,6 @@ import {
 import { decodeUtf8, encodeUtf8, hexOf } from '@env-cli/support';
 
 import type { CommandBody } from '../commands/command.ts';
-import { regionsLevel, returnsLevel } from '../commands/feature-levels.ts';
 import { getEnvironment } from '../reads/get-environment.ts';
 import { readKeyring } from '../secrets/keyring-commands.ts';
 import { hashOf, input, setOf, writeOf } from '../testing/commands.ts';
@@ -76,7 +75,7 @@ class CopyRegion {
   readonly member = TestMember.bootstrapped();
 
   constructor() {
-    this.accept({ kind: 'raise-level', featureLevel: regionsLevel });
+    this.accept({ kind: 'raise-level', featureLevel: 4 });
     const directory = { regions: [eu, ap], placements: [{ id, ...scope, settings, tenure }] };
     this.event({ kind: 'join', federation: 'f'.repeat(32), region: us, directory });
     this.event({ kind: 'checked', id, isFree: true });

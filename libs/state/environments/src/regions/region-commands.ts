@@ -1,4 +1,4 @@
-import type { StateTransaction, VariableContent } from '@env-cli/keyspace';
+import { correctionsLevel, type StateTransaction, type VariableContent } from '@env-cli/keyspace';
 import type { MirrorState } from '@env-cli/mirroring';
 import {
   afterRestore,
@@ -13,7 +13,6 @@ import { unreachable } from '@env-cli/support';
 
 import type { StateCaches } from '../apply/state-caches.ts';
 import type { Command, SetPolicyBody, SetProtectionsBody } from '../commands/command.ts';
-import { correctionsLevel } from '../commands/feature-levels.ts';
 import { setPolicy } from '../policies/set-policy.ts';
 import { setProtections } from '../protections/set-protections.ts';
 import type { CommandResult } from '../results/command-result.ts';

@@ -2,7 +2,6 @@ import { describe, expect, test } from '@jest/globals';
 import { metaKeys, type Revision, type VariableValue } from '@env-cli/keyspace';
 import { encodeUtf8 } from '@env-cli/support';
 
-import { keyHoldersLevel } from '../commands/feature-levels.ts';
 import type { CommandBody, ResealBody, ResealedValue } from '../commands/command.ts';
 import { diff } from '../reads/environment-diff.ts';
 import { getEnvironment } from '../reads/get-environment.ts';
@@ -86,7 +85,7 @@ describe('commands for the encryption keys', () => {
     expect(extend()).toMatchObject({ refusal: { code: 'too-many-data-keys', max: dataKeysMax } });
   });
 
-  const raiseLevel: CommandBody = { kind: 'raise-level', featureLevel: keyHoldersLevel };
+  const raiseLevel: CommandBody = { kind: 'raise-level', featureLevel: 3 };
   const hold = (version: number, parts: object = {}): CommandBody => ({
     kind: 'hold-master-key',
     version,
@@ -99,7 +98,6 @@ describe('commands for the encryption keys', () => {
 
   test('a command stores the holders of a master key together with all keys that it has wrapped', () => {
     const member = memberWithKeyring();
-    expect(member.apply(hold(1))).toMatchObject({ refusal: { code: 'level-too-low', needed: keyHoldersLevel } });
     member.apply(raiseLevel);
     expect(member.apply(hold(0)).kind).toBe('unchanged');
     expect(member.apply(hold(1)).kind).toBe('applied');

@@ -1,9 +1,9 @@
 import { expect, test } from '@jest/globals';
+import { returnsLevel } from '@env-cli/keyspace';
 
 import { StateMachine } from '../apply/state-machine.ts';
 import type { CommandBody } from '../commands/command.ts';
 import { encodeEntryData } from '../commands/entry-data.ts';
-import { returnsLevel } from '../commands/feature-levels.ts';
 import { bootstrapOf, bytesOf, input, secretInput, setOf, writeOf } from '../testing/commands.ts';
 import { TestMember } from '../testing/test-member.ts';
 import { readKeyring } from './keyring-commands.ts';

@@ -1,8 +1,7 @@
-import { partsOf, type StateTransaction, type VariableValue } from '@env-cli/keyspace';
+import { partsOf, returnsLevel, type StateTransaction, type VariableValue } from '@env-cli/keyspace';
 
 import type { StateCaches } from '../apply/state-caches.ts';
 import type { CommandBody } from '../commands/command.ts';
-import { returnsLevel } from '../commands/feature-levels.ts';
 import { requireScan } from './keyring-commands.ts';
 
 /**

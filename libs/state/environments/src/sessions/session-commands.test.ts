@@ -1,8 +1,8 @@
 import { describe, expect, test } from '@jest/globals';
+import { sessionShareLevel } from '@env-cli/keyspace';
 
 import { encodeEntryData } from '../commands/entry-data.ts';
 import type { Limits } from '../limits/cluster-limits.ts';
-import { sessionShareLevel } from '../commands/feature-levels.ts';
 import { unauthenticatedPrincipal } from './session-commands.ts';
 import { bytesOf } from '../testing/commands.ts';
 import { TestMember } from '../testing/test-member.ts';

@@ -1,8 +1,7 @@
-import type { StateTransaction } from '@env-cli/keyspace';
+import { sessionShareLevel, type StateTransaction } from '@env-cli/keyspace';
 import { unreachable } from '@env-cli/support';
 
 import type { Command, CommandBody } from '../commands/command.ts';
-import { sessionShareLevel } from '../commands/feature-levels.ts';
 import type { Limits } from '../limits/cluster-limits.ts';
 import type { StateCaches } from '../apply/state-caches.ts';
 import type { CommandResult } from '../results/command-result.ts';

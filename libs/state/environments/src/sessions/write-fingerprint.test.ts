@@ -1,9 +1,8 @@
 import { describe, expect, test } from '@jest/globals';
-import type { Revision, VariableValue } from '@env-cli/keyspace';
+import { fingerprintLevel, type Revision, type VariableValue } from '@env-cli/keyspace';
 import { encodeUtf8 } from '@env-cli/support';
 
 import type { Command, CommandBody } from '../commands/command.ts';
-import { fingerprintLevel } from '../commands/feature-levels.ts';
 import type { Condition, Operation, VariableInput } from '../commands/operation.ts';
 import type { CommandResult } from '../results/command-result.ts';
 import { hashOf, input, setOf, writeOf } from '../testing/commands.ts';

@@ -1,8 +1,7 @@
-import type { Fingerprint, Label } from '@env-cli/keyspace';
+import { type Fingerprint, fingerprintLevel, type Label } from '@env-cli/keyspace';
 import { unreachable, wordsOf } from '@env-cli/support';
 
 import type { Command, WriteBody } from '../commands/command.ts';
-import { fingerprintLevel } from '../commands/feature-levels.ts';
 import type { SingleSet } from '../commands/single-set.ts';
 import type { StateCaches } from '../apply/state-caches.ts';
 import type { Condition, Operation, VariableInput } from '../commands/operation.ts';

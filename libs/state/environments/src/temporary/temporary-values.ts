@@ -1,11 +1,10 @@
-import { type Revision, type StateTransaction, type VariableCursor, VariableFinder } from '@env-cli/keyspace';
+import { returnsLevel, type Revision, type StateTransaction, type VariableCursor, VariableFinder } from '@env-cli/keyspace';
 import { encodeUtf8 } from '@env-cli/support';
 
 import { numberIn, requestKeys } from '../change-requests/request-keys.ts';
 import { requestLimits } from '../change-requests/request-limits.ts';
 import { obstacle, obstacleIn } from '../change-requests/request-status.ts';
 import type { RevertBody } from '../commands/command.ts';
-import { returnsLevel } from '../commands/feature-levels.ts';
 import type { Operation, VariableInput } from '../commands/operation.ts';
 import { rowsOfBytes, type WorkMeter } from '../limits/work-meter.ts';
 import { isInherited } from '../links/definition.ts';

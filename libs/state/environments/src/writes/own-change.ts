@@ -1,6 +1,5 @@
-import type { EnvironmentDraft, NetChange } from '@env-cli/keyspace';
+import { type EnvironmentDraft, type NetChange, undeclaredLevel } from '@env-cli/keyspace';
 
-import { undeclaredLevel } from '../commands/feature-levels.ts';
 import { isMarkedFrozen } from '../links/link-properties.ts';
 import { sealBytesMax } from '../validation/write-rules.ts';
 import type { WriteSettings } from './write-settings.ts';

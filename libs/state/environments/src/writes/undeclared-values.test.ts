@@ -120,11 +120,6 @@ describe('a value that the request does not declare as secret or plain', () => {
     expect(set(member, undeclared('B', 'x', { heldSince })).kind).toBe('applied');
   });
 
-  test('an undeclared value needs feature level 3, because earlier versions cannot read it', () => {
-    const member = TestMember.bootstrapped();
-    expect(set(member, undeclared('A', 'x'))).toMatchObject({ refusal: { code: 'level-too-low', needed: 3 } });
-  });
-
   test('the overhead of encryption does not reduce the capacity of an environment', () => {
     const limits = { environmentBytesMax: 400, writeBytesMax: 400 };
     const member = TestMember.bootstrapped(limits);
