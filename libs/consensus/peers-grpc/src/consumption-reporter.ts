@@ -34,10 +34,7 @@ export class ConsumptionReporter {
   #reportedBytes = 0;
   #diskClaims: DiskClaims;
 
-  constructor(
-    stream: Pick<AcceptedStream, 'write'>,
-    { diskClaims, awaitsCommits }: Omit<ConsumptionReport, 'consumedBytes'>,
-  ) {
+  constructor(stream: Pick<AcceptedStream, 'write'>, { diskClaims, awaitsCommits }: Omit<ConsumptionReport, 'consumedBytes'>) {
     this.#awaitsCommits = awaitsCommits;
     this.#stream = stream;
     this.#diskClaims = diskClaims;

@@ -99,7 +99,6 @@ describe('members authenticate each other with certificates', () => {
 });
 
 describe('two connected members', () => {
-
   test('members exchange hellos, then messages in order, with one frame per turn', async () => {
     connectPeers();
     await until(() => peers[0].connected.length === 1 && peers[1].connected.length === 1);

@@ -1,7 +1,15 @@
 export { readDefinition, targetsOverlap, writeDefinition } from './definition-codec.ts';
 export { applyDeleteBrake, brakeReason, type DeletionCounts, brakeWindowMs, deletesOf } from './brake.ts';
 export { type ChangedVariable, deliveredVariablesOf, newSecretsOf, reportedContentOf } from './delivered-variables.ts';
-export { type Adoption, exactScopeLevel, type DriftPolicy, type LeavePolicy, type MirrorDefinition, type MirrorLayout, type MirrorOption } from './definition.ts';
+export {
+  type Adoption,
+  exactScopeLevel,
+  type DriftPolicy,
+  type LeavePolicy,
+  type MirrorDefinition,
+  type MirrorLayout,
+  type MirrorOption,
+} from './definition.ts';
 export {
   type Delivered,
   type DeliveryRow,

@@ -1,4 +1,11 @@
-import { adoptionLevel, custodyLevel, type Label, readClusterIdentity, type Revision, type StateTransaction } from '@env-cli/keyspace';
+import {
+  adoptionLevel,
+  custodyLevel,
+  type Label,
+  readClusterIdentity,
+  type Revision,
+  type StateTransaction,
+} from '@env-cli/keyspace';
 import type { Federation } from '@env-cli/regions';
 import { assert, unreachable } from '@env-cli/support';
 

@@ -56,4 +56,3 @@ export const eventShape = variants({
 
 /** A change of the federation, as a command contains it. */
 export type FederationEvent = Of<typeof eventShape>;
-

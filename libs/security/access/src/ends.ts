@@ -1,4 +1,11 @@
-import { binaryString, bytesOfBinaryString, keptEndsLevel, readClusterIdentity, type ReadTables, type StateProgress } from '@env-cli/keyspace';
+import {
+  binaryString,
+  bytesOfBinaryString,
+  keptEndsLevel,
+  readClusterIdentity,
+  type ReadTables,
+  type StateProgress,
+} from '@env-cli/keyspace';
 
 /** Rows that list the grants and tokens with an end, in the order of their ends: the prefix, the end as 6 bytes, the key of the row. */
 const endPrefix = 'x';

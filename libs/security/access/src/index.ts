@@ -55,6 +55,16 @@ export {
   type Theft,
 } from './people/made-access.ts';
 export type { PersonRefusal } from './people/people-editor.ts';
-export { type Login, type LoginLink, type Passkey, peopleMax, type Person, type PersonCredential, readCredential, readPeople, readPerson } from './people/person.ts';
+export {
+  type Login,
+  type LoginLink,
+  type Passkey,
+  peopleMax,
+  type Person,
+  type PersonCredential,
+  readCredential,
+  readPeople,
+  readPerson,
+} from './people/person.ts';
 export { type InviteEdit, isPersonEdit, type LogInEdit, type PersonEdit, removedTokensMax } from './people/person-edit.ts';
 export { editsOfRemoval } from './people/removal.ts';

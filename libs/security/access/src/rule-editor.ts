@@ -1,4 +1,14 @@
-import { binaryString, bytesOfBinaryString, type CachedTable, deletedTokensLevel, keptEndsLevel, peopleLevel, readClusterIdentity, revocationsLevel, type StateProgress } from '@env-cli/keyspace';
+import {
+  binaryString,
+  bytesOfBinaryString,
+  type CachedTable,
+  deletedTokensLevel,
+  keptEndsLevel,
+  peopleLevel,
+  readClusterIdentity,
+  revocationsLevel,
+  type StateProgress,
+} from '@env-cli/keyspace';
 import { unreachable } from '@env-cli/support';
 
 import { type Author, originOfChange } from './author.ts';

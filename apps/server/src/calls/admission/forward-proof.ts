@@ -88,9 +88,7 @@ export class ForwardProofs {
 
 /** The MAC covers JSON because two different claims never have the same JSON string. */
 function macOf(key: Uint8Array, { memberId, principal, groups, path }: ForwardClaim): Uint8Array {
-  return (
-    createHmac('sha256', key)
-      .update(JSON.stringify([memberId, principal, path, ...(groups.length === 0 ? [] : [groups])]))
-      .digest()
-  );
+  return createHmac('sha256', key)
+    .update(JSON.stringify([memberId, principal, path, ...(groups.length === 0 ? [] : [groups])]))
+    .digest();
 }

@@ -82,11 +82,14 @@ export class RegionWrites extends Writes {
     }
     if (own.length === 0) return callbacks.started?.();
     super.startBatch({
-context, requests: own.length === requests.length ? requests : own.map((at) => requests[at]!), callbacks: {
-      done: (at, result) => callbacks.done(own[at]!, result),
-      failed: (at, error) => (hasMoved(error) ? route(own[at]!) : callbacks.failed(own[at]!, error)),
-      started: callbacks.started,
-    }});
+      context,
+      requests: own.length === requests.length ? requests : own.map((at) => requests[at]!),
+      callbacks: {
+        done: (at, result) => callbacks.done(own[at]!, result),
+        failed: (at, error) => (hasMoved(error) ? route(own[at]!) : callbacks.failed(own[at]!, error)),
+        started: callbacks.started,
+      },
+    });
   }
 
   /** Proposes in this region, without a search for the home. */

@@ -78,10 +78,7 @@ export async function openSecrets(
       signal,
     });
     if (cipher !== 'auto' && cipher !== keyring.cipherOf(keyring.newestId))
-      log.warn(
-        { cipher },
-        "the data key has another cipher than security.cipher. 'env-cli cluster rotate-data-key' changes it",
-      );
+      log.warn({ cipher }, "the data key has another cipher than security.cipher. 'env-cli cluster rotate-data-key' changes it");
     const resealer = new Resealer(member, keyring, { log });
     const checks = new KeyHolderChecks(member, sources.keyHolders, { log });
     const stop = (): void => {

@@ -1,6 +1,15 @@
 import { originOf } from '@env-cli/encryption';
 import { contentOfInput, readKeyring, type ResealedValue, sealIdOf, storedInputsFrom } from '@env-cli/environments';
-import { type EnvironmentReader, keyAfter, nameOfKey, namespaceOfKey, partsOf, readLive, type ReadTables, type VariableContent } from '@env-cli/keyspace';
+import {
+  type EnvironmentReader,
+  keyAfter,
+  nameOfKey,
+  namespaceOfKey,
+  partsOf,
+  readLive,
+  type ReadTables,
+  type VariableContent,
+} from '@env-cli/keyspace';
 
 import type { Log } from '../../base/observability/log.ts';
 import { type Member, MemberUnavailable } from '../../member/member.ts';

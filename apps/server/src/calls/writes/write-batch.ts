@@ -25,7 +25,11 @@ export function failBatch({ requests, callbacks }: WriteBatch, error: unknown, f
 }
 
 /** Passes a batch with one write to `start`, and returns the result of that write. */
-export function resultOfWrite(context: CallContext, request: WriteRequest, start: (batch: WriteBatch) => void): Promise<ProposalResult> {
+export function resultOfWrite(
+  context: CallContext,
+  request: WriteRequest,
+  start: (batch: WriteBatch) => void,
+): Promise<ProposalResult> {
   return new Promise((resolve, reject) => {
     const callbacks: WriteCallbacks = {
       done: (_at, done) => {

@@ -37,18 +37,21 @@ export async function writeInTurns(writes: Pick<Writes, 'startBatch'>, turns: Tu
     // A slice can wait for the state or for a key, and the next one must not overtake it.
     const start = open === requests.length ? undefined : Promise.withResolvers<{ readonly error: unknown } | undefined>();
     writes.startBatch({
-context, requests: requests.slice(first, end), callbacks: {
-      done: (at, result) => {
-        if (--open === 0) release(true);
-        turns.usage.writtenBytes += bytes[at]!;
-        done(first + at, result);
+      context,
+      requests: requests.slice(first, end),
+      callbacks: {
+        done: (at, result) => {
+          if (--open === 0) release(true);
+          turns.usage.writtenBytes += bytes[at]!;
+          done(first + at, result);
+        },
+        failed: (at, error) => {
+          if (--open === 0) release(false);
+          failed(first + at, error);
+        },
+        started: start?.resolve,
       },
-      failed: (at, error) => {
-        if (--open === 0) release(false);
-        failed(first + at, error);
-      },
-      started: start?.resolve,
-    }});
+    });
     return start?.promise;
   };
 

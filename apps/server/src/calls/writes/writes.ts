@@ -1,6 +1,17 @@
 import type { KeyObject } from 'node:crypto';
 
-import { type CommandBody, guessesLevel, type Limits, limitsOf, positionOf, type Preview, SecretHistory, type SessionUse, type ValueCheck, type WriteBody } from '@env-cli/environments';
+import {
+  type CommandBody,
+  guessesLevel,
+  type Limits,
+  limitsOf,
+  positionOf,
+  type Preview,
+  SecretHistory,
+  type SessionUse,
+  type ValueCheck,
+  type WriteBody,
+} from '@env-cli/environments';
 import { readProgress, type ReadTables } from '@env-cli/keyspace';
 import { assert } from '@env-cli/support';
 import type { WriteRequest } from '@env-cli/wire';
@@ -33,7 +44,15 @@ import { skippedChecksOf } from './skipped-checks.ts';
 import type { SpaceReserve } from './space-reserve.ts';
 import { type KnownVariables, UndeclaredInputs } from './undeclared-inputs.ts';
 import { failBatch, resultOfWrite, type WriteBatch } from './write-batch.ts';
-import { comparesValue, needsState, reasonOfWrite, sealedBody, sealedValuesMax, sessionUseOf, writeBodyOf } from './write-body.ts';
+import {
+  comparesValue,
+  needsState,
+  reasonOfWrite,
+  sealedBody,
+  sealedValuesMax,
+  sessionUseOf,
+  writeBodyOf,
+} from './write-body.ts';
 
 /** Turns the writes and other changes of clients into commands. The steps of a write follow each other from {@link startBatch} on. */
 export class Writes {
@@ -134,7 +153,8 @@ export class Writes {
     const rights = this.#access.rightsIn(tables, accessVersion, context.identity);
     // A caller without rights must learn nothing about the restored states.
     if (rights.isLimited) rights.require((mirrors) => demandsOfWrite(request, mirrors));
-    if (restores(request)) rights.require(() => demandsOfRestores(request, tables, this.#secretHistory.in(tables), this.#secrets));
+    if (restores(request))
+      rights.require(() => demandsOfRestores(request, tables, this.#secretHistory.in(tables), this.#secrets));
     requireEmergency(tables, rights, request);
     return accessVersion;
   }

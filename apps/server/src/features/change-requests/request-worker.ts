@@ -1,4 +1,14 @@
-import { type ChangeRequest, dueRequests, dueReverts, movedTargetOf, obstacleOf, refusalOfHome, requestLimits, requestsAfter, type RequestState } from '@env-cli/environments';
+import {
+  type ChangeRequest,
+  dueRequests,
+  dueReverts,
+  movedTargetOf,
+  obstacleOf,
+  refusalOfHome,
+  requestLimits,
+  requestsAfter,
+  type RequestState,
+} from '@env-cli/environments';
 import { readProgress, type ReadTables } from '@env-cli/keyspace';
 import { FederationReader } from '@env-cli/regions';
 import { EvictingMap } from '@env-cli/support';

@@ -115,8 +115,7 @@ export class RequestsController {
       const { rules } = snapshot.rights;
       const [state, found] = [this.#stateOf(snapshot), visibleRequest(snapshot, call.number)];
       // This refusal says more than a missing right. Apply decides about a closed request, because the call can be a retry.
-      const refusal =
-        found.closure === null ? refusalOfApproval(state, found, identity) : null;
+      const refusal = found.closure === null ? refusalOfApproval(state, found, identity) : null;
       if (refusal !== null) throw new Refused(refusal);
       const covering = protectionsOfRequest(state, found);
       return {

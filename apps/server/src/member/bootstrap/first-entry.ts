@@ -133,7 +133,8 @@ export function readFirstEntry(bytes: Uint8Array): DecodedFirstEntry {
   const isDrill = body?.kind === 'restore' && second?.kind === drillMark.kind;
   if (body === undefined || commands.length > (isDrill ? 2 : 1))
     throw new MalformedBytes(`a first entry with ${commands.length} commands`);
-  if (body.kind === 'restore') return { clusterId: body.clusterId, epoch: body.epoch, members: body.members, isDrill, featureLevel: 0 };
+  if (body.kind === 'restore')
+    return { clusterId: body.clusterId, epoch: body.epoch, members: body.members, isDrill, featureLevel: 0 };
   if (body.kind !== 'bootstrap') throw new MalformedBytes(`a first entry with a command of kind ${body.kind}`);
   return { clusterId: body.clusterId, epoch: 1, members: body.members, isDrill, featureLevel: body.featureLevel };
 }

@@ -29,7 +29,8 @@ async function interruptFill(world: Scenario): Promise<void> {
   expect([world.get('us', 'pay/a'), world.get('us', 'pay/z')]).toEqual(['2', '1']);
 }
 
-test('a forced move refuses a copy with half of a write, and names the older range',
+test(
+  'a forced move refuses a copy with half of a write, and names the older range',
   scenario(async (world) => {
     await interruptFill(world);
     const range = /the environments after pay\/m\d can be older than the others/;
@@ -51,7 +52,8 @@ test(
   }),
 );
 
-test('a page of a fill with two environments takes one revision',
+test(
+  'a page of a fill with two environments takes one revision',
   scenario(async (world) => {
     await missWrite(world);
     await world.heal();

@@ -1,5 +1,12 @@
 import { linksOf } from '@env-cli/environments';
-import { type ChangeReader, environmentKeyBytes, type EnvironmentReader, type PropertySection, type ReadTables, type VariableContent } from '@env-cli/keyspace';
+import {
+  type ChangeReader,
+  environmentKeyBytes,
+  type EnvironmentReader,
+  type PropertySection,
+  type ReadTables,
+  type VariableContent,
+} from '@env-cli/keyspace';
 import { type CopyProblem, type Federation, type KnownPlacement, type Origin, originOf } from '@env-cli/regions';
 import { decodeUtf8 } from '@env-cli/support';
 

@@ -1,4 +1,13 @@
-import { type AccessEdit, type Person, peopleMax, readAccessRules, readCredential, readPerson, readToken, readTokenUse } from '@env-cli/access';
+import {
+  type AccessEdit,
+  type Person,
+  peopleMax,
+  readAccessRules,
+  readCredential,
+  readPerson,
+  readToken,
+  readTokenUse,
+} from '@env-cli/access';
 import { peopleLevel, readProgress } from '@env-cli/keyspace';
 import { beforeEach, expect, test } from '@jest/globals';
 

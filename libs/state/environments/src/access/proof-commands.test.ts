@@ -1,4 +1,14 @@
-import { type AccessEdit, grantsMax, isTokenDeleted, listTokens, readAccessHead, readAccessRules, readToken, readTokenUse, type TokenInput } from '@env-cli/access';
+import {
+  type AccessEdit,
+  grantsMax,
+  isTokenDeleted,
+  listTokens,
+  readAccessHead,
+  readAccessRules,
+  readToken,
+  readTokenUse,
+  type TokenInput,
+} from '@env-cli/access';
 import { keptEndsLevel, readProgress } from '@env-cli/keyspace';
 import { describe, expect, test } from '@jest/globals';
 

@@ -1,4 +1,11 @@
-import { decodeLabels, type NetChange, returnsLevel, type Revision, type StateTransaction, type VariableDraft } from '@env-cli/keyspace';
+import {
+  decodeLabels,
+  type NetChange,
+  returnsLevel,
+  type Revision,
+  type StateTransaction,
+  type VariableDraft,
+} from '@env-cli/keyspace';
 import type { MirrorState, OutboxChange } from '@env-cli/mirroring';
 
 import type { StateCaches } from '../apply/state-caches.ts';

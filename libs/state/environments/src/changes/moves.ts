@@ -1,4 +1,10 @@
-import { environmentAfter, type EnvironmentReader, type NetChange, protectedMovesLevel, type ReadTables } from '@env-cli/keyspace';
+import {
+  environmentAfter,
+  type EnvironmentReader,
+  type NetChange,
+  protectedMovesLevel,
+  type ReadTables,
+} from '@env-cli/keyspace';
 
 import { type Protection, strengthOf } from '../protections/protection.ts';
 import type { Refusal } from '../results/command-refusal.ts';

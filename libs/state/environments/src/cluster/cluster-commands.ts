@@ -1,4 +1,13 @@
-import { correctionsLevel, encodeClusterIdentity, encodeLevelHold, encodeRoster, type MemberIdentity, readLevelHold, returnsLevel, type StateTransaction } from '@env-cli/keyspace';
+import {
+  correctionsLevel,
+  encodeClusterIdentity,
+  encodeLevelHold,
+  encodeRoster,
+  type MemberIdentity,
+  readLevelHold,
+  returnsLevel,
+  type StateTransaction,
+} from '@env-cli/keyspace';
 import { assert, equalBytes, unreachable } from '@env-cli/support';
 
 import type { CommandBody } from '../commands/command.ts';

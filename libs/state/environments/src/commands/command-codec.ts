@@ -61,7 +61,8 @@ export function decodeCommand(bytes: Uint8Array): Command {
   };
   reader.end();
   // Apply skips a malformed command. The commands in the logs of earlier releases have levels below the floor, and must pass.
-  if (Math.max(level, featureLevelMin) < commandLevel(command.body)) throw new MalformedBytes('a command at a lower feature level than it needs');
+  if (Math.max(level, featureLevelMin) < commandLevel(command.body))
+    throw new MalformedBytes('a command at a lower feature level than it needs');
   return command;
 }
 

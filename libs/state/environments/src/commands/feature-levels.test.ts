@@ -58,7 +58,10 @@ describe('the feature level of a command', () => {
 describe('the feature level of a cluster', () => {
   test('a cluster refuses commands above its feature level until an entry raises the level', () => {
     const member = TestMember.bootstrapped();
-    expect(member.apply(hold, { level: 2 })).toEqual({ kind: 'refused', refusal: { code: 'level-too-low', needed: 2, level: 1 } });
+    expect(member.apply(hold, { level: 2 })).toEqual({
+      kind: 'refused',
+      refusal: { code: 'level-too-low', needed: 2, level: 1 },
+    });
     expect(member.apply({ kind: 'raise-level', featureLevel: 2 }).kind).toBe('applied');
     expect(positionOf(member.tables).featureLevel).toBe(2);
     expect(member.apply(hold, { level: 2 }).kind).toBe('applied');

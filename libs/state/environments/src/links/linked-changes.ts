@@ -1,4 +1,14 @@
-import { correctionsLevel, environmentAfter, type EnvironmentDraft, type EnvironmentReader, type NetChange, resolvedBytesMax, type StateTransaction, type VariableContent, type WriteStamp } from '@env-cli/keyspace';
+import {
+  correctionsLevel,
+  environmentAfter,
+  type EnvironmentDraft,
+  type EnvironmentReader,
+  type NetChange,
+  resolvedBytesMax,
+  type StateTransaction,
+  type VariableContent,
+  type WriteStamp,
+} from '@env-cli/keyspace';
 import { isHome, isSharedSoon, placedAt } from '@env-cli/regions';
 
 import type { ChangeCause, DependentCause, WriteCause } from '../changes/change-cause.ts';

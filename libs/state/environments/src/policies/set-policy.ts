@@ -1,4 +1,10 @@
-import { bytesOfBinaryString, type CachedTable, correctionsLevel, type ReadTables, type StateTransaction } from '@env-cli/keyspace';
+import {
+  bytesOfBinaryString,
+  type CachedTable,
+  correctionsLevel,
+  type ReadTables,
+  type StateTransaction,
+} from '@env-cli/keyspace';
 import { ByteWriter, encodeUtf8, equalBytes } from '@env-cli/support';
 
 import type { StateCaches } from '../apply/state-caches.ts';

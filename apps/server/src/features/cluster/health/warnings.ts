@@ -178,7 +178,6 @@ function timeOf(ms: number): string {
 /** `historyMs` is the time of the replicated state, which never goes back. */
 export function historyWarnings(historyMs: number, nowMs: number): Warning[] {
   if (historyMs - nowMs <= historyLeadMsMax) return [];
-  const description =
-    `New changes are dated ${formatTime(new Date(historyMs))} until that time, because the clock of a leader was ahead, or this one is behind.`;
+  const description = `New changes are dated ${formatTime(new Date(historyMs))} until that time, because the clock of a leader was ahead, or this one is behind.`;
   return [{ kind: 'history-ahead', description, command: 'env-cli cluster level' }];
 }

@@ -103,7 +103,13 @@ test.each([
   const directory = directoryFor(home, ownRegion(before));
   const relayed = learn(
     before,
-    { ...directory, placements: directory.placements.map(({ settings: { failover: _failover, ...settings }, ...rest }) => ({ ...rest, settings })) },
+    {
+      ...directory,
+      placements: directory.placements.map(({ settings: { failover: _failover, ...settings }, ...rest }) => ({
+        ...rest,
+        settings,
+      })),
+    },
     ownRegion(await federationOf('ap')),
   );
   const after = learn(relayed, directory, ownRegion(home));
