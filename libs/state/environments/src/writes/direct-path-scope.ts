@@ -18,13 +18,9 @@ import type {
 import type { StateCaches } from '../apply/state-caches.ts';
 import type { bodyKinds } from '../commands/body-codec.ts';
 import type { Command, SessionUse, WriteBody } from '../commands/command.ts';
-import type { FeatureLevel } from '../commands/feature-levels.ts';
 import type { Operation, ValueFacts, VariableInput } from '../commands/operation.ts';
 import type { Limits } from '../limits/cluster-limits.ts';
 import type { WriteSettings } from './write-settings.ts';
-
-/** The direct path declines commands of a higher level, except for a guess that marks nothing. Each new value in a command needs such a level. */
-export const directLevelMax = 3;
 
 /** Compiles only if each of `Present` is in `Known`. */
 // oxlint-disable-next-line typescript/no-unnecessary-type-parameters
@@ -55,7 +51,6 @@ knows<keyof EnvironmentHead, 'createRevision' | 'createTimeMs' | 'modifyRevision
 knows<keyof Variable, 'name' | 'value' | 'secret' | 'hash' | 'type' | 'comment' | 'changedRevision' | 'details'>();
 
 // The state of the cluster. A new level or kind of command can bring a rule or rows without a new name.
-knows<FeatureLevel, 1 | 2 | 3 | 4 | 5 | 6 | 7 | 8 | 9>();
 knows<(typeof bodyKinds)['length'], 52>();
 knows<keyof WriteSettings, 'limits' | 'seals' | 'hashKey' | 'featureLevel' | 'federation' | 'policies' | 'missingChecks'>();
 knows<

@@ -6,14 +6,13 @@ import { decodeName } from '@env-cli/support';
 import type { StateCaches } from '../apply/state-caches.ts';
 import { isUnderPolicy } from '../changes/change-rules.ts';
 import { type ChangeGate, noOutboxRows } from '../changes/commit-changes.ts';
-import { guessesLevel, levelOfInput } from '../commands/feature-levels.ts';
+import { guessesLevel } from '../commands/feature-levels.ts';
 import type { SingleSet } from '../commands/single-set.ts';
 import { rowsOfBytes, type WorkMeter } from '../limits/work-meter.ts';
 import type { CommandResult } from '../results/command-result.ts';
 import { storedResultOf } from '../results/result-codec.ts';
 import { fingerprintOfSingleSet } from '../sessions/write-fingerprint.ts';
 import { isValidSingleSet } from '../validation/single-set-rules.ts';
-import { directLevelMax } from './direct-path-scope.ts';
 import { problemOfInput, variableAfter, withGuessedMark } from './variable-rules.ts';
 import { isPlainWrite } from '../regions/region-rules.ts';
 
@@ -71,8 +70,8 @@ export class SingleSetApplier {
     const { accessFloor, stateBytes } = this.#transaction.progress;
     if (identity === null || set.level > identity.featureLevel) return false;
     const { guess, facts, references, expireMs } = set.input;
-    const isOnlyGuess = guess !== undefined && !facts?.isKept && references === undefined && expireMs === undefined;
-    if (set.level > (isOnlyGuess ? guessesLevel : directLevelMax) || set.level < levelOfInput(set.input)) return false;
+    if (facts?.isKept || references !== undefined || expireMs !== undefined) return false;
+    if (guess !== undefined && set.level < guessesLevel) return false;
     if (set.authorisationRevision < accessFloor || stateBytes >= limits.quotaBytes || !isValidSingleSet(set, limits))
       return false;
     if (!policies.isEmpty && isUnderPolicy(policies, set.namespace, decodeName(set.bytes, set.nameStart, set.nameEnd)))
