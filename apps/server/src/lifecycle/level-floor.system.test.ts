@@ -45,7 +45,7 @@ test('a leader without a place for backups raises a held level to the floor, and
 
 test('a leader stores a backup of the earlier level before the raise', async () => {
   const [member, place] = [await oldLeader(), useFolder()];
-  expect([await start(member, `--backup-directory=${place}`), levelOf(member)]).toEqual(['', 8]);
+  expect([await start(member, `--backup-dir=${place}`), levelOf(member)]).toEqual(['', 8]);
   const newest = readdirSync(place).findLast((name) => name.endsWith('.backup'))!;
   expect(await checkBackup(join(place, newest))).toMatchObject({ featureLevel: 7 });
 });
@@ -53,7 +53,7 @@ test('a leader stores a backup of the earlier level before the raise', async () 
 test('the level stays while the place for backups fails', async () => {
   const [member, place] = [await oldLeader(), join(useFolder(), 'file')];
   writeFileSync(place, '');
-  expect(await start(member, `--backup-directory=${place}`)).toMatch(/waits for a backup.*Repair that place/);
+  expect(await start(member, `--backup-dir=${place}`)).toMatch(/waits for a backup.*Repair that place/);
   expect(levelOf(member)).toBe(7);
 });
 

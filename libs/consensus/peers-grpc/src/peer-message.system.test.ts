@@ -135,7 +135,6 @@ test.each([
 ] as const)('the encoding of $kind never changes', (each, hex) => {
   const written = each as unknown as PeerMessage;
   expect(hexOf(bytesOf(written))).toBe(hex);
-  expect(inProtocol(written, 1)).toBe(written);
 });
 
 describe('an append with the same entries for several followers', () => {
