@@ -15,8 +15,8 @@ function refusalOf(line: string, program = commandsOf()): string | null {
   }
 }
 
-test.each(['0.4.0', '0.5.0', '0.6.0', '0.7.0', '0.8.0'])('each verb, flag and choice of version %s still parses', (version) => {
-  const lines = readFileSync(new URL(`./command-lines-${version}.txt`, import.meta.url), 'utf8').match(/^[^#\s].*/gm)!;
+test('the command lines of version 0.8.0 still parse', () => {
+  const lines = readFileSync(new URL('./command-lines-0.8.0.txt', import.meta.url), 'utf8').match(/^[^#\s].*/gm)!;
   // Reused commands are fast, but take an option of an earlier line for a repetition.
   const refusals = lines.filter((line) => refusalOf(line, commands) !== null).flatMap((line) => refusalOf(line) ?? []);
   expect(refusals).toEqual([]);

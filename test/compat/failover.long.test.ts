@@ -5,11 +5,10 @@ import { run } from '../../apps/cli/src/testing/run-program.ts';
 import { closedAtEnd } from '../kit/lifetime.ts';
 import { LocalFederation } from '../regions/federation.ts';
 import type { ClusterOptions } from '../support/cluster.ts';
-import { sdkOf, serverOf } from './packed-build.ts';
+import { clientOf, previousRelease, serverOf } from './packed-build.ts';
 
 const waitMs = 180_000;
 const pollMs = 500;
-const build = 'level-4-f1b3e8d';
 
 let federation: LocalFederation;
 
@@ -17,7 +16,7 @@ beforeAll(async () => {
   const clusters: Record<string, ClusterOptions> = {
     eu: { memberCount: 3, memberEnv: (id) => ({ ENV_CLI_LOCATION_REGION: `site-${id}` }) },
     us: {},
-    old: { program: () => serverOf(build) },
+    old: { program: () => serverOf(previousRelease) },
   };
   federation = closedAtEnd(await LocalFederation.start({ regions: Object.keys(clusters), cluster: (name) => clusters[name]! }));
 }, 600_000);
@@ -37,18 +36,11 @@ function listed(state: string): Promise<unknown> {
   );
 }
 
-test('a released region is a copy but not the home of automatic failover, and its client keeps the setting', async () => {
-  expect(await cli('placement set p/ --home old --failover automatic')).toMatch(/upgrade/i);
+test('a region of the previous release is a copy with automatic failover, and its client keeps the setting', async () => {
   expect(await cli('placement set p/ --home eu --failover automatic')).toContain('Its failover is set to automatic.');
-  expect(await cli('placement move p/ --to old')).toContain('it has feature level 4');
-  const sdk = await sdkOf(build);
-  const client = await sdk.connect(federation.cluster('old').addresses, { timeoutMs: waitMs });
-  try {
-    await client.regions.setPlacement('p/', { outside: 'forward' });
-    await client.environments.create('p/a');
-  } finally {
-    await client.close();
-  }
+  const client = await clientOf(previousRelease, federation.cluster('old').addresses);
+  await client.regions.setPlacement('p/', { outside: 'forward' });
+  await client.environments.create('p/a');
   await listed('ready');
 }, 600_000);
 

@@ -1,17 +1,14 @@
 import { setTimeout as pause } from 'node:timers/promises';
 
 import type * as Sdk from '@env-cli/client';
-import { regionsLevel } from '@env-cli/environments';
 import { until } from '@env-cli/support/testing';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 
 import { LocalFederation } from '../regions/federation.ts';
 import { bundledMember } from '../support/cluster.ts';
 import { Ledger } from '../support/ledger.ts';
-import { sdkOf, serverOf } from './packed-build.ts';
+import { previousRelease as build, sdkOf, serverOf } from './packed-build.ts';
 
-/** The last release without regions. */
-const build = 'level-3-d3131d3';
 const waitMs = 180_000;
 
 const upgraded = new Set<number>();
@@ -45,7 +42,7 @@ beforeAll(async () => {
   const mixed = {
     memberCount: 3,
     program: (id: number) => (upgraded.has(id) ? bundledMember : released),
-    memberFlags: (id: number) => (upgraded.has(id) ? [...federation.flagsOf('eu', id), '--level-raise-after=1s'] : []),
+    memberFlags: (id: number) => (upgraded.has(id) ? federation.flagsOf('eu', id) : []),
   };
   federation = await LocalFederation.create({
     regions: ['us', 'eu'],
@@ -75,7 +72,6 @@ test('a released cluster under load is upgraded, joins a federation and gives it
     loadPauseMs = 0;
     await moreWrites();
   }
-  await until(async () => (await eu.cluster.level()).level >= regionsLevel, waitMs);
   await federation.federate();
   await eu.regions.setPlacement('shop/');
   await federation.settled('shop/', 'eu');

@@ -1,20 +1,22 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { expect, jest, test } from '@jest/globals';
+import { beforeAll, expect, jest, test } from '@jest/globals';
 import * as fc from 'fast-check';
 
 import { type FileOptions, parseVariables } from '../../libs/shared/formats/src/variables-file.ts';
-import { useCluster } from '../kit/cluster.ts';
 import { writeIn } from '../kit/folder.ts';
 import type { Result } from '../kit/program.ts';
 import { isFullRun } from '../support/full-run.ts';
-import { cliOf, serverOf } from './packed-build.ts';
+import { cliOf } from './packed-build.ts';
+import { UpgradedMember } from './upgraded-member.ts';
 
 jest.setTimeout(300_000);
 
 const build = 'level-5-5b21c1f';
-const { admin, client, folder } = await useCluster({ program: () => serverOf(build) });
+const member = await UpgradedMember.start(build);
+const { admin, client, folder } = member.kit;
+const fileCount = isFullRun ? 3000 : 150;
 
 /** Parts of values that a shell, Compose, Vercel or another store means in its own way. */
 const parts = [
@@ -72,19 +74,30 @@ async function valuesBelow(prefix: string): Promise<Record<string, object>> {
   return found;
 }
 
-test.each<[string, string, fc.Arbitrary<string>, readonly string[], Partial<FileOptions>]>([
+const kinds: readonly [string, string, fc.Arbitrary<string>, readonly string[], Partial<FileOptions>][] = [
   ['dotenv', 'env', dotenv, [], {}],
   ['resolved', 'env', dotenv, ['--resolve-references'], { resolveReferences: true }],
   ['templates', 'env', dotenv, ['--templates'], { templates: true }],
   ['json', 'json', fc.oneof(flat, objects), [], {}],
-])(
-  'generated files (%s) get the same values as with 0.5.0, and can be imported again',
-  async (kind, ending, files, flags, options) => {
+];
+/** The results of 0.5.0 for some of the files that this version refuses. */
+const refusals: Result[] = [];
+
+const importOf = (kind: string, flags: readonly string[], prefix: string): string[] => [
+  'import',
+  join(folder, kind),
+  `${kind}/${prefix}/`,
+  '--create',
+  '--secret',
+  ...flags,
+];
+
+beforeAll(async () => {
+  for (const [kind, ending, files, flags, options] of kinds) {
     const path = join(folder, kind);
-    const count = isFullRun ? 3000 : 150;
     mkdirSync(path);
     const refused: string[] = [];
-    for (const [at, text] of fc.sample(files, { seed: 1, numRuns: count }).entries()) {
+    for (const [at, text] of fc.sample(files, { seed: 1, numRuns: fileCount }).entries()) {
       const reading = parseVariables(`a.${ending}`, Buffer.from(text), { format: null, resolveReferences: false, ...options });
       await reading.then(
         () => writeFileSync(join(path, `${at}.${ending}`), text),
@@ -92,27 +105,30 @@ test.each<[string, string, fc.Arbitrary<string>, readonly string[], Partial<File
       );
     }
     for (const [name, text] of Object.entries(projectFiles)) writeFileSync(join(path, name), text);
-    const words = (prefix: string): string[] => ['import', path, `${kind}/${prefix}/`, '--create', '--secret', ...flags];
-    (await released(...words('old'))).expecting(0, 'the import by 0.5.0');
+    (await released(...importOf(kind, flags, 'old'))).expecting(0, 'the import by 0.5.0');
+    // Each file needs a process of 0.5.0.
+    for (const text of refused.slice(0, isFullRun ? 60 : 2))
+      refusals.push(await released('import', writeIn(folder, `refused.${ending}`, text), 'refused', '--create', ...flags));
+  }
+  await member.restart('present');
+});
+
+test.each(kinds)(
+  'generated files (%s) get the values that 0.5.0 has stored, and can be imported again',
+  async (kind, _ending, _files, flags) => {
     const expected = await valuesBelow(`${kind}/old/`);
-    expect(Object.keys(expected).length).toBeGreaterThan(count / 2);
+    expect(Object.keys(expected).length).toBeGreaterThan(fileCount / 2);
     for (const prefix of ['new', 'old']) {
-      await admin.run([...words(prefix), '--keep-text']);
+      await admin.run([...importOf(kind, flags, prefix), '--keep-text']);
       expect(await valuesBelow(`${kind}/${prefix}/`)).toEqual(expected);
-    }
-    // Each file that this version refuses needs a process of 0.5.0.
-    for (const text of refused.slice(0, isFullRun ? 60 : 2)) {
-      const { exitCode, stderr } = await released(
-        'import',
-        writeIn(folder, `refused.${ending}`, text),
-        'refused',
-        '--create',
-        ...flags,
-      );
-      expect([exitCode > 0, stderr]).toEqual([true, expect.stringContaining(', line ')]);
     }
   },
 );
+
+test('this version refuses only files that 0.5.0 has refused too', () => {
+  expect(refusals).not.toEqual([]);
+  for (const { exitCode, stderr } of refusals) expect([exitCode > 0, stderr]).toEqual([true, expect.stringContaining(', line ')]);
+});
 
 test('a secret template that looks like an address in another store can be imported again, but replaces no other template', async () => {
   const line = 'import - address --create --secret --templates';
@@ -124,7 +140,7 @@ test('a secret template that looks like an address in another store can be impor
   );
 });
 
-test('a member of 0.5.0 keeps a secret that a file has only as a placeholder', async () => {
+test('an import keeps a secret that a file has only as a placeholder', async () => {
   await client.environments.create('kept', { variables: { KEY: { value: 'real', secret: true }, OLD: '1' } });
   const line = 'import - kept --replace';
   const stdin = 'KEY=[SENSITIVE]\nPORT=1';

@@ -6,10 +6,8 @@ import { all } from '../support/all-items.ts';
 
 const prefix = 'shop/';
 
-/** Stores the features of level 4 below `shop/`, with their home in `eu` and a copy in `us`. */
-export async function createLinkedData(federation: LocalFederation): Promise<void> {
-  const [eu, us] = [federation.client('eu'), federation.client('us')];
-  const { environments, links, schemas } = eu;
+/** Stores parents, a template and a schema below `shop/`. They need level 4. */
+export async function createLinks({ environments, links, schemas }: Client): Promise<void> {
   const sources = {
     'shop/base': { variables: { DB: 'localhost:5432', KEY: { value: 'a/b', secret: true }, POOL: '1' } },
     'shop/left': { parents: ['shop/base'], variables: { POOL: '2' } },
@@ -25,14 +23,19 @@ export async function createLinkedData(federation: LocalFederation): Promise<voi
     parents: ['shop/left', 'shop/right'],
     variables: { URL: { template: 'x:${KEY|url}' } },
   });
-  await environments.create('shop/frozen', { variables: { OLD: { template: '${shop/source:OLD}' } } });
-  await environments.unset('shop/source', ['OLD'], { freezeDependents: true });
+}
+
+/** Stores links, a frozen value and a conflict below `shop/`, with their home in `eu` and a copy in `us`. */
+export async function createLinkedData(federation: LocalFederation, [eu, us]: readonly [Client, Client]): Promise<void> {
+  await createLinks(eu);
+  await eu.environments.create('shop/frozen', { variables: { OLD: { template: '${shop/source:OLD}' } } });
+  await eu.environments.unset('shop/source', ['OLD'], { freezeDependents: true });
   await write(eu, 'shop/conflict', 'first');
   await eu.regions.setPlacement(prefix);
   await federation.settled(prefix, 'eu');
 
   federation.cut('eu');
-  await environments.set('shop/conflict', { X: { value: 'lost', secret: true } });
+  await eu.environments.set('shop/conflict', { X: { value: 'lost', secret: true } });
   await us.regions.movePlacement(prefix, 'us', { force: 'eu is lost' });
   federation.heal();
   await federation.settled(prefix, 'us');

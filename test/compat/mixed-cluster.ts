@@ -3,13 +3,13 @@ import { expect } from '@jest/globals';
 
 import { type Cluster, type KitOptions, useCluster } from '../kit/cluster.ts';
 import { bundledMember, type LocalCluster } from '../support/cluster.ts';
-import { serverOf } from './packed-build.ts';
+import { previousRelease, serverOf } from './packed-build.ts';
 
-/** The version of a member: the packed build or the current sources. */
+/** The version of a member: the previous release or the current sources. */
 export type Version = 'earlier' | 'present';
 
-/** The time for which all members must be ready before the feature level rises. Not all earlier builds support this option. */
-export const raiseAfter = '--level-raise-after=1s';
+/** The time for which all members must be ready before the feature level rises. */
+const raiseAfter = '--level-raise-after=1s';
 /** A member that buffered too early would have outdated rows after its downgrade. */
 const alwaysBuffered = '--write-buffer-threshold=0B';
 /** Maximum time in milliseconds to wait for one event. Shared machines can be slow. */
@@ -27,9 +27,9 @@ export class MixedCluster {
     this.#versions = versions;
   }
 
-  /** Starts a cluster of the kit with a packed build on all members. */
-  static async start(build: string, options: KitOptions = {}): Promise<MixedCluster> {
-    const earlier = serverOf(build);
+  /** Starts a cluster of the kit with the previous release on all members. */
+  static async start(options: KitOptions = {}): Promise<MixedCluster> {
+    const earlier = serverOf(previousRelease);
     const versions = new Map<number, Version>();
     const runsPresent = (memberId: number): boolean => versions.get(memberId) === 'present';
     const kit = await useCluster({
@@ -74,8 +74,6 @@ export class MixedCluster {
 export async function expectOnlyStreams(mixed: MixedCluster): Promise<void> {
   for (const member of mixed.cluster.members) {
     await until(async () => (await mixed.metric(member.id, 'peers_connected')) === 2, waitMs);
-    // The oldest release lacks this metric.
-    await until(async () => !((await mixed.metric(member.id, 'peers_connected_directly')) > 0), waitMs);
     expect(member.log).not.toMatch(/malformed|received no data|was refused/);
   }
 }

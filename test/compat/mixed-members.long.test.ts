@@ -4,13 +4,11 @@ import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 
 import { expectOnlyStreams, MixedCluster, waitMs } from './mixed-cluster.ts';
-import { releasedBuilds } from './packed-build.ts';
 
 test('without TLS, members of both builds stay on their streams, and replace a killed leader before the election timeout', async () => {
-  const build = releasedBuilds().at(-1)!;
   const electionMs = 60_000;
   const flags: string[] = [];
-  const mixed = await MixedCluster.start(build, { members: 3, flags });
+  const mixed = await MixedCluster.start({ members: 3, flags });
   const { cluster } = mixed;
   const client = await mixed.kit.admin.client({ timeoutMs: waitMs });
   const write = () => client.environments.set('a', { V: String(performance.now()) }, { createIfAbsent: true });
@@ -25,7 +23,6 @@ test('without TLS, members of both builds stay on their streams, and replace a k
     await write();
     for (const { id } of cluster.members) await mixed.waitUntilApplied(id);
     await expectOnlyStreams(mixed);
-    expect(await mixed.metric(1, 'peers_connected_directly')).toBe(0);
     const killedMs = performance.now();
     await cluster.end(leader, 'SIGKILL');
     await write();
@@ -35,34 +32,30 @@ test('without TLS, members of both builds stay on their streams, and replace a k
   }
 }, 600_000);
 
-test.each(releasedBuilds())(
-  'snapshots pass in both directions between this build and %s',
-  async (build) => {
-    const mixed = await MixedCluster.start(build, { members: 3 });
-    const client = await mixed.kit.admin.client({ timeoutMs: waitMs });
-    await mixed.change(1, 'present');
-    for (const [sender, receiver] of [
-      [1, 2],
-      [2, 1],
-    ] as const) {
-      await mixed.cluster.ready();
-      await client.cluster.transferLeader(sender);
-      await mixed.cluster.end(receiver);
-      const { commitIndex } = await client.cluster.status();
-      const address = mixed.cluster.member(sender).apiAddress;
-      for (let write = 0; (await client.cluster.status({ address })).firstLogIndex <= commitIndex + 1; write++) {
-        const value = { value: String(write).padEnd(220_000), secret: false };
-        await client.environments.set(
-          `filler/${sender}-${write}`,
-          { A: value, B: value, C: value, D: value },
-          { createIfAbsent: true },
-        );
-      }
-      mixed.cluster.startMember(receiver);
-      await mixed.cluster.ready();
-      await mixed.waitUntilApplied(receiver);
-      expect(readFileSync(join(mixed.cluster.member(receiver).dataDir, 'CURRENT'), 'utf8')).not.toContain('state-000001');
+test('snapshots pass in both directions between this version and the previous release', async () => {
+  const mixed = await MixedCluster.start({ members: 3 });
+  const client = await mixed.kit.admin.client({ timeoutMs: waitMs });
+  await mixed.change(1, 'present');
+  for (const [sender, receiver] of [
+    [1, 2],
+    [2, 1],
+  ] as const) {
+    await mixed.cluster.ready();
+    await client.cluster.transferLeader(sender);
+    await mixed.cluster.end(receiver);
+    const { commitIndex } = await client.cluster.status();
+    const address = mixed.cluster.member(sender).apiAddress;
+    for (let write = 0; (await client.cluster.status({ address })).firstLogIndex <= commitIndex + 1; write++) {
+      const value = { value: String(write).padEnd(220_000), secret: false };
+      await client.environments.set(
+        `filler/${sender}-${write}`,
+        { A: value, B: value, C: value, D: value },
+        { createIfAbsent: true },
+      );
     }
-  },
-  600_000,
-);
+    mixed.cluster.startMember(receiver);
+    await mixed.cluster.ready();
+    await mixed.waitUntilApplied(receiver);
+    expect(readFileSync(join(mixed.cluster.member(receiver).dataDir, 'CURRENT'), 'utf8')).not.toContain('state-000001');
+  }
+}, 600_000);

@@ -1,7 +1,5 @@
-import assert from 'node:assert/strict';
-
 import type { ChangeRequest } from '@env-cli/client';
-import { beforeAll, describe, expect, test } from '@jest/globals';
+import { beforeAll, expect, test } from '@jest/globals';
 
 import { useCluster } from '../kit/cluster.ts';
 import type { Result } from '../kit/program.ts';
@@ -12,14 +10,12 @@ import { cliOf, serverOf } from './packed-build.ts';
 type Version = 'released' | 'present';
 
 const build = 'level-5-5b21c1f';
-const levels = [5, 6] as const;
 const waitMs = 240_000;
 /** The numbers of the requests that 0.5.0 has stored, by the variable that each one sets. */
 const numbers = new Map<string, string>();
-/** The ids of their tokens. */
-const tokenIds = new Map<number, string>();
+let leakedTokenId: string;
 let program = serverOf(build);
-const users = { lea: [], dev: [], gone5: [], gone6: [] };
+const users = { lea: [], dev: [], gone: [] };
 const { as, processes } = await useCluster({ tls: true, admin: 'root', users, program: () => program });
 
 /** `name` is that in a certificate, or a token. */
@@ -42,94 +38,74 @@ async function requestOf(variable: string): Promise<ChangeRequest> {
 }
 
 async function valueAfterRequest(environment: string, variable: string): Promise<string> {
-  await say('dev', `request wait ${numbers.get(variable)}`, 'released');
+  await say('dev', `request wait ${numbers.get(variable)}`);
   return await say('root', `get ${environment} ${variable} --reveal`);
 }
 
-async function createToken(service: string): Promise<{ readonly id: string; readonly token: string }> {
-  const text = await say('root', `token create ${service} --for 1d`);
+async function createToken(service: string, version: Version): Promise<{ readonly id: string; readonly token: string }> {
+  const text = await say('root', `token create ${service} --for 1d`, version);
   return { id: /the id (\w+)/.exec(text)![1]!, token: text.split('\n')[0]! };
 }
 
 beforeAll(async () => {
   for (const line of [
-    'cluster level --hold',
     ...['shop/prod', 'shop/dev'].map((name) => `create ${name} A=1`),
     'access grant root admin',
-    ...['lea', 'dev', 'gone5', 'gone6', 'service:default/shop/*'].map((name) => `access grant ${name} developer shop/`),
+    ...['lea', 'dev', 'gone', 'service:default/shop/*'].map((name) => `access grant ${name} developer shop/`),
     'access on --force',
-    'protect shop/prod --approvers lea,gone5,gone6 --authors dev',
+    'protect shop/prod --approvers lea,gone --authors dev',
   ])
     await say('root', line, 'released');
-  const { token } = await createToken('shop/ci');
-  for (const level of levels) {
-    await submit('dev', 'shop/prod', `WAITING${level}`, '--request');
-    await say(`gone${level}`, `request approve ${await submit('dev', 'shop/prod', `VOID${level}`, '--at 5h')} --yes`, 'released');
-  }
+  await submit('dev', 'shop/prod', 'WAITING', '--request');
+  await say('gone', `request approve ${await submit('dev', 'shop/prod', 'VOID', '--at 5h')} --yes`, 'released');
   await submit('dev', 'shop/dev', 'OUTDATED', '--at 5h');
   await say('dev', 'set shop/dev OUTDATED=other', 'released');
-  // On a slow machine, a schedule runs at an earlier step than intended.
-  for (const [level, time] of [
-    [6, '--at 75s'],
-    [5, '--at 30s'],
-  ] as const) {
-    await submit(token, 'shop/dev', `TOKEN${level}`, time);
-    await say('lea', `request approve ${await submit('dev', 'shop/prod', `NIGHT${level}`, time)} --yes`);
-    const leaked = await createToken(`shop/leaked${level}`);
-    tokenIds.set(level, leaked.id);
-    await submit(leaked.token, 'shop/dev', `LEAKED${level}`, level === 5 ? time : '--at 5h');
-  }
-  await say('root', `token delete ${tokenIds.get(5)}`, 'released');
+  const [ci, leaked] = [await createToken('shop/ci', 'released'), await createToken('shop/leaked', 'released')];
+  leakedTokenId = leaked.id;
+  await submit(leaked.token, 'shop/dev', 'LEAKED', '--at 5h');
+  // On a slow machine, a schedule runs before the upgrade.
+  await say('lea', `request approve ${await submit('dev', 'shop/prod', 'NIGHT', '--at 30s')} --yes`, 'released');
+  await submit(ci.token, 'shop/dev', 'TOKEN', '--at 30s');
   await processes.end(1, 'SIGTERM');
   program = bundledMember;
   await processes.startStopped();
 });
 
-describe.each(levels)('the requests of 0.5.0 at feature level %d', (level) => {
-  beforeAll(async () => void (level === 6 && (await say('root', 'cluster level --raise'))));
+test('a waiting request of 0.5.0 runs after an approval', async () => {
+  await say('lea', `request approve ${numbers.get('WAITING')} --yes`);
+  expect(await valueAfterRequest('shop/prod', 'WAITING')).toBe('proposed\n');
+});
 
-  test(`at level ${level}, a waiting request of 0.5.0 runs after an approval by the released command line`, async () => {
-    await say('lea', `request approve ${numbers.get(`WAITING${level}`)} --yes`, 'released');
-    expect(await valueAfterRequest('shop/prod', `WAITING${level}`)).toBe('proposed\n');
-  });
+test(
+  'the schedules of a token and of a person of 0.5.0 run',
+  async () => {
+    expect(await valueAfterRequest('shop/dev', 'TOKEN')).toBe('proposed\n');
+    expect(await valueAfterRequest('shop/prod', 'NIGHT')).toBe('proposed\n');
+  },
+  waitMs,
+);
 
-  test(
-    `at level ${level}, the schedules of a token and of a person of 0.5.0 run`,
-    async () => {
-      expect(await valueAfterRequest('shop/dev', `TOKEN${level}`)).toBe('proposed\n');
-      expect(await valueAfterRequest('shop/prod', `NIGHT${level}`)).toBe('proposed\n');
-    },
-    waitMs,
-  );
-
-  test(`at level ${level}, a schedule of 0.5.0 fails without its token, although its service has a newer one`, async () => {
-    const number = numbers.get(`LEAKED${level}`)!;
-    await createToken(`shop/leaked${level}`);
-    if (level === 6)
-      assert.ok((await say('root', `token delete ${tokenIds.get(level)}`)).includes(`env-cli request close ${number}`));
-    expect(await attempt('released', 'dev', `request wait ${number}`)).toMatchObject({
-      exitCode: 1,
-      output: expect.stringContaining('its author'),
-    });
-  });
-
-  test(`at level ${level}, an approval of 0.5.0 is void at once, and no further approval is dropped silently`, async () => {
-    await say('root', `access remove gone${level} --yes`);
-    expect(await requestOf(`VOID${level}`)).toMatchObject({ state: 'waiting', approvals: [] });
-    const { exitCode, output } = await attempt('released', 'lea', `request approve ${numbers.get(`VOID${level}`)} --yes`);
-    expect([exitCode, output]).toEqual([
-      level === 5 ? 1 : 0,
-      expect.stringContaining(level === 5 ? 'feature level 6' : 'runs at'),
-    ]);
+test('a schedule of 0.5.0 fails without its token, although its service has a newer one', async () => {
+  const number = numbers.get('LEAKED')!;
+  await createToken('shop/leaked', 'present');
+  expect(await say('root', `token delete ${leakedTokenId}`)).toContain(`env-cli request close ${number}`);
+  expect(await attempt('present', 'dev', `request wait ${number}`)).toMatchObject({
+    exitCode: 1,
+    output: expect.stringContaining('its author'),
   });
 });
 
-test('after the rise of the level, an outdated request of 0.5.0 is final, and a void approval can be replaced', async () => {
+test('an approval of 0.5.0 is void after the removal of its person, and can be replaced', async () => {
+  await say('root', 'access remove gone --yes');
+  expect(await requestOf('VOID')).toMatchObject({ state: 'waiting', approvals: [] });
+  await say('lea', `request approve ${numbers.get('VOID')} --yes`);
+  expect(await requestOf('VOID')).toMatchObject({ state: 'approved', approvals: [{ principal: 'lea' }] });
+});
+
+test('an outdated request of 0.5.0 is final', async () => {
   await say('dev', 'unset shop/dev OUTDATED');
-  expect(await attempt('released', 'dev', `request wait ${numbers.get('OUTDATED')}`)).toMatchObject({
+  expect(await attempt('present', 'dev', `request wait ${numbers.get('OUTDATED')}`)).toMatchObject({
     exitCode: 4,
     output: expect.stringContaining('is outdated'),
   });
-  await say('lea', `request approve ${numbers.get('VOID5')} --yes`);
-  expect(await requestOf('VOID5')).toMatchObject({ state: 'approved', approvals: [{ principal: 'lea' }] });
 });

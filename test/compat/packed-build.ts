@@ -6,6 +6,8 @@ import { brotliDecompressSync } from 'node:zlib';
 
 import type * as Sdk from '@env-cli/client';
 
+import { closedAtEnd } from '../kit/lifetime.ts';
+
 const folder = new URL('./builds/', import.meta.url);
 const ending = '.json.br';
 /** Maximum size of an unpacked build, far above the usual size. */
@@ -36,6 +38,9 @@ export function packedBuilds(): string[] {
 export function releasedBuilds(): string[] {
   return packedBuilds().filter((name) => !['level-1-fff30fe'].includes(name));
 }
+
+/** The release whose members, regions and clients work with this version. Of the other builds, only the data must open. */
+export const previousRelease = 'level-8-0442d89';
 
 /** The feature level of a build, from the start of its name. */
 export function levelOf(build: string): number {
@@ -93,7 +98,14 @@ export function cliOf(name: string): readonly string[] {
   return [process.execPath, join(folderOf(name), 'dist', 'cli.js')];
 }
 
-/** The SDK of a build, with the types of the current one. */
+/** The SDK of a build, with the types of the current one. The builds before level 3 have none, and get the oldest one. */
 export async function sdkOf(name: string): Promise<typeof Sdk> {
-  return (await import(join(folderOf(name), 'dist', 'sdk.js'))) as typeof Sdk;
+  const build = levelOf(name) < 3 ? 'level-3-d3131d3' : name;
+  return (await import(join(folderOf(build), 'dist', 'sdk.js'))) as typeof Sdk;
+}
+
+/** A client of the SDK of a build, which is closed at the end of the running test, block or file. */
+export async function clientOf(name: string, addresses: string, options: Sdk.ClientOptions = {}): Promise<Sdk.Client> {
+  const { connect } = await sdkOf(name);
+  return closedAtEnd(await connect(addresses, { timeoutMs: 120_000, connectTimeoutMs: 120_000, ...options }));
 }

@@ -37,26 +37,13 @@ async function expectValues(expected: Readonly<Record<string, string | null>>): 
   expect(found).toEqual(await inEachStore(() => Object.entries(expected).map(([name, value]) => `${name}=${value}`)));
 }
 
-/** Restarts the member, and lets it deliver the same values again. */
-async function expectNoWriteBy(version: 'released' | 'present', names: readonly string[]): Promise<void> {
-  const before = await objectsOf(names);
-  await member.restart(version);
-  for (const name of names) await client.environments.set(name, { KEY: { keepValue: true, comment: version } });
-  await expectValues({});
-  expect(await objectsOf(names)).toEqual(before);
-  const { modifyRevision } = (await client.environments.get(names[0]!)).environment;
-  const delivered = expect.objectContaining({ environment: names[0], state: 'synced', deliveredRevision: modifyRevision });
-  await inEachStore(async (_, mirror) => expect(await all(client.mirrors.status(mirror))).toContainEqual(delivered));
-}
-
 // The tests continue with the state of the previous ones.
 (moto === null ? describe.skip : describe)('mirrors of 0.5.0 after an upgrade (files, moto and our own fakes)', () => {
   beforeAll(async () => {
     stores = closedAtEnd(await startStores(moto!, useFolder()));
-    for (const name of [...environments, 'old5'])
-      if (name.startsWith('old')) await inEachStore((store) => store.put(name, 'first'));
+    for (const name of environments) if (name.startsWith('old')) await inEachStore((store) => store.put(name, 'first'));
     member = await UpgradedMember.start('level-5-5b21c1f', stores.options);
-    client = await member.kit.admin.client({ timeoutMs: waitMs });
+    client = await member.releasedClient();
     for (const name of environments)
       await client.environments.create(name, { variables: { KEY: 'first' }, labels: { group: name.slice(-1) } });
     await inEachStore(({ target }, mirror) =>
@@ -67,26 +54,19 @@ async function expectNoWriteBy(version: 'released' | 'present', names: readonly 
     await expectValues({ old4: 'second' });
   });
 
-  test('an upgraded member writes no object of 0.5.0 again', () => expectNoWriteBy('present', environments));
-
-  test('feature level 5 refuses a release and the settings of an adoption', async () => {
-    const [mirror] = await mirrors();
-    await expect(client.mirrors.delete(mirror!.name, { release: true })).rejects.toThrow('level 6');
-    await expect(client.mirrors.update({ ...mirror!, adoption: { managed: true } })).rejects.toThrow('level 6');
-  });
-
-  test('a leader of 0.5.0 accepts the stamps of this version', async () => {
-    const names = ['old5', 'new5'];
-    for (const name of names) await client.environments.create(name, { variables: { KEY: 'first' } });
-    await expectValues({ old5: 'first', new5: 'first' });
-    await expectNoWriteBy('released', names);
-    for (const name of names) await client.environments.set(name, { KEY: 'second' });
-    await expectValues({ old5: 'second', new5: 'second' });
+  test('an upgraded member writes no object of 0.5.0 again', async () => {
+    const before = await objectsOf(environments);
+    await member.restart('present');
+    client = await member.kit.admin.client({ timeoutMs: waitMs });
+    for (const name of environments) await client.environments.set(name, { KEY: { keepValue: true, comment: 'the same value' } });
+    await expectValues({});
+    expect(await objectsOf(environments)).toEqual(before);
+    const { modifyRevision } = (await client.environments.get('old1')).environment;
+    const delivered = expect.objectContaining({ environment: 'old1', state: 'synced', deliveredRevision: modifyRevision });
+    await inEachStore(async (_, mirror) => expect(await all(client.mirrors.status(mirror))).toContainEqual(delivered));
   });
 
   test('a narrower selector keeps what 0.5.0 adopted, and deletes what it created', async () => {
-    await member.restart('present');
-    await client.cluster.raiseLevel();
     await client.environments.set('old3', { KEY: 'second' });
     await expectValues({ old3: 'second' });
     await inEachStore((_, mirror) => member.present(`mirror update ${mirror} --selector group!=1`));
@@ -98,17 +78,9 @@ async function expectNoWriteBy(version: 'released' | 'present', names: readonly 
     await expectValues({ old2: null });
   });
 
-  test('an update by the command line of 0.5.0 keeps the settings of an adoption', async () => {
-    const [mirror] = await mirrors();
-    const adoption = { managed: true, spellings: ['Billing'] };
-    await client.mirrors.update({ ...mirror!, adoption });
-    await member.released(`mirror update ${mirror!.name} --drift overwrite`);
-    expect((await mirrors())[0]).toMatchObject({ drift: 'overwrite', adoption });
-  });
-
   test('mirror delete keeps adopted objects that either version has written, and deletes what 0.5.0 created', async () => {
     await inEachStore((_, mirror) => member.present(`mirror delete ${mirror} --yes`));
     await until(async () => (await mirrors()).length === 0, waitMs);
-    await expectValues({ old1: 'first', old3: 'second', old4: 'second', old5: 'second', new2: null });
+    await expectValues({ old1: 'first', old3: 'second', old4: 'second', new2: null });
   });
 });

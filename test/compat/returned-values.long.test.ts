@@ -3,25 +3,22 @@ import { join } from 'node:path';
 import { inputsOfRequestRow } from '@env-cli/environments';
 import type { VariableValue } from '@env-cli/keyspace';
 import { until } from '@env-cli/support/testing';
-import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { beforeAll, describe, expect, test } from '@jest/globals';
 
 import { storedVariablesOf } from '../../apps/server/src/member/backup/stored-variables.ts';
 import { BackupReader } from '../../libs/state/snapshot-file/src/index.ts';
-import { useFolder, writeIn } from '../kit/folder.ts';
-import { userAt } from '../kit/user.ts';
-import { LocalFederation } from '../regions/federation.ts';
-import { all } from '../support/all-items.ts';
-import { bundledMember } from '../support/cluster.ts';
-import { serverOf } from './packed-build.ts';
+import { useFolder } from '../kit/folder.ts';
 import { UpgradedMember } from './upgraded-member.ts';
+
+type Version = 'released' | 'present';
 
 const build = 'level-5-5b21c1f';
 const waitMs = 120_000;
 const folder = useFolder();
 let member: UpgradedMember;
 
-async function isResealed(id: number): Promise<boolean> {
-  const { resealedDataKeyId } = JSON.parse(await member.present('cluster keys -o json')) as { resealedDataKeyId: number };
+async function isResealed(id: number, version: Version): Promise<boolean> {
+  const { resealedDataKeyId } = JSON.parse(await member[version]('cluster keys -o json')) as { resealedDataKeyId: number };
   return resealedDataKeyId === id;
 }
 
@@ -38,9 +35,9 @@ describe('one member of 0.5.0', () => {
   });
 
   /** The data keys of the present values, the requests and the reverts in a new backup. 0 stands for none. */
-  async function keysInBackup(): Promise<number[]> {
+  async function keysInBackup(version: Version): Promise<number[]> {
     const path = join(folder, `backup-${++backups}`);
-    await member.present(`backup ${path}`);
+    await member[version](`backup ${path}`);
     const [reader, keys] = [await BackupReader.open(path), new Set<number>()];
     const add = (value: VariableValue): void => void keys.add(value.kind === 'sealed' ? value.keyId : 0);
     for await (const rows of reader.rows())
@@ -63,73 +60,15 @@ describe('one member of 0.5.0', () => {
     hasKey = true;
     await member.restart('released');
     await released('set retired --secret A=first --create', 'set retired --secret A=second', 'cluster rotate-data-key');
-    await until(() => isResealed(2), waitMs);
+    await until(() => isResealed(2, 'released'), waitMs);
     await released('rollback plain 1', 'rollback retired 5');
-    expect(await keysInBackup()).toEqual([0, 1, 2]);
+    expect(await keysInBackup('released')).toEqual([0, 1, 2]);
 
     await member.restart('present');
-    await member.present('cluster level --raise');
-    await until(() => isResealed(2), waitMs);
-    expect(await keysInBackup()).toEqual([2]);
+    await until(() => isResealed(2, 'present'), waitMs);
+    expect(await keysInBackup('present')).toEqual([2]);
     for (const name of ['plain', 'retired']) expect(await member.present(`get ${name} A --reveal`)).toBe('first\n');
     await member.present('set waiting --secret A=raised --for 1s');
     await until(async () => (await member.present('get waiting A --reveal')) === 'usual\n', waitMs);
   });
-
-  test('the released command line resends an unchanged value, and keeps its return', async () => {
-    const path = writeIn(folder, 'values.env', 'X=40\nY=1\n');
-    await released('create old X=10', 'set old X=40 --for 2h', `import ${path} old`, `import ${path} old --replace`);
-    expect(await member.present('request list old')).toContain('TEMPORARY VALUE');
-  });
 });
-
-describe('a home of 0.5.0 with a current copy', () => {
-  let federation: LocalFederation;
-  const say = async (region: string, line: string): Promise<string> =>
-    (await userAt(federation.cluster(region).addresses).attempt(line)).output;
-  const isTemporary = async (): Promise<boolean> => (await all(federation.client('eu').requests.temporaryValues())).length > 0;
-  const raise = async (value: string): Promise<void> => {
-    await say('eu', `set pay/app X=${value} --for 2h`);
-    await until(async () => (await say('us', 'get pay/app X')) === `${value}\n`, waitMs);
-  };
-
-  beforeAll(async () => {
-    federation = await LocalFederation.start({
-      regions: ['eu', 'us'],
-      cluster: (name) => ({ program: () => (name === 'eu' ? serverOf(build) : bundledMember) }),
-    });
-    await say('eu', 'create pay/app X=10');
-    await federation.client('eu').regions.setPlacement('pay/');
-    await federation.settled('pay/', 'eu');
-  });
-  afterAll(() => federation.close());
-
-  test('`set` and `apply` at a home of 0.5.0 make a temporary value permanent', async () => {
-    for (const [value, line] of [
-      ['20', 'set pay/app X=20'],
-      ['40', `apply -f ${manifest()}`],
-    ] as const) {
-      await raise(value);
-      expect([await say('eu', line), await isTemporary()]).toEqual([
-        expect.stringContaining('has cancelled the return of X'),
-        false,
-      ]);
-    }
-  });
-
-  test('`set` and `apply` at the copy name the return, and a command that cancels it', async () => {
-    await raise('41');
-    await raise('40');
-    const command = 'mark pay/app X --expires never';
-    expect(await say('us', 'set pay/app X=40')).toContain(`'env-cli ${command}'`);
-    expect(await say('us', `apply -f ${manifest()}`)).toMatch(new RegExp(`^(?![^]*already matches)[^]*${command}`));
-    expect(await isTemporary()).toBe(true);
-    await say('us', command);
-    expect(await isTemporary()).toBe(false);
-  });
-});
-
-function manifest(): string {
-  const head = 'apiVersion: env-cli.io/v1\nkind: Environment\nmetadata: { name: app, namespace: pay }';
-  return writeIn(folder, 'app.yaml', `${head}\nspec: { variables: [{ name: X, value: '40' }] }\n`);
-}

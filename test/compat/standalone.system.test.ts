@@ -3,12 +3,12 @@ import { join } from 'node:path';
 
 import { expect, jest, test } from '@jest/globals';
 
-import { useCluster } from '../kit/cluster.ts';
 import { writeIn } from '../kit/folder.ts';
 import { expectNoAlarm, refusalOf, Server } from '../operations/standalone/server.ts';
 import { describeWhere } from '../support/capability.ts';
 import { bundledMember } from '../support/cluster.ts';
 import { serverOf } from './packed-build.ts';
+import { UpgradedMember } from './upgraded-member.ts';
 
 jest.setTimeout(300_000);
 
@@ -44,13 +44,9 @@ describeWhere('a standalone member with earlier data', process.platform === 'win
     ['with a key and access rules', true],
   ])('a backup of 0.7.0 %s starts with --standalone, and admits its first person', async (_what, isSecured) => {
     const server = await Server.prepare();
-    const { admin, processes } = await useCluster({
-      program: () => serverOf('level-7-7b047ee'),
-      access: isSecured,
-      plainSecrets: !isSecured,
-    });
+    const member = await UpgradedMember.start('level-7-7b047ee', { access: isSecured, plainSecrets: !isSecured });
     const backup = join(server.folder, 'earlier.backup');
-    await admin.runAll('set shop/prod TOKEN=sesame --secret --create', `backup ${backup}`);
+    for (const line of ['set shop/prod TOKEN=sesame --secret --create', `backup ${backup}`]) await member.released(line);
     await server.run(
       'restore',
       '--standalone',
@@ -58,7 +54,7 @@ describeWhere('a standalone member with earlier data', process.platform === 'win
       backup,
       '--access',
       'keep',
-      ...(isSecured ? ['--key', processes.masterKeyFile] : []),
+      ...(isSecured ? ['--key', member.kit.processes.masterKeyFile] : []),
     );
     const alice = await (await server.start()).firstAdmin();
     expect(await alice.output('get shop/prod TOKEN --reveal')).toContain('sesame');

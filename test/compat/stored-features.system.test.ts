@@ -51,7 +51,6 @@ describe.each(['upgrade', 'restore'])('the state of 0.5.0 after the %s', (way) =
       }
     }
     await member.restart('present', way === 'restore' ? path('backup') : undefined);
-    await member.present('cluster level --raise');
   });
 
   test('a protection of 0.5.0 refuses writes', async () => {

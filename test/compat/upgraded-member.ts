@@ -1,9 +1,11 @@
+import type { Client } from '@env-cli/client';
+
 import { type Cluster, type KitOptions, useCluster } from '../kit/cluster.ts';
 import { wordsOf } from '../kit/user.ts';
 import { bundledMember } from '../support/cluster.ts';
-import { cliOf, serverOf } from './packed-build.ts';
+import { cliOf, clientOf, serverOf } from './packed-build.ts';
 
-/** A cluster of one member that starts with a packed build, and the command lines of both versions. Its feature level is held. */
+/** A cluster of one member that starts with a packed build, and the command lines of both versions. Its feature level is held, so this version raises it only to the floor. */
 export class UpgradedMember {
   readonly kit: Cluster;
   readonly #build: string;
@@ -36,6 +38,11 @@ export class UpgradedMember {
   async released(line: string, exitCode = 0): Promise<string> {
     const result = await this.kit.admin.start([...cliOf(this.#build), ...wordsOf(line)]).result();
     return result.expecting(exitCode, line).stdout;
+  }
+
+  /** A client of the released SDK, for a member without TLS. */
+  releasedClient(): Promise<Client> {
+    return clientOf(this.#build, this.kit.addresses);
   }
 
   /** Like {@link released}, for the current command line. */

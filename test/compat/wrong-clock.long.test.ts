@@ -1,4 +1,4 @@
-import { join, resolve } from 'node:path';
+import { resolve } from 'node:path';
 
 import { expect, test } from '@jest/globals';
 
@@ -10,7 +10,7 @@ import { runProgram } from '../kit/program.ts';
 import { cliCommand } from '../kit/user.ts';
 import { bundledMember } from '../support/cluster.ts';
 import { MemberClock } from '../support/member-clock.ts';
-import { folderOf, serverOf } from './packed-build.ts';
+import { cliOf, previousRelease, serverOf } from './packed-build.ts';
 
 test('an upgrade cures a cluster whose time a member of 0.6.0 has moved ahead', async () => {
   const clock = new MemberClock(useFolder());
@@ -37,7 +37,6 @@ test('an upgrade cures a cluster whose time a member of 0.6.0 has moved ahead', 
   program = resolve(bundledMember);
   processes.startMember(1);
   await processes.ready();
-  await client.cluster.raiseLevel();
   expect(await newAccess('shop/c')).toEqual(['debug\n', ['bob', 'carol']]);
   expect((await examine(admin.env)).found['clocks']).toBe('history-ahead');
   expect((await admin.attempt(`audit search --until ${new Date().toISOString()}`)).stderr).toContain(
@@ -45,19 +44,15 @@ test('an upgrade cures a cluster whose time a member of 0.6.0 has moved ahead', 
   );
 }, 240_000);
 
-test('commands with an expired service token name the cause, and keep the exit code of 0.6.0', async () => {
+test('commands with an expired service token name the cause, and keep the exit code of 0.8.0', async () => {
   const clock = new MemberClock(useFolder());
   const cluster = await useCluster({ access: true, nodeFlags: clock.nodeFlags });
   const { user } = await addConsumer(cluster, 'shop');
   clock.setDaysAhead(40);
-  const lines = ['get shop LEVEL', 'set shop A=1', 'whoami', 'run shop -- true', 'watch shop'];
-  const released = join(folderOf('level-6-b6c5635'), 'dist/cli.js');
-  // `agent --once` of 0.6.0 reports a timeout. The refusal that would end it earlier would also remove its files.
-  for (const [program, all] of [
-    [released, lines],
-    [cliCommand[1]!, [...lines, 'agent shop --once --file=a.env']],
-  ] as const)
-    for (const line of all) {
+  const lines = ['get shop LEVEL', 'set shop A=1', 'whoami', 'run shop -- true', 'watch shop', 'agent shop --once --file=a.env'];
+  const released = cliOf(previousRelease)[1]!;
+  for (const program of [released, cliCommand[1]!])
+    for (const line of lines) {
       const options = { cwd: cluster.folder, env: { ENV_CLI_TIMEOUT: '5s' } };
       const { exitCode, output } = await user.start([process.execPath, program, ...line.split(' ')], options).result();
       expect([program, line, exitCode, output]).toEqual([program, line, 1, expect.stringContaining('token has expired')]);

@@ -1,5 +1,3 @@
-import { dirname, join } from 'node:path';
-
 import { until } from '@env-cli/support/testing';
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 
@@ -7,15 +5,12 @@ import { RawFunctions } from '../../libs/mirrors/providers/aws/src/testing/lambd
 import { type PaymentsTeam, usePaymentsTeam } from '../security/access/payments-team.ts';
 import { serverOf } from '../compat/packed-build.ts';
 import { closedAtEnd, stoppedAtEnd } from '../kit/lifetime.ts';
-import { wordsOf } from '../kit/user.ts';
 import { emulatorOrSkip, RunningEmulator } from '../support/aws-emulators.ts';
 import { bundledMember } from '../support/cluster.ts';
 
 jest.setTimeout(180_000);
 
 const ministack = emulatorOrSkip('ministack');
-
-const released = (): string => serverOf('level-5-5b21c1f');
 
 // The member starts with 0.5.0. The tests continue with the state of the previous ones.
 (ministack === null ? describe.skip : describe)('the function of a protected environment (ministack)', () => {
@@ -31,7 +26,7 @@ const released = (): string => serverOf('level-5-5b21c1f');
     team = await usePaymentsTeam({
       env: aws.clientEnv,
       flags: ['--mirror-scan-interval=2s'],
-      program: () => (isUpgraded ? bundledMember : released()),
+      program: () => (isUpgraded ? bundledMember : serverOf('level-5-5b21c1f')),
     });
     functions = closedAtEnd(new RawFunctions({ account: aws.account, region: 'eu-west-1', endpoint: aws.endpoint }));
     await functions.create('payments-prod');
@@ -95,14 +90,7 @@ const released = (): string => serverOf('level-5-5b21c1f');
     const stdin = JSON.stringify({ apiVersion: 'env-cli.io/v1', kind: 'Mirror', metadata: { name: 'functions' }, spec });
     await root.run(`access grant leo maintainer payments/ --target aws-lambda/`);
     expect((await leo.attempt('apply -f -', { stdin })).stderr).toContain('this change of the mirror functions, which delivers');
-    const earlier = leo.start([
-      process.execPath,
-      join(dirname(released()), 'cli.js'),
-      ...wordsOf('mirror delete functions --yes'),
-    ]);
-    expect(await earlier.result()).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('Ask an administrator') });
     expect(await variables()).toHaveProperty('TOKEN');
-    await root.run('cluster level --raise');
     await root.run('mirror delete functions --yes');
     expect(await variables()).toEqual({});
     expect((await root.attempt('cluster alarms')).stdout).toContain('protected-mirror-changed');

@@ -6,7 +6,7 @@ const verbs = 'apps/cli/src/verbs';
 const clouds = [
   'test/mirrors/{adopted-stores,costs,trial}/*',
   'test/mirrors/{clouds,cost-advice,lost-cluster,lost-day,overview,store-changes}.*',
-  'test/compat/{costs,released-mirrors}.*',
+  'test/compat/released-mirrors.*',
   'test/state/backup/{store-programs,upload-memory}.*',
 ];
 

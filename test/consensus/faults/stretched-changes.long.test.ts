@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { eventually } from '@env-cli/support/testing';
 import { beforeAll, expect, jest, test } from '@jest/globals';
 
-import { levelOf, releasedBuilds, serverOf } from '../../compat/packed-build.ts';
+import { previousRelease, serverOf } from '../../compat/packed-build.ts';
 import { describeWhere } from '../../support/capability.ts';
 import { bundledMember } from '../../support/cluster.ts';
 import { proxiesMissing } from './proxies.ts';
@@ -76,8 +76,8 @@ describeWhere('a cluster in three regions that are 100 ms apart', proxiesMissing
 });
 
 describeWhere('a stretched cluster with mixed versions', proxiesMissing(), () => {
-  test.each(releasedBuilds())('members with locations work together with a member of %s', async (build) => {
-    const earlier = serverOf(build);
+  test('members with locations work together with a member of the previous release', async () => {
+    const earlier = serverOf(previousRelease);
     const mixed = await StretchedCluster.start(['ap', 'us', 'eu'], {
       env,
       program: (id) => (id === 1 ? earlier : bundledMember),
@@ -88,10 +88,9 @@ describeWhere('a stretched cluster with mixed versions', proxiesMissing(), () =>
       await ledBy(client, 3);
       await client.environments.create('load');
       await readsAt(client, 3);
-      const knowsLocations = levelOf(build) >= 4;
       const { members } = await client.cluster.members();
-      expect(members.map(({ region }) => region)).toEqual([knowsLocations ? 'ap' : '', 'us', 'eu']);
-      const scopes = knowsLocations ? ['member', 'zone', 'region'] : ['member'];
+      expect(members.map(({ region }) => region)).toEqual(['ap', 'us', 'eu']);
+      const scopes = ['member', 'zone', 'region'];
       expect((await client.cluster.status()).survival).toEqual(scopes.map((scope) => ({ scope, survives: true, needed: [] })));
     } finally {
       await mixed.close();

@@ -5,9 +5,6 @@ import { describe, expect, test } from '@jest/globals';
 
 import { underTest as github } from '../../../libs/mirrors/providers/lists/src/github/testing/under-test.ts';
 import { underTest as gitlab } from '../../../libs/mirrors/providers/lists/src/gitlab/testing/under-test.ts';
-import { serverOf } from '../../compat/packed-build.ts';
-import { useCluster } from '../../kit/cluster.ts';
-import { bundledMember } from '../../support/cluster.ts';
 import { usePlatformCluster } from './platform-cluster.ts';
 
 const users = { bob: ['maintainer shop/ --target gitlab-ci/default/acme/shop/'], lea: ['editor shop/'] };
@@ -108,24 +105,4 @@ test('a new name that GitHub cannot tell from an existing one gets a warning', a
   expect(await own.admin.output('set shop/ci HTTP_PROXY=a EMPTY= --dry-run')).toMatch(
     /accepts no empty variable[^]*have the same name/,
   );
-});
-
-test('a cluster with a member of 0.7.0 refuses a new kind and a template with upper, and says why', async () => {
-  let isUpgraded = false;
-  const {
-    admin: user,
-    processes,
-    addresses,
-  } = await useCluster({
-    members: 3,
-    program: (id) => (isUpgraded && id === 1 ? bundledMember : serverOf('level-7-7b047ee')),
-  });
-  await processes.end(1);
-  isUpgraded = true;
-  await processes.startStopped();
-  const present = user.with({ env: { ENV_CLI_ENDPOINT: addresses.split(',')[0]! } });
-  const upper =
-    '--aws-ssm --account 123456789012 --region eu-west-1 --prefix none/ --name-template {environment}/{variable:upper}';
-  for (const flags of ['--to github-actions --option repository=acme/shop --scope none/', upper])
-    expect(await refusalOf(`mirror create ci ${flags}`, present)).toContain('feature level 8');
 });

@@ -3,18 +3,16 @@ import { dirname, resolve } from 'node:path';
 
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 
-import { writeIn } from '../kit/folder.ts';
-import { runProgram } from '../kit/program.ts';
-import { Driver, keyHash } from '../clients/sdks/driver.ts';
-import { useSdkCluster } from '../clients/sdks/sdk-cluster.ts';
-import { buildDrivers, type Sdk, sdksMissing } from '../clients/sdks/tools.ts';
-import { describeWhere } from '../support/capability.ts';
-import { bundledMember } from '../support/cluster.ts';
-import { condaPrograms } from '../support/conda-programs.ts';
-import { buildEnvCliRun } from '../support/env-cli-run.ts';
-import { useProviderHome } from '../clients/terraform/machine.ts';
-import { requirements } from '../clients/terraform/provider-suite.ts';
-import { serverOf } from './packed-build.ts';
+import { writeIn } from '../../kit/folder.ts';
+import { runProgram } from '../../kit/program.ts';
+import { describeWhere } from '../../support/capability.ts';
+import { condaPrograms } from '../../support/conda-programs.ts';
+import { buildEnvCliRun } from '../../support/env-cli-run.ts';
+import { useProviderHome } from '../terraform/machine.ts';
+import { requirements } from '../terraform/provider-suite.ts';
+import { Driver, keyHash } from './driver.ts';
+import { useSdkCluster } from './sdk-cluster.ts';
+import { buildDrivers, type Sdk, sdksMissing } from './tools.ts';
 
 jest.setTimeout(900_000);
 
@@ -50,22 +48,15 @@ describeWhere('clients that have nothing but ENV_CLI_CONNECTION', sdksMissing, (
     writeIn(home, 'main.mjs', program);
   });
 
-  describe.each(['0.6.0', 'this version'])('at members of %s, after the first one was killed', (version) => {
+  describe('after the first member was killed', () => {
     let ENV_CLI_CONNECTION: string;
 
     beforeAll(async () => {
-      const isEarlier = version === '0.6.0';
-      const cluster = await useSdkCluster({
-        members: 3,
-        program: () => (isEarlier ? serverOf('level-6-b6c5635') : bundledMember),
-      });
+      const cluster = await useSdkCluster({ members: 3 });
       await cluster.set('shop/prod', 'connected');
       await cluster.kill(1);
       await cluster.set('shop/other', 'after the election');
-      const create = (flags = '') => cluster.admin.attempt(`token create shop/web --read shop/prod -o connection ${flags}`);
-      const first = await create();
-      assert.equal(first.stderr.includes('do not report their HTTP port'), isEarlier, first.stderr);
-      ENV_CLI_CONNECTION = (isEarlier ? await create(`--program-url ${cluster.origins.join()}`) : first).stdout;
+      ENV_CLI_CONNECTION = (await cluster.admin.run('token create shop/web --read shop/prod -o connection')).stdout;
     });
 
     test.each([
