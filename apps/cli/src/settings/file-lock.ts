@@ -1,4 +1,5 @@
-import { rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';
+import { randomUUID } from 'node:crypto';
+import { readFileSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 
@@ -19,7 +20,8 @@ const waitMsMax = 60_000;
  */
 export async function withFileLock<T>(path: string, work: () => T | Promise<T>): Promise<T> {
   const untilMs = performance.now() + waitMsMax;
-  while (!tryLock(path)) {
+  const holder = randomUUID();
+  while (!tryLock(path, holder)) {
     if (performance.now() > untilMs)
       throw refusedError(`another env-cli process has held ${path} for ${waitMsMax / 1_000} seconds. Stop it, and try again`);
     await sleep(pollMs);
@@ -29,22 +31,51 @@ export async function withFileLock<T>(path: string, work: () => T | Promise<T>):
     return await work();
   } finally {
     clearInterval(timer);
-    rmSync(path, { force: true });
+    if (holderOf(path) === holder) rmSync(path, { force: true });
   }
 }
 
-function tryLock(path: string): boolean {
+function tryLock(path: string, holder: string): boolean {
   try {
     makeHomeFolder(dirname(path));
-    const held = statSync(path, { throwIfNoEntry: false });
-    // The time is in the future if the clock was set back.
-    if (held !== undefined && Math.abs(Date.now() - held.mtimeMs) > abandonedMs) rmSync(path, { force: true });
-    writeFileSync(path, '', { flag: 'wx', mode: 0o600 });
+    if (isAbandoned(path)) removeAbandoned(path);
+    return create(path, holder);
+  } catch (error) {
+    throw refusedError(`cannot write ${path}: ${(error as Error).message}`);
+  }
+}
+
+/** One process at a time checks and removes the file. Otherwise, a second one could remove the new lock of the first. */
+function removeAbandoned(path: string): void {
+  const guard = `${path}.takeover`;
+  if (isAbandoned(guard)) rmSync(guard, { force: true });
+  if (!create(guard, '')) return;
+  if (isAbandoned(path)) rmSync(path, { force: true });
+  rmSync(guard, { force: true });
+}
+
+function isAbandoned(path: string): boolean {
+  const held = statSync(path, { throwIfNoEntry: false });
+  // The time is in the future if the clock was set back.
+  return held !== undefined && Math.abs(Date.now() - held.mtimeMs) > abandonedMs;
+}
+
+/** False if the file exists. */
+function create(path: string, content: string): boolean {
+  try {
+    writeFileSync(path, content, { flag: 'wx', mode: 0o600 });
     return true;
   } catch (error) {
-    const { code, syscall, message } = error as NodeJS.ErrnoException;
-    if (code === 'EEXIST' && syscall === 'open') return false;
-    throw refusedError(`cannot write ${path}: ${message}`);
+    if ((error as NodeJS.ErrnoException).code === 'EEXIST') return false;
+    throw error;
+  }
+}
+
+function holderOf(path: string): string | null {
+  try {
+    return readFileSync(path, 'utf8');
+  } catch {
+    return null;
   }
 }
 
