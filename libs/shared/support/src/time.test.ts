@@ -27,9 +27,7 @@ test.each<[string, TimeContext, string]>([
   ['2027-03-01 09:30:00 UTC', {}, '2027-03-01T09:30Z'],
   ['2027-03-01 09:30:00 +0530', {}, '2027-03-01T04:00Z'],
   ['2027-03-01T09:30:05.123456789-08:00', {}, '2027-03-01T17:30:05.123Z'],
-  ['2028/02/29', berlin, '2028-02-28T23:00Z'],
-  ['January 12, 2031', berlin, '2031-01-11T23:00Z'],
-  ['Sun, 12 Jan 2031 10:00:00 GMT', {}, '2031-01-12T10:00Z'],
+  ['2028-02-29 00:00', berlin, '2028-02-28T23:00Z'],
   ['36h', later, '2027-03-28T23:00Z'],
   ['36h', earlier, '2027-03-25T23:00Z'],
   ['13:00', later, '2027-03-27T12:00Z'],
@@ -44,24 +42,14 @@ test.each<[string, TimeContext, string]>([
   expect(resultOf(text, context)).toBe(time);
 });
 
-// Version 0.5.0 has read them with `Date`.
+// An annotation of a volume can contain them.
 test.each([
   '2031-03-01 9:30 PM UTC',
   '2031-03-01 12:05 AM GMT+1',
   '2031-03-01 12:05 PM UT',
   '2031-03-01  09:30 UTC+5:30',
   '2031-03-01 09:30:00 +0000 UTC',
-  '2031.03.01 09:30 -330',
-  '2031-Mar-01 09:30Z',
-  '01-Mar-2031 UTC',
-  '01Mar2031 UTC',
-  '1. March 2031 UTC',
-  'Mar. 1, 2031 UTC',
-  '12/31/2031, 9:30:00\u202fPM UTC',
-  '01/01/2031 UTC',
-  'Sat Mar  1 09:30:00 PM UTC 2031',
-  'Sat Mar 1 09:30:00 2031 +0100',
-  'Sat Mar 01 2031 09:30:00 GMT+0100 (Central European Standard Time)',
+  '2031-03-01 09:30:00 GMT+0100 (Central European Standard Time)',
   ...['EST', 'EDT', 'CDT', 'MST', 'MDT', 'PST', 'PDT'].map((name) => `2031-03-01 09:30 ${name}`),
 ])('the unambiguous time %s has the same meaning as in JavaScript', (text) => {
   expect(parseTime(text, berlin)).toMatchObject({ ms: new Date(text).getTime() });
@@ -73,8 +61,7 @@ test.each<[string, TimeContext, string]>([
   ['12-01-2031 10:00', later, 'ambiguous'],
   ['2027-02-30', later, 'does not exist'],
   ['2031-13-01', later, 'does not exist'],
-  ['31 April 2027', later, 'does not exist'],
-  ['1 Foo 2027', later, 'does not exist'],
+  ['2027-04-31', later, 'does not exist'],
   ['2027-03-28 02:30', later, 'skips this local time. Append its zone: +01:00 or +02:00.'],
   ['02:30', later, 'skips'],
   ['2027-10-31 02:30', later, 'repeats this local time. Append its zone: +02:00 or +01:00.'],
@@ -85,7 +72,7 @@ test.each<[string, TimeContext, string]>([
   ['2027-03-01 09:30', {}, 'Write a date'],
   ['7d', berlin, 'Write a date'],
   ['09:30', berlin, 'Write a date'],
-  ...['', 'Z', '2031', '30', '6M', '2027-03-011', '2027-03-01T24:01', '13:00 PM', '09:30+24', 'tomorrow'].map(
+  ...['', 'Z', '2031', '30', '6M', '2027-03-011', '2027-03-01T24:01', '13:00 PM', '09:30+24', 'tomorrow', '1 March 2027'].map(
     (text): [string, TimeContext, string] => [text, later, 'Write a date'],
   ),
 ])('the string %j is refused as a time (%#)', (text, context, problem) => {

@@ -15,17 +15,8 @@ export interface TimeContext {
 /** `ms` counts from 1970. `problem` is one or two sentences. */
 export type ParsedTime = { readonly ms: number } | { readonly problem: string };
 
-const months = 'january february march april may june july august september october november december'.split(' ');
-
-/** The forms in which day and month cannot be confused. */
-const dateForms = [
-  /^(?<year>\d{4})[-/. ](?<month>\d\d?|[a-z]{3,9})[-/. ](?<day>\d\d?)(?!\d)/,
-  /^(?:[a-z]{3,9},? )?(?<day>\d\d?)\.?[-/ ]?(?<month>[a-z]{3,9})[.,]?[-/ ]?(?<year>\d{4})\b/,
-  /^(?:[a-z]{3,9},? )?(?<month>[a-z]{3,9})\.?[-/ ](?<day>\d\d?),?[-/ ](?<year>\d{4})\b/,
-  /^(?<month>\d\d?)[-/.](?<day>1[3-9]|[23]\d|\k<month>)[-/.](?<year>\d{4})\b/,
-];
-/** The program `date` prints the year after the time of day. */
-const lateYearForm = /^([a-z ]+ \d\d?) (\d\d?:.*?) (\d{4})\b/;
+const dateForm = /^(\d{4})-(\d\d)-(\d\d)(?!\d)/;
+/** Annotations of volumes can contain `am`, `pm` and the names of zones below. */
 const clockForm = /^(?:(\d\d?):([0-5]\d)(?::([0-5]\d)(?:\.(\d+))?)?(?: ?([ap])m)?)? ?(.*)$/;
 /** Go and JavaScript print the name of the zone after its offset. */
 const offsetForm = /^(?:z|utc?|gmt)?(?:([+-])([01]?\d|2[0-3])(?::?([0-5]\d))?(?: [a-z]{3,5}| \(.*\))?)?$/;
@@ -37,7 +28,7 @@ const textLengthMax = 128;
 const timeMsLimit = 253_402_300_800_000;
 
 /**
- * The parser for all times that users write: `2027-03-01`, `2027-03-01 09:30`, `2027-03-01T09:30:00+01:00`, `1 March 2027`, and with
+ * The parser for all times that users write: `2027-03-01`, `2027-03-01 09:30`, `2027-03-01T09:30:00+01:00`, and with
  * `now` also `09:30` and `7d`. `Date` would guess the order of day and month, and move a time that does not exist.
  */
 export function parseTime(text: string, context: TimeContext = {}): ParsedTime {
@@ -58,14 +49,14 @@ function parse(given: string, { localOffsetMs, now, date = 'utc-midnight' }: Tim
   const durationMs = parseDurationMs(given);
   if (durationMs !== null) return now === undefined ? null : { ms: now.ms + sign * durationMs };
   // Not for a duration, in which `6M` must not become minutes.
-  const text = given.toLowerCase().replace(/\s+/g, ' ').replace(lateYearForm, '$1 $3 $2');
-  const found = dateForms.map((form) => form.exec(text)).find((each) => each !== null);
-  if (found === undefined && /^\d\d?[./-]\d\d?[./-]\d/.test(text))
+  const text = given.toLowerCase().replace(/\s+/g, ' ');
+  const found = dateForm.exec(text);
+  if (found === null && /^\d\d?[./-]\d\d?[./-]\d/.test(text))
     return { problem: 'The order of day and month is ambiguous. Write YEAR-MONTH-DAY.' };
 
   const clock = text.slice(found?.[0].length).replace(/^(?:t|,? )(?=\d)/, '');
   const [, hours, minutes = 0, seconds = 0, fraction = '', half, zone = ''] = clockForm.exec(clock)!;
-  if (hours === undefined && (found === undefined || date === 'refused')) return null;
+  if (hours === undefined && (found === null || date === 'refused')) return null;
   const hourOfDay = half === undefined ? Number(hours ?? 0) : (Number(hours) % 12) + (half === 'p' ? 12 : 0);
   const clockMs = hourOfDay * hourMs + Number(minutes) * minuteMs + Number(`${seconds}${fraction.padEnd(3, '0').slice(0, 3)}`);
   if (clockMs > dayMs || (half !== undefined && Number(hours) > 12)) return null;
@@ -76,16 +67,15 @@ function parse(given: string, { localOffsetMs, now, date = 'utc-midnight' }: Tim
       : null;
   const [, zoneSign, zoneHours = 0, zoneMinutes = 0] = offset;
 
-  // A date in another form than that of ISO 8601 is local, as in JavaScript.
-  const isUtcDate = date === 'utc-midnight' && /^\d{4}-\d\d-\d\d$/.test(text);
+  const isUtcDate = date === 'utc-midnight' && clock === '';
   const isLocal = zone === '' && !isUtcDate;
   const zoneMs = (zoneSign === '-' ? -1 : 1) * (Number(zoneHours) * hourMs + Number(zoneMinutes) * minuteMs);
   const offsetMs = isLocal ? localOffsetMs : () => zoneMs;
   if (offsetMs === undefined) return null;
 
   let wallMs: number;
-  if (found !== undefined) {
-    const days = daysSince1970(found.groups!);
+  if (found !== null) {
+    const days = daysSince1970(found);
     if (days === null) return { problem: 'This day does not exist. Write YEAR-MONTH-DAY.' };
     wallMs = days * dayMs + clockMs;
   } else if (now !== undefined) {
@@ -111,9 +101,8 @@ export function zoneText(offsetMs: number): string {
 }
 
 /** Null if the day does not exist. */
-function daysSince1970(date: Readonly<Record<string, string>>): number | null {
-  const [year, day] = [Number(date['year']), Number(date['day'])];
-  const month = Number(date['month']) || months.findIndex((name) => name.startsWith(date['month']!)) + 1;
+function daysSince1970(date: RegExpExecArray): number | null {
+  const [year, month, day] = [Number(date[1]), Number(date[2]), Number(date[3])];
   const lengths = [31, 28 + leapDaysBefore(year + 1) - leapDaysBefore(year), 31, 30, 31, 30, 31, 31, 30, 31, 30, 31];
   if (day < 1 || day > (lengths[month - 1] ?? 0)) return null;
   const dayOfYear = lengths.slice(0, month - 1).reduce((sum, length) => sum + length, day - 1);
