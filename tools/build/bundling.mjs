@@ -43,6 +43,8 @@ export const moduleOptions = {
   platform: 'node',
   format: 'esm',
   plugins: [namedImports],
+  // The main file of this package hides its imports from bundlers.
+  alias: { 'jsonc-parser': 'jsonc-parser/lib/esm/main.js' },
   define: { stsOfBundle: JSON.stringify(`./${stsFile}`) },
   // Bundled CommonJS code calls `require` for modules of Node.js, and an ES module has none.
   banner: {

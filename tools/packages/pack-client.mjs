@@ -3,7 +3,7 @@
  * argument, the tarball goes to that folder.
  *
  * Code of other workspaces is bundled into one index.cjs and one index.d.cts. The ES module only exports them again, so a program
- * that uses both forms has each class once. Packages from the registry stay dependencies. The script generates the manifest,
+ * that uses both forms has each class once. Packages from the registry stay dependencies, except `esmPackages`. The script generates the manifest,
  * because the package.json of the workspace refers to other workspaces, which are not published.
  */
 import { copyFileSync, cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -13,7 +13,7 @@ import { fileURLToPath } from 'node:url';
 import { rolldown } from 'rolldown';
 import { dts } from 'rolldown-plugin-dts';
 
-import { tsc } from '../build/bundling.mjs';
+import { licencesOf, tsc } from '../build/bundling.mjs';
 import { packFolder, run } from './npm-pack.mjs';
 
 process.chdir(fileURLToPath(new URL('../..', import.meta.url)));
@@ -49,8 +49,11 @@ function compile() {
   ]);
 }
 
-/** Whether a module stays outside the bundle. Only workspaces are bundled. */
-const external = (id) => !id.startsWith('.') && !id.startsWith('/') && !id.startsWith('@env-cli/');
+/** These packages are only ES modules, which Node.js 20.0 cannot `require`. */
+const esmPackages = ['@exodus/bytes', '@noble/hashes'];
+
+/** Whether a module stays outside the bundle. */
+const external = (id) => !['.', '/', '@env-cli/', ...esmPackages].some((start) => id.startsWith(start));
 
 /** Writes one file. Returns the names that it exports, and the packages that it imports. */
 async function bundle(input, file, format, plugins) {
@@ -131,5 +134,6 @@ const manifest = manifestOf(new Set([...code.packages, ...typed.packages]));
 writeFileSync(`${target}/package.json`, `${JSON.stringify(manifest, null, 2)}\n`);
 copyFileSync('libs/clients/client/README.md', `${target}/README.md`);
 copyFileSync('LICENSE', `${target}/LICENSE`);
+writeFileSync(`${target}/THIRD-PARTY-LICENSES.txt`, licencesOf(esmPackages.map((name) => `node_modules/${name}`)));
 for (const folder of ['proto/envcli', 'proto/google']) cpSync(folder, join(target, folder), { recursive: true });
 process.stdout.write(`${packFolder(`./${target}`, tarballs)}\n`);

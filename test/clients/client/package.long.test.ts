@@ -55,6 +55,7 @@ describe('the SDK package can be installed without other workspaces', () => {
     expect(readdirSync(installed()).toSorted()).toEqual([
       'LICENSE',
       'README.md',
+      'THIRD-PARTY-LICENSES.txt',
       'index.cjs',
       'index.d.cts',
       'index.d.ts',

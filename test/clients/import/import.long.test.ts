@@ -181,7 +181,7 @@ test('import names the line of an ambiguous value, and reads a foreign format as
 });
 
 test.each([
-  [gzipSync('{}'), 'compressed by gzip'],
+  [gzipSync('{}'), 'decrypt or unpack it'],
   [
     JSON.stringify({ name: 'a', variables: Object.fromEntries(Array.from({ length: 4097 }, (_, at) => [`K${at}`, ''])) }),
     'line 1: there are more than 4,096',

@@ -1,6 +1,7 @@
 import { ReadStream } from 'node:tty';
 
 import { requestBytesMax, tooManyBytes, variablePattern } from '@env-cli/formats';
+import { decodeUserFile } from '@env-cli/support';
 
 import { refusedError, usageError } from '../errors/cli-error.ts';
 import { inputLimits, inputName, readInput } from '../formats/bounded-input.ts';
@@ -69,21 +70,13 @@ async function readValue(name: string, text: string, io: Io, literal: boolean): 
   return await readValueFrom(io, path === '-' ? './-' : path, advice);
 }
 
-/** Reads one value from a file, or from standard input for `-`. It is UTF-8, or UTF-16 with a byte order mark, which `>` writes in Windows PowerShell 5. */
+/** Reads one value from a file, or from standard input for `-`. */
 export async function readValueFrom(io: Io, file: string, advice?: string): Promise<string> {
-  const bytes = await readInput(io, file, inputLimits.value, advice);
-  try {
-    return withoutFinalLineBreak(new TextDecoder(encodingOf(bytes), { fatal: true }).decode(bytes));
-  } catch {
-    throw refusedError(
-      `${inputName(file)} is not UTF-8 text. Encode binary data as base64 in one line, and use --type bytes. With --decode, run and the agent write it as a binary file`,
-    );
-  }
-}
-
-function encodingOf([first, second]: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' {
-  if (first === 0xff && second === 0xfe) return 'utf-16le';
-  return first === 0xfe && second === 0xff ? 'utf-16be' : 'utf-8';
+  const text = decodeUserFile(await readInput(io, file, inputLimits.value, advice));
+  if (text !== null) return withoutFinalLineBreak(text);
+  throw refusedError(
+    `${inputName(file)} is not UTF-8 text. Encode binary data as base64 in one line, and use --type bytes. With --decode, run and the agent write it as a binary file`,
+  );
 }
 
 /** The last line of a PEM or OpenPGP block, or of an SSH2 public key. */

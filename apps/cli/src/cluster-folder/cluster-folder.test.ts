@@ -42,6 +42,11 @@ test.each(['', 'member-1 -v', '../member-1 one', 'member-1 one\nmember-2 one'])(
   },
 );
 
+test('a file with invalid bytes is refused, so that no damaged value reaches a machine', () => {
+  writeFileSync(folder.pathOf('member.env'), 'A=ä\n', 'latin1');
+  expect(() => folder.read('member.env')).toThrow(/member\.env: .*Save the file as UTF-8/);
+});
+
 test.each(['utf8', 'utf16le'] as const)('a file in %s loses its byte order mark and its carriage returns', (encoding) => {
   writeFileSync(folder.pathOf('member.env'), '\uFEFFA=ä\r\n', encoding);
   expect(folder.read('member.env')).toBe('A=ä\n');

@@ -2,13 +2,13 @@ import { existsSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { dirname, join, posix, resolve } from 'node:path';
 
 import type { Credential } from '@env-cli/certificates';
-import { shellWord } from '@env-cli/support';
+import { decodeUserFile, notTextProblem, shellWord } from '@env-cli/support';
 import { syncDirectory } from '@env-cli/system';
 
 import { CliError, refusedError, usageError } from '../errors/cli-error.ts';
 import { inputLimits, readFileWithin } from '../formats/bounded-input.ts';
 import { writePrivateFile } from '../settings/private-file.ts';
-import { type MemberConfiguration, parseConfiguration, plainText } from './member-configuration.ts';
+import { type MemberConfiguration, parseConfiguration } from './member-configuration.ts';
 
 export interface FolderMember {
   readonly id: number;
@@ -121,10 +121,9 @@ export class ClusterFolder {
 
   /** Without a byte order mark, and with LF as the line end. */
   read(file: string): string {
-    const bytes = this.bytes(file);
-    // Windows PowerShell writes UTF-16 by default.
-    const isUtf16 = bytes[0] === 0xff && bytes[1] === 0xfe;
-    return plainText(bytes.toString(isUtf16 ? 'utf16le' : 'utf8'));
+    const text = decodeUserFile(this.bytes(file));
+    if (text === null) throw refusedError(`${this.pathOf(file)}: ${notTextProblem}`);
+    return text.replaceAll('\r\n', '\n');
   }
 
   /** The sorted names of the plain files in a directory. */

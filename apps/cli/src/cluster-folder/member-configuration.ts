@@ -16,7 +16,7 @@ export interface MemberConfiguration {
 }
 
 /** Removes what editors on Windows add. */
-export function plainText(text: string): string {
+function plainText(text: string): string {
   return text.replace(/^\uFEFF/, '').replaceAll('\r\n', '\n');
 }
 

@@ -35,6 +35,10 @@ describe('a text is rejected with the number of the line', () => {
     await expect(read('a\nb\n', Buffer.from('c\nZürich\n', 'latin1'))).rejects.toMatchObject({ line: 4 });
   });
 
+  test('a text in UTF-16 without a byte order mark', async () => {
+    await expect(read(Buffer.from('a\n', 'utf16le'))).rejects.toMatchObject({ line: 1 });
+  });
+
   test('a line above the limit', async () => {
     const chunk = Buffer.alloc(lineBytesMax / 2 + 1, 'a');
     await expect(read('a\n', chunk, chunk, 'b\n')).rejects.toMatchObject({ line: 2 });

@@ -1,7 +1,8 @@
 import { isUtf8 } from 'node:buffer';
 import { TextDecoder } from 'node:util';
 
-import { detectUtf16, LineError } from '@env-cli/formats';
+import { LineError } from '@env-cli/formats';
+import { encodingOfUserFile, notTextProblem } from '@env-cli/support';
 
 /** A line without its line break. */
 export interface TextLine {
@@ -25,12 +26,12 @@ export async function* linesOf(chunks: AsyncIterable<Uint8Array | string>): Asyn
   let restBytes = 0;
   function* take(bytes: Buffer): Generator<readonly TextLine[]> {
     // A line feed is never a part of another character in UTF-8, so the bytes end with a whole character.
-    const isValid = isUtf8(bytes);
+    const isValid = isText(bytes);
     const all = split(bytes, linesBefore);
     const lines = isValid ? all : all.slice(0, firstInvalidLineIndex(bytes));
     linesBefore += lines.length;
     yield lines.filter(({ text }) => text !== '');
-    if (!isValid) throw new LineError(linesBefore + 1, 'the text is not UTF-8');
+    if (!isValid) throw new LineError(linesBefore + 1, notTextProblem);
   }
   for await (const chunk of asUtf8(chunks)) {
     const end = chunk.lastIndexOf(lineFeed);
@@ -48,9 +49,12 @@ export async function* linesOf(chunks: AsyncIterable<Uint8Array | string>): Asyn
   if (restBytes > 0) yield* take(Buffer.concat(rest));
 }
 
+/** JSON has no zero byte, but UTF-16 without a byte order mark has. */
+const isText = (bytes: Buffer): boolean => isUtf8(bytes) && !bytes.includes(0);
+
 function firstInvalidLineIndex(bytes: Buffer): number {
   const lines = bytes.toString('latin1').split('\n');
-  return lines.findIndex((each) => !isUtf8(Buffer.from(each, 'latin1')));
+  return lines.findIndex((each) => !isText(Buffer.from(each, 'latin1')));
 }
 
 function split(bytes: Buffer, linesBefore: number): readonly TextLine[] {
@@ -65,15 +69,15 @@ function split(bytes: Buffer, linesBefore: number): readonly TextLine[] {
 
 async function* asUtf8(chunks: AsyncIterable<Uint8Array | string>): AsyncGenerator<Buffer> {
   let utf16: TextDecoder | null = null;
-  /** The first bytes, until they are enough to detect the encoding. */
+  /** The first bytes, until they are enough for a byte order mark. */
   let start: Buffer | null = Buffer.alloc(0);
   for await (const chunk of chunks) {
     let bytes = typeof chunk === 'string' ? Buffer.from(chunk) : Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length);
     if (start !== null) {
       bytes = start = Buffer.concat([start, bytes]);
       if (start.length < 2) continue;
-      const encoding = detectUtf16(start);
-      if (encoding !== null) utf16 = new TextDecoder(encoding);
+      const encoding = encodingOfUserFile(start);
+      if (encoding !== 'utf-8') utf16 = new TextDecoder(encoding);
       start = null;
     }
     yield utf16 === null ? bytes : Buffer.from(utf16.decode(bytes, { stream: true }));

@@ -1,4 +1,4 @@
-import { EvictingMap } from '@env-cli/support';
+import { LRUCache } from 'lru-cache';
 
 import type { Host } from './ports.ts';
 import type { KeyWriteRate } from './provider.ts';
@@ -16,8 +16,8 @@ const keysMax = 100_000;
 export class KeyWriteLimiter {
   readonly rate: KeyWriteRate;
   readonly #host: Host;
-  /** For each key, the earliest time of the next write at an even rate. Sorted by the time of the last write. */
-  readonly #nextMs = new EvictingMap<string, number>(keysMax);
+  /** For each key, the earliest time of the next write at an even rate. Sorted by the time of the last write. `max` would allocate all entries at once. */
+  readonly #nextMs = new LRUCache<string, number>({ maxSize: keysMax, sizeCalculation: () => 1 });
 
   constructor(rate: KeyWriteRate, host: Host) {
     this.rate = rate;
@@ -26,7 +26,7 @@ export class KeyWriteLimiter {
 
   /** Milliseconds until a key can be written; 0: now. */
   waitMs(key: string): number {
-    return Math.max(0, (this.#nextMs.get(key) ?? -Infinity) - this.#host.nowMs());
+    return Math.max(0, (this.#nextMs.peek(key) ?? -Infinity) - this.#host.nowMs());
   }
 
   /** Counts a write that succeeded or can have succeeded. */
@@ -34,9 +34,8 @@ export class KeyWriteLimiter {
     const { writesBurst, intervalMs } = this.rate;
     // A key whose next write was possible before this time has its full burst again.
     const restedMs = this.#host.nowMs() - (writesBurst - 1) * intervalMs;
-    const startMs = Math.max(this.#nextMs.get(key) ?? -Infinity, restedMs);
+    const startMs = Math.max(this.#nextMs.peek(key) ?? -Infinity, restedMs);
     this.#nextMs.set(key, startMs + intervalMs);
-    for (let { oldest } = this.#nextMs; oldest !== null && oldest.value <= restedMs; { oldest } = this.#nextMs)
-      this.#nextMs.delete(oldest.key);
+    while ((this.#nextMs.rvalues().next().value ?? Infinity) <= restedMs) this.#nextMs.pop();
   }
 }

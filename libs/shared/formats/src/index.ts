@@ -1,6 +1,5 @@
 // `@env-cli/formats/yaml` is a separate entry, so that programs load the YAML library only on use.
 export { parseDotenv, quotedDotenvAssignment } from './dotenv.ts';
-export { assertNotEncoded } from './encoded-file.ts';
 export { type ExportFormat, exportFormats, formatExport, type RevealedVariable } from './export-format.ts';
 export { caseWarnings, exportWarnings } from './export-warnings.ts';
 export { foreignFormatOf, formatByEnding } from './file-endings.ts';
@@ -15,7 +14,7 @@ export { type ResolvedVariable, withContainers, withUsers } from './references.t
 export { isShellName } from './shell-assignment.ts';
 export type { StructureOptions } from './structured/found-variables.ts';
 export { parseSystemd } from './systemd.ts';
-export { decodeText, detectUtf16 } from './text-file.ts';
+export { decodeText } from './text-file.ts';
 export {
   Assignments,
   requestBytesMax,

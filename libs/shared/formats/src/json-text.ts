@@ -5,6 +5,8 @@ import { lineAt } from './text-file.ts';
 export const valuesMax = 100_000;
 /** An environment needs 4. */
 export const depthMax = 64;
+export const tooManyValues = 'there are more than 100,000 JSON values. An environment has at most 4,096 variables';
+export const tooDeep = `more than ${depthMax} brackets are open`;
 
 /** Throws a {@link LineError} for a text whose values would need much memory or stack. The text need not be valid JSON. */
 export function checkJsonLimits(text: string): void {
@@ -15,13 +17,8 @@ export function checkJsonLimits(text: string): void {
     if (character === '"') at = endOfString(text, at) - 1;
     else if (character === '}' || character === ']') depth--;
     else if (character === '{' || character === '[' || character === ',') {
-      if (character !== ',' && ++depth > depthMax)
-        throw new LineError(lineAt(text, at), `more than ${depthMax} brackets are open`);
-      if (++values > valuesMax)
-        throw new LineError(
-          lineAt(text, at),
-          'there are more than 100,000 JSON values. An environment has at most 4,096 variables',
-        );
+      if (character !== ',' && ++depth > depthMax) throw new LineError(lineAt(text, at), tooDeep);
+      if (++values > valuesMax) throw new LineError(lineAt(text, at), tooManyValues);
     }
   }
 }
@@ -65,7 +62,7 @@ function countNames(value: unknown): number {
 }
 
 /** Returns the position after the closing quote of the string that starts at `start`. */
-export function endOfString(text: string, start: number): number {
+function endOfString(text: string, start: number): number {
   let at = start + 1;
   while (at < text.length && text[at] !== '"') at += text[at] === '\\' ? 2 : 1;
   return at + 1;

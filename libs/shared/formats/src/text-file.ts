@@ -1,45 +1,21 @@
-import { encodeUtf8, isUtf8 } from '@env-cli/support';
+import { decodeUserFile, encodingOfUserFile, notTextProblem } from '@env-cli/support';
 
-import { decodeLatin1, decodeUnicode } from './encodings.ts';
+import { decodeUnicode } from './encodings.ts';
 import { FormatError } from './format-error.ts';
 
-/**
- * Decodes UTF-8, or UTF-16, which `>` writes in Windows PowerShell 5. The result has no byte order mark. Other encodings are rejected with the
- * line number, because legacy code pages cannot be told apart.
- */
+/** No format allows a zero byte. */
+const zeroByteProblem =
+  "the text contains a zero byte, as UTF-16 without a byte order mark does. '>>' in Windows PowerShell 5 can append such text. Save the file as UTF-8";
+
+/** Decodes a file with {@link decodeUserFile}. An error names the first line that is no text. */
 export function decodeText(from: string, bytes: Uint8Array): string {
-  const text = decode(from, bytes);
-  const zero = text.indexOf('\0');
-  if (zero === -1) return text;
-  const cause = "the text contains a zero byte. '>>' in Windows PowerShell 5 appends UTF-16, which can be the cause.";
-  throw invalidTextError(from, lineCount(text.slice(0, zero)), cause);
+  const text = decodeUserFile(bytes);
+  if (text !== null && !text.includes('\0')) return text;
+  const line = text === null ? lineWith('\uFFFD', decodeUnicode(bytes, encodingOfUserFile(bytes))) : lineWith('\0', text);
+  throw new FormatError(`${from}, line ${line}: ${text === null ? notTextProblem : zeroByteProblem}. Nothing was written.`);
 }
 
-function decode(from: string, bytes: Uint8Array): string {
-  const encoding = detectUtf16(bytes);
-  if (encoding !== null) return decodeUnicode(bytes, encoding);
-  if (isUtf8(bytes)) return decodeUnicode(bytes, 'utf-8');
-  const line = lineOfInvalidUtf8(bytes);
-  throw invalidTextError(from, line, 'the text is not UTF-8. An editor may have saved it as Windows-1252.');
-}
-
-function lineOfInvalidUtf8(bytes: Uint8Array): number {
-  // The decoder replaces invalid bytes, so the first difference is in the first invalid character.
-  const repaired = encodeUtf8(decodeUnicode(bytes, 'utf-8', { keepsMark: true }));
-  const at = repaired.findIndex((byte, index) => byte !== bytes[index]);
-  return lineCount(decodeLatin1(repaired.subarray(0, at)));
-}
-
-/** Detects UTF-16 by its byte order mark, or by a zero byte next to the first character, which is ASCII in all supported formats. */
-export function detectUtf16([first, second]: Uint8Array): 'utf-16le' | 'utf-16be' | null {
-  if (first === undefined || second === undefined) return null;
-  if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return 'utf-16le';
-  return (first === 0xfe && second === 0xff) || (first === 0 && second !== 0) ? 'utf-16be' : null;
-}
-
-function invalidTextError(from: string, line: number, cause: string): Error {
-  return new FormatError(`${from}, line ${line}: ${cause} Save the file as UTF-8. Nothing was written.`);
-}
+const lineWith = (character: string, text: string): number => lineAt(text, text.indexOf(character));
 
 /** Returns the number of the line that contains a position, from 1. LF, CRLF and CR are line breaks. */
 export function lineAt(text: string, position: number): number {

@@ -27,7 +27,6 @@ describe.each(['dotenv', 'json', 'yaml'] as const)('a %s file', (format) => {
     ['UTF-8 with a byte order mark', Buffer.from(`\uFEFF${text}`)],
     ['UTF-16, as Windows PowerShell 5 writes it', utf16(text.replaceAll('\n', '\r\n'))],
     ['UTF-16 with the other byte order', utf16(text, { bigEndian: true })],
-    ['UTF-16 without a byte order mark', utf16(text, { mark: false })],
     ['lines that end with CR', Buffer.from(text.replaceAll('\n', '\r'))],
   ])('the variables of a file are read from %s', async (_what, bytes) => {
     expect(await read(bytes, format)).toEqual({ CITY: 'Zürich', PORT: '5432' });
@@ -36,13 +35,21 @@ describe.each(['dotenv', 'json', 'yaml'] as const)('a %s file', (format) => {
   test('a file in Windows-1252 is rejected with the line of the first invalid character', async () => {
     const line = format === 'json' ? 2 : 1;
     await expect(read(Buffer.from(text, 'latin1'), format)).rejects.toThrow(
-      `a.file, line ${line}: the text is not UTF-8. An editor may have saved it as Windows-1252. Save the file as UTF-8. Nothing was written.`,
+      `a.file, line ${line}: the text is not UTF-8, or UTF-16 with a byte order mark. Save the file as UTF-8.`,
+    );
+  });
+
+  test('a file in UTF-16 is rejected if it has no byte order mark, or an invalid character', async () => {
+    await expect(read(utf16(text, { mark: false }), format)).rejects.toThrow('UTF-16 with a byte order mark. Save the file');
+    await expect(read(utf16('A=1', { mark: false }), format)).rejects.toThrow('UTF-16 without a byte order mark');
+    await expect(read(utf16(text.replace('5432', '\uD800')), format)).rejects.toThrow(
+      `line ${format === 'json' ? 3 : 2}: the text is not`,
     );
   });
 
   test('a file with appended UTF-16 is rejected with the line where the UTF-16 text starts', async () => {
     const mixed = Buffer.concat([Buffer.from(text), utf16('X=1\r\n', { mark: false })]);
-    await expect(read(mixed, format)).rejects.toThrow(`a.file, line ${text.split('\n').length}: the text contains a zero byte.`);
+    await expect(read(mixed, format)).rejects.toThrow(`a.file, line ${text.split('\n').length}: the text contains a zero byte`);
   });
 });
 
@@ -50,9 +57,9 @@ test.each<[string, ImportFormat, string, string]>([
   ['a duplicate name in JSON', 'json', '{\n "A": "}",\n "B": {"A": 1},\n "\\u0041" : "2"}', 'line 4: A is already set in line 2'],
   ['null in JSON', 'json', '{\n "A": null}', 'line 2: A is null'],
   ['a list in JSON', 'json', '{"B": "x",\r "A": []}', 'line 2: A is a list'],
-  ['two commas in JSON', 'json', '{"A": "x9",,\n}', 'line 2: invalid JSON: expected a name in double quotes;'],
+  ['two commas in JSON', 'json', '{"A": "x9",,\n}', 'line 1: invalid JSON: expected a name in double quotes;'],
   ['a comma without an item in JSON', 'json', '{ ,}', 'line 1: invalid JSON'],
-  ['an open comment in JSON', 'json', '{\n/*/ x9\n"A": "kd"}', 'line 2: a comment does not end'],
+  ['an open comment in JSON', 'json', '{\n/*/ x9\n"A": "kd"}', 'line 2: invalid JSON: a comment does not end'],
   ['a comment within a number', 'json', '{/* x9\r\n\r */"A": 1/**/2}', 'line 3: invalid JSON'],
   ['a name with a space in JSON', 'json', '{\n"A B": "x9"}', "line 2: 'A B' is not a valid variable name"],
   [

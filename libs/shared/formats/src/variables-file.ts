@@ -1,11 +1,11 @@
-import { isUtf8, unreachable } from '@env-cli/support';
+import { decodeUserFile, unreachable } from '@env-cli/support';
 
 import { assumedFormat } from './assumed-format.ts';
+import { assertNotOpenSsl, encrypterOf, hasSopsChecksum, sopsError } from './ciphertexts.ts';
 import { withSingleDollars } from './compose-dollars.ts';
 import { decodeLatin1 } from './encodings.ts';
 import { FormatError } from './format-error.ts';
 import { parseDotenv } from './dotenv.ts';
-import { assertNotEncoded, encrypterOf, hasSopsChecksum, sopsError } from './encoded-file.ts';
 import { parseEnvFile } from './env-file.ts';
 import { formatByEnding } from './file-endings.ts';
 import { dotenvWarnings, formatAdvice, originWarnings, warning, type FileWarning, type FoundWarning } from './file-warnings.ts';
@@ -19,7 +19,7 @@ import type { StructureOptions } from './structured/found-variables.ts';
 import { parseStructured } from './structured/structured-file.ts';
 import { parseSystemd } from './systemd.ts';
 import { templatesOf } from './templates.ts';
-import { decodeText, detectUtf16 } from './text-file.ts';
+import { decodeText } from './text-file.ts';
 import type { FileVariable } from './variable-limits.ts';
 import { hasDoubtfulLineBreak, parseVercel } from './vercel.ts';
 
@@ -75,8 +75,8 @@ export function importFormatOf(path: string): ImportFormat | 'jsonl' | null {
 export async function parseVariables(from: string, bytes: Uint8Array, options: FileOptions): Promise<FileVariables> {
   const named = options.format ?? importFormatOf(from.replace(/\.(?:age|gpg|asc|enc|sops|gz|zst|xz|bz2)$/i, ''));
   const command = `${options.command ?? 'env-cli import - ENVIRONMENT'}${named === null ? '' : ` --format ${named}`}`;
-  assertNotEncoded(from, bytes, command);
   const text = named === 'properties' && isLatin1(bytes) ? decodeLatin1(bytes) : decodeText(from, bytes);
+  assertNotOpenSsl(from, text);
   const format = named === null || named === 'jsonl' ? assumedFormat(text) : named;
   const isShell = isShellFile(from, text);
   try {
@@ -122,7 +122,7 @@ export async function parseVariables(from: string, bytes: Uint8Array, options: F
 
 /** Java reads properties as UTF-8, and else as ISO 8859-1, which was their only encoding before Java 9. */
 function isLatin1(bytes: Uint8Array): boolean {
-  return !isUtf8(bytes) && detectUtf16(bytes) === null && !bytes.includes(0);
+  return decodeUserFile(bytes) === null && !bytes.includes(0);
 }
 
 /** The warnings about a value in any format. */

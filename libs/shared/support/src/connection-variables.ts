@@ -1,6 +1,6 @@
 import { type Connection, InvalidConnection, parseConnection } from './connection-line.ts';
 import { shownPath } from './secret-as-path.ts';
-import { decodeUtf8, isUtf8 } from './utf8.ts';
+import { decodeUserFile } from './user-file.ts';
 
 type Variables = Readonly<Record<string, string | undefined>>;
 
@@ -28,10 +28,7 @@ export function connectionIn(variables: Variables, read: (path: string) => Uint8
 
 function textOf(path: string, read: (path: string) => Uint8Array): string {
   try {
-    const bytes = read(path);
-    // Windows PowerShell writes UTF-16 for `>`. A connection has only ASCII.
-    const narrow = bytes[0] === 0xff && bytes[1] === 0xfe ? bytes.subarray(2).filter((byte) => byte !== 0) : bytes;
-    return isUtf8(narrow) ? decodeUtf8(narrow) : '';
+    return decodeUserFile(read(path)) ?? '';
   } catch {
     throw new InvalidConnection('file', `${fileVariable} (${shownPath(path)})`);
   }

@@ -15,7 +15,6 @@ export {
 export { connectionIn, connectionVariableOf } from './connection-variables.ts';
 export { durationText, durationUnitsMs, parseDurationMs } from './duration.ts';
 export { envFileProblem } from './env-file.ts';
-export { EvictingMap } from './evicting-map.ts';
 export { httpAddressOf, isLoopbackHost } from './http-address.ts';
 export { losesDigits } from './exact-number.ts';
 export { expiryForms, parseExpiryMs } from './expiry.ts';
@@ -44,6 +43,7 @@ export { parseSizeBytes, sizeUnitsBytes } from './size.ts';
 export { storedSubject } from './subject-spelling.ts';
 export { percentEncoded, templateForms, templateToken, templateTokenWith } from './template-token.ts';
 export { parseTime, type TimeContext, zoneText } from './time.ts';
+export { decodeUserFile, encodingOfUserFile, notTextProblem } from './user-file.ts';
 export { decodeName, decodeUtf8, encodeUtf8, encodeUtf8Into, isUtf8 } from './utf8.ts';
 export { escapeHidden, hiddenCharacters, oneLine } from './visible-text.ts';
 export { wordsOf } from './words.ts';

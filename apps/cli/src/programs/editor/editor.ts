@@ -3,6 +3,8 @@ import { accessSync, constants as access, mkdtempSync, rmSync, writeFileSync } f
 import { constants, tmpdir } from 'node:os';
 import { join } from 'node:path';
 
+import { decodeUserFile, notTextProblem } from '@env-cli/support';
+
 import { CliError, refusedError } from '../../errors/cli-error.ts';
 import { inputLimits, readFileWithin } from '../../formats/bounded-input.ts';
 import type { Io } from '../../output/io.ts';
@@ -123,10 +125,10 @@ async function run(io: Io, command: string, path: string): Promise<number | null
 
 function readEditedFile(path: string): string {
   try {
-    // Editors on Windows can add a byte order mark and CRLF. The document has carriage returns of values only as escapes.
-    return readFileWithin(path, inputLimits.variables)
-      .toString()
-      .replace(/^\uFEFF|\r(?=\n)/g, '');
+    const text = decodeUserFile(readFileWithin(path, inputLimits.variables));
+    if (text === null) throw refusedError(`the edited file: ${notTextProblem}. Nothing was written.`);
+    // Editors on Windows can add CRLF. The document has carriage returns of values only as escapes.
+    return text.replaceAll('\r\n', '\n');
   } catch (error) {
     if (error instanceof CliError) throw error;
     throw refusedError('the editor removed the file. Nothing was written.');

@@ -23,7 +23,7 @@ export async function readManifests(
     let isEmpty = true;
     const from = path === '-' ? 'standard input' : path;
     for (const file of path === '-' ? [from] : await filesOf(path).catch(cannotRead(path))) {
-      const text = await readText(io, path === '-' ? path : file, inputLimits.manifests, 'env-cli apply -f -');
+      const text = await readText(io, path === '-' ? path : file, inputLimits.manifests);
       total.add(text.length);
       // `PROGRAM > FILE` leaves an empty file if the program fails.
       if (prune && file !== from && isEmptied(text))

@@ -2,7 +2,7 @@ import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 
 import type { Client, Updates } from '@env-cli/client';
-import { assertNotEncoded, LineError, placeholderProblem } from '@env-cli/formats';
+import { LineError, placeholderProblem } from '@env-cli/formats';
 import { formatDuration } from '@env-cli/support';
 
 import { CliError, refusedError, usageError } from '../../errors/cli-error.ts';
@@ -231,10 +231,9 @@ async function* chunksOf(
       throw unreadableError(from, error);
     }
   };
-  for (let isFirst = true; ; isFirst = false) {
+  for (;;) {
     const next = await untilAborted(read(), signal);
     if (next.done === true) return;
-    if (isFirst) assertNotEncoded(from, Buffer.from(next.value), 'env-cli import - --format jsonl');
     onRead(next.value.length);
     yield next.value;
   }

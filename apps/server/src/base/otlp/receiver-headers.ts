@@ -1,7 +1,7 @@
 import { closeSync, fstatSync, openSync, readFileSync } from 'node:fs';
 import { validateHeaderName, validateHeaderValue } from 'node:http';
 
-import { shellWord, shownPath } from '@env-cli/support';
+import { decodeUserFile, notTextProblem, shellWord, shownPath } from '@env-cli/support';
 import { isKeyFilePrivate } from '@env-cli/system';
 
 const fileBytesMax = 64 * 1024;
@@ -18,8 +18,8 @@ export class HeadersProblem extends Error {
  * lines that start with `#` are ignored. Throws {@link HeadersProblem}.
  */
 export function readHeaders(path: string): Readonly<Record<string, string>> {
-  const text = readPrivate(path).replace(/^\uFEFF/, '');
-  if (text.includes('\0')) throw problemOf(path, 'it seems to be UTF-16. Save it as UTF-8');
+  const text = decodeUserFile(readPrivate(path));
+  if (text === null) throw problemOf(path, notTextProblem);
   const lines = text.split(/\r?\n/);
   const headers: Record<string, string> = {};
   for (const [at, line] of lines.entries()) {
@@ -44,7 +44,7 @@ function isHeader(name: string, value: string): boolean {
   }
 }
 
-function readPrivate(path: string): string {
+function readPrivate(path: string): Buffer {
   let file: number;
   try {
     file = openSync(path, 'r');
@@ -59,7 +59,7 @@ function readPrivate(path: string): string {
     const stat = fstatSync(file);
     if (!stat.isFile() || stat.size > fileBytesMax) throw problemOf(path, `it is not a file of at most ${fileBytesMax} bytes`);
     if (!isKeyFilePrivate(stat)) throw problemOf(path, `other users can read it. Run: chmod 0600 ${shellWord(path)}`);
-    return readFileSync(file, 'utf8');
+    return readFileSync(file);
   } finally {
     closeSync(file);
   }

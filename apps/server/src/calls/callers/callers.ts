@@ -1,4 +1,4 @@
-import { EvictingMap } from '@env-cli/support';
+import { LRUCache } from 'lru-cache';
 
 import { type EventLoop, ownEventLoop } from './event-loop.ts';
 import { RecentWork } from './recent-work.ts';
@@ -27,14 +27,14 @@ export interface CallerLoad {
 export class Callers {
   readonly #loop: EventLoop;
   readonly #recent = new RecentWork();
-  readonly #byName = new EvictingMap<string, Turns>(callersMax);
+  readonly #byName = new LRUCache<string, Turns>({ max: callersMax });
 
   constructor(loop: EventLoop = ownEventLoop) {
     this.#loop = loop;
   }
 
   turnsOf(caller: string): Turns {
-    const known = this.#byName.get(caller);
+    const known = this.#byName.peek(caller);
     const nowMs = this.#loop.nowMs();
     if (known !== undefined && nowMs - known.usage.fadedAtMs < renewalMs) return known;
     const turns = known ?? new Turns(caller, this.#loop, caller.startsWith('member:') ? null : this.#recent);
@@ -45,7 +45,7 @@ export class Callers {
 
   loads(): CallerLoad[] {
     const nowMs = this.#loop.nowMs();
-    return Array.from(this.#byName.values(), ({ caller, usage, waitingBytes }) => {
+    return [...this.#byName.values()].toReversed().map(({ caller, usage, waitingBytes }) => {
       usage.fade(nowMs);
       return {
         caller,

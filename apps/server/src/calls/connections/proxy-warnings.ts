@@ -1,5 +1,5 @@
 import type { ProxyMistake } from '@env-cli/http-api';
-import { EvictingMap } from '@env-cli/support';
+import { LRUCache } from 'lru-cache';
 
 import { hostOf } from '../admission/client-address.ts';
 
@@ -28,9 +28,9 @@ const warnings = {
 
 /** The mistakes of the reverse proxies through which this member has recently served requests. */
 export class ProxyWarnings {
-  readonly #byHost = new EvictingMap<string, { readonly host: string; readonly mistake: ProxyMistake; readonly atMs: number }>(
-    proxiesMax,
-  );
+  readonly #byHost = new LRUCache<string, { readonly host: string; readonly mistake: ProxyMistake; readonly atMs: number }>({
+    max: proxiesMax,
+  });
   readonly #log: (message: string) => void;
   readonly #logged = new Set<ProxyMistake>();
 
@@ -39,7 +39,7 @@ export class ProxyWarnings {
   }
 
   readonly note = (peerHost: string, mistake: ProxyMistake | null): void => {
-    if (mistake === null) return this.#byHost.delete(peerHost);
+    if (mistake === null) return void this.#byHost.delete(peerHost);
     const host = hostOf(`${peerHost}:0`);
     this.#byHost.set(peerHost, { host, mistake, atMs: performance.now() });
     if (!this.#logged.has(mistake)) this.#log(warnings[mistake](host).description);
@@ -48,6 +48,7 @@ export class ProxyWarnings {
 
   current(): Record<'kind' | 'description' | 'command', string>[] {
     return [...this.#byHost.values()]
+      .toReversed()
       .filter(({ atMs }) => performance.now() - atMs < warningMs)
       .map(({ host, mistake }) => ({ ...warnings[mistake](host), command: 'env-cli doctor' }));
   }

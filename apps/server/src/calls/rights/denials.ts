@@ -1,5 +1,5 @@
 import type { Identity } from '@env-cli/access';
-import { EvictingMap } from '@env-cli/support';
+import { LRUCache } from 'lru-cache';
 
 import type { Demand } from './demand.ts';
 
@@ -19,7 +19,7 @@ export interface Denial {
 
 /** The recent denials of this member, in memory. The audit log keeps them longer. */
 export class Denials {
-  readonly #denials = new EvictingMap<string, Denial>(denialsMax);
+  readonly #denials = new LRUCache<string, Denial>({ max: denialsMax });
   readonly #counts = new Map<string, number>();
 
   readonly record = (identity: Identity, demand: Demand, isDryRun: boolean): void => {
@@ -40,6 +40,6 @@ export class Denials {
 
   /** The newest denials first. */
   newest(): Denial[] {
-    return [...this.#denials.values()].toReversed();
+    return [...this.#denials.values()];
   }
 }

@@ -1,6 +1,6 @@
 import { type AccessRules, listTokens, type ServiceToken, tokenRowsOfServiceMax } from '@env-cli/access';
 import type { ReadTables } from '@env-cli/keyspace';
-import { EvictingMap } from '@env-cli/support';
+import { LRUCache } from 'lru-cache';
 
 import { callersMax } from '../callers/callers.ts';
 
@@ -19,7 +19,7 @@ const unknownCreator = '';
  */
 export class ServiceCreators {
   readonly #rules: () => AccessRules;
-  readonly #found = new EvictingMap<string, { readonly creator: string; readonly version: number }>(callersMax);
+  readonly #found = new LRUCache<string, { readonly creator: string; readonly version: number }>({ max: callersMax });
 
   constructor(rules: () => AccessRules) {
     this.#rules = rules;

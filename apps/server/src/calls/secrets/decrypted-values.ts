@@ -1,4 +1,4 @@
-import { EvictingMap } from '@env-cli/support';
+import { LRUCache } from 'lru-cache';
 
 import type { SecretPlace } from './secrets.ts';
 
@@ -20,24 +20,26 @@ interface DecryptedValue {
   readonly text: Uint8Array;
 }
 
+const sizeOf = ({ text }: DecryptedValue): number => text.length + entryBytes;
+
 /**
  * Caches decrypted values of variables that are not secret. Such values are encrypted unless a client declares them, and a
  * decryption costs more than the rest of a read. Secrets are never cached.
  */
 export class DecryptedValueCache {
   /** By nonce. */
-  readonly #values: EvictingMap<string, DecryptedValue>;
+  readonly #values: LRUCache<string, DecryptedValue>;
   /** The keys in `#values` for each variable, oldest first. */
-  readonly #keys = new EvictingMap<string, string[]>(trackedVariablesMax);
+  readonly #keys = new LRUCache<string, string[]>({ max: trackedVariablesMax });
   #offers = 0;
 
   constructor(bytesMax: number = cachedBytesMax) {
-    this.#values = new EvictingMap(bytesMax, ({ text }) => text.length + entryBytes);
+    this.#values = new LRUCache({ maxSize: bytesMax, sizeCalculation: sizeOf });
   }
 
   /** The value with this nonce, or null if it is not cached for this variable. */
   find(nonce: Uint8Array, { namespace, environment, variable }: SecretPlace): Uint8Array | null {
-    const found = this.#values.get(keyOf(nonce));
+    const found = this.#values.peek(keyOf(nonce));
     if (found === undefined) return null;
     // A value that was moved on the disk must not decrypt, because it is bound to its variable.
     const { place } = found;
@@ -47,9 +49,10 @@ export class DecryptedValueCache {
 
   add(nonce: Uint8Array, place: SecretPlace, text: Uint8Array): void {
     const value = { place, text };
-    if (this.#values.isFullFor(value) && this.#offers++ % offersPerEntry !== 0) return;
+    const isFull = this.#values.calculatedSize + sizeOf(value) > this.#values.maxSize;
+    if (isFull && this.#offers++ % offersPerEntry !== 0) return;
     const key = keyOf(nonce);
-    if (this.#values.get(key) !== undefined) return;
+    if (this.#values.has(key)) return;
     const name = `${place.namespace} ${place.environment} ${place.variable}`;
     const keys = this.#keys.get(name) ?? [];
     if (keys.push(key) > valuesPerVariableMax) this.#values.delete(keys.shift()!);

@@ -1,4 +1,4 @@
-import { EvictingMap } from '@env-cli/support';
+import { LRUCache } from 'lru-cache';
 
 import type { SpanIds } from './span.ts';
 
@@ -24,7 +24,7 @@ interface Change {
 
 /** The newest sampled writes. The log contains no trace ids, so only this memory connects a delivery with its cause. */
 export class TracedWrites {
-  readonly #writes = new EvictingMap<string, readonly TracedWrite[]>(environmentsMax);
+  readonly #writes = new LRUCache<string, readonly TracedWrite[]>({ max: environmentsMax });
 
   add(change: Change, call: SpanIds, nowMs: number): void {
     const key = keyOf(change);

@@ -1,4 +1,4 @@
-import { EvictingMap } from '@env-cli/support';
+import { LRUCache } from 'lru-cache';
 
 import { callersMax } from '../callers/callers.ts';
 
@@ -13,8 +13,8 @@ interface Sum {
 /** What principals have lately added to the state, each alone and together with the services that it has created. */
 export class AddedBytes {
   readonly #nowMs: () => number;
-  readonly #principals = new EvictingMap<string, Sum & { readonly principal: string }>(callersMax);
-  readonly #creators = new EvictingMap<string, Sum & { readonly heaviest: string }>(callersMax);
+  readonly #principals = new LRUCache<string, Sum>({ max: callersMax });
+  readonly #creators = new LRUCache<string, Sum & { readonly heaviest: string }>({ max: callersMax });
 
   constructor(nowMs: () => number) {
     this.#nowMs = nowMs;
@@ -22,23 +22,23 @@ export class AddedBytes {
 
   add({ principal, creator }: { readonly principal: string; readonly creator: string }, bytes: number): void {
     const atMs = this.#nowMs();
-    this.#principals.set(principal, { principal, bytes: this.of(principal) + bytes, atMs });
-    const before = this.#creators.get(creator);
+    this.#principals.set(principal, { bytes: this.of(principal) + bytes, atMs });
+    const before = this.#creators.peek(creator);
     const heaviest = before !== undefined && this.of(before.heaviest) > this.of(principal) ? before.heaviest : principal;
     this.#creators.set(creator, { heaviest, bytes: this.#faded(before) + bytes, atMs });
   }
 
   principals(): string[] {
-    return Array.from(this.#principals.values(), ({ principal }) => principal);
+    return [...this.#principals.keys()].toReversed();
   }
 
   of(principal: string): number {
-    return this.#faded(this.#principals.get(principal));
+    return this.#faded(this.#principals.peek(principal));
   }
 
   /** The sum of a creator and its services, and the part of the one that has added the most. */
   ofCreator(creator: string): { readonly bytes: number; readonly heaviestBytes: number } {
-    const sum = this.#creators.get(creator);
+    const sum = this.#creators.peek(creator);
     return { bytes: this.#faded(sum), heaviestBytes: sum === undefined ? 0 : this.of(sum.heaviest) };
   }
 

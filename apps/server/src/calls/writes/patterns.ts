@@ -1,4 +1,4 @@
-import { EvictingMap } from '@env-cli/support';
+import { LRUCache } from 'lru-cache';
 import { RE2JS, RE2JSException } from 're2js';
 
 /** A match takes time in proportion to the instructions and the length of the value. */
@@ -7,7 +7,7 @@ const instructionsMax = 500;
 const patternLengthMax = 512;
 const compiledPatternsMax = 256;
 
-const compiled = new EvictingMap<string, RE2JS>(compiledPatternsMax);
+const compiled = new LRUCache<string, RE2JS>({ max: compiledPatternsMax });
 
 /** Why a schema cannot have a pattern, or null. */
 export function problemOfPattern(pattern: string): string | null {

@@ -11,7 +11,7 @@ import {
 } from '@env-cli/environments';
 import { readProgress, type ReadTables } from '@env-cli/keyspace';
 import { FederationReader } from '@env-cli/regions';
-import { EvictingMap } from '@env-cli/support';
+import { LRUCache } from 'lru-cache';
 
 import { JumpGuard, settleMs } from '../../base/clocks/jump-guard.ts';
 import { systemClocks } from '../../base/clocks/retention-clock.ts';
@@ -60,7 +60,7 @@ export class RequestWorker {
   );
   readonly #skipped = new Set<string>();
   /** The due requests whose wait for space is logged. */
-  readonly #waiting = new EvictingMap<number, true>(requestLimits.openRequestsMax);
+  readonly #waiting = new LRUCache<number, true>({ max: requestLimits.openRequestsMax });
   /** The version of the federation for which this member has removed everything whose home has moved. */
   #sweptVersion = 0;
   /** The version of the access rules by which all open requests were valid. Credentials also end by time, so it is reset regularly. */
@@ -144,7 +144,7 @@ export class RequestWorker {
     const waits = this.#parts.reserve.holdsBack(state.tables, request) && obstacleOf(state, request) === null;
     if (!waits) return false;
     this.#skipped.add(subject);
-    if (this.#waiting.get(number) === undefined) {
+    if (!this.#waiting.has(number)) {
       this.#waiting.set(number, true);
       this.#parts.log.warn(
         { subject, author: author.principal },

@@ -1,6 +1,6 @@
 import type { AccessEdit } from '@env-cli/access';
-import { EvictingMap } from '@env-cli/support';
 import { Inject, Injectable } from '@nestjs/common';
+import { LRUCache } from 'lru-cache';
 
 import type { CallContext } from '../../calls/admission/call-context.ts';
 import { Refused } from '../../calls/errors/refusal.ts';
@@ -22,7 +22,7 @@ const countedPeopleMax = 1_000;
 /** Proposes the changes of people. The next request to this member is checked by the new rules. */
 @Injectable()
 export class PeopleChanges {
-  readonly #counts = new EvictingMap<string, { readonly minute: number; readonly count: number }>(countedPeopleMax);
+  readonly #counts = new LRUCache<string, { readonly minute: number; readonly count: number }>({ max: countedPeopleMax });
 
   constructor(
     @Inject(MEMBER) private readonly member: Member,

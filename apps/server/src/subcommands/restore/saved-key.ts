@@ -3,6 +3,7 @@ import { join } from 'node:path';
 
 import { keyBytes, masterKeyLines, type MasterKeySource } from '@env-cli/encryption';
 import { replaceFile } from '@env-cli/store-lmdb';
+import { decodeUserFile, notTextProblem } from '@env-cli/support';
 import { shownFile } from '@env-cli/system';
 
 import { StartRefused } from '../../base/options/exit-codes.ts';
@@ -28,6 +29,7 @@ export async function readSavedKey(location: string | null, options: OptionValue
   if (!hasOwnKey(options)) throw new StartRefused('options', '--key needs --standalone, and no other source of the master key');
   const where = location === '-' ? 'the standard input' : `the key file ${shownFile(location)}`;
   const lines = linesOf(await bytesOf(location, where));
+  if (lines === null) throw new StartRefused('keys', `${where}: ${notTextProblem}`);
   const source = masterKeyLines(lines, where);
   try {
     source.keys();
@@ -58,11 +60,12 @@ async function bytesOf(location: string, where: string): Promise<Buffer> {
   return bytes;
 }
 
-/** The lines with keys. The copy has passed an editor or a password manager, and Windows PowerShell writes UTF-16. */
-function linesOf(bytes: Buffer): string {
+/** The lines with keys. Null if the file is no text. The copy has passed an editor or a password manager. */
+function linesOf(bytes: Buffer): string | null {
   // A cut line can have the length of a raw key.
   if (bytes.length === keyBytes && /[^\s -~]/.test(bytes.toString('latin1'))) return `${bytes.toString('base64')}\n`;
-  const text = new TextDecoder(bytes[0] === 0xff ? 'utf-16le' : bytes[0] === 0xfe ? 'utf-16be' : 'utf-8').decode(bytes);
+  const text = decodeUserFile(bytes);
+  if (text === null) return null;
   const lines = text.split(/[\r\n]+/).map((line) => line.trim());
   return lines.flatMap((line) => (line === '' || line.startsWith('#') ? [] : `${line}\n`)).join('');
 }

@@ -2,7 +2,8 @@ import type { Parameter } from '@aws-sdk/client-ssm';
 import type { ObservedKey } from '@env-cli/mirroring';
 import { contentHash, type KeyedHash, TargetError } from '@env-cli/outbox';
 import { batchesOf, formOf } from '@env-cli/provider-common';
-import { encodeUtf8, EvictingMap } from '@env-cli/support';
+import { encodeUtf8 } from '@env-cli/support';
+import { LRUCache } from 'lru-cache';
 
 import type { AwsTarget } from './aws-target.ts';
 import { fitsStandardTier } from './parameter-downgrade.ts';
@@ -25,7 +26,10 @@ type Contents = Map<string, ParameterContent | TargetError>;
 export class ParameterContents {
   readonly #target: AwsTarget;
   readonly #hash: KeyedHash;
-  readonly #byEnvironment = new EvictingMap<string, Contents>(parametersMax, ({ size }) => Math.max(1, size));
+  readonly #byEnvironment = new LRUCache<string, Contents>({
+    maxSize: parametersMax,
+    sizeCalculation: ({ size }) => Math.max(1, size),
+  });
 
   constructor(target: AwsTarget, hash: KeyedHash) {
     this.#target = target;

@@ -1,7 +1,7 @@
 import { isOwnFor, type ObservedKey } from '@env-cli/mirroring';
 import { contentHash, type ProviderContext, type ReadCalls, TargetError, type WriteCalls } from '@env-cli/outbox';
 import { changedMeanwhile, stampOfValue, type StepOf, tagsIn } from '@env-cli/provider-common';
-import { EvictingMap } from '@env-cli/support';
+import { LRUCache } from 'lru-cache';
 
 import { creationRefused, notFound } from './failure.ts';
 import type { GoogleTarget } from './google-target.ts';
@@ -37,7 +37,7 @@ export class SecretWrites {
   readonly #target: GoogleTarget;
   readonly #context: ProviderContext;
   readonly #secrets: Secrets;
-  readonly #checked = new EvictingMap<string, true>(checkedMax);
+  readonly #checked = new LRUCache<string, true>({ maxSize: checkedMax, sizeCalculation: () => 1 });
   /** Why Google has refused to destroy a surplus. Scans do not repeat the call. */
   #refusal: string | null = null;
 

@@ -1,49 +1,76 @@
-import { parseJson } from '../json-file.ts';
-import { checkJsonLimits, endOfString } from '../json-text.ts';
+import { printParseErrorCode, visit } from 'jsonc-parser';
+
+import { depthMax, tooDeep, tooManyValues, valuesMax } from '../json-text.ts';
 import { LineError } from '../line-error.ts';
-import { lineCount } from '../text-file.ts';
 import type { Tree } from './tree.ts';
 
-interface Token {
-  readonly source: string;
-  readonly line: number;
-}
+const causeByError: Partial<Record<ReturnType<typeof printParseErrorCode>, string>> = {
+  PropertyNameExpected: 'expected a name in double quotes; there may be an extra comma before it',
+  ValueExpected: 'expected a value',
+  ColonExpected: 'expected a : after the name',
+  CommaExpected: 'expected a comma',
+  CloseBraceExpected: 'expected a comma or }',
+  EndOfFileExpected: 'more text follows the end of the document',
+  UnexpectedEndOfComment: 'a comment does not end',
+  UnexpectedEndOfString: 'quotes are not closed in this line',
+  InvalidCharacter: 'quotes contain a tab or another control character',
+};
 
-/** Throws a {@link LineError}. `fixedLine`: the line of all values, for JSON in a string of another file. */
+/**
+ * Parses JSON. A file can have comments, and commas after the last item, as .NET and editors allow them. Throws a {@link LineError}.
+ * `fixedLine`: the line of all values, for strict JSON in a string of another file.
+ */
 export function jsonTreeOf(text: string, fixedLine?: number): Tree {
-  checkJsonLimits(text);
-  // The standard parser checks the syntax, but it reports neither lines nor repeated names.
-  parseJson(text);
-  const start = /["[\]{}]|[\w.+-]+/g;
-  let [line, end] = [1, 0];
-  const next = (): Token => {
-    start.lastIndex = end;
-    const { 0: found, index } = start.exec(text)!;
-    line += lineCount(text.slice(end, index)) - 1;
-    end = found === '"' ? endOfString(text, index) : index + found.length;
-    return { source: text.slice(index, end), line: fixedLine ?? line };
+  const roots: Tree[] = [];
+  /** The lists and objects that are not closed yet. */
+  const open: (Tree[] | Map<string, Tree>)[] = [roots];
+  let key = { name: '', line: 0 };
+  let valueCount = 0;
+  const lineOf = (index: number): number => fixedLine ?? index + 1;
+
+  /** A value in an object has the line of its name. */
+  const add = (lineIndex: number, treeAt: (line: number) => Tree): void => {
+    if (++valueCount > valuesMax) throw new LineError(lineOf(lineIndex), tooManyValues);
+    const parent = open.at(-1)!;
+    if (Array.isArray(parent)) parent.push(treeAt(lineOf(lineIndex)));
+    else parent.set(key.name, treeAt(key.line));
   };
-  return treeOf(next(), next);
+  const enter = (lineIndex: number, children: Tree[] | Map<string, Tree>): void => {
+    if (open.length > depthMax) throw new LineError(lineOf(lineIndex), tooDeep);
+    add(lineIndex, (line) =>
+      Array.isArray(children) ? { kind: 'list', line, items: children } : { kind: 'object', line, fields: children },
+    );
+    open.push(children);
+  };
+
+  visit(
+    text,
+    {
+      onArrayBegin: (_offset, _length, lineIndex) => enter(lineIndex, []),
+      onObjectBegin: (_offset, _length, lineIndex) => enter(lineIndex, new Map()),
+      onArrayEnd: () => void open.pop(),
+      onObjectEnd: () => void open.pop(),
+      onObjectProperty: (name, _offset, _length, lineIndex) => {
+        key = { name, line: lineOf(lineIndex) };
+        const first = (open.at(-1) as Map<string, Tree>).get(name);
+        if (first !== undefined) throw new LineError(key.line, `${name} is already set in line ${first.line}`);
+      },
+      onLiteralValue: (value: unknown, offset, length, lineIndex) =>
+        add(lineIndex, (line) => leafOf(value, text.slice(offset, offset + length), line)),
+      onError: (error, _offset, _length, lineIndex) => {
+        const cause = causeByError[printParseErrorCode(error)];
+        throw new LineError(lineOf(lineIndex), cause === undefined ? 'invalid JSON' : `invalid JSON: ${cause}`);
+      },
+    },
+    fixedLine === undefined ? { allowTrailingComma: true } : { disallowComments: true },
+  );
+  return roots[0]!;
 }
 
-/** `next` skips commas and colons. */
-function treeOf({ source, line }: Token, next: () => Token): Tree {
-  if (source === '[') {
-    const items: Tree[] = [];
-    for (let token = next(); token.source !== ']'; token = next()) items.push(treeOf(token, next));
-    return { kind: 'list', line, items };
-  }
-  if (source === '{') {
-    const fields = new Map<string, Tree>();
-    for (let key = next(); key.source !== '}'; key = next()) {
-      const name = JSON.parse(key.source) as string;
-      const first = fields.get(name);
-      if (first !== undefined) throw new LineError(key.line, `${name} is already set in line ${first.line}`);
-      fields.set(name, treeOf({ ...next(), line: key.line }, next));
-    }
-    return { kind: 'object', line, fields };
-  }
-  if (source === 'null') return { kind: 'null', line, problem: 'is null, not a string' };
-  if (source.startsWith('"')) return { kind: 'scalar', line, text: JSON.parse(source) as string };
-  return { kind: 'scalar', line, text: source, literal: source };
+/** A number stays as `source` writes it, because a long one would lose digits. */
+function leafOf(value: unknown, source: string, line: number): Tree {
+  if (value === null) return { kind: 'null', line, problem: 'is null, not a string' };
+  return typeof value === 'string'
+    ? { kind: 'scalar', line, text: value }
+    : { kind: 'scalar', line, text: source, literal: source };
 }

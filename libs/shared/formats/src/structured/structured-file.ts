@@ -1,5 +1,4 @@
 import { warning } from '../file-warnings.ts';
-import { withoutComments } from '../json-comments.ts';
 import { LineError } from '../line-error.ts';
 import type { Say } from '../option-words.ts';
 import { Assignments } from '../variable-limits.ts';
@@ -23,7 +22,7 @@ export async function parseStructured(
   format: 'json' | 'yaml',
   options: StructureOptions,
 ): Promise<FoundVariables | FlatVariables> {
-  const documents = format === 'json' ? [jsonTreeOf(withoutComments(text))] : (await import('../lazy-yaml.ts')).yamlTreesOf(text);
+  const documents = format === 'json' ? [jsonTreeOf(text)] : (await import('../lazy-yaml.ts')).yamlTreesOf(text);
   const [root, second] = documents;
   const found = new FoundVariables(options);
   if (root === undefined) return found;

@@ -2,8 +2,8 @@ import { closeSync, constants, ftruncateSync, openSync, readFileSync, statSync, 
 
 import type { Variable } from '@env-cli/client';
 import { looksLikeSecret } from '@env-cli/editing';
-import { caseWarnings, detectUtf16, type RevealedVariable } from '@env-cli/formats';
-import { shellWord } from '@env-cli/support';
+import { caseWarnings, type RevealedVariable } from '@env-cli/formats';
+import { encodingOfUserFile, shellWord } from '@env-cli/support';
 
 import type { CodeVariableFlags } from '../../../consuming/code-variable-options.ts';
 import { checkCodeVariables } from '../../../consuming/code-variables.ts';
@@ -144,7 +144,8 @@ function openEnvFile(path: string): { readonly descriptor: number; readonly befo
   try {
     if (statSync(path).isFile()) {
       const before = readFileSync(path);
-      if (detectUtf16(before) === null) return { descriptor: openSync(path, constants.O_WRONLY | constants.O_APPEND), before };
+      if (encodingOfUserFile(before) === 'utf-8')
+        return { descriptor: openSync(path, constants.O_WRONLY | constants.O_APPEND), before };
       problem = 'this step has written UTF-16 to it';
     }
   } catch (error) {

@@ -1,5 +1,6 @@
 import { isSessionOpen, type ReadTables } from '@env-cli/keyspace';
-import { EvictingMap, hexOf } from '@env-cli/support';
+import { hexOf } from '@env-cli/support';
+import { LRUCache } from 'lru-cache';
 
 import { Refused } from '../../../calls/errors/refusal.ts';
 
@@ -26,7 +27,10 @@ interface OpenedSession {
 export class AddressSessions {
   readonly #nowMs: () => number;
   /** Sessions by address and id. Both maps are ordered by the time of the last check. */
-  readonly #byAddress = new EvictingMap<string, Map<string, OpenedSession>>(Infinity);
+  readonly #byAddress = new LRUCache<string, Map<string, OpenedSession>>({
+    maxSize: Number.MAX_SAFE_INTEGER,
+    sizeCalculation: () => 1,
+  });
 
   constructor(nowMs: () => number) {
     this.#nowMs = nowMs;
@@ -35,10 +39,10 @@ export class AddressSessions {
   /** Counts a session that is about to be opened. Throws {@link Refused} if the address already has `max` sessions. */
   open(tables: ReadTables, address: string, id: Uint8Array, max: number): void {
     // Also check the address that was checked least recently. This removes the sessions of clients that do not return.
-    const oldest = this.#byAddress.oldest?.key;
+    const [oldest] = this.#byAddress.rkeys();
     if (oldest !== undefined) this.#forgetEnded(tables, oldest);
     if (oldest !== address) this.#forgetEnded(tables, address);
-    const sessions = this.#byAddress.get(address) ?? new Map<string, OpenedSession>();
+    const sessions = this.#byAddress.peek(address) ?? new Map<string, OpenedSession>();
     const name = hexOf(id);
     if (!sessions.has(name) && sessions.size >= max)
       throw new Refused({ code: 'too-many-client-sessions', client: `address ${address}`, max });
@@ -47,12 +51,12 @@ export class AddressSessions {
   }
 
   forget(address: string, id: Uint8Array): void {
-    const sessions = this.#byAddress.get(address);
+    const sessions = this.#byAddress.peek(address);
     if (sessions?.delete(hexOf(id)) === true && sessions.size === 0) this.#byAddress.delete(address);
   }
 
   #forgetEnded(tables: ReadTables, address: string): void {
-    const sessions = this.#byAddress.get(address);
+    const sessions = this.#byAddress.peek(address);
     if (sessions === undefined) return;
     this.#byAddress.delete(address);
     let left = Math.min(checkedSessionsMax, sessions.size);
