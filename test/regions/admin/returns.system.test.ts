@@ -120,6 +120,23 @@ test('at a copy, a rollback warns before it replaces a value that can be tempora
   expect(await say(`rollback E ${first}`, 'us')).toMatch(/^If these are temporary.*: X\.\n[^\n]*again[^\n]*\n$/);
 });
 
+test('an import of JSON Lines says which returns it cancels and blocks', async () => {
+  await raise();
+  await say('set E HOST=h --for 1h');
+  await say('set E --template URL=${HOST}/');
+  const output = await say(`import ${file('jsonl', JSON.stringify({ name, variables: { X: '41' } }))}`);
+  expect(output).toMatch(/has cancelled the return of X in E at [^]*HOST in E cannot return at .*, because the template URL/);
+});
+
+test('a dry run at a copy says what would become of the values that can be temporary', async () => {
+  await raise();
+  await say('set E Y=1 --for 2h', 'us');
+  const output = await say('set E X=41 --dry-run', 'us');
+  expect(output).toMatch(
+    /would cancel the return of X in E at .*, if that expiry was one[^]*Possibly temporary until .*: Y in E/,
+  );
+});
+
 const line = (KEY: string): string => JSON.stringify({ name: 'far/db', variables: { KEY } });
 
 test('a region without a copy keeps rotated variables in an import of JSON Lines', async () => {

@@ -2,11 +2,12 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { useFolder } from '../../../../test/kit/folder.ts';
-import { ChangeRequests } from '@env-cli/wire';
+import { ChangeRequests, Regions } from '@env-cli/wire';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
 
 import { FakeMember, FakeRefusal } from '../testing/fake-member.ts';
 import { run, type RunOptions } from '../testing/run-program.ts';
+import { lineWriterLimits } from '../verbs/import/line-writer.ts';
 
 let member: FakeMember;
 beforeEach(async () => {
@@ -15,7 +16,7 @@ beforeEach(async () => {
     'Environments.Preview': () => ({ consequences: { checked: true } }),
     'Environments.Write': () => ({ changed: true, revision: 5n }),
   };
-  member = await FakeMember.start(handlers, [ChangeRequests]);
+  member = await FakeMember.start(handlers, [ChangeRequests, Regions]);
 });
 afterEach(() => member.stop());
 
@@ -31,9 +32,16 @@ test.each([
   expect([(await cli(line)).exitCode, methods()]).toEqual([0, calls]);
 });
 
-test('an import of JSON Lines makes no preview', async () => {
-  const { exitCode } = await cli('import - --format jsonl', { stdin: '{"name":"app","variables":{"A":"1"}}' });
-  expect([exitCode, methods()]).toEqual([0, expect.not.stringContaining('Preview')]);
+test('a large import of JSON Lines previews only its first writes', async () => {
+  const { unlistedWritesMax, writeEnvironmentsMax } = lineWriterLimits;
+  const lines = Array.from(
+    { length: 3 * unlistedWritesMax * writeEnvironmentsMax },
+    (_, at) => `{"name":"e${at}","variables":{"A":"1"}}`,
+  );
+  member.handlers['ChangeRequests.List'] = () => ({});
+  member.handlers['Regions.List'] = () => ({});
+  const { exitCode } = await cli('import - --format jsonl', { stdin: lines.join('\n') });
+  expect([exitCode, methods().match(/Preview/g)?.length]).toEqual([0, unlistedWritesMax]);
 });
 
 test('a denied write is reported once, and makes one denied call', async () => {
@@ -41,12 +49,6 @@ test('a denied write is reported once, and makes one denied call', async () => {
     member.handlers[`Environments.${method}`] = () => new FakeRefusal('PERMISSION_DENIED', 'ACCESS_DENIED', 'denied');
   expect((await cli('set app A=1')).stderr).toMatch(/^env-cli: .*\n$/);
   expect(methods()).toBe('Preview');
-});
-
-test('a rollback asks an earlier member for no full preview, which needs the right reveal', async () => {
-  member.handlers['Environments.Preview'] = () => new FakeRefusal('INVALID_ARGUMENT', 'UNKNOWN_FIELD', 'unknown');
-  expect((await cli('rollback app 3')).stderr).toMatch(/^app has the state .*\n$/);
-  expect(methods().match(/Preview/g)).toHaveLength(1);
 });
 
 function warnOf(...codes: readonly string[]): void {

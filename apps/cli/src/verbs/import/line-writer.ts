@@ -26,7 +26,7 @@ export const lineWriterLimits = {
   inFlightCharactersMax: 16 * 1024 * 1024,
   /** Number of writes that look for temporary values by themselves. Later writes do so only if a list of the namespace suggests it. */
   unlistedWritesMax: 10,
-  /** Maximum number of writes that look for temporary values at the same time. Each makes one call for each of its environments. */
+  /** Maximum number of writes that look for temporary values at the same time. Each needs a preview. */
   readingWritesMax: 32,
 } as const;
 

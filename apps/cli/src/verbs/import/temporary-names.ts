@@ -13,7 +13,7 @@ interface Listed {
 
 /**
  * Finds the environments of a large import that can have temporary values. Concurrent writes share one list of the namespace.
- * The option `returns` of a write needs a call for each environment, which costs several times as much as the write.
+ * The option `returns` of a write needs a preview, which costs more than the write.
  */
 export class TemporaryNames {
   readonly #client: Client;

@@ -92,10 +92,10 @@ export interface WriteOptions extends CallOptions, HomeOptions {
   /** Cancels the return of each temporary variable that the write sets, also to its present value. Needs feature level 6. Defaults to false. */
   readonly permanent?: boolean;
   /**
-   * Reports the effects on temporary values in `returns` of the result. This costs a read before the write, which later writes can overtake.
-   * That read ends after half of the timeout. If it fails, the write is sent all the same.
-   * With `keep`, an unchanged value keeps its return. `cancel` is like `permanent`, and also works with version 0.5.0. `restore` is like
-   * `keep`, for a write of earlier values with their expiries.
+   * Reports the effects on temporary values in `returns` of the result. This costs a preview before the write, which later writes can overtake.
+   * That preview ends after half of the timeout. If it fails, the write is sent all the same.
+   * With `keep`, an unchanged value keeps its return. `cancel` is like `permanent`. `restore` is like `keep`, for a write of earlier values
+   * with their expiries.
    */
   readonly returns?: 'keep' | 'cancel' | 'restore';
   /** Writes to protected environments without a request, and raises an alarm. Needs `reason` and the right `administer`. Defaults to false. */

@@ -3,49 +3,59 @@ import { expect, test } from '@jest/globals';
 import type { WriteOptions } from '../calls/options.ts';
 import type { WriteAnswer } from '../environments/environment-calls.ts';
 import { EnvCliError } from '../errors/error.ts';
-import type { TemporaryValue } from './change-request.ts';
 import { notedWrite } from './noted-write.ts';
 
 const timeoutMs = 600_000;
-const temporary = { environment: 'a', variable: 'X', endTime: new Date(0), problem: '' } as TemporaryValue;
-const failure = (reason: EnvCliError['reason']): EnvCliError => new EnvCliError({ reason, message: 'no list' });
-const unknown = [{ environment: 'a', effect: 'unknown', problem: expect.stringContaining('no list') }];
+const failure = (reason: EnvCliError['reason']): EnvCliError => new EnvCliError({ reason, message: 'no preview' });
+const unknown = [{ environment: 'a', effect: 'unknown', problem: expect.stringContaining('no preview') }];
+const noting = (...effects: string[]): unknown => ({
+  preview: { hasTemporaryValues: effects.length > 0 },
+  returns: effects.map((effect) => ({ environment: 'a', effect })),
+});
 
-/** Sets X. Each list call takes the next of `lists`. */
-async function set(lists: (TemporaryValue | EnvCliError)[]): Promise<{ sent: WriteOptions[]; returns: unknown }> {
+/** Sets X. Each preview takes the next of `previews`. */
+async function set(previews: unknown[]): Promise<{ sent: WriteOptions[]; returns: unknown }> {
   const sent: WriteOptions[] = [];
-  const requests = {
-    async *temporaryValues(options: WriteOptions) {
-      expect(options.timeoutMs).toBe(timeoutMs / 2);
-      const next = lists.shift()!;
-      if (next instanceof EnvCliError) throw next;
-      yield next;
-    },
-  };
   const { returns } = await notedWrite(
-    { requests, environments: { batchGet: () => Promise.resolve({ environments: [] }) } },
     [{ kind: 'set', environment: 'a', variables: { X: '1' } }],
     { returns: 'cancel' },
-    { timeoutMs, send: async (_operations, options) => ({ changed: sent.push(options) > 0 }) as WriteAnswer },
+    {
+      timeoutMs,
+      reader: { batchGet: () => Promise.resolve({ environments: [] }) },
+      preview: async (_operations, options) => {
+        expect(options).toMatchObject({ warningsOnly: true, timeoutMs: timeoutMs / 2 });
+        const next = previews.shift();
+        if (next instanceof EnvCliError) throw next;
+        return next as WriteAnswer;
+      },
+      send: async (_operations, options) => ({ changed: sent.push(options) > 0 }) as WriteAnswer,
+    },
   );
   return { sent, returns };
 }
 
+test('without temporary values, a write is sent unchanged after one preview', async () => {
+  expect(await set([noting()])).toEqual({ sent: [{}], returns: undefined });
+});
+
+test('a write returns the notes of the preview in its final form, without those that concern only a restore', async () => {
+  expect(await set([noting('kept'), noting('cancelled', 'absent')])).toEqual({
+    sent: [{ permanent: true }],
+    returns: [{ environment: 'a', effect: 'cancelled' }],
+  });
+});
+
 test.each(['DEADLINE_EXCEEDED', 'HOME_UNREACHED'] as const)(
-  'after a list that fails with %s, the write is sent as permanent, and its result names the gap',
+  'after a preview that fails with %s, the write is sent as permanent, and its result names the gap',
   async (reason) => {
     expect(await set([failure(reason)])).toEqual({ sent: [{ permanent: true }], returns: unknown });
   },
 );
 
-test.each(['ACCESS_DENIED', 'EARLIER_VERSION'] as const)('a list that is refused with %s changes no write', async (reason) => {
-  expect(await set([failure(reason)])).toEqual({ sent: [{}], returns: undefined });
+test('a preview that is refused changes no write', async () => {
+  expect(await set([failure('ENVIRONMENT_NOT_FOUND')])).toEqual({ sent: [{}], returns: undefined });
 });
 
-test('a list that fails after the write does not reject, and the result names the gap', async () => {
-  expect(await set([temporary, failure('DEADLINE_EXCEEDED')])).toEqual({ sent: [{}], returns: unknown });
-});
-
-test('a write does not wait a second time for members that the list could not reach', async () => {
-  await expect(set([failure('UNREACHABLE')])).rejects.toMatchObject({ reason: 'UNREACHABLE' });
+test.each(['UNREACHABLE', 'ACCESS_DENIED'] as const)('a write is not sent after a preview that fails with %s', async (reason) => {
+  await expect(set([failure(reason)])).rejects.toMatchObject({ reason });
 });

@@ -1,3 +1,6 @@
+import { timestampDate } from '@bufbuild/protobuf/wkt';
+import { ReturnEffect, type ReturnNote as ReturnNoteMessage } from '@env-cli/wire';
+
 /**
  * What a write means for the return of a temporary value. After a dry run or a submission, it is what the write would mean.
  *
@@ -19,9 +22,27 @@ export interface ReturnNote {
   readonly problem: string;
 }
 
-/** The temporary values of an environment could not be read. The write was sent nevertheless. */
+/** No member could report the temporary values of an environment. The write was sent nevertheless. */
 export interface UnreadReturns {
   readonly environment: string;
   readonly effect: 'unknown';
   readonly problem: string;
+}
+
+const effects: Readonly<Partial<Record<ReturnEffect, ReturnNote['effect']>>> = {
+  [ReturnEffect.KEPT]: 'kept',
+  [ReturnEffect.BLOCKED]: 'blocked',
+  [ReturnEffect.CANCELLED]: 'cancelled',
+  [ReturnEffect.ABSENT]: 'absent',
+};
+
+/**
+ * Omits the effects that a later version adds.
+ * @internal
+ */
+export function returnNotesOf(messages: readonly ReturnNoteMessage[]): ReturnNote[] {
+  return messages.flatMap(({ environment, variable, effect: number, endTime, certain, problem }) => {
+    const effect = effects[number];
+    return effect ? { environment, variable, endTime: timestampDate(endTime!), problem, isCertain: certain, effect } : [];
+  });
 }

@@ -15,8 +15,8 @@ import { headerOf } from '../calls/header.ts';
 import type { WriteOptions } from '../calls/options.ts';
 import { warningOf } from '../calls/warning.ts';
 import { requestOf } from '../change-requests/change-request.ts';
-import { notedWrite } from '../change-requests/noted-write.ts';
-import type { ReturnReaders } from '../change-requests/return-reads.ts';
+import { type EnvironmentReader, notedWrite } from '../change-requests/noted-write.ts';
+import { returnNotesOf } from '../change-requests/return-note.ts';
 import { numberOf } from '../encoding/numbers.ts';
 import { encodeWrite, writeAtHome } from '../encoding/request-codec.ts';
 import { EnvCliError } from '../errors/error.ts';
@@ -44,11 +44,11 @@ interface Write {
 /** Sends the writes and previews of a client. The public methods have checked the arguments. */
 export class Writes {
   readonly #calls: Calls;
-  readonly #readers: ReturnReaders;
+  readonly #client: { readonly environments: EnvironmentReader };
   #hasLevel4 = false;
 
-  constructor(calls: Calls, readers: ReturnReaders) {
-    this.#readers = readers;
+  constructor(calls: Calls, client: { readonly environments: EnvironmentReader }) {
+    this.#client = client;
     this.#calls = calls;
   }
 
@@ -71,8 +71,10 @@ export class Writes {
 
   async #write(request: Write, options: WriteOptions): Promise<WriteAnswer> {
     if (options.returns !== undefined)
-      return await notedWrite(this.#readers, request.operations, options, {
+      return await notedWrite(request.operations, options, {
         timeoutMs: options.timeoutMs ?? this.#calls.defaults.timeoutMs,
+        reader: this.#client.environments,
+        preview: (operations, rest) => this.#preview({ ...request, operations }, rest, { withReturns: true }),
         send: (operations, rest) => this.write({ ...request, operations }, rest),
       });
     if (options.dryRun || options.warningsOnly) return await this.#preview(request, options);
@@ -141,7 +143,7 @@ export class Writes {
     return answer.dependents || dependents.pending || dependents.frozen > 0 ? { ...answer, dependents } : answer;
   }
 
-  async #preview(request: Write, options: WriteOptions): Promise<WriteAnswer> {
+  async #preview(request: Write, options: WriteOptions, { withReturns = false } = {}): Promise<WriteAnswer> {
     const bytes = encodeWrite(this.#calls.namespace(options), request, options.reason ?? '', undefined, options);
     const write = fromBinary(WriteRequestSchema, bytes);
     const bounds = this.#calls.bounds(options);
@@ -151,7 +153,14 @@ export class Writes {
       const response = await this.#calls.unary(Service.method.preview, message, bounds, { repeatable: 'repeatable', began });
       this.#hasLevel4 ||= needsLevel4(request, options);
       const header = headerOf(response.header, home);
-      return { header, revision: header.revision, changed: response.changes.length > 0, ...unwritten, ...previewOf(response) };
+      return {
+        header,
+        revision: header.revision,
+        changed: response.changes.length > 0,
+        ...unwritten,
+        ...previewOf(response),
+        ...(withReturns && { returns: returnNotesOf(response.consequences?.returns ?? []) }),
+      };
     });
   }
 

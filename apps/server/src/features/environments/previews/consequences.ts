@@ -1,4 +1,5 @@
 import type { MessageInitShape } from '@bufbuild/protobuf';
+import { timestampFromMs } from '@bufbuild/protobuf/wkt';
 import { readMirrors } from '@env-cli/mirroring';
 import type { ConsequencesSchema } from '@env-cli/wire';
 
@@ -10,7 +11,8 @@ import { NameUsers, type Surroundings } from './name-users.ts';
 import { warningsOfNames } from './name-warnings.ts';
 import type { PreviewSight, TriedWrite } from './preview-sight.ts';
 import { warningsOfRefusals } from './refusal-warnings.ts';
-import { mayHaveTemporaryValues, warningsOfReturns } from './return-warnings.ts';
+import { mayHaveTemporaryValues, notesOfReturns } from './return-notes.ts';
+import { warningsOfReturns } from './return-warnings.ts';
 import { warningsOfRotations } from './rotation-warnings.ts';
 import { warningsOfTargets } from './target-warnings.ts';
 import { warningsOfValues } from './value-warnings.ts';
@@ -24,6 +26,8 @@ const warningsMax = 200;
 const charactersMax = 100_000;
 /** Environments whose returns are tried. */
 const forecastsMax = 4;
+/** The notes about temporary values in a response. */
+const returnNotesMax = 4_096;
 /** Enough for 1,000 dependents with 200 variables each. A preview blocks the API thread. */
 const stepsMax = 250_000;
 
@@ -48,6 +52,7 @@ export function consequencesOf(
   const isReview = surroundings.request !== undefined || surroundings.hasEarlierValues === true;
   const moves = movesIn(write.changes.filter((change) => named.some((each) => each.change === change)));
   const temporary = named.filter(mayHaveTemporaryValues);
+  const returns = temporary.map((each, at) => notesOfReturns(each, at < forecastsMax, surroundings));
   const mayMoveUnseen =
     named.some(({ variables }) =>
       variables.some(({ before, after }) => (before?.secret ?? false) !== (after?.secret ?? false)),
@@ -60,7 +65,7 @@ export function consequencesOf(
     ...named
       .filter(({ change }) => !moves.some(({ to }) => to === change))
       .flatMap((each) => [...warningsOfValues(each, isReview), ...warningsOfRotations(each, users), ...warningsOfLinks(each)]),
-    ...temporary.flatMap((each, at) => warningsOfReturns(each, at < forecastsMax, surroundings)),
+    ...temporary.flatMap((each, at) => warningsOfReturns(each, returns[at]!, surroundings)),
     ...warningsOfDisabledValues(snapshot, named, users),
     ...warningsOfNames(snapshot, users, write, moves),
     ...write.changes
@@ -78,6 +83,10 @@ export function consequencesOf(
     warnings,
     checked: true,
     hasTemporaryValues: temporary.length > 0,
+    returns: returns
+      .flat()
+      .slice(0, returnNotesMax)
+      .map(({ endMs, ...note }) => ({ ...note, endTime: timestampFromMs(endMs) })),
   };
 }
 
