@@ -198,37 +198,32 @@ groups:
           runbook: docs/alerts.md#envclicertificateends
           runbook_url: '{{ $externalURL }}/api/v1/rules?type=alert&rule_name%5B%5D=EnvCliCertificateEnds#envclicertificateends'
 
-      # Members before 0.6.0 report only the figures of all mirrors together, here and in the next alert.
       - alert: EnvCliMirrorFails
         expr: >-
           max by (namespace, store, mirror) (env_cli_mirror_dead_letters) > 0
-          or on (namespace, store) max by (namespace, store) (env_cli_outbox_dead_letters) > 0
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: >-
-            {{ or $labels.store "env-cli" }}: {{ with $labels.mirror }}the mirror {{ . }}{{ else }}a mirror{{ end }} has a permanent failure or reported drift.
+            {{ or $labels.store "env-cli" }}: the mirror {{ $labels.mirror }} has a permanent failure or reported drift.
           description: >-
-            {{ with $labels.mirror }}`env-cli mirror status {{ reReplaceAll "(.*)/(.*)" "$2 --namespace $1" . }}` shows the reasons.
-            Fix them, and run `env-cli mirror retry {{ reReplaceAll "(.*)/(.*)" "$2 --namespace $1" . }}`.
-            {{- else }}`env-cli doctor` names the mirror.{{ end }}
+            `env-cli mirror status {{ reReplaceAll "(.*)/(.*)" "$2 --namespace $1" $labels.mirror }}` shows the reasons.
+            Fix them, and run `env-cli mirror retry {{ reReplaceAll "(.*)/(.*)" "$2 --namespace $1" $labels.mirror }}`.
           runbook: docs/alerts.md#envclimirrorfails
           runbook_url: '{{ $externalURL }}/api/v1/rules?type=alert&rule_name%5B%5D=EnvCliMirrorFails#envclimirrorfails'
 
       - alert: EnvCliMirrorLate
         expr: >-
           max by (namespace, store, mirror) (env_cli_mirror_oldest_due_seconds and ignoring (mirror) env_cli_raft_is_leader == 1) > 900
-          or on (namespace, store) max by (namespace, store) (env_cli_outbox_oldest_due_seconds * env_cli_raft_is_leader) > 900
         for: 1m
         labels: { severity: warning }
         annotations:
           summary: >-
-            {{ or $labels.store "env-cli" }}: a delivery of {{ with $labels.mirror }}the mirror {{ . }}{{ else }}a mirror{{ end }} has waited for more than 15 minutes.
+            {{ or $labels.store "env-cli" }}: a delivery of the mirror {{ $labels.mirror }} has waited for more than 15 minutes.
           description: >-
-            {{ with $labels.mirror }}`env-cli mirror status {{ reReplaceAll "(.*)/(.*)" "$2 --namespace $1" . }}`
+            `env-cli mirror status {{ reReplaceAll "(.*)/(.*)" "$2 --namespace $1" $labels.mirror }}`
             shows whether it is paused, cannot reach its target, or waits for a rate limit.
-            To end a pause, run `env-cli mirror resume {{ reReplaceAll "(.*)/(.*)" "$2 --namespace $1" . }}`.
-            {{- else }}`env-cli doctor` names the mirror.{{ end }}
+            To end a pause, run `env-cli mirror resume {{ reReplaceAll "(.*)/(.*)" "$2 --namespace $1" $labels.mirror }}`.
           runbook: docs/alerts.md#envclimirrorlate
           runbook_url: '{{ $externalURL }}/api/v1/rules?type=alert&rule_name%5B%5D=EnvCliMirrorLate#envclimirrorlate'
 

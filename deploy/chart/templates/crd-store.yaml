@@ -192,6 +192,9 @@ spec:
                   default: {}
                   properties:
                     paused: { type: boolean, default: false, description: Stops a rolling update. }
+                    allowOutage:
+                      type: boolean
+                      description: Lets an update that cannot roll take a backup and restart all members together.
                     soak:
                       type: string
                       description: Time after an update in which the previous version can return.

@@ -25,7 +25,6 @@ export async function installCluster(lab: Lab, program: string, env: Readonly<Re
     'cluster status --timeout 1m',
     'grant service:default/shop/app developer shop/',
     'token create shop/app --for 90d >token',
-    // The command line of 0.4.0 has no --scope.
     'mirror create keys --prefix shop/ --consul --target-prefix keys/',
     'mirror create blobs --prefix shop/ --consul --target-prefix blobs/ --layout blob',
   ];
@@ -39,9 +38,9 @@ export function handOutCa(lab: Lab): void {
   renameSync(lab.path('ca.new'), lab.path('ca.pem'));
 }
 
-/** For each site, connects a client of this version and one of 0.4.0, with default options. Creates their environments. */
+/** For each site, connects a client of this version and one of 0.8.0, with default options. Creates their environments. */
 export async function connectClients(lab: Lab): Promise<presentSdk.Client[]> {
-  const released = dirname(unpackBuild('level-4-f1b3e8d', lab.path('released')));
+  const released = dirname(unpackBuild('level-8-0442d89', lab.path('released')));
   const sdks = [presentSdk, (await import(join(released, 'sdk.js'))) as typeof presentSdk];
   const options = { tls: { caFile: lab.path('ca.pem') }, credentials: { kind: 'file', path: lab.path('token') } } as const;
   const addressesOf = (first: number) => sites.map((_, at) => `${lab.machine(((first + at) % sites.length) + 1).host}:7371`);

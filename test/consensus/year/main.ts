@@ -46,11 +46,11 @@ async function play(events: readonly Event[], load: Load): Promise<void> {
 }
 
 try {
-  const lab = await Lab.start(4, flags.steady === true ? {} : { release: '0.4.0' });
+  const lab = await Lab.start(4, flags.steady === true ? {} : { release: '0.8.0' });
   stops.push(() => lab.close());
   const target = await startMirrorTarget(lab.ownHost);
   stops.push(target.stop);
-  await installCluster(lab, flags.steady === true ? 'env-cli' : 'env-cli-0.4.0', target.env);
+  await installCluster(lab, flags.steady === true ? 'env-cli' : 'env-cli-0.8.0', target.env);
   const store = await Seaweed.start(lab.ownHost);
   stops.push(() => store.stop());
   const changeConfiguration = (): Promise<void> => sendBackups(lab, store.url('prod'), store.env);

@@ -9,7 +9,7 @@ jest.setTimeout(900_000);
 const add = (words: string): string => `env-cli cluster add prod ${words} --settle 1ms`;
 const two = '--machines 10.0.0.2,10.0.0.3 --locations b,c';
 
-describeWhere('cluster add with a folder and a member of 0.5.0', labMissing(), () => {
+describeWhere('cluster add with an upgraded folder of 0.5.0', labMissing(), () => {
   let lab: Lab;
   const folderState = () => lab.sh('find prod -type f ! -path "*/package/*" ! -name sent-states | sort | xargs sha256sum');
 
@@ -26,6 +26,7 @@ describeWhere('cluster add with a folder and a member of 0.5.0', labMissing(), (
       env-cli-0.5.0 cluster init prod --machines 10.0.0.1 --admin alice --locations a
       printf '\\377\\000own' >prod/member-1/own.bin
       env-cli-0.5.0 cluster apply prod --settle 1ms
+      env-cli cluster upgrade prod --allow-outage
       env-cli set app KEY=hush --secret --create`);
   });
   afterAll(() => lab.close());
@@ -76,7 +77,7 @@ describeWhere('cluster add with a folder and a member of 0.5.0', labMissing(), (
 
   test('apply, upgrade, renew and doctor treat the added members like the first one', async () => {
     expect((await lab.sh('env-cli cluster apply prod --dry-run')).match(/: no change/g)).toHaveLength(3);
-    expect((await lab.sh('env-cli cluster upgrade prod --settle 1ms')).match(/package: 0\.5\.0 ->/g)).toHaveLength(3);
+    expect((await lab.sh('env-cli cluster upgrade prod --settle 1ms')).match(/: no change/g)).toHaveLength(3);
     const certificate = () => lab.machine(3).sh('cat /etc/env-cli/member.pem');
     const before = await certificate();
     await lab.sh('env-cli cluster renew prod --settle 1ms');

@@ -5,10 +5,11 @@ import type { Lab } from '../deploy/machines/lab.ts';
 export const jobMsMax = 900_000;
 const killsMax = 60;
 
-/** Installs three members of 0.4.0 from the folder `prod`, with the secret `PIN` in `shop`. */
+/** Installs three members of 0.4.0 from the folder `prod`, with the secret `PIN` in `shop`, and upgrades them. */
 export async function installRelease(lab: Lab): Promise<void> {
   await lab.sh('env-cli-0.4.0 cluster init prod --machines 10.0.0.1,10.0.0.2,10.0.0.3 --admin alice && prod/install-all');
-  await lab.sh('env-cli create shop --secret PIN=4711 --timeout 1m');
+  await lab.sh('env-cli-0.4.0 create shop --secret PIN=4711 --timeout 1m');
+  await lab.sh('env-cli cluster upgrade prod --allow-outage');
 }
 
 /** The checksums of the folder, of the contexts and of the files on the machines. */

@@ -8,7 +8,7 @@ import { checksums, installRelease, jobMsMax, killInEachRound } from './key-jobs
 
 const rotate = 'env-cli cluster rotate-master-key prod --settle 0s';
 
-describeWhere('cluster rotate-master-key with a folder and members of 0.4.0', labMissing(), () => {
+describeWhere('cluster rotate-master-key with an upgraded folder of 0.4.0', labMissing(), () => {
   let lab: Lab;
   beforeAll(async () => {
     lab = await Lab.start(3, { release: '0.4.0' });
@@ -57,7 +57,7 @@ describeWhere('cluster rotate-master-key with a folder and members of 0.4.0', la
       const newId = await keyOf('env-cli cluster keys');
       const newKey = read(`prod/master-keys/${newId}.key`);
       expect([...backupIds]).toEqual([oldId, newId]);
-      expect(output).toContain('the newest backup can still have the old master key');
+      expect(output).toContain('Storing a backup with the new master key');
       expect(readdirSync(lab.path('prod/master-keys'))).toHaveLength(2);
       for (const id of backupIds)
         expect(await lab.sh(`env-cli backup verify ${id}.backup --master-key-file prod/master-keys/${id}.key`)).toContain(

@@ -67,10 +67,11 @@ describeWhere('an existing cluster', labMissing(), () => {
   beforeAll(async () => {
     lab = await Lab.start(2, { release: '0.4.0' });
     await lab.sh('env-cli-0.4.0 cluster init eu --machines 10.0.0.1 --admin alice && eu/install-all');
+    await lab.sh('env-cli-0.4.0 create first --timeout 1m && env-cli cluster upgrade eu --allow-outage');
   });
   afterAll(() => lab.close());
 
-  test('a cluster of 0.4.0 admits a new region after the steps that the refusal names', async () => {
+  test('an upgraded cluster of 0.4.0 admits a new region after the steps that the refusal names', async () => {
     const init = 'env-cli cluster init us --machines 10.0.0.2 --admin alice --region us --federation eu';
     await expect(lab.sh(init)).rejects.toThrow('"Configure members on machines"');
     const [table, lines] = page

@@ -15,8 +15,9 @@ let lab: Lab;
 const installed = (): string[] => installedBelow(`${lab.machine(1).disk}/opt/env-cli`);
 
 async function expectService(version: string): Promise<void> {
-  expect(await lab.sh('env-cli get shop PIN --reveal --timeout 1m')).toBe('1234\n');
-  expect(await lab.sh('env-cli cluster status -o json')).toContain(`"version": "${version}"`);
+  const program = version === softwareVersion() ? 'env-cli' : `env-cli-${version}`;
+  expect(await lab.sh(`${program} get shop PIN --reveal --timeout 1m`)).toBe('1234\n');
+  expect(await lab.sh(`${program} cluster status -o json`)).toContain(`"version": "${version}"`);
 }
 
 // The tests continue with the state of the previous ones.
@@ -44,7 +45,7 @@ describeWhere('a folder and a member of 0.5.0', labMissing(), () => {
     const state = (): Promise<string> =>
       lab.machine(1).sh('systemctl show -p MainPID env-cli-server; find /opt/* /etc/env-cli* -printf "%C@ %p\n"');
     const before = await state();
-    const { stderr } = await withAlteredPackage(lab, () => lab.run(`env-cli cluster upgrade prod ${flags}`));
+    const { stderr } = await withAlteredPackage(lab, () => lab.run(`env-cli cluster upgrade prod ${flags} --allow-outage`));
     expect(stderr).toMatch(alteredRefusal);
     expect([await state(), await lab.sh('diff -r prod released')]).toEqual([before, '']);
     await lab.machine(1).sh(`mv /root/record ${record}`);
@@ -52,20 +53,10 @@ describeWhere('a folder and a member of 0.5.0', labMissing(), () => {
 
   test('a folder of 0.5.0 needs no change, and its upgrade installs the locked packages', async () => {
     expect(await lab.sh(`env-cli cluster apply prod ${flags} --dry-run`)).toContain('no change');
-    await lab.sh(`env-cli cluster upgrade prod ${flags}`);
+    await lab.sh(`env-cli cluster upgrade prod ${flags} --allow-outage`);
     await expectService(softwareVersion());
     await lab.sh(`tar -xf '${await packedFile('full')}' package/dist/sbom.cdx.json`);
     expect(installed()).toEqual(billedFor(lab.path('package')).map(specOf).toSorted());
-  });
-
-  test('a rollback to 0.5.0 and a second upgrade get their own packages back without npm', async () => {
-    const [released, locked] = [installedBelow(`${lab.machine(1).disk}/opt/env-cli.previous`), installed()];
-    await lab.machine(1).sh('ln -sf /bin/false /usr/local/bin/npm');
-    await lab.sh(`env-cli cluster upgrade prod ${flags} --rollback`);
-    await expectService('0.5.0');
-    expect(installed()).toEqual(released);
-    await lab.sh(`env-cli cluster upgrade prod ${flags}`);
-    expect(installed()).toEqual(locked);
   });
 
   test('a folder and a backup of 0.5.0 restore a lost machine, which is then a survivor, and is upgraded', async () => {
@@ -76,8 +67,8 @@ describeWhere('a folder and a member of 0.5.0', labMissing(), () => {
     await lab.sh(`env-cli-0.5.0 set shop LATER=1 && env-cli cluster restore released ${flags} 2>&1 | grep 'has a leader'`);
     await lab.machine(1).sh('systemctl stop env-cli-server');
     await lab.sh(`env-cli cluster restore released ${flags}`);
-    expect(await lab.sh('env-cli get shop LATER')).toBe('1\n');
-    await lab.sh(`env-cli cluster upgrade released ${flags}`);
+    expect(await lab.sh('env-cli-0.5.0 get shop LATER')).toBe('1\n');
+    await lab.sh(`env-cli cluster upgrade released ${flags} --allow-outage`);
     await expectService(softwareVersion());
   });
 

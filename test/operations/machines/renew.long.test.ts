@@ -16,7 +16,7 @@ const validityMs = 30_000;
 const getWith = (trust: string, user: string): string =>
   `${get} --ca ${trust}/ca.pem --cert ${user}/user-alice.pem --key ${user}/user-alice-key.pem`;
 
-describeWhere('cluster renew with a folder and members of 0.4.0', labMissing(), () => {
+describeWhere('cluster renew with an upgraded folder of 0.4.0', labMissing(), () => {
   let lab: Lab;
   beforeAll(async () => {
     lab = await Lab.start(3, { release: '0.4.0' });

@@ -8,7 +8,7 @@ jest.setTimeout(900_000);
 
 const replace = (words: string): string => `env-cli cluster replace prod ${words} --settle 1ms`;
 
-describeWhere('cluster replace with a folder and members of 0.4.0', labMissing(), () => {
+describeWhere('cluster replace with an upgraded folder of 0.4.0', labMissing(), () => {
   let lab: Lab;
   const folderState = () => lab.sh('find prod -type f ! -path "*/package/*" | sort | xargs sha256sum');
   const state = async (): Promise<string> => (await folderState()).replace(/^.*sent-states\n/m, '');
@@ -26,7 +26,8 @@ describeWhere('cluster replace with a folder and members of 0.4.0', labMissing()
       env-cli-0.4.0 cluster init prod --machines 10.0.0.1,10.0.0.2,10.0.0.3 --admin alice
       for n in 1 2 3; do printf '\\n# Our sites.\\n[location]\\nregion = "site-%s"\\n' $n >>prod/member-$n/member.toml; done
       prod/install-all
-      env-cli create app --timeout 1m
+      env-cli-0.4.0 create app --timeout 1m
+      env-cli cluster upgrade prod --allow-outage
       env-cli set app KEY=hush --secret`);
   });
   afterAll(() => lab.close());

@@ -11,7 +11,7 @@ jest.setTimeout(900_000);
 const flags = '--settle 0s --wait 90s --ssh-user operator';
 const upgrade = `env-cli cluster upgrade prod ${flags}`;
 const step = /(?<===> )\w+( member \d)?/;
-const [released, own] = ['0.4.0', softwareVersion()];
+const [released, own] = ['0.8.0', softwareVersion()];
 let lab: Lab;
 
 /** Of the running processes, sorted. */
@@ -23,13 +23,14 @@ async function versions(): Promise<string[]> {
 // The tests continue with the state of the previous ones.
 describeWhere('cluster upgrade', labMissing(), () => {
   beforeAll(async () => {
-    lab = await Lab.start(3, { release: '0.4.0' });
-    await lab.sh('env-cli-0.4.0 cluster init prod --machines 10.0.0.1,10.0.0.2,10.0.0.3 --admin alice && prod/install-all');
-    await lab.sh('env-cli-0.4.0 create shop/prod COLOR=blue --timeout 1m && cp -a prod outdated');
+    lab = await Lab.start(3, { release: '0.8.0' });
+    await lab.sh('env-cli-0.8.0 cluster init prod --machines 10.0.0.1,10.0.0.2,10.0.0.3 --admin alice');
+    await lab.sh('env-cli-0.8.0 cluster apply prod --settle 0s');
+    await lab.sh('env-cli-0.8.0 create shop/prod COLOR=blue --timeout 1m && cp -a prod outdated');
   });
   afterAll(() => lab.close());
 
-  test('on machines of 0.4.0, an edit on a machine is refused, and an edit of the folder needs no flag', async () => {
+  test('an edit on a machine is refused, and an edit of the folder needs no flag', async () => {
     await lab.machine(1).sh("echo '# by hand' >>/etc/env-cli/member.toml");
     expect((await lab.run(upgrade)).stderr).toContain('/etc/env-cli/member.toml was edited');
     await lab.sh("echo '# by hand' >>prod/member-1/member.toml; sed -i s/=65536/=4096/ prod/member-2/*.service");
@@ -56,7 +57,7 @@ describeWhere('cluster upgrade', labMissing(), () => {
     expect(await lab.machine(2).sh('systemctl cat env-cli-server')).toMatch(/member\.env.*LimitNOFILE=4096/s);
     const { stderr } = await lab.run(upgrade);
     expect(stderr).toMatch(
-      /already has version.*\nAll members.*\n.*--rollback' returns to 0.4.0 with Node.js \S+ until the feature level rises.*--hold/,
+      /already has version.*\nAll members.*\n.*--rollback' returns to 0.8.0 with Node.js \S+ until the feature level rises.*--hold/,
     );
   });
 
@@ -68,7 +69,7 @@ describeWhere('cluster upgrade', labMissing(), () => {
     await lab.sh('env-cli cluster level --raise');
     const { stderr } = await lab.run(`${upgrade} --rollback`);
     const backup = /has risen.* restore (\S+)/.exec(stderr)?.[1];
-    expect(await lab.sh(`env-cli-0.4.0 backup verify ${backup}`)).toContain('is valid');
+    expect(await lab.sh(`env-cli-0.8.0 backup verify ${backup}`)).toContain('is valid');
     expect(await versions()).toEqual([own, own, own]);
   });
 

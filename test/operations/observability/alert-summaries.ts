@@ -52,16 +52,14 @@ export const alertSummaries: readonly AlertSummary[] = [
     'MirrorFails',
     'the mirror shop/a has a permanent failure or reported drift.',
     { mirror: 'shop/a' },
-    { outbox_dead_letters: 1, 'mirror_dead_letters{mirror="shop/a"}': 1, 'mirror_dead_letters{mirror="shop/b"}': 0 },
+    { 'mirror_dead_letters{mirror="shop/a"}': 1, 'mirror_dead_letters{mirror="shop/b"}': 0 },
   ],
-  ['MirrorFails', 'a mirror has a permanent failure or reported drift.', {}, { outbox_dead_letters: 1 }],
   [
     'MirrorLate',
     'a delivery of the mirror shop/a has waited for more than 15 minutes.',
     { mirror: 'shop/a' },
     {
       raft_is_leader: 1,
-      outbox_oldest_due_seconds: 1_000,
       'mirror_oldest_due_seconds{mirror="shop/a"}': 1_000,
       'mirror_oldest_due_seconds{mirror="shop/b"}': 1,
     },

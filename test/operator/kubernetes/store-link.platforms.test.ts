@@ -8,11 +8,10 @@ import { StoreLink } from '../../../apps/operator/src/environments/store-link.ts
 import type { OperatorContext } from '../../../apps/operator/src/running/context.ts';
 import type { StoreAccess } from '../../../apps/operator/src/stores/store-access.ts';
 import { silentContext } from '../../../apps/operator/src/testing/silent-context.ts';
-import { serverOf } from '../../compat/packed-build.ts';
 import { useCluster } from '../../kit/cluster.ts';
 
-test('the operator watches only names, and also learns of changes from a released member that knows no such watch', async () => {
-  const { addresses, client } = await useCluster({ program: () => serverOf('level-3-d3131d3') });
+test('the operator learns of changes from a watch of names only', async () => {
+  const { addresses, client } = await useCluster({ needs: 'signals' });
   const watch = jest.spyOn(Object.getPrototypeOf(client.environments) as typeof client.environments, 'watch');
   const { clusterId } = await client.cluster.status();
   const access = { endpoints: [addresses], clusterId } as unknown as StoreAccess;

@@ -7,7 +7,7 @@ import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
 
 import { version } from '../../manual/readme/installation.ts';
 import { deliverExample, leakedForms, secret } from './support/manual-example.ts';
-import { adminTls, endpoints, envCli, installRelease, updated, upgradeRelease } from './support/release.ts';
+import { adminTls, endpoints, envCli, installRelease, updated, upgradeOperator, upgradeRelease } from './support/release.ts';
 import { releasedImage } from './support/released-image.ts';
 import { describeKubernetes } from './support/requirements.ts';
 import { SteadyWrites } from './support/steady-writes.ts';
@@ -16,7 +16,7 @@ import { TestCluster } from './support/test-cluster.ts';
 const testMsMax = 600_000;
 jest.setTimeout(testMsMax);
 
-const released = '0.6.0';
+const released = '0.8.0';
 /** The second number of a version is its highest feature level. */
 const [oldLevel, newLevel] = [released, version].map((each) => Number(each.split('.')[1]));
 const writesPerSecond = 20;
@@ -64,8 +64,7 @@ describeKubernetes(`a release with the chart, the operator and the members of ${
   test('the new operator alone restarts no member, and its Services select the earlier pods', async () => {
     const earlier = await pods();
     cluster.kubelet.names.withdrawn.clear();
-    await upgradeRelease(cluster, `--set=store.image.tag=${released}`);
-    await eventually('the new selectors', async () => /pod-index.*role=voter/s.test(await kubectl('get services -o wide')));
+    await upgradeOperator(cluster, released);
     await eventually(
       'three pods for programs',
       async () => (await dns.lookup('main-read.env-cli.svc', { all: true })).length === 3,

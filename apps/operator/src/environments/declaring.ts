@@ -184,13 +184,10 @@ async function write(
   // As with `env-cli link revoke`, a dependent cannot prevent the loss of its grant.
   const options = { reason: `kubernetes ${keyOf(metadata)}`, ...(plan.links.narrows && { freezeDependents: true }) };
   const place = { object: keyOf(metadata), environment };
-  // Unlike `warningsOnly`, a dry run also returns the notes of an earlier member.
   const tried = await client.environments
     .write({ operations, conditions }, { ...options, dryRun: true, timeoutMs: previewMsMax })
     .catch(() => null);
-  const { warnings, notes = [] } = tried?.preview ?? {};
-  if (warnings === undefined) for (const note of notes) log.warn(place, note);
-  else for (const { code, variables, message } of warnings) log.warn({ ...place, code, variables }, message);
+  for (const { code, variables, message } of tried?.preview?.warnings ?? []) log.warn({ ...place, code, variables }, message);
   const { revision, dependents } = await client.environments.write({ operations, conditions }, options);
   if (tried === null) log.warn(place, 'the declaration was written without a check for warnings, because its preview failed');
   if (dependents?.frozen)

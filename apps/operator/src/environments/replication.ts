@@ -6,8 +6,8 @@ export async function readReplication(client: Client, signal: AbortSignal): Prom
   const { members } = await client.cluster.members({ signal });
   const placements = await readPlacements(client, signal).catch((error: unknown) => {
     if (!(error instanceof EnvCliError)) throw error;
-    // Earlier versions have no regions. A problem of the federation must not stop deliveries.
-    return error.code === 'UNIMPLEMENTED' ? [] : null;
+    // A problem of the federation must not stop deliveries.
+    return null;
   });
   return { voters: members.filter(({ role }) => role !== 'learner').length, placements };
 }

@@ -76,12 +76,7 @@ const warning = { code: 'SECRET_BECOMES_PLAIN', variables: ['KEY'], message: 'KE
 const written = { kind: 'set' };
 
 test.each<[string, object | null, object[]]>([
-  [
-    'the warnings before its write',
-    { warnings: [warning], notes: [warning.message] },
-    [{ object: 'shop/web', ...warning }, written],
-  ],
-  ['the notes of an earlier member', { notes: ['A note.'] }, [{ message: 'A note.' }, written]],
+  ['the warnings before its write', { warnings: [warning] }, [{ object: 'shop/web', ...warning }, written]],
   ['a failed preview, which stops no write', null, [written, { message: expect.stringContaining('preview failed') }]],
 ])('a declaration logs %s', async (_what, preview, expected) => {
   const events: object[] = [];

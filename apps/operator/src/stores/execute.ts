@@ -1,9 +1,9 @@
-import { EnvCliError } from '@env-cli/client';
-import { idsOf, type PlannedMember, roleOf, type Step } from '@env-cli/operating';
+import { idsOf, loseRedundancyConfirmation, type PlannedMember, roleOf, type Step } from '@env-cli/operating';
 import { unreachable } from '@env-cli/support';
 
 import { Blocked } from './blocked.ts';
 import { applyOver } from './ensure.ts';
+import { extraBackupJob, outageBackupName } from './manifests/backup-job.ts';
 import { memberClaim } from './manifests/claim.ts';
 import { memberSet } from './manifests/member-set.ts';
 import { restoreJob, restoreSourceClaim } from './manifests/restore-job.ts';
@@ -11,6 +11,9 @@ import { annotations, labels, memberAddress, partName } from './names.ts';
 import { readNodeSpread } from './observing/store-objects.ts';
 import { claims, jobs, pods, secrets, statefulSets } from './resources.ts';
 import type { Turn } from './turn.ts';
+
+/** The spec or a lost node requires each change of members, even one that ends the survival of a zone or region. */
+const confirmed = { force: loseRedundancyConfirmation };
 
 /** Executes a step. A step names only objects of its observation, and no deletion affects a newer object with the same name. */
 export function execute(turn: Turn, step: Step): Promise<unknown> {
@@ -47,37 +50,24 @@ export function execute(turn: Turn, step: Step): Promise<unknown> {
         peerAddress: peerAddressOf(id),
         learner: kind === 'reader',
       }));
-      return confirmed((options) => leader!.cluster.changeMembers({ add }, options));
+      return leader!.cluster.changeMembers({ add }, confirmed);
     }
     case 'replace-member': {
       const { id, replaces } = step.member;
-      return confirmed((options) =>
-        leader!.cluster.replaceMember({ memberId: replaces, newMemberId: id, peerAddress: peerAddressOf(id) }, options),
-      );
+      return leader!.cluster.replaceMember({ memberId: replaces, newMemberId: id, peerAddress: peerAddressOf(id) }, confirmed);
     }
     case 'remove-members':
-      return confirmed((options) => leader!.cluster.changeMembers({ remove: idsOf(step.members) }, options));
+      return leader!.cluster.changeMembers({ remove: idsOf(step.members) }, confirmed);
     case 'retire-claim':
       return retire(turn, step);
     case 'delete-claim':
       return kube.delete(claims, objects.claims.get(step.id)!.metadata);
+    case 'start-backup':
+      return startBackup(turn);
     case 'start-restore':
       return startRestore(turn, step.id);
     default:
       return unreachable(step);
-  }
-}
-
-/**
- * Executes a change also if it ends the survival of a zone or region, because the spec or a lost node requires it. The first attempt
- * has no `force`, which earlier versions refuse as an unknown field.
- */
-async function confirmed(change: (options: { readonly force?: string }) => Promise<unknown>): Promise<unknown> {
-  try {
-    return await change({});
-  } catch (error) {
-    if (!(error instanceof EnvCliError) || error.reason !== 'REDUNDANCY_NEEDED') throw error;
-    return await change({ force: 'lose redundancy' });
   }
 }
 
@@ -101,6 +91,12 @@ async function retire(
   await kube.patch(claims, metadata, {
     metadata: { resourceVersion: metadata.resourceVersion, annotations: { [annotations.keepUntil]: keepUntil } },
   });
+}
+
+async function startBackup({ kube, store, record }: Turn): Promise<void> {
+  if (!store.spec.backup.enabled)
+    throw new Blocked('OutageBackupFailed', 'The update needs a backup before all members restart. Set backup.enabled.');
+  await kube.create(jobs, extraBackupJob(store, record.get('clusterId'), outageBackupName(store)));
 }
 
 async function startRestore({ kube, store, objects }: Turn, id: number): Promise<void> {

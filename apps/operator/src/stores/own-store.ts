@@ -14,7 +14,7 @@ import { execute } from './execute.ts';
 import { checkOptions } from './manifests/member-options.ts';
 import { storeBudget, storeServices } from './manifests/services.ts';
 import { viewCluster } from './observing/cluster-view.ts';
-import { objectFacts, restoreJobOf } from './observing/object-facts.ts';
+import { objectFacts, outageBackupOf, restoreJobOf } from './observing/object-facts.ts';
 import { jobObstacle, jobProblem } from './observing/pod-facts.ts';
 import { readObjects } from './observing/store-objects.ts';
 import { budgets, services } from './resources.ts';
@@ -80,10 +80,12 @@ async function advance(turn: Turn): Promise<Decision> {
     if (step === null) throw error;
     return { ...decision, step: null, message: `${message} ${attemptProblem(error)}` };
   }
-  const job = restoreJobOf(store, seen.plan, objects)!;
-  if (reason === 'RestoreFailed') return stalled(reason, `${message} ${await jobProblem(kube, job)}`);
-  if (reason !== 'Restoring' || seen.restoreJob !== 'running') return decision;
-  return { ...decision, message: `${message} ${await jobObstacle(kube, job)}`.trim() };
+  const isRestore = reason === 'Restoring' || reason === 'RestoreFailed';
+  const job = isRestore ? restoreJobOf(store, seen.plan, objects)! : outageBackupOf(store, objects)!;
+  if (reason === 'RestoreFailed' || reason === 'OutageBackupFailed')
+    return stalled(reason, `${message} ${await jobProblem(kube, job)}`);
+  const awaitsJob = isRestore ? seen.restoreJob === 'running' : reason === 'BackingUp' && seen.outageBackup === 'running';
+  return awaitsJob ? { ...decision, message: `${message} ${await jobObstacle(kube, job)}`.trim() } : decision;
 }
 
 /** Why a step failed. The operator starts new members itself, so it does not pass on the advice to start one. */

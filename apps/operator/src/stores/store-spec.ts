@@ -69,7 +69,7 @@ export interface StoreSpec {
     readonly scratchVolume?: boolean;
   };
   readonly restoreFrom?: RestoreSource;
-  readonly upgrade: { readonly paused: boolean; readonly soak: string };
+  readonly upgrade: { readonly paused: boolean; readonly soak: string; readonly allowOutage?: boolean };
   readonly replaceLostAfter: string;
   readonly rollouts: { readonly paused: boolean };
   readonly readers: { readonly replicas: number };

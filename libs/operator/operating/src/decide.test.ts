@@ -99,7 +99,7 @@ test('shrinking removes a member that is down first, and keeps its claim for sev
 test('a member of another cluster stops all changes', () => {
   const world = worldOf();
   world.intent.voters = 1;
-  expect(decide({ ...world.observe(), responses: [{ id: 2, clusterId: 'c2' }] })).toMatchObject({
+  expect(decide({ ...world.observe(), responses: [{ id: 2, clusterId: 'c2', level: 9, levelMax: 9 }] })).toMatchObject({
     reason: 'ClusterChanged',
     step: null,
   });

@@ -4,6 +4,7 @@ import { memberProblem, withoutLeader } from './health.ts';
 import { addReader, addVoters, followCluster, removeMembers } from './membership.ts';
 import { applyObjects, deleteObjects } from './objects.ts';
 import type { Led, Observation } from './observation.ts';
+import { updateWithOutage } from './outage.ts';
 import { planReplacement } from './replacement.ts';
 import { planSize } from './resize.ts';
 import { restore } from './restore.ts';
@@ -18,6 +19,7 @@ export function decide(observation: Observation): Decision {
   const seen = { ...observation, plan };
   return (
     restore(seen) ??
+    updateWithOutage(seen) ??
     applyObjects(seen) ??
     beginRoll(seen) ??
     repairPod(seen) ??

@@ -6,6 +6,7 @@ export type Step =
   | { readonly kind: 'apply-set' | 'label-pod' | 'replace-member'; readonly member: PlannedMember }
   | { readonly kind: 'add-members' | 'remove-members'; readonly members: readonly PlannedMember[] }
   | { readonly kind: 'delete-set' | 'delete-pod' | 'evict-pod' | 'delete-claim' | 'start-restore'; readonly id: number }
+  | { readonly kind: 'start-backup' }
   | { readonly kind: 'retire-claim'; readonly id: number; readonly keepUntilMs: number };
 
 export interface Decision {

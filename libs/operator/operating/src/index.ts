@@ -1,7 +1,8 @@
 export { desired, type LoadSample, sampleGapMsMax, type ScalingPolicy } from './autoscaling.ts';
 export { decide } from './decide.ts';
 export { type Decision, stalled, type Step, working } from './decision.ts';
-export type { ClaimFacts, ClusterFacts, Intent, Observation, PodFacts, SetFacts } from './observation.ts';
+export { featureLevelMin, floorRefusal } from './floor.ts';
+export type { ClaimFacts, ClusterFacts, Intent, JobState, Observation, PodFacts, SetFacts } from './observation.ts';
 export { byId, idsOf, type MemberKind, type Plan, type PlannedMember, type PodRole, roleOf, votersAvailableMin } from './plan.ts';
 export { quotaDecision } from './quota.ts';
 export { restartObstacle, type RollMember, rollOrder } from './roll-order.ts';

@@ -8,6 +8,8 @@ export interface Intent {
   /** A hash of the settings that need a restart. */
   readonly revision: string;
   readonly paused: boolean;
+  /** An update that cannot roll may restart all members together. */
+  readonly allowsOutage: boolean;
   /** Null: no member is replaced without a request. */
   readonly replaceLostAfterMs: number | null;
   readonly restoreSource: string | null;
@@ -63,6 +65,18 @@ export interface ClusterFacts {
   readonly highestId: number;
 }
 
+/** The status of a member that responded. */
+export interface MemberResponse {
+  readonly id: number;
+  readonly clusterId: string;
+  /** The feature level that the member has applied. */
+  readonly level: number;
+  /** The highest level that its version supports. */
+  readonly levelMax: number;
+}
+
+export type JobState = 'missing' | 'running' | 'failed' | 'complete';
+
 /** The plan is read first, so all other facts are at least as new. */
 export interface Observation {
   readonly nowMs: number;
@@ -71,11 +85,12 @@ export interface Observation {
   readonly sets: readonly SetFacts[];
   readonly pods: readonly PodFacts[];
   readonly claims: readonly ClaimFacts[];
-  /** The members that responded. */
-  readonly responses: readonly { readonly id: number; readonly clusterId: string }[];
+  readonly responses: readonly MemberResponse[];
   /** Null if no leader responded. */
   readonly cluster: ClusterFacts | null;
-  readonly restoreJob: 'missing' | 'running' | 'failed' | 'complete';
+  readonly restoreJob: JobState;
+  /** The Job whose backup precedes a restart of all members. */
+  readonly outageBackup: JobState;
 }
 
 export type Planned = Observation & { readonly plan: Plan };

@@ -32,6 +32,8 @@ export interface Plan {
   readonly restore: { readonly source: string; readonly id: number; readonly done: boolean } | null;
   /** True from the start of a rolling update until all members are ready. The pods alone do not show its last restart. */
   readonly rolling?: boolean;
+  /** True from the backup of an update that cannot roll until all its outdated pods are deleted. */
+  readonly restartsAll?: boolean;
 }
 
 export function plannedMember(id: number, kind: MemberKind, fields: Partial<PlannedMember> = {}): PlannedMember {

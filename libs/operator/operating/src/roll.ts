@@ -54,7 +54,7 @@ function pausedRoll(seen: Led): Decision {
   return working('RollPaused', 'The update waits, because upgrade.paused is set.');
 }
 
-function outdatedPods({ pods, sets, intent }: Planned): PodFacts[] {
+export function outdatedPods({ pods, sets, intent }: Planned): PodFacts[] {
   return pods.filter(
     ({ id, revision, terminating }) =>
       !terminating && revision !== intent.revision && byId(sets, id)?.revision === intent.revision,

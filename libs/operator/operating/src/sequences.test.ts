@@ -18,6 +18,7 @@ const sequences: [string, Partial<Intent> | null, (world: ModelWorld) => unknown
   ['shrinking', { voters: 5 }, asks({ voters: 3 }), [1, 2, 3]],
   ['fewer readers', { readers: 3 }, asks({ readers: 1 }), [1, 2, 3]],
   ['an update', { readers: 1 }, asks({ revision: 'b' }), [1, 2, 3]],
+  ['an update with an outage', { revision: 'level-7', readers: 1 }, asks({ revision: 'b', allowsOutage: true }), [1, 2, 3]],
   ['an update with growth', {}, asks({ revision: 'b', voters: 5, readers: 2 }), [1, 2, 3, 4, 5]],
   ['the repair of a bootstrap', { revision: 'broken' }, asks({ revision: 'b' }), [1, 2, 3]],
   ['a lost volume', {}, (world) => world.wiped.add(2), [1, 3, 4]],

@@ -20,7 +20,7 @@ export function labMissing(): string | null {
 }
 
 interface LabOptions {
-  /** Adds a command such as `env-cli-0.4.0`. */
+  /** Adds a command such as `env-cli-0.8.0`. */
   readonly release?: Release;
   /** Further commands, each with the folder of its package. */
   readonly builds?: Readonly<Record<string, string>>;

@@ -5,7 +5,7 @@ import { runProgram } from '../../../kit/program.ts';
 import { userEnv } from '../../../manual/readme/installation.ts';
 import { cachedToolAsync } from '../../../support/tool-cache.ts';
 
-export const releasedCommits = { '0.4.0': 'f1b3e8d4', '0.5.0': '5b21c1f4', '0.6.0': 'b6c5635a' } as const;
+export const releasedCommits = { '0.4.0': 'f1b3e8d4', '0.5.0': '5b21c1f4', '0.7.0': '7b047eea', '0.8.0': '0442d89a' } as const;
 
 export type Release = keyof typeof releasedCommits;
 
@@ -17,7 +17,7 @@ export function releasedPackage(release: Release): Promise<string> {
     git archive ${releasedCommits[release]} | tar -x -C "$clone"
     cd "$clone"
     npm run prepack
-    node tools/pack.mjs
+    node $(find tools -maxdepth 2 -name pack.mjs)
     tar -xzf dist/env-cli-${release}.tgz --strip-components=1 -C "$0"
     mkdir "$0/node_modules"
     cp -R node_modules/reflect-metadata "$0/node_modules"`;

@@ -78,6 +78,15 @@ export async function upgradeRelease(cluster: TestCluster, ...flags: readonly st
   ]);
 }
 
+/** Upgrades the chart, and waits until only the new operator runs. The members keep the image with this tag. */
+export async function upgradeOperator(cluster: TestCluster, memberTag: string): Promise<void> {
+  await upgradeRelease(cluster, `--set=store.image.tag=${memberTag}`);
+  await eventually('the end of the earlier operator', async () => {
+    const pods = await cluster.list<Pod>('Pod', 'env-cli', 'app.kubernetes.io/name=env-cli-operator');
+    return pods.every(({ spec }) => !spec.containers[0]!.image!.endsWith(`:${memberTag}`));
+  });
+}
+
 /** Waits until the Store is not ready, with a message that contains `text`. Returns that message. */
 export async function reported(cluster: TestCluster, text: string): Promise<string> {
   return await eventually(`a status with '${text}'`, async () => {

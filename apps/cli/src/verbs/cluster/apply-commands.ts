@@ -44,7 +44,8 @@ export function addUpgradeVerb(cluster: Command, state: ProgramState): void {
     .command('upgrade')
     .description('Take a backup, and upgrade the members to the version of this program')
     .argument('<folder>', folderText)
-    .option('--rollback', 'return to the earlier version; possible until the feature level rises');
+    .option('--rollback', 'return to the earlier version; possible until the feature level rises')
+    .option('--allow-outage', 'restart all members together if they are too old to restart one at a time');
   addExamples(
     addJobOptions(upgrade),
     ['env-cli cluster upgrade prod', 'env-cli cluster upgrade prod --rollback'],

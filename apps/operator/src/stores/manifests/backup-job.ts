@@ -3,13 +3,14 @@ import type { ObjectName } from '../../kube/resource.ts';
 import { labels, metadataOf, partName, ports, serviceHost } from '../names.ts';
 import type { Store } from '../store-access.ts';
 import { claimVolume, jobPod } from './job.ts';
+import { revisionOf } from './member-set.ts';
 import { clientMount, clientVariables, secretVolume } from './pod.ts';
 
 const backupsMount = '/backups';
 /** A Job that hangs prevents all later ones. */
 const jobMinutesMax = 240;
 const retriesMax = 2;
-const keyJobKeepSeconds = 86_400;
+const extraJobKeepSeconds = 86_400;
 
 const prune = 'ls "$STORE".*."$ENV_CLI_SERVER_CLUSTER_ID".backup 2>/dev/null | head -n "-$KEEP_COUNT" | xargs -r rm -f';
 
@@ -59,15 +60,21 @@ export function backupJob(store: Store, clusterId: string): Manifest {
   };
 }
 
-/** The backup that follows a change of the master key. */
-export function keyBackupJob(store: Store, clusterId: string, masterKey: string): Manifest {
+/** A backup for one occasion. Kubernetes deletes its Job after a day. */
+export function extraBackupJob(store: Store, clusterId: string, name: ObjectName): Manifest {
   const { metadata, spec } = backupJob(store, clusterId);
   return {
-    metadata: { ...metadata, ...keyBackupName(store, masterKey) },
-    spec: { ...(spec as object), ttlSecondsAfterFinished: keyJobKeepSeconds },
+    metadata: { ...metadata, ...name },
+    spec: { ...(spec as object), ttlSecondsAfterFinished: extraJobKeepSeconds },
   };
 }
 
+/** The backup that precedes a restart of all members. A corrected spec gets a new one. */
+export function outageBackupName({ metadata, spec }: Store): ObjectName {
+  return partName(metadata, `pre-${revisionOf(spec).slice(0, 8)}`);
+}
+
+/** The backup that follows a change of the master key. */
 export function keyBackupName({ metadata }: Store, masterKey: string): ObjectName {
   return partName(metadata, `key-${masterKey.slice(0, 8)}`);
 }

@@ -14,8 +14,8 @@ export const locationVolume = {
 const waitSecondsMax = 30;
 
 /**
- * The lines of the start script that pass the labels of the pod to the member. Options of the Store have precedence. Earlier versions
- * ignore the variables. `awaitsLabels`: the nodes have locations.
+ * The lines of the start script that pass the labels of the pod to the member. Options of the Store have precedence.
+ * `awaitsLabels`: the nodes have locations.
  */
 export function locationScript(awaitsLabels: boolean, folder: string = locationMount.mountPath): string[] {
   const wait = `n=0; until [ -s ${folder}/region ] || [ -s ${folder}/zone ] || [ "$n" = ${waitSecondsMax} ]; do sleep 1; n=$((n + 1)); done`;

@@ -4,7 +4,6 @@ import { Blocked } from '../blocked.ts';
 import { memberAddress, partName, ports, regionPort } from '../names.ts';
 import type { Store } from '../store-access.ts';
 import type { RegionSpec, StoreSpec, Strings } from '../store-spec.ts';
-import { durationMs } from '../units.ts';
 import { clientVariables, dataFolder, dataMount, envOf } from './pod.ts';
 
 export const tlsMount = '/etc/env-cli/tls';
@@ -72,8 +71,8 @@ function fixedOptions(store: Store, id: number): Strings {
     'server.listen': `0.0.0.0:${ports.api}`,
     'server.peer_listen': `0.0.0.0:${ports.peer}`,
     'server.advertise': memberAddress(store.metadata, id, 'api'),
-    'server.level_raise_after': wholeDurationOf(store.spec.upgrade.soak),
-    // Only the operator issues certificates, and it keeps namespaces apart. Earlier versions ignore this variable.
+    'server.level_raise_after': store.spec.upgrade.soak,
+    // Only the operator issues certificates, and it keeps namespaces apart.
     'bootstrap.access_off': 'true',
     'security.tls_ca_file': `${tlsMount}/ca.crt`,
     'security.tls_cert_file': `${tlsMount}/tls.crt`,
@@ -88,7 +87,7 @@ function fixedOptions(store: Store, id: number): Strings {
   };
 }
 
-/** Undefined without an object store, because earlier versions do not know `backup.url`. */
+/** Undefined without an object store, so that the schedule of the Jobs restarts no member. */
 export function backupOptions({ backup: { url, interval, keepCount } }: StoreSpec): Strings | undefined {
   return url ? { 'backup.url': url, 'backup.interval': interval, 'backup.keep_count': String(keepCount) } : undefined;
 }
@@ -109,11 +108,6 @@ function regionOptions({ name, advertise, principals }: RegionSpec): Strings {
     'distributed.region_key_file': `${regionMount}/tls.key`,
     ...(principals && { 'distributed.region_principals': principals.join(',') }),
   };
-}
-
-/** The image can be an earlier version, which accepts neither fractions nor units below a millisecond. */
-function wholeDurationOf(text: string): string {
-  return /\.|ns|us/.test(text) ? `${Math.ceil(durationMs(text))}ms` : text;
 }
 
 function variableOf(option: string): string {

@@ -7,7 +7,7 @@ import type { RegionSpec, StoreSpec } from '../store-spec.ts';
 
 /**
  * AKS Automatic refuses two Services with the same selector and port. Kubernetes gives this label to the only pod of each StatefulSet,
- * so the pods of earlier versions have it too.
+ * so existing pods need no restart for it.
  */
 const everyMember = { 'apps.kubernetes.io/pod-index': '0' };
 

@@ -32,7 +32,12 @@ export async function viewCluster(store: ObjectName, pods: readonly PodFacts[], 
   const statuses = results.flatMap((result) =>
     result.status === 'fulfilled' && result.value.clusterId !== '' ? [result.value] : [],
   );
-  const responses = statuses.map(({ memberId, clusterId }) => ({ id: memberId, clusterId }));
+  const responses = statuses.map(({ memberId, clusterId, featureLevel, featureLevelMax }) => ({
+    id: memberId,
+    clusterId,
+    level: featureLevel,
+    levelMax: featureLevelMax,
+  }));
   const failed = results.find((result) => result.status === 'rejected');
   const leaderless = { cluster: null, responses, leader: null, problem: failed ? messageOf(failed.reason) : '' };
   const [leading] = statuses.filter(({ role }) => role === 'leader').toSorted((a, b) => b.epoch - a.epoch || b.term - a.term);

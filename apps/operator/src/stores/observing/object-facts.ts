@@ -1,7 +1,8 @@
-import type { ClaimFacts, Intent, Observation, Plan, PodRole, SetFacts } from '@env-cli/operating';
+import type { ClaimFacts, Intent, JobState, Observation, Plan, PodRole, SetFacts } from '@env-cli/operating';
 import { parseTime } from '@env-cli/support';
 
 import { hashOf } from '../ensure.ts';
+import { outageBackupName } from '../manifests/backup-job.ts';
 import { revisionOf } from '../manifests/member-set.ts';
 import { restoreJobName } from '../manifests/restore-job.ts';
 import { annotations, labels } from '../names.ts';
@@ -14,7 +15,6 @@ import type { StoreObjects } from './store-objects.ts';
 
 /** The part of an observation that comes from Kubernetes. */
 export function objectFacts(store: Store, plan: Plan | null, objects: StoreObjects): Omit<Observation, 'cluster' | 'responses'> {
-  const job = restoreJobOf(store, plan, objects);
   // The deletion of a retired claim can take long, and must not be requested again and again.
   const claims = [...objects.claims].filter(
     ([, { metadata }]) => !(metadata.deletionTimestamp && metadata.annotations?.[annotations.keepUntil]),
@@ -26,8 +26,17 @@ export function objectFacts(store: Store, plan: Plan | null, objects: StoreObjec
     sets: [...objects.sets].map(([id, set]) => setFacts(id, set)),
     pods: [...objects.pods].map(([id, pod]) => podFacts(id, pod, objects.nodes.get(id) ?? null)),
     claims: claims.map(([id, claim]) => claimFacts(id, claim)),
-    restoreJob: !job ? 'missing' : holds(job, 'Complete') ? 'complete' : holds(job, 'Failed') ? 'failed' : 'running',
+    restoreJob: stateOf(restoreJobOf(store, plan, objects)),
+    outageBackup: stateOf(outageBackupOf(store, objects)),
   };
+}
+
+function stateOf(job: Conditioned | undefined): JobState {
+  return !job ? 'missing' : holds(job, 'Complete') ? 'complete' : holds(job, 'Failed') ? 'failed' : 'running';
+}
+
+export function outageBackupOf(store: Store, { jobs }: StoreObjects): Conditioned | undefined {
+  return jobs.find(({ metadata }) => metadata.name === outageBackupName(store).name);
 }
 
 export function restoreJobOf(store: Store, plan: Plan | null, { claims, jobs }: StoreObjects): Conditioned | undefined {
@@ -43,6 +52,7 @@ function intentOf(spec: StoreSpec): Intent {
     readers: enabled ? Math.max(min_replicas, Math.min(max_replicas, replicas)) : replicas,
     revision: revisionOf(spec),
     paused: spec.upgrade.paused,
+    allowsOutage: spec.upgrade.allowOutage === true,
     replaceLostAfterMs: spec.replaceLostAfter === 'never' ? null : durationMs(spec.replaceLostAfter),
     restoreSource: spec.restoreFrom ? hashOf(spec.restoreFrom) : null,
   };
@@ -65,7 +75,7 @@ export function claimFacts(id: number, { metadata, status }: Claim): ClaimFacts 
     id,
     kind: metadata.labels?.[labels.kind] === 'reader' ? 'reader' : 'voter',
     lost: status?.phase === 'Lost',
-    // Any other form keeps the volume, as in earlier versions, so that an upgrade deletes none.
+    // Any other form keeps the volume, because stored annotations can have it.
     keepUntilMs: end && ('ms' in end && /^\d{4}-\d\d-\d\d/.test(keepUntil!) ? end.ms : Infinity),
   };
 }

@@ -1,6 +1,6 @@
 import { type Finding, met, unmet } from '../conditions.ts';
 import { ensure } from '../ensure.ts';
-import { backupClaimName, backupCronJob, backupJob, keyBackupJob, keyBackupName } from '../manifests/backup-job.ts';
+import { backupClaimName, backupCronJob, backupJob, extraBackupJob, keyBackupName } from '../manifests/backup-job.ts';
 import { backupVolume, claimSpec } from '../manifests/claim.ts';
 import { labels, partName } from '../names.ts';
 import { jobObstacle, jobProblem } from '../observing/pod-facts.ts';
@@ -54,8 +54,8 @@ async function followMasterKey(turn: Turn): Promise<void> {
   if (recorded !== '') {
     // A running Job can have the earlier key, and uses the volume.
     if (backupJobs(turn).some(isUnfinished)) return;
-    if (!(await kube.get(jobs, keyBackupName(store, masterKey))))
-      await kube.create(jobs, keyBackupJob(store, record.get('clusterId'), masterKey));
+    const name = keyBackupName(store, masterKey);
+    if (!(await kube.get(jobs, name))) await kube.create(jobs, extraBackupJob(store, record.get('clusterId'), name));
   }
   await record.write({ backupKey: masterKey });
 }

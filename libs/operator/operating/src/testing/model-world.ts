@@ -2,7 +2,7 @@ import { assert, unreachable } from '@env-cli/support';
 
 import { decide } from '../decide.ts';
 import type { Decision, Step } from '../decision.ts';
-import type { ClaimFacts, Intent, Observation, PodFacts, SetFacts } from '../observation.ts';
+import type { ClaimFacts, Intent, JobState, Observation, PodFacts, SetFacts } from '../observation.ts';
 import { idsOf, type Plan, roleOf, votersAvailableMin } from '../plan.ts';
 import { ModelCluster } from './model-cluster.ts';
 
@@ -11,13 +11,14 @@ type ModelPod = Mutable<Pick<PodFacts, 'id' | 'role' | 'revision' | 'sinceMs'>> 
 
 const settleTurns = 120;
 
-/** A model of Kubernetes with one Store. Members with the revision `broken` do not start. */
+/** A model of Kubernetes with one Store. Members with the revision `broken` do not start, and those with `level-7` cannot roll. */
 export class ModelWorld {
   readonly intent: Mutable<Intent> = {
     voters: 3,
     readers: 0,
     revision: 'a',
     paused: false,
+    allowsOutage: false,
     replaceLostAfterMs: 1_800_000,
     restoreSource: null,
   };
@@ -30,10 +31,11 @@ export class ModelWorld {
   readonly #restored = new Set<number>();
   plan: Plan | null = null;
   cluster: ModelCluster | null = null;
+  outageBackup: JobState = 'missing';
   nowMs = 0;
 
   observe(): Observation {
-    const { nowMs, plan } = this;
+    const { nowMs, plan, outageBackup } = this;
     const pods = [...this.pods.values()].map((pod): PodFacts => {
       const { id } = pod;
       const failure = this.wiped.has(id) ? 'other-disk' : pod.revision === 'broken' ? '' : null;
@@ -44,11 +46,17 @@ export class ModelWorld {
       nowMs,
       plan,
       pods,
+      outageBackup,
       intent: { ...this.intent },
       sets: [...this.sets.values()],
       claims: [...this.claims.values()],
       cluster: this.cluster?.facts() ?? null,
-      responses: pods.filter(({ id, running }) => running && this.cluster?.has(id)).map(({ id }) => ({ id, clusterId: 'c1' })),
+      responses: pods
+        .filter(({ id, running }) => running && this.cluster?.has(id))
+        .map(({ id, revision }) => {
+          const level = revision === 'level-7' ? 7 : 9;
+          return { id, clusterId: 'c1', level, levelMax: level };
+        }),
       restoreJob: this.#restored.has(plan?.restore?.id ?? 0) ? 'complete' : 'missing',
     };
   }
@@ -63,13 +71,14 @@ export class ModelWorld {
       if ((step.kind === 'delete-pod' || step.kind === 'evict-pod') && pods.get(step.id) !== this.pods.get(step.id)) return;
       const tolerated = this.cluster !== null && this.cluster.voters.size >= 3 && this.cluster.hasQuorum();
       this.#execute(step, seen);
-      assert(!tolerated || this.cluster!.hasQuorum(), `${step.kind} keeps the quorum`);
+      assert(!tolerated || seen.plan?.restartsAll === true || this.cluster!.hasQuorum(), `${step.kind} keeps the quorum`);
     };
   }
 
   /** Kubernetes and the members make progress. */
   tick(): void {
     this.nowMs += 1_000;
+    if (this.outageBackup === 'running') this.outageBackup = 'complete';
     for (const pod of this.pods.values()) {
       pod.started = true;
       if (!this.sets.has(pod.id)) this.pods.delete(pod.id);
@@ -131,6 +140,8 @@ export class ModelWorld {
         return this.pods.delete(step.id);
       case 'retire-claim':
         return Object.assign(this.claims.get(step.id) ?? {}, { keepUntilMs: step.keepUntilMs });
+      case 'start-backup':
+        return this.outageBackup === 'missing' && (this.outageBackup = 'running');
       case 'start-restore':
         return this.#restored.add(step.id);
       default:

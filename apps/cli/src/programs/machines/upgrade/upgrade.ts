@@ -10,34 +10,42 @@ import { buildNameOf } from '../node-change.ts';
 import { omissionWarnings, type Plan } from '../plan.ts';
 import { isSamePackage, type Package, packagePathOf, readPackage } from '../wanted-state.ts';
 import { readOwnPackage, writeMemberPackages, writePackage } from './folder-packages.ts';
+import { awaitFloor, needsOutage, outageFlag, outageLine } from './outage.ts';
 import { unitEdits, unitOf } from './unit-merge.ts';
-import { requireWayBack, takeBackup, wayBackText } from './way-back.ts';
+import { requireFloorUnreached, requireWayBack, takeBackup, wayBackText } from './way-back.ts';
 
 export interface UpgradeFlags extends JobFlags {
   readonly rollback?: boolean;
+  readonly allowOutage?: boolean;
 }
 
 const verb = 'upgrade';
 const previousDirectory = 'previous-package';
 
-/** `env-cli cluster upgrade FOLDER [--rollback]`. */
+/** `env-cli cluster upgrade FOLDER [--rollback | --allow-outage]`. */
 export function upgrade(invocation: Invocation, path: string, flags: UpgradeFlags): Promise<void> {
-  return runJob(invocation, { verb, path, flags }, (job) => (flags.rollback === true ? rollBack(job) : moveForward(job, path)));
+  return runJob(invocation, { verb, path, flags }, (job) =>
+    flags.rollback === true ? rollBack(job) : moveForward(job, path, flags),
+  );
 }
 
-async function moveForward(job: Job, path: string): Promise<void> {
+async function moveForward(job: Job, path: string, { allowOutage = false }: UpgradeFlags): Promise<void> {
   const { folder } = job;
   const say = (line: string): Promise<void> => printMessage(job.invocation.io, line);
   const own = readOwnPackage();
   // A continued job has saved the earlier package, and has taken its backup.
   const present = folder.marker === null ? presentPackage(folder) : null;
-  const { edits, notes } = editsFor(folder, own, []);
-  const plan = await job.check({ folder: folder.with(edits), package: own });
+  const continuesOutage = folder.marker?.words.includes(outageFlag) === true;
+  const plan = await job.check({ folder: folder.with(editsFor(folder, own, []).edits), package: own, outage: continuesOutage });
   requireNoNewer(
     own,
     [present, ...plan.members.map(({ found }) => found.package)].map((each) => each?.version ?? own.version),
   );
-  const needsBackup = present !== null && changesInstalledPackage(plan);
+  const beginsOutage = !continuesOutage && changesInstalledPackage(plan) && (await needsOutage(job, plan, allowOutage));
+  const outage = beginsOutage || continuesOutage;
+  const { edits, notes } = editsFor(folder, own, outage ? [outageFlag] : []);
+  // The backup of an unfinished rolling upgrade can be old.
+  const needsBackup = present === null ? beginsOutage && !plan.isOutage : changesInstalledPackage(plan);
   if (present !== null && !needsBackup && isSamePackage(present, own))
     await say(
       `The cluster already has version ${buildNameOf(own)}, as this program does. For a newer build, first install it on this machine.`,
@@ -47,8 +55,9 @@ async function moveForward(job: Job, path: string): Promise<void> {
       exitCodes.unavailable,
       `an upgrade begins with a backup, and the cluster does not run. First run 'env-cli cluster apply ${shellWord(path)}', or 'cluster renew' for expired certificates`,
     );
-  const lines = [...notes, ...(needsBackup ? ['A backup is written to the folder first.'] : [])];
-  if (!(await job.confirm(plan, lines))) return;
+  const lines = [...notes, ...(needsBackup ? ['A backup is written to the folder first.'] : []), ...(outage ? [outageLine] : [])];
+  // The flag has accepted the interruption.
+  if (!(await job.confirm({ ...plan, interruptsService: plan.interruptsService && !outage }, lines))) return;
   await job.sendPackages(plan);
   if (needsBackup) {
     await job.step('Taking a backup.');
@@ -58,8 +67,8 @@ async function moveForward(job: Job, path: string): Promise<void> {
   else {
     await job.step(`Writing version ${buildNameOf(own)} to the folder.`);
     if (present !== null && !isSamePackage(present, own)) writePackage(folder, previousDirectory, present);
-    await changeTo(job, own, edits).catch((error: unknown) => {
-      if (!(error instanceof CliError) || !folder.has(previousDirectory)) throw error;
+    await changeTo(job, own, edits, outage).catch((error: unknown) => {
+      if (!(error instanceof CliError) || outage || !folder.has(previousDirectory)) throw error;
       throw new CliError(error.exitCode, `${error.message}\nTo return to the earlier version, add --rollback`);
     });
   }
@@ -73,6 +82,7 @@ async function rollBack(job: Job): Promise<void> {
   if (!folder.has(previousDirectory))
     throw refusedError(`${folder.path} has no earlier version. Use the folder with which you ran 'env-cli cluster upgrade'`);
   const previous = readPackage(folder.pathOf(previousDirectory));
+  await requireFloorUnreached(job, previous.version);
   const { edits, notes } = editsFor(folder, previous, ['--rollback']);
   const plan = await job.check({ folder: folder.with(edits), package: previous, repairs: true });
   const checkLevel = async (): Promise<void> => {
@@ -95,10 +105,11 @@ async function reportVersion({ invocation }: Job, installed: Package, plan: Plan
     await printMessage(invocation.io, line);
 }
 
-async function changeTo(job: Job, wanted: Package, edits: FolderEdits): Promise<void> {
+async function changeTo(job: Job, wanted: Package, edits: FolderEdits, outage = false): Promise<void> {
   job.folder.write(edits);
   writeMemberPackages(job.folder, wanted);
-  await job.apply({ package: wanted });
+  await job.apply({ package: wanted, outage });
+  if (outage) await awaitFloor(job);
   job.folder.write(markerEdit(null));
 }
 

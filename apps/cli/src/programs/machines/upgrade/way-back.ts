@@ -2,14 +2,17 @@ import { mkdirSync, readdirSync, rmSync } from 'node:fs';
 
 import type { LevelAnswer } from '@env-cli/client';
 import { type BackupKeys, backupKeysOf, masterKeyFile, MasterKeyProblem, openBackupSecrets } from '@env-cli/encryption';
+import { featureLevelMin } from '@env-cli/operating';
 import { BackupRefused, checkBackup } from '@env-cli/snapshot-file';
 import { hexOf, shellWord } from '@env-cli/support';
 
 import { createFile } from '../../../backups/new-file.ts';
 import type { ClusterFolder } from '../../../cluster-folder/cluster-folder.ts';
 import { masterKeysIn } from '../../../cluster-folder/master-keys.ts';
-import { refusedError } from '../../../errors/cli-error.ts';
+import { type CliError, refusedError } from '../../../errors/cli-error.ts';
 import type { Job } from '../job.ts';
+import { surveyMachines } from '../machine-survey.ts';
+import { isMajority } from '../majority.ts';
 import { buildNameOf } from '../node-change.ts';
 import type { PackageFacts } from '../wanted-state.ts';
 
@@ -54,17 +57,32 @@ export function levelOf(version: string): number {
 type Level = Pick<LevelAnswer, 'level' | 'levelMax' | 'held' | 'raisesInMs'>;
 
 export function requireWayBack(folder: ClusterFolder, version: string, { level, raisesInMs }: Level): void {
-  if (level > levelOf(version)) {
-    const name = folder.list(directory).findLast((each) => each.startsWith(namePrefix));
-    const backup = name === undefined ? 'a backup from before the upgrade' : folder.pathOf(`${directory}/${name}`);
-    throw refusedError(
-      `the feature level has risen to ${level}, which version ${version} cannot read. The only way back is to restore ${backup} on empty machines, which loses all later writes. See docs/upgrading.md`,
-    );
-  }
+  if (level > levelOf(version)) throw noWayBack(folder, `the feature level has risen to ${level}`, version);
   if (raisesInMs !== null && raisesInMs < rollbackMsMin)
     throw refusedError(
       `the feature level rises in ${Math.ceil(raisesInMs / 1000)} s. Run 'env-cli cluster level --hold' now, and then this command again`,
     );
+}
+
+/** A majority of upgraded members raises the level to the floor at once. It can have done so even if no leader responds now. */
+export async function requireFloorUnreached(job: Job, version: string): Promise<void> {
+  if (levelOf(version) >= featureLevelMin) return;
+  const { members } = job.folder;
+  const { reached } = await surveyMachines(
+    job,
+    members.map(({ host }) => host),
+  );
+  const upgraded = reached.filter(({ found }) => found.package !== null && levelOf(found.package.version) > featureLevelMin);
+  if (isMajority(upgraded.length, members))
+    throw noWayBack(job.folder, `the upgraded members raise the feature level to ${featureLevelMin}`, version);
+}
+
+function noWayBack(folder: ClusterFolder, reason: string, version: string): CliError {
+  const name = folder.list(directory).findLast((each) => each.startsWith(namePrefix));
+  const backup = name === undefined ? 'a backup from before the upgrade' : folder.pathOf(`${directory}/${name}`);
+  return refusedError(
+    `${reason}, which version ${version} cannot read. The only way back is to restore ${backup} on empty machines, which loses all later writes. See docs/upgrading.md`,
+  );
 }
 
 export function wayBackText(path: string, previous: PackageFacts, { level, levelMax, held, raisesInMs }: Level): string {
