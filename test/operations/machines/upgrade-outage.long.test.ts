@@ -1,3 +1,5 @@
+import { writeFileSync } from 'node:fs';
+
 import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
 
 import { softwareVersion } from '../../apps/cli/src/version.ts';
@@ -36,10 +38,16 @@ describeWhere(`cluster upgrade of members of ${released}`, labMissing(), () => {
   });
 
   test('an upgrade with an outage can be rolled back while the earlier members have the majority', async () => {
-    const { stderr } = await lab.runUntil(way, (line) => line.includes('==> Starting member 1'));
-    expect(stderr).toMatch(/is verified.*Starting member 1/s);
+    // An edit during the job stops it at the turn of that machine.
+    const { stderr } = await lab.runUntil(way, (line) => {
+      if (line.includes('==> Starting member 1')) writeFileSync(`${lab.machine(2).disk}/etc/env-cli/edit`, '');
+      return false;
+    });
+    expect(stderr).toMatch(/is verified.*was edited during this job/s);
+    expect(await installedVersions()).toEqual([own, released, released]);
     expect((await lab.run('env-cli cluster apply prod')).stderr).toContain("'env-cli cluster upgrade prod --allow-outage'");
-    expect(await lab.sh(`${upgrade} --rollback --dry-run`)).toContain('member 3');
+    await lab.sh(`${upgrade} --rollback`);
+    expect(await installedVersions()).toEqual([released, released, released]);
   });
 
   test('once a majority is upgraded, a rollback is refused, and names a backup that the earlier version reads', async () => {
@@ -49,9 +57,9 @@ describeWhere(`cluster upgrade of members of ${released}`, labMissing(), () => {
     expect(await lab.sh(`env-cli-${released} backup verify ${backup}`)).toContain('is valid');
   });
 
-  test('the interrupted upgrade continues without a second backup, and keeps the data', async () => {
+  test('the interrupted upgrade continues without a further backup, and keeps the data', async () => {
     expect((await lab.run(way)).stderr).toContain(`The feature level is 8, so no member can return to ${released}.`);
     expect(await installedVersions()).toEqual([own, own, own]);
-    expect(await lab.sh('ls prod/backups | wc -l; env-cli get shop PIN --reveal')).toBe('1\n1234\n');
+    expect(await lab.sh('ls prod/backups | wc -l; env-cli get shop PIN --reveal')).toBe('2\n1234\n');
   });
 });
