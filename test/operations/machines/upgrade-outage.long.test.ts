@@ -2,9 +2,9 @@ import { writeFileSync } from 'node:fs';
 
 import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
 
-import { softwareVersion } from '../../apps/cli/src/version.ts';
+import { softwareVersion } from '../../../apps/cli/src/version.ts';
 import { Lab, labMissing } from '../deploy/machines/lab.ts';
-import { describeWhere } from '../support/capability.ts';
+import { describeWhere } from '../../support/capability.ts';
 
 jest.setTimeout(900_000);
 

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { eventually } from '@env-cli/support/testing';
 import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
 
-import { version } from '../readme/installation.ts';
+import { version } from '../../manual/readme/installation.ts';
 import { deliverExample, secret } from './support/manual-example.ts';
 import { envCli, installRelease, reported, updated, upgradeOperator, upgradeRelease, voterPods } from './support/release.ts';
 import { releasedImage } from './support/released-image.ts';
