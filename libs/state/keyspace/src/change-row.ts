@@ -20,7 +20,6 @@ export type ChangeKind = (typeof changeKinds)[number];
 /** The formats of a change without and with properties on either side. */
 const plainFormat = 1;
 const propertiesFormat = 2;
-const updatedCode = changeKinds.indexOf('updated') + 1;
 const labelsFlag = 0x01;
 const descriptionFlag = 0x02;
 const keyframeFlag = 0x04;
@@ -82,21 +81,6 @@ export function encodeChange(
   writer.varint(after.variables.changeCount);
   after.variables.writeChangesTo(writer);
   return writer.lend();
-}
-
-/**
- * Writes the fields before the head, for an update without properties that changes neither labels nor description. `key` is that of
- * the environment's row.
- */
-export function writeUpdateStart(writer: ByteWriter, key: Uint8Array, isKeyframe: boolean): void {
-  let separator = 0;
-  while (key[separator] !== 0) separator++;
-  writer
-    .u8(plainFormat)
-    .u8(updatedCode)
-    .u8(isKeyframe ? keyframeFlag : 0);
-  writer.varint(separator).range(key, 0, separator);
-  writer.varint(key.length - separator - 1).range(key, separator + 1, key.length);
 }
 
 /** A row of the change log. Decodes only the requested fields. */

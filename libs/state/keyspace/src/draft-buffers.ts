@@ -10,7 +10,7 @@ const rowsBytes = 1024 * 1024;
  * the host must clear it, and no processor cache contains it.
  */
 export class DraftBuffers {
-  /** The keys and rows of environments. Valid until the end of the transaction. */
+  /** The rows of environments. Valid until the end of the transaction. */
   readonly rows = new ByteWriter(rowsBytes);
   /** Heads, single variables and labels. Valid until the next write. */
   readonly parts = new ByteWriter(partsBytes);

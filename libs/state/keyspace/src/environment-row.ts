@@ -93,11 +93,6 @@ export function contentBytesOf(bytes: Uint8Array): number {
   return afterChain(bytes).remaining;
 }
 
-/** True only for an existing environment in format 1. Code that reads a row by offsets must take no other rows. */
-export function isPlainLiveRow(bytes: Uint8Array): boolean {
-  return bytes[0] === plainFormat && bytes[1] === liveKind;
-}
-
 /** True if the row is not a tombstone. Throws `MalformedBytes` on another format. */
 export function isLiveRow(bytes: Uint8Array): boolean {
   if (bytes[0] !== plainFormat && bytes[0] !== propertiesFormat) throw new MalformedBytes('an environment of an unknown format');

@@ -10,8 +10,8 @@ import { sizeOfRow } from './state-size.ts';
 
 const { imul } = Math;
 
-/** A key of `environments` during a transaction. Only {@link EnvironmentRows} changes it. */
-export interface CachedRow {
+/** A key of `environments` during a transaction. */
+interface CachedRow {
   readonly key: Uint8Array;
   /** The row in the table. */
   stored: Uint8Array | undefined;
@@ -43,19 +43,19 @@ export class EnvironmentRows {
 
   /** The row of a name; null if the name is unknown. */
   get(namespace: string, name: string): EnvironmentRow | null {
-    const { bytes } = this.at(environmentKeyBytes(namespace, name));
+    const { bytes } = this.#at(environmentKeyBytes(namespace, name));
     return bytes === undefined ? null : new EnvironmentRow(namespace, name, bytes);
   }
 
   put(row: EnvironmentRow): void {
-    this.set(this.at(environmentKeyBytes(row.namespace, row.name)), row.bytes);
+    this.#set(this.#at(environmentKeyBytes(row.namespace, row.name)), row.bytes);
   }
 
   removeTombstone(namespace: string, name: string): void {
-    this.set(this.at(environmentKeyBytes(namespace, name)), undefined);
+    this.#set(this.#at(environmentKeyBytes(namespace, name)), undefined);
   }
 
-  at(key: Uint8Array): CachedRow {
+  #at(key: Uint8Array): CachedRow {
     const hash = hashOf(key);
     const cached = this.#rows.get(hash);
     if (cached === undefined) return this.#read(key, this.#rows, hash);
@@ -65,7 +65,7 @@ export class EnvironmentRows {
   }
 
   /** Replaces a row, or deletes it if `bytes` is undefined. */
-  set(cached: CachedRow, bytes: Uint8Array | undefined): void {
+  #set(cached: CachedRow, bytes: Uint8Array | undefined): void {
     const { key, bytes: before } = cached;
     this.#progress.stateBytes += sizeOf(key, bytes) - sizeOf(key, before);
     if (isLive(bytes) !== isLive(before)) this.count?.changed(key, isLive(bytes));

@@ -66,7 +66,6 @@ export { StateTransaction } from './state-transaction.ts';
 export { type ReadTables, type Row, type RowRange, type TableName, tableNames, type Tables, tablesToCopy } from './tables.ts';
 export { StateCheck, type StateCheckResult } from './state-check.ts';
 export { withValues } from './with-values.ts';
-export type { VariableDraft } from './variable-draft.ts';
 export { VariableFinder } from './variable-finder.ts';
 export {
   type Reference,

@@ -24,17 +24,6 @@ export function environmentKeyBytes(namespace: string, name: string): Uint8Array
   return writer.ascii(namespace).u8(0).ascii(name).cut();
 }
 
-/** {@link environmentKeyBytes} for the name from `start` to `end` of `bytes`, in the memory of `into`. */
-export function environmentKeyOfRange(
-  into: ByteWriter,
-  namespace: string,
-  bytes: Uint8Array,
-  start: number,
-  end: number,
-): Uint8Array {
-  return into.ascii(namespace).u8(0).range(bytes, start, end).cut();
-}
-
 /** The lowest key above all names with this prefix. */
 export function afterPrefix(namespace: string, prefix: string): Uint8Array {
   // Names are ASCII, so all their bytes are at most 0x7f.

@@ -5,7 +5,6 @@ import { changesPerRevisionMax, rowsOfChange } from './change-log.ts';
 import { sweepChanges } from './compaction.ts';
 import type { DraftBuffers } from './draft-buffers.ts';
 import { EnvironmentDraft, type NetChange, type WriteStamp } from './environment-draft.ts';
-import { isPlainLiveRow } from './environment-row.ts';
 import { EnvironmentRows } from './environment-rows.ts';
 import { HashedTables } from './hashed-tables.ts';
 import { metaKeys, readClusterIdentity, readHashes, writeHashes } from './meta.ts';
@@ -14,10 +13,9 @@ import { encodeProgress, type StateProgress, sizeUnknown } from './state-progres
 import { finish as finishHash, hashRow } from './row-hash.ts';
 import { type SessionCache, Sessions } from './sessions.ts';
 import type { Revision } from './revision.ts';
-import { changeKey, environmentKeyOfRange } from './row-keys.ts';
+import { changeKey } from './row-keys.ts';
 import { countSize, sizeOfRow } from './state-size.ts';
 import type { ReadTables, Tables } from './tables.ts';
-import { VariableDraft } from './variable-draft.ts';
 
 const { imul } = Math;
 
@@ -108,35 +106,12 @@ export class StateTransaction {
       assert(net.stamp.revision === revision, 'a change contains the revision of its write');
       assert(this.#canStore(net.propertiesAfter), 'properties are written only at their feature level');
       const { environment, change } = rowsOfChange(this.#buffers.rows, net, { revision, ordinal });
-      this.#appendChange(revision, ordinal, change);
+      const key = changeKey(revision, ordinal);
+      this.#hashed.put('changes', key, change, undefined);
+      this.progress.stateBytes += sizeOfRow('changes', key, change);
       this.environments.put(environment);
     }
     this.progress.revision = revision;
-  }
-
-  /**
-   * Begins a write of one variable. The name of the environment is the range of `bytes` from `nameStart` to `nameEnd`. Returns null
-   * unless the environment exists and its row has format 1.
-   */
-  draftOfVariable(
-    namespace: string,
-    bytes: Uint8Array,
-    nameStart: number,
-    nameEnd: number,
-    variable: string,
-  ): VariableDraft | null {
-    this.beginWrite();
-    const cached = this.environments.at(environmentKeyOfRange(this.#buffers.rows, namespace, bytes, nameStart, nameEnd));
-    return cached.bytes !== undefined && isPlainLiveRow(cached.bytes) ? new VariableDraft(cached, variable, this.#buffers) : null;
-  }
-
-  /** Assigns the next revision to a write of one variable, and returns it. */
-  commitVariable(draft: VariableDraft): Revision {
-    const revision = (this.progress.revision + 1) as Revision;
-    const { environment, change } = draft.rowsAt(revision);
-    this.#appendChange(revision, 0, change);
-    this.environments.set(draft.cached, environment);
-    return (this.progress.revision = revision);
   }
 
   /** Deletes at most `rowsMax` rows below the compaction floor. Returns their number. */
@@ -214,12 +189,6 @@ export class StateTransaction {
     if (properties.isEmpty || properties.level <= this.#knownLevel) return true;
     this.#knownLevel = readClusterIdentity(this.#tables)?.featureLevel ?? 0;
     return properties.level <= this.#knownLevel;
-  }
-
-  #appendChange(revision: Revision, ordinal: number, change: Uint8Array): void {
-    const key = changeKey(revision, ordinal);
-    this.#hashed.put('changes', key, change, undefined);
-    this.progress.stateBytes += sizeOfRow('changes', key, change);
   }
 
   #link(word: number): void {

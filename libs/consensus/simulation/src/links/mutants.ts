@@ -29,14 +29,12 @@ export const linkMutants: readonly LinkMutant[] = [
   bug('the position of a `resolve` is not compared', 'WriteApplier.resolve', 'due.after !== after', 'false'),
   bug('a secret mark does not spread', 'Resolution.#resolved', 'part.secret', 'false'),
   bug('a value check does not name its rule', 'SchemaCheck.#addedBy', 'writeValueRule(writer, rule)', 'null'),
-  bug('a source takes the direct path', 'isPlainLiveRow', 'bytes[0] === plainFormat', 'true', 'keyspace'),
   bug(
     'a source is written without its dependents',
     'WriteApplier.#writeDrafts',
     'needsPropagation(draft, settings)',
     '(needsPropagation(draft, settings) && hasLinks(draft.properties)) || !settings.policies.isEmpty || drafts.length > 1',
   ),
-  bug('a write under a policy takes the direct path', 'SingleSetApplier.#isAdmitted', '!policies.isEmpty', 'false'),
   bug('`restore` returns to earlier link grants', 'restore', 'draft.properties.rolledBackTo(past.properties)', 'past.properties'),
   bug('a link grant gives all variables', 'Resolution.#read', 'length === 0', 'true'),
 ];

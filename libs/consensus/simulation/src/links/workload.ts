@@ -42,7 +42,7 @@ export class Workload {
     }
   }
 
-  /** A write to an environment without links, which can take the direct path. */
+  /** A write to an environment without links. */
   flatWrite(): Write {
     return writeOf(setOf('app/1/flat', this.random.pick(variables), this.random.pick(texts)));
   }

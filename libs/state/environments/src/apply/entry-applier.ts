@@ -6,8 +6,8 @@ import { AccessCommands } from '../access/access-commands.ts';
 import { sweepBackground } from './background-work.ts';
 import { ChangeGate } from '../changes/commit-changes.ts';
 import { decodeCommand, requestIdOf } from '../commands/command-codec.ts';
+import type { Command } from '../commands/command.ts';
 import { CommandApplier } from './command-applier.ts';
-import { decodeSingleSet } from '../commands/single-set.ts';
 import type { CommittedEntry, EntryOutcome } from '../commands/log-entry.ts';
 import { decodeEntryData } from '../commands/entry-data.ts';
 import type { CommandOutcome } from '../results/command-result.ts';
@@ -15,29 +15,24 @@ import type { StateCaches } from './state-caches.ts';
 import { QuotaMonitor } from '../limits/state-quota.ts';
 import { WorkMeter } from '../limits/work-meter.ts';
 import { LateWrites } from '../secrets/late-writes.ts';
-import { SingleSetApplier } from '../writes/single-set-applier.ts';
 
 /** Applies log entries in order. Each entry advances the time, applies its commands, and does a part of the background work. */
 export class EntryApplier {
-  /** The number of commands that `SingleSetApplier` has applied. */
-  directWrites = 0;
   readonly #transaction: StateTransaction;
   readonly #caches: StateCaches;
   readonly #mirrors: MirrorState;
   readonly #commands: CommandApplier;
-  readonly #singleSets: SingleSetApplier | null;
   readonly #space: QuotaMonitor;
   readonly #lateWrites: LateWrites;
   readonly #access: AccessCommands;
 
-  constructor(transaction: StateTransaction, caches: StateCaches, hasDirectWrites: boolean) {
+  constructor(transaction: StateTransaction, caches: StateCaches) {
     this.#transaction = transaction;
     this.#caches = caches;
     this.#mirrors = new MirrorState(transaction, caches);
     this.#access = new AccessCommands(transaction, caches);
     const gate = new ChangeGate(transaction, this.#mirrors, caches);
     this.#commands = new CommandApplier(transaction, this.#mirrors, gate, caches, this.#access);
-    this.#singleSets = hasDirectWrites ? new SingleSetApplier(transaction, this.#mirrors, gate, caches) : null;
     this.#space = new QuotaMonitor(transaction, caches);
     this.#lateWrites = new LateWrites(transaction, caches);
   }
@@ -54,12 +49,7 @@ export class EntryApplier {
       this.#access.removeEnded();
       const work = new WorkMeter();
       for (const bytes of commands) {
-        const direct = this.#applyDirectly(bytes, work);
-        if (direct !== null) {
-          outcomes.push(direct);
-          continue;
-        }
-        const command = decoded(decodeCommand, bytes);
+        const command = decoded(bytes);
         if (command === null) {
           outcomes.push(malformed(bytes));
           continue;
@@ -87,21 +77,12 @@ export class EntryApplier {
   flush(): void {
     this.#mirrors.flush();
   }
-
-  #applyDirectly(bytes: Uint8Array, work: WorkMeter): CommandOutcome | null {
-    const set = this.#singleSets === null ? null : decoded(decodeSingleSet, bytes);
-    const result = set === null ? null : this.#singleSets!.apply(set, work);
-    if (result === null) return null;
-    this.directWrites++;
-    this.#lateWrites.noteValue(set!.input.value);
-    return { requestId: set!.requestId, result };
-  }
 }
 
 /** The decoded command. Null for invalid bytes in a known format, which every member skips. */
-function decoded<T>(decode: (bytes: Uint8Array) => T, bytes: Uint8Array): T | null {
+function decoded(bytes: Uint8Array): Command | null {
   try {
-    return decode(bytes);
+    return decodeCommand(bytes);
   } catch (error) {
     if (error instanceof MalformedBytes) return null;
     throw error;

@@ -45,7 +45,7 @@ export function previewCommand(
   if (isAtCopy) caches.federation &&= asHome(caches.federation);
   caches.missingChecks = { found: [], skips: skipsCheck };
   const transaction = new StateTransaction(tables, progress, caches.sessions, new DraftBuffers());
-  const applier = new EntryApplier(transaction, caches, false);
+  const applier = new EntryApplier(transaction, caches);
   const data = encodeEntryData({ stampMs, deltaMs: 0, commands: [command] });
   const { outcomes } = applier.apply({ index: appliedIndex + 1, term, kind: 'command', data });
   applier.flush();

@@ -12,15 +12,9 @@ import { type StateCaches, readCaches } from './state-caches.ts';
  */
 export class StateMachine {
   readonly #buffers = new DraftBuffers();
-  readonly #hasDirectWrites: boolean;
   #caches: StateCaches | null = null;
   /** The applied index that the caches belong to. */
   #appliedIndex = -1;
-
-  /** Tests compare the direct writes with a state machine that has none. */
-  constructor({ hasDirectWrites = true } = {}) {
-    this.#hasDirectWrites = hasDirectWrites;
-  }
 
   /** Begins a transaction. Apply the entries with `apply`, then write the rows with `finish`. Do not read `tables` in between. */
   begin(tables: Tables, count: EnvironmentCount | null = null): MachineTransaction {
@@ -29,13 +23,9 @@ export class StateMachine {
     this.#appliedIndex = -1;
     const transaction = new StateTransaction(tables, progress, this.#caches.sessions, this.#buffers);
     transaction.environments.count = count;
-    return new MachineTransaction(
-      transaction,
-      new EntryApplier(transaction, this.#caches, this.#hasDirectWrites),
-      (appliedIndex) => {
-        this.#appliedIndex = appliedIndex;
-      },
-    );
+    return new MachineTransaction(transaction, new EntryApplier(transaction, this.#caches), (appliedIndex) => {
+      this.#appliedIndex = appliedIndex;
+    });
   }
 }
 
@@ -73,11 +63,6 @@ export class MachineTransaction {
    */
   apply(entry: CommittedEntry): EntryOutcome {
     return this.#applier.apply(entry);
-  }
-
-  /** The number of commands that took the direct path. */
-  get directWrites(): number {
-    return this.#applier.directWrites;
   }
 
   /** Writes the rows that the entries changed. */

@@ -48,19 +48,6 @@ test('a member that has restarted stores the same marks, also if one entry makes
   ]);
 });
 
-test('a write takes the direct path unless a request has a pin on its environment', () => {
-  const member = memberAt(6);
-  member.apply(scheduleOf(member));
-  const isDirect = (environment: string, value: string): boolean => {
-    const before = member.directWrites;
-    member.apply(writeOf([setOf(environment, input('B', value))]));
-    return member.directWrites > before;
-  };
-  expect([isDirect('other', '2'), isDirect('app', '2')]).toEqual([true, false]);
-  member.apply({ kind: 'close-request', number: 1 });
-  expect(isDirect('app', '3')).toBe(true);
-});
-
 test('feature level 5 stores no mark, and the rise of the level marks the requests that are outdated then', () => {
   const member = memberAt(5);
   member.apply(scheduleOf(member));

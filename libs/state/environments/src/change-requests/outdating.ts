@@ -25,7 +25,7 @@ export class Outdating {
   }
 
   /** The requests that a change can outdate. A preview has none, because it would have to read all of them. */
-  get requests(): PinnedRequests {
+  get #requests(): PinnedRequests {
     const caches = this.#caches;
     if (caches.pinned !== null) return caches.pinned;
     if (!tracksRequests(caches) || caches.missingChecks !== null) return none;
@@ -37,7 +37,7 @@ export class Outdating {
 
   /** Call it after the commit of the changes. */
   afterChanges(changed: readonly NetChange[]): void {
-    const { requests } = this;
+    const requests = this.#requests;
     if (requests.isEmpty) return;
     const found = new Map<number, Obstacle>();
     for (const change of changed) {
@@ -56,16 +56,16 @@ export class Outdating {
   /** Call it after a change of the policies. It includes {@link afterFederation}. */
   afterRules(): void {
     const state = { ...this.#caches, tables: this.#transaction.tables };
-    this.#check(this.requests.all(), (request) => obstacleOfRules(state, request));
+    this.#check(this.#requests.all(), (request) => obstacleOfRules(state, request));
   }
 
   /** Each batch from another region changes the federation, so this computes no hash of protections. */
   afterFederation(): void {
-    this.#check(this.requests.all(), (request) => obstacleOfHome(this.#caches.federation, request));
+    this.#check(this.#requests.all(), (request) => obstacleOfHome(this.#caches.federation, request));
   }
 
   /** For new requests, and for those from before the feature level. */
-  checkPins(requests = this.requests.all()): void {
+  checkPins(requests = this.#requests.all()): void {
     this.#check(requests, (request) => this.#obstacleOfPins(request, request.pins));
   }
 

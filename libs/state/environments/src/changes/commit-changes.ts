@@ -1,11 +1,4 @@
-import {
-  decodeLabels,
-  type NetChange,
-  returnsLevel,
-  type Revision,
-  type StateTransaction,
-  type VariableDraft,
-} from '@env-cli/keyspace';
+import { decodeLabels, type NetChange, returnsLevel, type StateTransaction } from '@env-cli/keyspace';
 import type { MirrorState, OutboxChange } from '@env-cli/mirroring';
 
 import type { StateCaches } from '../apply/state-caches.ts';
@@ -15,7 +8,7 @@ import type { Write } from '../writes/write.ts';
 import type { UncheckedCause } from './change-rules.ts';
 import { bringsStoredValues, noteReturnedKeys } from './returned-values.ts';
 
-export const noOutboxRows: readonly OutboxChange[] = [];
+const noOutboxRows: readonly OutboxChange[] = [];
 
 /**
  * The only place that gives a revision to changes of environments. It also fills the outbox, cancels outdated reverts, outdates
@@ -61,13 +54,6 @@ export class ChangeGate {
     // A merge takes values from the stored registers.
     if (cause === 'merge' && this.#tracksReturns) noteReturnedKeys(this.#transaction, changed);
     this.commitChecked(changed);
-  }
-
-  /** Commits a write of the direct path, which takes no variable with an expiry and no environment with a pin. */
-  commitVariable(draft: VariableDraft, outboxRows: readonly OutboxChange[]): Revision {
-    const revision = this.#transaction.commitVariable(draft);
-    this.#mirrors.enqueueAll(outboxRows, revision);
-    return revision;
   }
 
   get #tracksReturns(): boolean {

@@ -6,7 +6,7 @@ import type { Command, RequestId, SessionUse } from './command.ts';
 import { commandLevel, featureLevelMax, featureLevelMin } from './feature-levels.ts';
 import { UnsupportedVersion } from './unsupported-version.ts';
 
-export const commandFormat = 1;
+const commandFormat = 1;
 
 /**
  * Encodes a command in format 1: format u8, level, group, request id (member u32, start nonce u32, counter u48), namespace,
@@ -90,7 +90,7 @@ export function writeRequestId(writer: ByteWriter, { member, startNonce, counter
     .u32(counter >>> 0);
 }
 
-export function readRequestId(reader: ByteReader): RequestId {
+function readRequestId(reader: ByteReader): RequestId {
   return { member: reader.u32(), startNonce: reader.u32(), counter: reader.u16() * 0x1_0000_0000 + reader.u32() };
 }
 
@@ -101,7 +101,7 @@ function writeSession(writer: ByteWriter, session: SessionUse | null): void {
   writer.raw(session.session).varint(session.sequence).varint(session.firstIncomplete);
 }
 
-export function readSession(reader: ByteReader): SessionUse | null {
+function readSession(reader: ByteReader): SessionUse | null {
   if (reader.u8() === 0) return null;
   return { session: reader.raw(sessionIdBytes), sequence: reader.varint(), firstIncomplete: reader.varint() };
 }

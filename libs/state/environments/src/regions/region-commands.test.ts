@@ -253,11 +253,10 @@ test('a copy cannot report a wider jurisdiction, but the home can', () => {
   expect(stay()).toEqual([]);
 });
 
-test('a home takes writes on the direct path, and refuses them after the entry that moves it', () => {
+test('a home takes writes, and refuses them after the entry that moves it', () => {
   const region = new CopyRegion();
   region.event(forcedMove);
   for (const value of ['1', '2']) region.accept(write('shop/prod', value));
-  expect(region.member.directWrites).toBe(1);
   region.event({ kind: 'hand-home', id, to: eu.number, epoch: 30 });
   expect(region.member.apply(write('shop/prod', '3'))).toMatchObject({ refusal: { code: 'not-home', home: 'eu' } });
   expect(region.member.apply(write('shopping/prod', '3')).kind).toBe('applied');

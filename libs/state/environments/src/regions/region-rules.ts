@@ -170,12 +170,6 @@ export function unsteadyPlacementOf(federation: Federation, namespace: string, n
   return null;
 }
 
-/** Whether a write to a name needs nothing from the federation. */
-export function isPlainWrite(federation: Federation, namespace: string, environment: string): boolean {
-  const placed = placedAt(federation, namespace, environment);
-  return placed === null || (isHome(federation, placed) && placed.holding.kind !== 'shared');
-}
-
 /** {@link refusalOfHome} for all names of a write. A copy can be outdated, so it cannot decide a condition either. */
 export function refusalOfHomes(federation: Federation, namespace: string, { operations, conditions }: WriteBody): Refusal | null {
   for (const { environment } of [...operations, ...conditions]) {

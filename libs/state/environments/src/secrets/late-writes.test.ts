@@ -1,7 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { returnsLevel } from '@env-cli/keyspace';
 
-import { StateMachine } from '../apply/state-machine.ts';
 import type { CommandBody } from '../commands/command.ts';
 import { encodeEntryData } from '../commands/entry-data.ts';
 import { bootstrapOf, bytesOf, input, secretInput, setOf, writeOf } from '../testing/commands.ts';
@@ -17,8 +16,8 @@ const write = (keyId: number) => writeOf([setOf('a', sealed('S', keyId))]);
 const resealedIdOf = ({ tables }: TestMember): number => readKeyring(tables)!.resealedId;
 
 /** Returns a member with a second data key, and the command with which the leader ends its scan. */
-function rotated(featureLevel = returnsLevel, machine = new StateMachine()): readonly [TestMember, CommandBody] {
-  const member = new TestMember(undefined, machine);
+function rotated(featureLevel = returnsLevel): readonly [TestMember, CommandBody] {
+  const member = new TestMember();
   member.apply(bootstrapOf({}));
   member.apply({ kind: 'raise-level', featureLevel });
   member.apply({ kind: 'found-keyring', masterKey: new Uint8Array(8), hashKey: key, dataKey: key });
@@ -35,21 +34,20 @@ const request = {
   runMs: 1_700_000_600_000,
 } as const;
 
-test.each<[string, (keyId: number) => CommandBody, number]>([
-  ['a direct write', write, 1],
-  ['a write to a new environment', (keyId) => writeOf([setOf('b', sealed('A', 2), sealed('B', keyId))]), 0],
+test.each<[string, (keyId: number) => CommandBody]>([
+  ['a write', write],
+  ['a write to a new environment', (keyId) => writeOf([setOf('b', sealed('A', 2), sealed('B', keyId))])],
   [
     'a request',
     (keyId) => ({ ...request, write: { kind: 'write', conditions: [], operations: [setOf('a', sealed('S', keyId))] } }),
-    0,
   ],
-])('%s needs another scan only if it uses a retired key, also after a restart', (_what, bodyOf, directWrites) => {
+])('%s needs another scan only if it uses a retired key, also after a restart', (_what, bodyOf) => {
   for (const keyId of [1, 2]) {
     const [running, endScan] = rotated();
     running.apply(endScan);
     for (const member of [running.restarted(), running]) {
       expect(member.apply(bodyOf(keyId)).kind).toBe('applied');
-      expect([resealedIdOf(member), member.directWrites]).toEqual([keyId, directWrites]);
+      expect(resealedIdOf(member)).toBe(keyId);
     }
   }
 });
@@ -85,15 +83,14 @@ test('the oldest key in an entry counts, unless its write was refused', () => {
   expect(resealedIdOf(member)).toBe(2);
 });
 
-test('the state after a late write depends neither on the direct path nor on where transactions end', () => {
+test('the state after a late write does not depend on where transactions end', () => {
   const entries = [write(1), { kind: 'mark-hashes' } as const].map((body) => ({
     kind: 'command' as const,
     data: encodeEntryData({ stampMs: 0, deltaMs: 0, commands: [bytesOf(body)] }),
   }));
-  const [direct] = rotated();
-  const [general] = rotated(returnsLevel, new StateMachine({ hasDirectWrites: false }));
-  const outcomes = direct.transact(entries);
+  const [together] = rotated();
+  const [apart] = rotated();
+  const outcomes = together.transact(entries);
   expect(outcomes[1]!.hashes).not.toBeNull();
-  expect(entries.flatMap((entry) => general.transact([entry]))).toEqual(outcomes);
-  expect([direct.directWrites, general.directWrites]).toEqual([1, 0]);
+  expect(entries.flatMap((entry) => apart.transact([entry]))).toEqual(outcomes);
 });

@@ -24,13 +24,13 @@ export class LateWrites {
     if (this.#caches.newestKeyId <= 1) return;
     if (body.kind === 'submit-request') this.noteCommand(body.write);
     if (body.kind === 'take-changes')
-      for (const { variables } of body.changes) for (const { value } of variables.flatMap(partsOf)) this.noteValue(value);
+      for (const { variables } of body.changes) for (const { value } of variables.flatMap(partsOf)) this.#noteValue(value);
     if (body.kind === 'write')
       for (const each of body.operations)
-        if ('variables' in each && each.kind !== 'unset') for (const { value } of each.variables) this.noteValue(value);
+        if ('variables' in each && each.kind !== 'unset') for (const { value } of each.variables) this.#noteValue(value);
   }
 
-  noteValue(value: VariableValue | null): void {
+  #noteValue(value: VariableValue | null): void {
     if (value?.kind === 'sealed' && value.keyId < (this.#oldestKeyId ?? this.#caches.newestKeyId))
       this.#oldestKeyId = value.keyId;
   }

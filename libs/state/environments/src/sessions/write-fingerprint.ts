@@ -2,7 +2,6 @@ import { type Fingerprint, fingerprintLevel, type Label } from '@env-cli/keyspac
 import { unreachable, wordsOf } from '@env-cli/support';
 
 import type { Command, WriteBody } from '../commands/command.ts';
-import type { SingleSet } from '../commands/single-set.ts';
 import type { StateCaches } from '../apply/state-caches.ts';
 import type { Condition, Operation, VariableInput } from '../commands/operation.ts';
 
@@ -26,21 +25,6 @@ export function fingerprintOf({ namespace, body }: Command, caches: Pick<StateCa
   const kind = fingerprintKindOf(caches);
   if (kind === fingerprintKinds.none || body.kind !== 'write') return { kind, value: 0 };
   return { kind, value: fingerprintOfWrite(namespace, body, caches.seals) };
-}
-
-/** The same as {@link fingerprintOf}. The name of the environment must be ASCII. */
-export function fingerprintOfSingleSet(set: SingleSet, caches: Pick<StateCaches, 'identity' | 'seals'>): Fingerprint {
-  const kind = fingerprintKindOf(caches);
-  if (kind === fingerprintKinds.none || !isStableInput(set.input, caches.seals)) return { kind, value: 0 };
-  const mix = new Mix().text(set.namespace).endList(0, 0);
-  const beforeOperations = mix.state;
-  mix
-    .text('set')
-    .ascii(set.bytes, set.nameStart, set.nameEnd)
-    .number(set.createIfAbsent ? 1 : 0);
-  const beforeVariables = mix.state;
-  mixInput(mix, set.input);
-  return { kind, value: mix.endListOfOne(beforeVariables).endListOfOne(beforeOperations).value };
 }
 
 /**
@@ -149,10 +133,6 @@ function mixText(mix: Mix, text: string): void {
 class Mix {
   #state = 0;
 
-  get state(): number {
-    return this.#state;
-  }
-
   /** Never 0, because 0 means that there is no fingerprint. */
   get value(): number {
     return this.#state >>> 0 || 1;
@@ -168,18 +148,7 @@ class Mix {
       sum = (sum + scattered(this.#state)) | 0;
     }
     this.#state = before;
-    return this.endList(items.length, sum);
-  }
-
-  /** Has the effect of {@link each} for the one item that was added since the state was `before`. */
-  endListOfOne(before: number): this {
-    const sum = scattered(this.#state);
-    this.#state = before;
-    return this.endList(1, sum);
-  }
-
-  endList(count: number, sum: number): this {
-    this.#word(count);
+    this.#word(items.length);
     this.#word(sum);
     return this;
   }
@@ -194,14 +163,6 @@ class Mix {
   text(text: string): this {
     let state = mixed(this.#state, text.length);
     for (let at = 0; at < text.length; at++) state = mixed(state, text.charCodeAt(at));
-    this.#state = state;
-    return this;
-  }
-
-  /** The same as {@link text}, for the characters from `start` to `end`. */
-  ascii(bytes: Uint8Array, start: number, end: number): this {
-    let state = mixed(this.#state, end - start);
-    for (let at = start; at < end; at++) state = mixed(state, bytes[at]!);
     this.#state = state;
     return this;
   }

@@ -21,16 +21,13 @@ import { bootstrapOf, bytesOf } from './commands.ts';
 /** The state of one member, with the index of its last entry. */
 export class TestMember {
   readonly tables: MemoryTables;
-  /** The number of commands that took the direct path. */
-  directWrites = 0;
-  readonly #machine: StateMachine;
+  readonly #machine = new StateMachine();
   #index = 0;
   count: EnvironmentCount | null = null;
   term = 1;
   stampMs = 1_700_000_000_000;
 
-  constructor(tables: MemoryTables = new MemoryTables(), machine = new StateMachine()) {
-    this.#machine = machine;
+  constructor(tables: MemoryTables = new MemoryTables()) {
     this.tables = tables;
   }
 
@@ -69,7 +66,6 @@ export class TestMember {
     const transaction = this.#machine.begin(this.tables, this.count);
     const outcomes = entries.map((entry) => transaction.apply({ ...entry, index: ++this.#index, term: this.term }));
     transaction.finish();
-    this.directWrites += transaction.directWrites;
     return outcomes;
   }
 

@@ -55,13 +55,13 @@ export function refusalOfCommand(command: Omit<Command, 'requestId'>, bytes: num
 /** Bytes of UTF-8 that a UTF-16 code unit can need. */
 const bytesOfCharacterMax = 3;
 
-export function validatePrincipal(principal: string, limits: Limits): Violation | null {
+function validatePrincipal(principal: string, limits: Limits): Violation | null {
   // Encode only long names to measure them.
   if (principal.length * bytesOfCharacterMax <= limits.principalBytesMax) return null;
   return validateText(encodeUtf8(principal), 'principalBytesMax', limits);
 }
 
-export function validateSession({ session, sequence, firstIncomplete }: SessionUse): Violation | null {
+function validateSession({ session, sequence, firstIncomplete }: SessionUse): Violation | null {
   if (session.length !== sessionIdBytes) return violation(`must have an id of ${sessionIdBytes} bytes`);
   if (sequence < 1) return violation('must have a sequence number of at least 1');
   return firstIncomplete >= 1 && firstIncomplete <= sequence

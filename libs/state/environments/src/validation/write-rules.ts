@@ -166,7 +166,7 @@ function validateVariables(variables: readonly VariableInput[], limits: Limits):
     : null;
 }
 
-export function validateVariable(variable: VariableInput, limits: Limits): PartViolation | null {
+function validateVariable(variable: VariableInput, limits: Limits): PartViolation | null {
   const { value, secret, hash, type, comment, facts } = variable;
   const comments = comment === null ? null : validateText(comment, 'commentBytesMax', limits);
   if (comments !== null) return { part: 'comment', violation: comments };

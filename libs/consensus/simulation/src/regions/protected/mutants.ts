@@ -42,7 +42,6 @@ export const requestMutants: readonly RegionMutant[] = [
     'isRepeated || (!counts && !tracksRequests(state))',
     'false',
   ),
-  bug('a protected environment takes the direct path', 'environments SingleSetApplier.#isAdmitted', '!policies.isEmpty', 'false'),
   bug('an emergency raises no alarm', 'environments WriteApplier.write', "result.kind !== 'refused'", 'false'),
   // The schedules.
   bug(
@@ -74,7 +73,7 @@ export const requestMutants: readonly RegionMutant[] = [
     ],
   },
   bug('a write stores no outdated request', 'environments Outdating.afterChanges', 'requests.isEmpty', 'true'),
-  bug('a protection stores no outdated request', 'environments Outdating.afterRules', 'this.requests.all()', '[]'),
+  bug('a protection stores no outdated request', 'environments Outdating.afterRules', 'this.#requests.all()', '[]'),
   bug('the end of a request leaves its mark', 'environments RequestRows.#unmark', '!marks.delete(number)', 'true'),
   bug('a schedule runs early', 'environments RequestCommands.#run', 'timeMs < request.dueMs', 'false'),
   bug(

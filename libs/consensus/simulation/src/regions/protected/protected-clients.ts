@@ -113,15 +113,14 @@ export class ProtectedClients {
     const random = this.#random;
     const cause = random.pick([undefined, undefined, undefined, 'emergency', 'emergency', 'import'] as const);
     const options = { ...plainOptions, freezes: random.chance(0.5), ...write.options, ...(cause && { cause }) };
-    // Only a write without options can take the direct path.
     const body = cause === undefined && random.chance(0.6) ? write : { ...write, options };
     cluster.commit(body, random.pick([exempt, 'corp:eve']));
   }
 
-  /** Writes a new value on the direct path. Then writes the present value, sometimes without its expiry. */
+  /** Writes a new value. Then writes the present value, sometimes without its expiry. */
   #guess(cluster: Cluster, environment: string): void {
-    const direct = setOf(environment, 'OWN', `${environment} #${++this.#count}`);
-    cluster.commit(writeOf(direct), 'corp:eve');
+    const own = setOf(environment, 'OWN', `${environment} #${++this.#count}`);
+    cluster.commit(writeOf(own), 'corp:eve');
     const present = liveIn(cluster, environment)?.variable('A');
     if (!present) return;
     const operation = setOf(environment, 'A', decodeUtf8(present.value.bytes), this.#random.chance(0.5) ? { expireMs: 0 } : {});
