@@ -8,16 +8,13 @@ import { expect, test } from '@jest/globals';
 import * as wire from '@env-cli/wire';
 
 import { decodeFrequent } from '../../apps/server/src/calls/requests/frequent-requests.ts';
-import { pipelineResponse, resultOfWrite } from '../../apps/server/src/features/environments/pipeline/call-result.ts';
+import { pipelineResponse } from '../../apps/server/src/features/environments/pipeline/call-result.ts';
 import { WatchIds } from '../../apps/server/src/features/environments/watch/watch-ids.ts';
 import { WatchWriter } from '../../apps/server/src/features/environments/watch/watch-writer.ts';
 import { FakeMember } from '../../apps/server/src/testing/fake-member.ts';
 import { child, grant, revoke, set } from '../../apps/server/src/testing/linked-api.ts';
 import { PlacedRegions } from '../../apps/server/src/testing/placed-regions.ts';
 import { TestClient, TestServer } from '../../apps/server/src/testing/test-server.ts';
-import { encodeBatchGet, encodeGet, encodeWrite, writeAtHome } from '../../libs/clients/client/src/encoding/request-codec.ts';
-import { encodePipelineRequest } from '../../libs/clients/client/src/pipeline/pipeline-codec.ts';
-import { decodedByGeneratedCode, decodedBySdk } from '../../libs/clients/client/src/testing/pipeline-responses.ts';
 
 const { Environments, PipelineRequestSchema, PipelineResponseSchema, WatchResponseSchema } = wire;
 
@@ -35,75 +32,20 @@ function partsOf(message: ReflectMessage): ReflectMessage[] {
 function unsetFieldsOf(samples: readonly (readonly [DescMessage, Message])[]): string[] {
   const parts = samples.flatMap(([schema, message]) => partsOf(reflect(schema, message)));
   const present = new Set(parts.flatMap((part) => part.fields.filter((field) => part.isSet(field))));
-  // Generated code encodes `StuckMirror` and `Change.region`.
+  // Generated code encodes `WriteResponse` and `Change.region`.
   present.add(wire.ChangeSchema.field.region);
   const types = [...new Set(parts.map(({ desc }) => desc))].filter(
-    (desc) => desc.typeName.startsWith('envcli.') && desc !== wire.StuckMirrorSchema,
+    (desc) => desc.typeName.startsWith('envcli.') && desc !== wire.WriteResponseSchema,
   );
   return types.flatMap(({ name, fields }) =>
     fields.filter((field) => !present.has(field)).map((field) => `${name}.${field.name}`),
   );
 }
 
-test('the SDK can send every field of the calls in a pipeline', () => {
-  const environment = 'e';
-  const options = { consistency: { maxLagMs: 1 }, token: 't', revision: 1, view: 'full', home: 'eu' } as const;
-  const variables = {
-    A: { value: '1', secret: true, type: 'number', comment: 'c' },
-    B: { sealed: 's' },
-    C: { keepValue: true },
-    G: { value: 'g', noGuess: true },
-    D: { template: 't', expireTime: new Date(1) },
-    E: { keepValue: true, fromRevision: 1 },
-  } as const;
-  const operations = [
-    { kind: 'create', environment, variables, labels: { a: 'b' }, description: 'd' },
-    { kind: 'set', environment, variables, createIfAbsent: true },
-    { kind: 'replace', environment, variables, createIfAbsent: true, definition: true },
-    { kind: 'unset', environment, names: ['A'] },
-    { kind: 'label', environment, set: { a: 'b' }, remove: ['c'] },
-    { kind: 'describe', environment, description: 'd' },
-    { kind: 'delete', environment },
-    { kind: 'restore', environment, revision: 1 },
-    { kind: 'set-parents', environment, parents: ['p'] },
-    { kind: 'link-grants', environment, give: [{ scope: 's', variables: ['A'] }], revoke: ['r'], replace: true },
-  ] as const;
-  const conditions = [
-    { kind: 'exists', environment },
-    { kind: 'at-revision', environment, revision: 1 },
-    { kind: 'variable-at-revision', environment, variable: 'A', revision: 1 },
-    { kind: 'variable-equals', environment, variable: 'A', value: '1' },
-  ] as const;
-  const write = encodeWrite(
-    'n',
-    { operations, conditions },
-    'why',
-    { names: ['m'], timeoutMs: 1 },
-    { atomic: true, freezeDependents: true, emergency: true, temporaryMs: 1_000, permanent: true },
-  );
-  const bytes = encodePipelineRequest([
-    { id: 1, kind: 'get', request: encodeGet('n', environment, options, ['A']), session: null, traceparent: 't' },
-    { id: 2, kind: 'batchGet', request: encodeBatchGet('n', [environment], options), session: null },
-    {
-      id: 3,
-      kind: 'write',
-      request: writeAtHome(write, 'eu'),
-      session: { sessionId: new Uint8Array(16), sequence: 1, firstIncomplete: 1 },
-    },
-  ]);
-  // The SDK follows changes with watches, so it has no conditional read.
-  expect(unsetFieldsOf([[PipelineRequestSchema, fromBinary(PipelineRequestSchema, bytes)]])).toEqual([
-    'GetRequest.unless_revision',
-  ]);
-});
-
 /** Responses to reads of two environments, one of which has every attribute and a compacted history. */
 async function responsesToReads(client: TestClient): Promise<[DescMessage, Message][]> {
   const write = (environment: string, value: string) => {
-    const variables = [
-      { name: 'A', value, secret: true, type: wire.VariableType.NUMBER, comment: 'c' },
-      { name: 'PASSWORD', value },
-    ];
+    const variables = [{ name: 'A', value, secret: true, type: wire.VariableType.NUMBER, comment: 'c' }];
     const operations = [
       { environment, action: { case: 'set', value: { variables, createIfAbsent: true } } },
       { environment, action: { case: 'label', value: { set: { tier: value } } } },
@@ -114,14 +56,13 @@ async function responsesToReads(client: TestClient): Promise<[DescMessage, Messa
   const { revision } = await write('a', '1');
   await write('a', '2');
   await write('a', '3');
-  const written = await write('b', '1');
+  await write('b', '1');
   await client.call(wire.Cluster, 'compact', { revision });
   const options = { view: wire.View.FULL };
   // A read at a past revision returns at most 100 names.
   const names = ['a', ...Array.from({ length: 100 }, (_, n) => `missing-${n}`)];
   const { environment } = await client.call(Environments, 'get', { name: 'a' });
   return [
-    [wire.WriteResponseSchema, written],
     [wire.GetResponseSchema, await client.call(Environments, 'get', { name: 'a', options })],
     [wire.GetResponseSchema, await client.call(Environments, 'get', { name: 'a', unlessRevision: environment!.modifyRevision })],
     [wire.BatchGetResponseSchema, await client.call(Environments, 'batchGet', { names, options: { revision } })],
@@ -186,24 +127,14 @@ async function responsesDuringFill(regions: PlacedRegions): Promise<[DescMessage
 }
 
 function messagesOfStreams(member: FakeMember): [DescMessage, Message][] {
-  const done = {
-    revision: 1,
-    changed: true,
-    replayed: true,
-    appliedIndex: 1,
-    mirrorsBehind: ['m'],
-    mirrorsStuck: [{}],
-    heldVariables: [{ mirror: 'm', environment: 'e', name: 'A', reason: 'r' }],
-    dependents: { changed: 1, frozen: 1, pending: true },
-  };
-  const others = (['get', 'batch_get', 'error'] as const).map((kind) => ({
+  const calls = (['get', 'batch_get', 'write', 'error'] as const).map((kind) => ({
     id: 1n,
     kind,
     response: new Uint8Array(0),
     appliedIndex: 1,
     revision: 1,
   }));
-  const results = pipelineResponse(member, [resultOfWrite(1n, done as never), ...others]);
+  const results = pipelineResponse(member, calls);
   const ids = new WatchIds(1n);
   ids.addAll(new WatchIds(2n));
   const writer = new WatchWriter(member.identity, true);
@@ -269,27 +200,4 @@ test('the fast decoder of a member leaves a new field in any part of a message t
   expect(decodeFrequent(schema, Buffer.from(toBinary(schema, frequentRequest)))).toEqual(frequentRequest);
   for (const [name, bytes] of withNewFields(schema, frequentRequest))
     expect([name, decodeFrequent(schema, bytes)]).toEqual([name, null]);
-});
-
-test('the decoders of the SDK treat a new field in any part of a message like generated code', () => {
-  const environment = { name: 'a', variables: [{ name: 'A' }, { name: 'B' }] };
-  const sample = create(PipelineResponseSchema, {
-    results: [
-      { id: 1n, result: { case: 'write', value: { revision: 1n } } },
-      { id: 2n, result: { case: 'get', value: { environment } } },
-      { id: 3n, result: { case: 'batchGet', value: { environments: [environment] } } },
-    ],
-  });
-  for (const [name, bytes] of withNewFields(PipelineResponseSchema, sample))
-    expect([name, decodedBySdk(bytes)]).toEqual([name, decodedByGeneratedCode(bytes)]);
-  // Only the decoder of this message skips other fields, instead of passing them to generated code.
-  expect(wire.PipelineResultSchema.fields.map(({ name }) => name)).toEqual(['id', 'get', 'batch_get', 'write', 'error']);
-});
-
-test('the list of instances has no field that its encoder in instances.controller.ts does not know', () => {
-  const fields = [wire.InstancesResponseSchema, wire.InstanceSchema].map((schema) => schema.fields.map(({ name }) => name));
-  expect(fields).toEqual([
-    ['header', 'revision', 'instances', 'incomplete', 'region', 'member_report', 'other_regions'],
-    ['principal', 'host', 'revision', 'subscribed', 'read_time', 'partial'],
-  ]);
 });

@@ -37,7 +37,7 @@ export {
   sharedMessagesKey,
   spansRegionsKey,
 } from './metadata-keys.ts';
-export { MalformedStringError, ProtoWriter } from './proto-writer.ts';
+export { ProtoWriter } from './proto-writer.ts';
 export {
   type ClusterReason,
   clientReasons,

@@ -7,11 +7,6 @@ const shortStringLengthMax = 48;
 
 const hexDigits = Buffer.from('0123456789abcdef');
 
-/** A string contains half of a surrogate pair, which UTF-8 cannot encode. */
-export class MalformedStringError extends Error {
-  override readonly name = 'MalformedStringError';
-}
-
 /**
  * Writes protobuf messages without intermediate objects. Generated code creates an object for each message, which costs three times
  * as much CPU time, most of it in the garbage collector.
@@ -86,15 +81,10 @@ export class ProtoWriter {
     if (value) this.presentUint(field, 1);
   }
 
-  /** Throws {@link MalformedStringError} if the string is not well-formed. */
   string(field: number, value: string): void {
-    if (value !== '') this.presentString(field, value);
-  }
-
-  presentString(field: number, value: string): void {
+    if (value === '') return;
     this.#tag(field, bytesType);
     if (value.length <= shortStringLengthMax && this.#shortAscii(value)) return;
-    if (!value.isWellFormed()) throw new MalformedStringError('the string contains half of a surrogate pair');
     const length = Buffer.byteLength(value);
     this.#varint(length);
     this.#reserve(length);

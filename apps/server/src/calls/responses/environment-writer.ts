@@ -232,6 +232,11 @@ function writeDetails(
   if (expireMs > 0) writeTime(writer, variableField.expireTime, expireMs);
 }
 
+/** The labels for a generated message. */
+export function labelsOf(environment: EnvironmentReader | null): Record<string, string> {
+  return Object.fromEntries(environment?.labels().map(({ key, value }) => [key, value]) ?? []);
+}
+
 /** Writes labels as a `map<string, string>`. */
 export function writeLabels(writer: ProtoWriter, field: number, labels: readonly Label[]): void {
   for (const { key, value } of labels) {

@@ -4,7 +4,6 @@ import type { ProtoWriter } from '@env-cli/wire';
 
 const linksField = { parents: 1, grants: 2, frozen: 3 } as const;
 const grantField = { scope: 1, variables: 2 } as const;
-const dependentsField = { changed: 1, frozen: 2, pending: 3 } as const;
 
 /** Writes an `envcli.v1.Links`, unless the environment has none. */
 export function writeLinks(writer: ProtoWriter, field: number, properties: PropertySection): void {
@@ -29,13 +28,4 @@ export interface ShownDependents {
 
 export function shownDependents({ changed, frozen, isPending }: DependentCounts): ShownDependents {
   return { changed, frozen: frozen.length, pending: isPending };
-}
-
-/** Writes an `envcli.v1.Dependents`. */
-export function writeDependents(writer: ProtoWriter, field: number, { changed, frozen, pending }: ShownDependents): void {
-  const start = writer.begin(field);
-  writer.uint(dependentsField.changed, changed);
-  writer.uint(dependentsField.frozen, frozen);
-  writer.bool(dependentsField.pending, pending);
-  writer.end(start);
 }

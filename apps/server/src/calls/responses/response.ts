@@ -6,7 +6,7 @@ import { type Header, writeHeader } from './response-header.ts';
 
 const writer = new ProtoWriter();
 
-/** Encodes a response with its header. For responses that are not frequent. */
+/** Encodes a response with its header. */
 export function responseOf<Desc extends DescMessage>(schema: Desc, header: Header, fields: MessageInitShape<Desc>): Encoded {
   writer.truncate(0);
   writeHeader(writer, header);

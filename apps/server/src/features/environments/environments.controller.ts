@@ -16,11 +16,11 @@ import {
   ListRequestSchema,
   type NamespacesRequest,
   NamespacesRequestSchema,
-  ProtoWriter,
   ReadOptionsSchema,
   type SealingKeyRequest,
   SealingKeyResponseSchema,
   type WriteRequest,
+  WriteResponseSchema,
 } from '@env-cli/wire';
 import { Controller, Inject } from '@nestjs/common';
 import { GrpcMethod } from '@nestjs/microservices';
@@ -32,7 +32,6 @@ import { Reads } from '../../calls/reads/reads.ts';
 import { issuerOf } from '../../calls/reads/snapshot.ts';
 import { namespaceOf } from '../../calls/requests/requested-names.ts';
 import type { Encoded } from '../../calls/requests/service-definition.ts';
-import { writeHeader } from '../../calls/responses/response-header.ts';
 import { responseOf } from '../../calls/responses/response.ts';
 import { forAll } from '../../calls/rights/demand.ts';
 import { listVerbOf } from '../../calls/rights/environment-demands.ts';
@@ -48,7 +47,7 @@ import { awaitedOf, awaitMirrors } from '../mirrors/await-mirrors.ts';
 import { MIRROR_WAITS, type WaitServices } from '../mirrors/wait.ts';
 import { respondToListInTurns } from './list-response.ts';
 import { respondToNamespaces } from './namespaces.ts';
-import { writeWriteResponse } from './pipeline/call-result.ts';
+import { writeResponseOf } from './pipeline/call-result.ts';
 import { selectionOfBatch, selectionOfDiff, selectionOfList, selectionOfOne } from './read-selections.ts';
 import { respondToBatchGet, respondToDiff, respondToGet, respondToHistory } from './responses.ts';
 import { candidateValuesOf, respondToCompareSecrets } from './secret-comparison.ts';
@@ -56,7 +55,6 @@ import { SPANNING_READS, type SpanningReads } from './spanning/spanning-reads.ts
 import { fillEarlierUpdates } from './undo/earlier-variables.ts';
 
 const service = 'envcli.v1.Environments';
-const writer = new ProtoWriter();
 
 /** The unary methods of the gRPC service `envcli.v1.Environments`. */
 @Controller()
@@ -167,10 +165,7 @@ export class EnvironmentsController {
     }
     context.turns.usage.writtenBytes += bytes;
     const done = await awaitMirrors(this.waits, context, request, written, context.hasDeadline ? context.deadline : null);
-    writer.truncate(0);
-    writeHeader(writer, this.reads.headerOf(context, done));
-    writeWriteResponse(writer, done);
-    return writer.take();
+    return responseOf(WriteResponseSchema, this.reads.headerOf(context, done), writeResponseOf(done));
   }
 
   @GrpcMethod(service, 'SealingKey')

@@ -1,7 +1,7 @@
 import type { NameRange } from '@env-cli/access';
 import { list, noLaterSecrets, variablesWith } from '@env-cli/environments';
 import { toRevision } from '@env-cli/keyspace';
-import type { ListRequest } from '@env-cli/wire';
+import { type ListRequest, ListResponseSchema } from '@env-cli/wire';
 
 import type { Turns } from '../../calls/callers/turns.ts';
 import { decodePageToken, type PageScope, encodePageToken } from '../../calls/cursors/page-token.ts';
@@ -16,22 +16,13 @@ import { selectorOf } from '../../calls/requests/selector.ts';
 import type { Encoded } from '../../calls/requests/service-definition.ts';
 import { writeEnvironment, writeTombstone } from '../../calls/responses/environment-writer.ts';
 import { listVerbOf } from '../../calls/rights/environment-demands.ts';
-import { begin, pause, responseBytesMax, revisionOf, viewFor, writePart, writer } from './response-parts.ts';
+import { begin, finish, pause, responseBytesMax, revisionOf, viewFor, writePart, writer } from './response-parts.ts';
 
 const listSize = { default: 100, max: 1_000 } as const;
 /** Rows to read for one page of a list. A selector with few matches must not block the thread. */
 const listScanMax = 5_000;
 
-/** Field numbers of the response, without the header. */
-const listField = {
-  environments: 2,
-  nextPageToken: 3,
-  listRevision: 4,
-  absentPrefixes: 5,
-  canSpan: 6,
-  folders: 7,
-  mixed: 8,
-} as const;
+const environmentsField = ListResponseSchema.field.environments.number;
 
 /** The share of one region in a list over several. It reads the newest state, and its page token is a plain name. */
 interface ListPart {
@@ -130,7 +121,7 @@ function* listSteps(
   for (const [at, environment] of result.environments.entries()) {
     if (at >= firstPause && !turn.hasTime) earlier.push(yield* pause());
     const fits = writePart(at === 0, () => {
-      const start = writer.begin(listField.environments);
+      const start = writer.begin(environmentsField);
       writeEnvironment(writer, environment, {
         view: requirements.view,
         viewOfSecrets: () => viewFor(snapshot, requirements, environment),
@@ -148,16 +139,16 @@ function* listSteps(
   }
   // A region that drops its copy deletes environments that still exist at their home.
   for (const row of result.deleted)
-    if (!absentPrefixes.some((absent) => row.name.startsWith(absent))) writeTombstone(writer, listField.environments, row);
-  if (next !== null)
-    writer.string(
-      listField.nextPageToken,
-      part === undefined ? encodePageToken(issuer, scope, { revision: result.revision, after: next }) : next,
-    );
-  writer.uint(listField.listRevision, result.revision);
-  if (mixed) writer.bool(listField.mixed, true);
-  for (const absent of absentPrefixes) writer.string(listField.absentPrefixes, absent);
-  writer.bool(listField.canSpan, canSpan);
-  for (const folder of result.folders) if (next === null || folder < next) writer.string(listField.folders, folder);
-  return earlier.length === 0 ? writer.take() : Buffer.concat([...earlier, writer.take()]);
+    if (!absentPrefixes.some((absent) => row.name.startsWith(absent))) writeTombstone(writer, environmentsField, row);
+  const last = finish(ListResponseSchema, {
+    ...(next !== null && {
+      nextPageToken: part === undefined ? encodePageToken(issuer, scope, { revision: result.revision, after: next }) : next,
+    }),
+    listRevision: BigInt(result.revision),
+    mixed,
+    absentPrefixes: [...absentPrefixes],
+    canSpan,
+    folders: result.folders.filter((folder) => next === null || folder < next),
+  });
+  return earlier.length === 0 ? last : Buffer.concat([...earlier, last]);
 }

@@ -1,3 +1,4 @@
+import type { DescMessage, MessageInitShape } from '@bufbuild/protobuf';
 import { type Revision, toRevision } from '@env-cli/keyspace';
 import { ProtoWriter } from '@env-cli/wire';
 
@@ -6,6 +7,7 @@ import type { Snapshot } from '../../calls/reads/snapshot.ts';
 import type { Encoded } from '../../calls/requests/service-definition.ts';
 import type { ValueView } from '../../calls/responses/environment-writer.ts';
 import { writeHeader } from '../../calls/responses/response-header.ts';
+import { messageOf } from '../../calls/responses/response.ts';
 import { plainSecrets, type Secrets } from '../../calls/secrets/secrets.ts';
 
 /**
@@ -32,6 +34,12 @@ export function begin(snapshot: Snapshot, withHeader: boolean): void {
   pausedBytes = 0;
   writer.truncate(0);
   if (withHeader) writeHeader(writer, snapshot.header);
+}
+
+/** Adds the fields that contain no variables, and returns the response. */
+export function finish<Desc extends DescMessage>(schema: Desc, fields: MessageInitShape<Desc>): Encoded {
+  writer.raw(messageOf(schema, fields));
+  return writer.take();
 }
 
 /** Leaves the writer to other responses until the generator continues. Returns the bytes that it had, which still count for the limits. */

@@ -1,8 +1,16 @@
-import { create, toBinary } from '@bufbuild/protobuf';
 import { causesOf, batchGet, diff, getEnvironment, history, type IsLaterSecret, protectedAmong } from '@env-cli/environments';
 import { type ChangeReader, toRevision, type VariableCursor } from '@env-cli/keyspace';
 import { equalBytes } from '@env-cli/support';
-import { type BatchGetRequest, ConsequencesSchema, type DiffRequest, type GetRequest, type HistoryRequest } from '@env-cli/wire';
+import {
+  type BatchGetRequest,
+  BatchGetResponseSchema,
+  type DiffRequest,
+  DiffResponseSchema,
+  type GetRequest,
+  type HistoryRequest,
+  HistoryResponseSchema,
+  PreviewResponseSchema,
+} from '@env-cli/wire';
 
 import { decodePageToken, type PageScope, encodePageToken } from '../../calls/cursors/page-token.ts';
 import type { TokenIssuer } from '../../calls/cursors/token-format.ts';
@@ -16,13 +24,13 @@ import { batchNamesMax } from '../../calls/requests/list-limits.ts';
 import { environmentName, namespaceOf, variableName } from '../../calls/requests/requested-names.ts';
 import type { Encoded } from '../../calls/requests/service-definition.ts';
 import { isShownWhole, writeChange, writeVariableChange } from '../../calls/responses/change-writer.ts';
-import { writeEnvironment, writeLabels } from '../../calls/responses/environment-writer.ts';
-import { writeLag } from '../../calls/responses/lag.ts';
-import { shownDependents, writeDependents } from '../../calls/responses/link-writer.ts';
+import { labelsOf, writeEnvironment } from '../../calls/responses/environment-writer.ts';
+import { lagMessage, writeLag } from '../../calls/responses/lag.ts';
+import { shownDependents } from '../../calls/responses/link-writer.ts';
 import { plaintextOf } from '../../calls/secrets/secrets.ts';
 import type { Consequences } from './previews/consequences.ts';
 import { type PreviewSight, shownCountOf, type TriedWrite } from './previews/preview-sight.ts';
-import { begin, responseBytesMax, revisionOf, revisionOrNull, viewFor, writePart, writer } from './response-parts.ts';
+import { begin, finish, responseBytesMax, revisionOf, revisionOrNull, viewFor, writePart, writer } from './response-parts.ts';
 
 /** Number of past environments that one BatchGet rebuilds. Each can require undoing up to 64 changes. */
 const rebuiltEnvironmentsMax = 100;
@@ -35,12 +43,8 @@ const pickedVariablesMax = 4_096;
 const valueBytesSpare = 768 * 1024;
 const historySize = { default: 50, max: 1_000 } as const;
 
-/** Field numbers of the responses, without the header. */
+/** Field numbers of `envcli.v1.GetResponse`, without the header. */
 const getField = { environment: 2, notModified: 3, lag: 4 } as const;
-const batchField = { environments: 2, missing: 3, remaining: 4, mixed: 5, lag: 6 } as const;
-const historyField = { changes: 2, nextPageToken: 3, compacted: 4 } as const;
-const previewField = { changes: 2, truncated: 3, dependents: 4, frozen: 5, protected: 6, consequences: 7 } as const;
-const diffField = { variables: 2, labelsBefore: 3, labelsAfter: 4, leftExists: 5, rightExists: 6 } as const;
 
 /** Creates the response to `Get`. A response inside a pipeline has no header. */
 export function respondToGet(
@@ -107,8 +111,8 @@ export function respondToBatchGet(
   for (; at < result.count; at++) {
     const environment = result.environments[at] ?? null;
     const fits = writePart(at === 0, () => {
-      if (environment === null) return writer.string(batchField.missing, names[at]!);
-      const start = writer.begin(batchField.environments);
+      if (environment === null) return writer.string(BatchGetResponseSchema.field.missing.number, names[at]!);
+      const start = writer.begin(BatchGetResponseSchema.field.environments.number);
       writeEnvironment(writer, environment, {
         view: requirements.view,
         viewOfSecrets: () => viewFor(snapshot, requirements, environment),
@@ -124,11 +128,13 @@ export function respondToBatchGet(
   }
   if (requirements.view === 'full')
     noteBatch(snapshot, namespaceOf(request), names, result.environments.slice(0, at), requirements);
-  for (; at < names.length; at++) writer.string(batchField.remaining, names[at]!);
   const selection = { namespace: namespaceOf(request), names };
-  if (regions?.isMixed(snapshot, selection)) writer.bool(batchField.mixed, true);
-  writeLag(writer, batchField.lag, snapshot.ages.lagOfRead(snapshot, requirements, selection));
-  return writer.take();
+  const lag = snapshot.ages.lagOfRead(snapshot, requirements, selection);
+  return finish(BatchGetResponseSchema, {
+    remaining: names.slice(at),
+    mixed: regions?.isMixed(snapshot, selection) ?? false,
+    ...(lag !== null && { lag: lagMessage(lag) }),
+  });
 }
 
 function noteBatch(
@@ -170,7 +176,7 @@ export function respondToHistory(
   let { next } = result;
   for (const [at, change] of result.changes.entries()) {
     const fits = writePart(at === 0, () => {
-      const start = writer.begin(historyField.changes);
+      const start = writer.begin(HistoryResponseSchema.field.changes.number);
       const view = viewFor(snapshot, requirements, change);
       const laterSecretsAt = (revision: number): IsLaterSecret => snapshot.laterSecretsOf(change, revision);
       const { secrets, reveals, laterSecrets } = snapshot;
@@ -181,9 +187,10 @@ export function respondToHistory(
     next = change.revision;
     break;
   }
-  if (next !== null) writer.string(historyField.nextPageToken, encodePageToken(issuer, scope, { revision: next, after: '' }));
-  writer.bool(historyField.compacted, result.compacted && next === null);
-  return writer.take();
+  return finish(HistoryResponseSchema, {
+    nextPageToken: next === null ? '' : encodePageToken(issuer, scope, { revision: next, after: '' }),
+    compacted: result.compacted && next === null,
+  });
 }
 
 interface PreviewParts {
@@ -209,7 +216,7 @@ export function respondToPreview(
     shownCountOf(change, sight) > 0 || named.has(change.name) || causesOf(change.propertiesAfter).length === 0;
   const changes = preview.changes.filter((change) => hasContent(change) && rights.allows('read', change));
   const write = (change: ChangeReader, namesOnly: boolean): void => {
-    const start = writer.begin(previewField.changes);
+    const start = writer.begin(PreviewResponseSchema.field.changes.number);
     writeChange(writer, change, {
       // No rule has checked the right `reveal` for a dependent.
       view: rights.allows('reveal', change) ? requirements.view : 'concealed',
@@ -230,19 +237,18 @@ export function respondToPreview(
     isTruncated ||= !writePart(at === 0, () => write(change, false));
     if (isTruncated) write(change, true);
   }
-  writer.bool(previewField.truncated, isTruncated || isBrief || !changes.every(isShownWhole));
   const dependents = preview.result.kind === 'applied' ? preview.result.dependents : undefined;
   // The count must not tell what the changes omit.
   const changed =
     (dependents?.changed ?? 0) - preview.changes.filter((each) => each.variableChangeCount > 0 && !hasContent(each)).length;
-  if (dependents !== undefined && (changed > 0 || dependents.frozen.length > 0 || dependents.isPending))
-    writeDependents(writer, previewField.dependents, shownDependents({ ...dependents, changed }));
-  for (const name of dependents?.frozen ?? [])
-    if (rights.allows('list', { namespace, name })) writer.string(previewField.frozen, name);
-  for (const name of protectedAmong(snapshot.tables, namespace, rights.identity.principal, preview.body.operations))
-    writer.string(previewField.protected, name);
-  writer.presentBytes(previewField.consequences, toBinary(ConsequencesSchema, create(ConsequencesSchema, consequences)));
-  return writer.take();
+  const hasDependents = dependents !== undefined && (changed > 0 || dependents.frozen.length > 0 || dependents.isPending);
+  return finish(PreviewResponseSchema, {
+    truncated: isTruncated || isBrief || !changes.every(isShownWhole),
+    ...(hasDependents && { dependents: shownDependents({ ...dependents, changed }) }),
+    frozen: dependents?.frozen.filter((name) => rights.allows('list', { namespace, name })) ?? [],
+    protected: [...protectedAmong(snapshot.tables, namespace, rights.identity.principal, preview.body.operations)],
+    consequences,
+  });
 }
 
 /** Creates the response to `Diff`. */
@@ -283,7 +289,7 @@ export function respondToDiff(snapshot: Snapshot, requirements: ReadRequirements
     // Two very large environments do not fit into one response. Omit the values after the limit.
     const isSmall = writer.length < responseBytesMax - valueBytesSpare;
     const view = isSmall ? masked : masked === 'concealed' ? 'blank' : 'withheld';
-    const start = writer.begin(diffField.variables);
+    const start = writer.begin(DiffResponseSchema.field.variables.number);
     const shown = { view, secrets: snapshot.secrets, reveals: snapshot.reveals, namespace };
     const [left, right] = [result.left?.modifyRevision ?? 0, result.right?.modifyRevision ?? 0];
     writeVariableChange(
@@ -294,9 +300,10 @@ export function respondToDiff(snapshot: Snapshot, requirements: ReadRequirements
     );
     writer.end(start);
   }
-  if (result.left !== null) writeLabels(writer, diffField.labelsBefore, result.left.labels());
-  if (result.right !== null) writeLabels(writer, diffField.labelsAfter, result.right.labels());
-  writer.bool(diffField.leftExists, result.left !== null);
-  writer.bool(diffField.rightExists, result.right !== null);
-  return writer.take();
+  return finish(DiffResponseSchema, {
+    labelsBefore: labelsOf(result.left),
+    labelsAfter: labelsOf(result.right),
+    leftExists: result.left !== null,
+    rightExists: result.right !== null,
+  });
 }

@@ -1,4 +1,5 @@
 import { create, fromBinary } from '@bufbuild/protobuf';
+import { timestampFromMs } from '@bufbuild/protobuf/wkt';
 import { getEnvironment } from '@env-cli/environments';
 import {
   anyHome,
@@ -6,7 +7,6 @@ import {
   GetResponseSchema,
   type InstancesRequest,
   InstancesResponseSchema,
-  ProtoWriter,
   View,
 } from '@env-cli/wire';
 import { Controller, Inject } from '@nestjs/common';
@@ -20,19 +20,15 @@ import { Reads } from '../../calls/reads/reads.ts';
 import { otherReadingRegions } from '../../calls/regions/placed-names.ts';
 import { namespaceOf } from '../../calls/requests/requested-names.ts';
 import type { Encoded } from '../../calls/requests/service-definition.ts';
-import { writeTime } from '../../calls/responses/environment-writer.ts';
-import { writeHeader } from '../../calls/responses/response-header.ts';
 import { responseOf } from '../../calls/responses/response.ts';
 import { MEMBER, type Member } from '../../member/member.ts';
 import { selectionOfOne } from '../environments/read-selections.ts';
 import { respondToGet } from '../environments/responses.ts';
 import { instancesMax, MemberReporter } from './member-report.ts';
 import { reportsOfOthers } from './other-members.ts';
-import { type Instance, instancesOf } from './sightings.ts';
+import { instancesOf } from './sightings.ts';
 
 const service = 'envcli.v1.Environments';
-const responseField = { revision: 2, instances: 3, incomplete: 4, region: 5, otherRegions: 7 } as const;
-const instanceField = { principal: 1, host: 2, revision: 3, subscribed: 4, readTime: 5, partial: 6 } as const;
 const anyState = { freshness: { kind: 'any' }, appliedIndex: 0 } as const;
 
 /** `Environments.Instances`. A client gets the instances of all members, and another member gets the report of this one. */
@@ -66,18 +62,21 @@ export class InstancesController {
     );
     const incomplete = new Set(reports.flatMap((report) => report.incomplete));
     if (instances.length > instancesMax) incomplete.add(`a list shows at most ${instancesMax} instances`);
-
-    // Generated code needs several times as long for a large list.
-    const writer = new ProtoWriter();
-    writeHeader(writer, own.header);
-    writer.uint(responseField.revision, revision);
-    for (const instance of instances.slice(0, instancesMax)) writeInstance(writer, instance);
-    for (const cause of [...incomplete].toSorted()) writer.string(responseField.incomplete, cause);
     const federation = this.reads.regions?.known.recent ?? null;
-    writer.string(responseField.region, federation?.name ?? '');
-    for (const name of otherReadingRegions(federation, namespaceOf(request), request.name))
-      writer.string(responseField.otherRegions, name);
-    return writer.take();
+    return responseOf(InstancesResponseSchema, own.header, {
+      revision: BigInt(revision),
+      instances: instances.slice(0, instancesMax).map((instance) => ({
+        principal: instance.principal,
+        host: instance.host,
+        revision: BigInt(instance.revision),
+        subscribed: instance.subscribed,
+        partial: instance.partial,
+        ...(instance.readMs !== undefined && { readTime: timestampFromMs(instance.readMs) }),
+      })),
+      incomplete: [...incomplete].toSorted(),
+      region: federation?.name ?? '',
+      otherRegions: [...otherReadingRegions(federation, namespaceOf(request), request.name)],
+    });
   }
 
   #ownReport(request: InstancesRequest, context: CallContext) {
@@ -106,15 +105,4 @@ export class InstancesController {
       throw error;
     }
   }
-}
-
-function writeInstance(writer: ProtoWriter, { principal, host, revision, subscribed, partial, readMs }: Instance): void {
-  const start = writer.begin(responseField.instances);
-  writer.string(instanceField.principal, principal);
-  writer.string(instanceField.host, host);
-  writer.uint(instanceField.revision, revision);
-  writer.bool(instanceField.subscribed, subscribed);
-  writer.bool(instanceField.partial, partial);
-  if (readMs !== undefined) writeTime(writer, instanceField.readTime, readMs);
-  writer.end(start);
 }

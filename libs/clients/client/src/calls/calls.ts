@@ -1,16 +1,21 @@
-import { fromBinary, type DescMethodUnary, type MessageShape } from '@bufbuild/protobuf';
-import { ReadOptionsSchema, type ReadOptions as WireReadOptions, type ResponseHeader } from '@env-cli/wire';
+import { create, type DescMethodUnary, type MessageShape } from '@bufbuild/protobuf';
+import {
+  Consistency as WireConsistency,
+  ReadOptionsSchema,
+  type ReadOptions as WireReadOptions,
+  type ResponseHeader,
+} from '@env-cli/wire';
 
 import { boundsFrom, type Bounds } from './bounds.ts';
 import { EnvCliError } from '../errors/error.ts';
 import { remedyOf } from '../errors/grpc-errors.ts';
 import { parseAddresses } from '../connection/address.ts';
 import type { Members } from '../connection/members.ts';
-import type { CallOptions, Consistency, ReadOptions } from './options.ts';
+import { type CallOptions, type Consistency, type ReadOptions, type View, wireViews } from './options.ts';
 import type { ResponseWithHeader, ResponseByKind } from '../pipeline/pending-call.ts';
 import type { CallKind } from '../pipeline/pipeline-codec.ts';
 import type { Pipeline } from '../pipeline/pipeline.ts';
-import { encodeReadOptions, type SentReadOptions } from '../encoding/request-codec.ts';
+import { wireDuration, wireNumber } from '../encoding/numbers.ts';
 import type { TokenStore } from './token.ts';
 import { activeTraceparent } from './trace-context.ts';
 import type { Repeatable, UnaryCalls } from './unary.ts';
@@ -20,6 +25,16 @@ export interface CallDefaults {
   readonly namespace: string;
   readonly timeoutMs: number;
   readonly consistency: Consistency;
+}
+
+/** The options of a read as they are sent. */
+interface SentReadOptions {
+  readonly consistency: Consistency;
+  /** The token of the caller or of the client; empty for none. */
+  readonly token: string;
+  readonly revision: number;
+  readonly view: View;
+  readonly home?: string | undefined;
 }
 
 /** The options of a read as they are sent, and the token generation when it was sent (see {@link TokenStore.observe}). */
@@ -172,9 +187,25 @@ export class Calls {
   }
 }
 
-/** Returns read options for a generated message. */
-export function wireReadOptions(options: SentReadOptions): WireReadOptions {
-  return fromBinary(ReadOptionsSchema, encodeReadOptions(options));
+const wireConsistencies = {
+  strong: WireConsistency.STRONG,
+  'read-your-writes': WireConsistency.READ_YOUR_WRITES,
+  eventual: WireConsistency.EVENTUAL,
+} as const;
+
+/** Returns read options for a generated message. Throws INVALID_FIELD. */
+export function wireReadOptions({ consistency, token, revision, view, home }: SentReadOptions): WireReadOptions {
+  const freshness =
+    typeof consistency === 'object'
+      ? { consistency: WireConsistency.EVENTUAL, maxLag: wireDuration(consistency.maxLagMs, 'consistency.maxLagMs') }
+      : { consistency: wireConsistencies[consistency] };
+  return create(ReadOptionsSchema, {
+    ...freshness,
+    token,
+    revision: wireNumber(revision, 'revision'),
+    view: wireViews[view],
+    home,
+  });
 }
 
 /** Moves of the home that one read follows. */

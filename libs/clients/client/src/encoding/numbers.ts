@@ -29,3 +29,12 @@ export function naturalNumber(value: number, name: string): number {
 export function wireNumber(value: number, name: string): bigint {
   return BigInt(naturalNumber(value, name));
 }
+
+/** Returns the fields of a `google.protobuf.Duration`. Throws INVALID_FIELD unless the span is finite, and 0 or more. */
+export function wireDuration(spanMs: number, name: string): { readonly seconds: bigint; readonly nanos: number } {
+  if (!Number.isFinite(spanMs) || spanMs < 0) {
+    const message = `${name} must be a number of milliseconds of 0 or more, not ${spanMs}`;
+    throw new EnvCliError({ reason: 'INVALID_FIELD', message });
+  }
+  return { seconds: BigInt(Math.floor(spanMs / 1000)), nanos: Math.floor((spanMs % 1000) * 1_000_000) };
+}

@@ -13,7 +13,7 @@ const smallIntegerBytesMax = 4;
 
 const withoutUnknownFields = { readUnknownFields: false } as const;
 
-/** Reads the frequent fields of a response directly, and passes the others to generated code. All methods throw if the bytes are not valid. */
+/** Reads the frequent fields of a watch message directly, and passes the others to generated code. All methods throw if the bytes are not valid. */
 export class ResponseReader extends BinaryReader {
   readonly #bytes: Buffer;
   /** The position of the tag of the current field. */

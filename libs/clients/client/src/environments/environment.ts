@@ -94,27 +94,20 @@ export function variableOf(variable: WireVariable): Variable {
 }
 
 export function environmentOf(environment: WireEnvironment): Environment {
-  const { deletion, variables } = environment;
-  const converted = environmentWith(environment, variables.map(variableOf));
-  return deletion?.time
-    ? { ...converted, deletion: { principal: deletion.principal, time: timestampDate(deletion.time) } }
-    : converted;
-}
-
-/** Converts an environment whose variables were decoded separately. */
-export function environmentWith(environment: WireEnvironment, variables: readonly Variable[]): Environment {
-  const converted = {
+  const { links, home, deletion } = environment;
+  return {
     namespace: environment.namespace,
     name: environment.name,
-    variables,
+    variables: environment.variables.map(variableOf),
     labels: { ...environment.labels },
     description: environment.description,
     createRevision: numberOf(environment.createRevision),
     modifyRevision: numberOf(environment.modifyRevision),
     version: numberOf(environment.version),
-    ...(environment.links && { links: linksOf(environment.links) }),
+    ...(links && { links: linksOf(links) }),
+    ...(home && { home }),
+    ...(deletion?.time && { deletion: { principal: deletion.principal, time: timestampDate(deletion.time) } }),
   };
-  return environment.home ? { ...converted, home: environment.home } : converted;
 }
 
 /** Restores the dates of an environment that was parsed from JSON. */

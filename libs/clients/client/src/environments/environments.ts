@@ -1,10 +1,12 @@
-import { create } from '@bufbuild/protobuf';
+import { create, toBinary } from '@bufbuild/protobuf';
 import {
   anyHome,
+  type BatchGetRequest,
   BatchGetRequestSchema,
   CompareSecretsRequestSchema,
   DiffRequestSchema,
   Environments as Service,
+  GetRequestSchema,
   HistoryRequestSchema,
   ListRequestSchema,
   NamespacesRequestSchema,
@@ -12,13 +14,11 @@ import {
   WatchStartSchema,
 } from '@env-cli/wire';
 
-import { wireReadOptions, type Calls } from '../calls/calls.ts';
+import { wireReadOptions, type Calls, type ReadAttempt } from '../calls/calls.ts';
 import { exactHeaders, headerOf, type Header } from '../calls/header.ts';
 import { Listing } from '../calls/listing.ts';
 import { wireViews, type CallOptions, type ReadOptions, type WriteOptions } from '../calls/options.ts';
 import { numberOf, wireNumber } from '../encoding/numbers.ts';
-import { decodeBatchGet, decodeGet } from '../encoding/read-results.ts';
-import { encodeBatchGet, encodeGet } from '../encoding/request-codec.ts';
 import { EnvCliError } from '../errors/error.ts';
 import { Watch, watchLimitsDefault, type WatchTransport } from '../watch/watch.ts';
 import { changeOf, variableChangeOf, type Change } from './change.ts';
@@ -75,13 +75,25 @@ export class Environments {
     const bounds = onRetry === undefined ? this.#calls.bounds(options) : { ...this.#calls.bounds(options), onRetry };
     return await this.#calls.read(options, async (read) => {
       const namespace = this.#calls.namespace(options);
-      const request = encodeGet(namespace, name, read.options, variables);
-      const { header, isAlone, response } = await this.#calls.pipelined('get', request, bounds, read.began);
+      const request = create(GetRequestSchema, {
+        namespace,
+        name,
+        options: wireReadOptions(read.options),
+        variables: [...variables],
+      });
+      const { header, isAlone, response } = await this.#calls.pipelined(
+        'get',
+        toBinary(GetRequestSchema, request),
+        bounds,
+        read.began,
+      );
+      if (response.environment === undefined)
+        throw new EnvCliError({ reason: 'MALFORMED_ANSWER', message: 'the response contains no environment' });
       const { home } = read.options;
-      const { environment, lag } = decodeGet(response);
+      const environment = environmentOf(response.environment);
       const answer = { header: headerOf(header, home), environment: home === undefined ? environment : { ...environment, home } };
       if (isAlone) exactHeaders.add(answer.header);
-      return lag === undefined ? answer : { ...answer, lag };
+      return { ...answer, ...lagProperty(response.lag) };
     });
   }
 
@@ -91,12 +103,24 @@ export class Environments {
     const bounds = this.#calls.bounds(options);
     const whole = await this.#calls.read(options, async (read) => {
       if (read.options.home === anyHome) return await this.#readParts(names, { ...options, home: anyHome });
-      const request = encodeBatchGet(this.#calls.namespace(options), names, read.options);
+      const request = toBinary(BatchGetRequestSchema, this.#batchRequest(names, options, read));
       const { header, response } = await this.#calls.pipelined('batchGet', request, bounds, read.began);
-      const { remaining, ...found } = decodeBatchGet(response);
-      return remaining.length > 0 ? null : { header: headerOf(header, read.options.home), ...found };
+      const { environments, missing, remaining, mixed, lag } = response;
+      if (remaining.length > 0) return null;
+      return {
+        header: headerOf(header, read.options.home),
+        environments: environments.map(environmentOf),
+        missing,
+        ...(mixed && { mixed }),
+        ...lagProperty(lag),
+      };
     });
     return whole ?? (await this.#batchGetInParts(names, options));
+  }
+
+  #batchRequest(names: readonly string[], options: CallOptions, read: ReadAttempt): BatchGetRequest {
+    const namespace = this.#calls.namespace(options);
+    return create(BatchGetRequestSchema, { namespace, names: [...names], options: wireReadOptions(read.options) });
   }
 
   async #batchGetInParts(names: readonly string[], options: ReadOptions): Promise<BatchGetAnswer> {
@@ -131,11 +155,7 @@ export class Environments {
           ? options
           : { ...options, revision: options.revision ?? first.revision, token: first.token };
       const response = await this.#calls.read({ ...at, home: home ?? false }, (read) => {
-        const request = create(BatchGetRequestSchema, {
-          namespace: this.#calls.namespace(options),
-          names: part,
-          options: wireReadOptions(read.options),
-        });
+        const request = this.#batchRequest(part, options, read);
         return this.#calls.unary(Service.method.batchGet, request, bounds, { repeatable: 'repeatable', began: read.began });
       });
       if (first === null || home !== undefined) first = headerOf(response.header, home);

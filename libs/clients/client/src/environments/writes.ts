@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 
-import { create, fromBinary } from '@bufbuild/protobuf';
+import { create, toBinary } from '@bufbuild/protobuf';
 import { timestampFromDate } from '@bufbuild/protobuf/wkt';
 import {
   ChangeRequests,
@@ -18,7 +18,7 @@ import { requestOf } from '../change-requests/change-request.ts';
 import { type EnvironmentReader, notedWrite } from '../change-requests/noted-write.ts';
 import { returnNotesOf } from '../change-requests/return-note.ts';
 import { numberOf } from '../encoding/numbers.ts';
-import { encodeWrite, writeAtHome } from '../encoding/request-codec.ts';
+import { wireWrite, writeAtHome } from '../encoding/write-request.ts';
 import { EnvCliError } from '../errors/error.ts';
 import { SentWait } from '../instances/sent-wait.ts';
 import { stuckMirrorOf } from '../mirrors/mirror.ts';
@@ -83,7 +83,7 @@ export class Writes {
     const { awaitMirrors, timeoutMs = this.#calls.defaults.timeoutMs } = options;
     const waitMs = awaitMirrors === undefined ? 0 : (awaitMirrors.timeoutMs ?? mirrorsWaitMsDefault);
     const bounds = this.#calls.bounds(options, timeoutMs + waitMs);
-    const bytes = encodeWrite(this.#calls.namespace(options), request, options.reason ?? '', awaitMirrors, options);
+    const bytes = toBinary(WriteRequestSchema, wireWrite(this.#calls.namespace(options), request, options));
     if (!this.#hasLevel4 && needsLevel4(request, options)) {
       // A member of level 2 would store an empty value, or a permanent one. This preview succeeds only in a cluster that can have no such member.
       await this.#preview(request, options);
@@ -144,8 +144,7 @@ export class Writes {
   }
 
   async #preview(request: Write, options: WriteOptions, { withReturns = false } = {}): Promise<WriteAnswer> {
-    const bytes = encodeWrite(this.#calls.namespace(options), request, options.reason ?? '', undefined, options);
-    const write = fromBinary(WriteRequestSchema, bytes);
+    const write = { ...wireWrite(this.#calls.namespace(options), request, options), awaitMirrors: undefined };
     const bounds = this.#calls.bounds(options);
     const read = hasRevision(request) ? { ...options, home: options.home ?? false } : options;
     return await this.#calls.read(read, async ({ options: { home }, began }) => {
@@ -173,10 +172,7 @@ export class Writes {
       });
     const { submit } = ChangeRequests.method;
     const message = create(submit.input, {
-      write: fromBinary(
-        WriteRequestSchema,
-        encodeWrite(this.#calls.namespace(options), request, options.reason ?? '', undefined, options),
-      ),
+      write: wireWrite(this.#calls.namespace(options), request, options),
       ...(at !== undefined && { runTime: timestampFromDate(at) }),
       submissionId: randomBytes(submissionIdBytes),
     });

@@ -1,4 +1,5 @@
-import { Environments } from '@env-cli/wire';
+import { fromBinary } from '@bufbuild/protobuf';
+import { Environments, type PipelineResponse, PipelineResponseSchema } from '@env-cli/wire';
 import { status, type ClientDuplexStream, type ServiceError, type StatusObject } from '@grpc/grpc-js';
 
 import type { Channel } from '../connection/channel.ts';
@@ -6,7 +7,6 @@ import { EnvCliError } from '../errors/error.ts';
 import { errorOfCall } from '../errors/grpc-errors.ts';
 import { type EncodedCall, encodePipelineRequest } from './pipeline-codec.ts';
 import { InFlightCalls } from './in-flight-calls.ts';
-import { decodePipelineResponse, type PipelineResponse } from './pipeline-response.ts';
 
 /** Callbacks of a stream. */
 export interface PipelineStreamEvents {
@@ -38,7 +38,11 @@ export class PipelineStream {
   constructor(channel: Channel, generation: number, events: PipelineStreamEvents) {
     this.channel = channel;
     this.generation = generation;
-    this.#stream = channel.stream(Environments.method.pipeline, (bytes: Buffer) => bytes, decodePipelineResponse);
+    this.#stream = channel.stream(
+      Environments.method.pipeline,
+      (bytes: Buffer) => bytes,
+      (bytes) => fromBinary(PipelineResponseSchema, bytes, { readUnknownFields: false }),
+    );
     this.#stream.on('data', (response: PipelineResponse) => {
       if (this.#ended) return;
       this.lastReceivedMs = performance.now();

@@ -6,7 +6,7 @@ export const few = <T>(item: fc.Arbitrary<T>): fc.Arbitrary<T[]> => fc.array(ite
 export const variant = <const Case, T>(name: Case, value: fc.Arbitrary<T>): fc.Arbitrary<unknown> =>
   fc.record({ case: fc.constant(name), value });
 
-export const flag: fc.Arbitrary<boolean> = fc.boolean();
+const flag: fc.Arbitrary<boolean> = fc.boolean();
 export const natural: fc.Arbitrary<bigint> = fc
   .integer({ min: 0, max: 53 })
   .chain((bits) => fc.bigInt(0n, 2n ** BigInt(bits) - 1n));

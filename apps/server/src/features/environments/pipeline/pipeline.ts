@@ -42,7 +42,7 @@ import { selectionOfBatch, selectionOfOne } from '../read-selections.ts';
 import { responseBytesMax } from '../response-parts.ts';
 import { respondToBatchGet, respondToGet } from '../responses.ts';
 import { abortListenersOf } from '../shared-signal.ts';
-import { resultOfWrite, resultOfFailure, bytesOf, type CallResult, pipelineResponse } from './call-result.ts';
+import { resultOfWrite, resultOfFailure, type CallResult, pipelineResponse } from './call-result.ts';
 import { type CallObserver, PendingCalls } from './pending-calls.ts';
 
 /** Number of calls of a stream without a response. At this limit, the member stops reading from the stream. */
@@ -374,7 +374,7 @@ export class Pipeline {
 
   #finish(result: CallResult): void {
     this.#finished.push(result);
-    this.#finishedBytes += bytesOf(result);
+    this.#finishedBytes += result.response.length;
     this.#scheduleWake();
   }
 
@@ -392,9 +392,9 @@ export class Pipeline {
     const endMs = performance.now();
     let count = 0;
     let bytes = 0;
-    while (count < this.#finished.length && (count === 0 || bytes + bytesOf(this.#finished[count]!) <= messageBytesMax)) {
+    while (count < this.#finished.length && (count === 0 || bytes + this.#finished[count]!.response.length <= messageBytesMax)) {
       const result = this.#finished[count++]!;
-      bytes += bytesOf(result);
+      bytes += result.response.length;
       this.#pending.end(result, endMs);
     }
     const results = this.#finished.slice(0, count);

@@ -6,7 +6,7 @@ import { ProtoWriter, RegionsGetConflictResponseSchema as schema } from '@env-cl
 import type { Snapshot } from '../../../calls/reads/snapshot.ts';
 import type { Encoded } from '../../../calls/requests/service-definition.ts';
 import { writeVariableChange } from '../../../calls/responses/change-writer.ts';
-import type { ValueView } from '../../../calls/responses/environment-writer.ts';
+import { labelsOf, type ValueView } from '../../../calls/responses/environment-writer.ts';
 import { writeLinks } from '../../../calls/responses/link-writer.ts';
 import { responseOf } from '../../../calls/responses/response.ts';
 import { plaintextOf } from '../../../calls/secrets/secrets.ts';
@@ -62,10 +62,6 @@ export function conflictResponse(
     writer.end(start);
   }
   return writer.take();
-}
-
-export function labelsOf(environment: EnvironmentReader | null): Record<string, string> {
-  return Object.fromEntries(environment?.labels().map(({ key, value }) => [key, value]) ?? []);
 }
 
 export function descriptionOf(environment: EnvironmentReader | null): string {

@@ -18,8 +18,9 @@ import {
 
 import { invalid, Refused } from '../../../calls/errors/refusal.ts';
 import { variableName } from '../../../calls/requests/requested-names.ts';
+import { labelsOf } from '../../../calls/responses/environment-writer.ts';
 import { type Secrets, storedTextOf } from '../../../calls/secrets/secrets.ts';
-import { descriptionOf, labelsOf } from './conflict-response.ts';
+import { descriptionOf } from './conflict-response.ts';
 import type { LostState } from './lost-state.ts';
 
 type Action = NonNullable<MessageInitShape<typeof OperationSchema>['action']>;
