@@ -9,7 +9,7 @@ import { testProviderSettings } from '../../../libs/mirrors/providers/registry/s
 const adapters = await TargetAdapters.load(targetKinds);
 const env = { CONSUL_HTTP_ADDR: 'http://127.0.0.1:1', NOMAD_ADDR: 'http://127.0.0.1:1', DOCKER_HOST: 'tcp://127.0.0.1:1' };
 const azure = { ...testProviderSettings.azure, subscriptionId: '00000000-0000-0000-0000-000000000000' };
-const settings = { ...testProviderSettings, azure, hashicorp: { enabled: true, env }, docker: { enabled: true, env } };
+const settings = { ...testProviderSettings, azure, hashicorp: { env }, docker: { env } };
 const samples = [
   'sample',
   '/sample',
@@ -24,7 +24,11 @@ test.each(targetKinds.filter((kind) => Object.values<object>(mirrorProviders).in
   'the console sends a stored target of $name as a generic one without changing it',
   ({ name: kind, options }) => {
     const definitionOf = (given: readonly (readonly [string, string | undefined])[]) =>
-      adapters.definitionOf({ case: 'generic', value: { kind, options: Object.fromEntries(given) } }, settings, true);
+      adapters.definitionOf(
+        adapters.requestedOf({ case: 'generic', value: { kind, options: Object.fromEntries(given) } }),
+        settings,
+        true,
+      );
     const required = options.filter((option) => option.default === null);
     const stored = definitionOf(
       required.map(({ property, argument, isValid }) => [

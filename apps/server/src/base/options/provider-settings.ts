@@ -10,9 +10,9 @@ import type { OptionValues } from './table.ts';
 export function providerSettingsOf(options: OptionValues): ProviderSettings {
   const tokensDir = resolve(options['mirrors.tokens_dir'] || join(options['server.data_dir'], 'tokens'));
   return {
+    isCloudEnabled: options['cloud.enabled'],
     folderProblem: forbiddenFolders(options['server.data_dir'], tokensDir),
     aws: {
-      enabled: options['cloud.enabled'],
       account: options['cloud.providers.aws.account_id'],
       region: options['cloud.providers.aws.region'],
       ssmPrefix: options['cloud.providers.aws.ssm_parameter_prefix'],
@@ -25,13 +25,11 @@ export function providerSettingsOf(options: OptionValues): ProviderSettings {
       },
     },
     google: {
-      enabled: options['cloud.enabled'],
       project: options['cloud.providers.gcp.project_id'],
       secretManagerPrefix: options['cloud.providers.gcp.secret_manager_prefix'],
       credentials: { credentialsFile: options['cloud.providers.gcp.credentials_file'], env: process.env },
     },
     azure: {
-      enabled: options['cloud.enabled'],
       vault: options['cloud.providers.azure.key_vault_name'],
       tenantId: options['cloud.providers.azure.tenant_id'],
       subscriptionId: options['cloud.providers.azure.subscription_id'],
@@ -41,10 +39,10 @@ export function providerSettingsOf(options: OptionValues): ProviderSettings {
         env: process.env,
       },
     },
-    kubernetes: { enabled: options['cloud.enabled'], env: process.env },
-    hashicorp: { enabled: options['cloud.enabled'], env: process.env },
-    lists: { enabled: options['cloud.enabled'], tokensDir, env: process.env },
-    docker: { enabled: options['cloud.enabled'], env: process.env },
+    kubernetes: { env: process.env },
+    hashicorp: { env: process.env },
+    lists: { tokensDir, env: process.env },
+    docker: { env: process.env },
   };
 }
 

@@ -142,7 +142,7 @@ function requestedDefinition(snapshot: Snapshot, request: PlaceRequest, settings
       name: 'manual',
       prefix: '',
       labels: [],
-      ...targetAdapters.definitionOf(provider, settings),
+      ...targetAdapters.definitionOf(targetAdapters.requestedOf(provider), settings),
       onLeave: 'leave',
       onDrift: 'report',
       deleteShareMaxPercent: 0,

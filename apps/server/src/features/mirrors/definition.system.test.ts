@@ -18,7 +18,7 @@ describe.each([
 
   function definitionWith(changes: Record<string, string>, current: MirrorDefinition | null = null): MirrorDefinition {
     const env = { [address]: 'http://a.test', [token]: 'x', ...changes };
-    return definitionOf(mirror, current, { ...testProviderSettings, hashicorp: { enabled: true, env } });
+    return definitionOf(mirror, current, { ...testProviderSettings, hashicorp: { env } });
   }
 
   test.each([{}, { [allow]: 'false' }])('a new mirror cannot send a token to another machine without TLS: %j', (changes) => {
@@ -43,7 +43,7 @@ describe.each([
 
 test('names without an environment need an adoption that names it, and another option for adoptions is not enough', () => {
   const target = { provider: { case: 'consulKv', value: { objects: { nameTemplate: '{variable}' } } } } as const;
-  const settings = { ...testProviderSettings, hashicorp: { enabled: true, env: { CONSUL_HTTP_ADDR: 'https://a.test' } } };
+  const settings = { ...testProviderSettings, hashicorp: { env: { CONSUL_HTTP_ADDR: 'https://a.test' } } };
   const definitionWith = (omittedPrefix: string): MirrorDefinition =>
     definitionOf(
       create(MirrorSchema, { name: 'keys', scope: 'shop', target, adoption: { managed: true, omittedPrefix } }),

@@ -3,7 +3,7 @@ import { deliveryFactsOf } from '@env-cli/environments';
 import { custodyOf, isStandby, type MirrorDefinition, type MirrorRow, mirrorVerdict, slashTemplateOf } from '@env-cli/mirroring';
 import { formatLabelSelector } from '@env-cli/mirroring';
 import { optionOf, type TargetDefinition } from '@env-cli/provider-common';
-import type { ProviderSettings } from '@env-cli/provider-registry';
+import type { ProviderSettings, RequestedTarget } from '@env-cli/provider-registry';
 import { create } from '@bufbuild/protobuf';
 import { durationFromMs } from '@bufbuild/protobuf/wkt';
 import { DriftPolicy, type Mirror, MirrorSchema, type MirrorTarget, MirrorTargetSchema, WithdrawalPolicy } from '@env-cli/wire';
@@ -15,7 +15,6 @@ import { adoptionOf } from './adoption.ts';
 import { deletionNoteOf } from './deletion-note.ts';
 import { requireReadableImports } from './list-targets.ts';
 import { missingRightOfOwner, seesTarget } from './mirror-rights.ts';
-import { withDefaultPlainValues } from './plain-values.ts';
 import { regionPolicyOf, wireRegionPolicies } from './region-policy.ts';
 import { scanIntervalOf } from './scan-interval.ts';
 import { requireExplicitSelection, selectedNamesOf } from './scope.ts';
@@ -130,22 +129,24 @@ function targetDefinitionFor(
 ): TargetDefinition {
   const requested = target?.provider;
   if (requested?.case !== undefined) {
-    const provider = refusingInvalidTarget(() => targetAdapters.typed(requested));
-    // An empty prefix selects the default of the member. A mirror to a whole store shows one too, and must keep it.
-    const isWholeStore = current?.options.some(({ key, value }) => key === 'prefix' && value === '') === true;
-    const given =
-      isWholeStore && 'prefix' in provider.value ? { ...provider.value, prefix: provider.value.prefix || '/' } : provider.value;
-    // An update that names no tags keeps them.
-    const tags = ('tags' in given ? given.tags : undefined) ?? (current === null ? '' : optionOf(current)('tags'));
-    const value = tags === '' ? given : { ...given, tags };
     const wanted = refusingInvalidTarget(() =>
-      targetAdapters.definitionOf({ case: provider.case, value }, settings, current !== null),
+      targetAdapters.definitionOf(withUnnamedOptions(targetAdapters.requestedOf(requested), current), settings, current !== null),
     );
-    const namesPlainValues = 'plainValues' in given && given.plainValues !== undefined;
-    return withUnchangedNames(namesPlainValues ? wanted : withDefaultPlainValues(wanted, current), current);
+    return withUnchangedNames(wanted, current);
   }
   if (current !== null) return current;
   throw invalid('mirror.target', `must name a provider: ${MirrorTargetSchema.fields.map(({ name }) => name).join(', ')}`);
+}
+
+/** Adds the values that differ from the defaults of the options if a request does not name them. */
+function withUnnamedOptions({ kind, values }: RequestedTarget, current: TargetDefinition | null): RequestedTarget {
+  // A stored definition without this option has plain values, but a new mirror must ask for them.
+  if (current === null) return { kind, values: { plain_values: 'off', ...values } };
+  const kept = current.options.filter(({ key }) => kind.options.some((option) => option.key === key && option.isKept));
+  const all = { ...Object.fromEntries(kept.map(({ key, value }) => [key, value])), ...values };
+  // An empty prefix selects the default of the member. A mirror to a whole store shows one too, and must keep it.
+  const isWholeStore = current.options.some(({ key, value }) => key === 'prefix' && value === '');
+  return { kind, values: isWholeStore && !all['prefix'] ? { ...all, prefix: '/' } : all };
 }
 
 /** The keys that a mirror wrote have names that follow from the layout and the template. With others, the mirror would not find its keys. */

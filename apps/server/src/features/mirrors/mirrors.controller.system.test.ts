@@ -262,18 +262,17 @@ describe('mirrors in the API', () => {
   });
 
   test.each([
-    ['above 24 hours', 86_400_001, 'must be at most 24 hours'],
-    ['below 0', -1, 'must be a duration of 0 or more'],
-  ])(
-    'a mirror to Secrets Manager with a write interval %s is refused with the name of the field',
-    async (_why, intervalMs, problem) => {
-      const target = {
-        provider: { case: 'awsSecretsManager', value: { writeInterval: durationFromMs(intervalMs) } },
-      } as const;
-      const failure = await failureOf(client.call(Mirrors, 'create', { mirror: { name: 'vault', scope: '/', target } }));
-      expect(failure.message).toContain(`mirror.target.aws_secrets_manager.write_interval: ${problem}`);
-    },
-  );
+    ['above 24 hours', 86_400_001],
+    ['below 0', -1],
+  ])('a mirror to Secrets Manager with a write interval %s is refused with the name of the field', async (_why, intervalMs) => {
+    const target = {
+      provider: { case: 'awsSecretsManager', value: { writeInterval: durationFromMs(intervalMs) } },
+    } as const;
+    const failure = await failureOf(client.call(Mirrors, 'create', { mirror: { name: 'vault', scope: '/', target } }));
+    expect(failure.message).toContain(
+      'mirror.target.aws_secrets_manager.write_interval: must be a duration from 0 s to 24 hours',
+    );
+  });
 
   test('a mirror to Secrets Manager writes a secret once in 10 minutes on average by default', async () => {
     const target = { provider: { case: 'awsSecretsManager', value: {} } } as const;

@@ -18,7 +18,6 @@ async function newKey(): Promise<{ readonly service: KeyService; readonly keyId:
   const { KeyMetadata } = await proxy.administer<{ KeyMetadata: { Arn: string; KeyId: string } }>('CreateKey', {});
   const credentials = settingsOf({ account: emulator.account, region: 'eu-west-1', endpoint: proxy.endpoint });
   const aws: AwsProviderSettings['aws'] = {
-    enabled: true,
     account: '',
     region: '',
     ssmPrefix: '',

@@ -144,7 +144,7 @@ const ssm: readonly TargetOption[] = [
 ];
 
 /** The longest interval between two writes of a secret in the long run: 24 hours. */
-export const writeIntervalMsMax = 86_400_000;
+const writeIntervalMsMax = 86_400_000;
 
 const secretsManager: readonly TargetOption[] = [
   ...common,

@@ -11,7 +11,7 @@ import { accessOf, type AwsAccountAccess, withAccount } from './aws-target.ts';
 import { ecsOptions, lambdaOptions } from './workload-options.ts';
 
 /** The options of each provider of workloads. */
-export const workloadProviders = { 'aws-lambda': lambdaOptions, 'aws-ecs': ecsOptions } as const satisfies Record<
+const workloadProviders = { 'aws-lambda': lambdaOptions, 'aws-ecs': ecsOptions } as const satisfies Record<
   string,
   readonly TargetOption[]
 >;

@@ -1,6 +1,5 @@
 import type { CloudProvider, ProviderContext } from '@env-cli/outbox';
-import { cloudAdapter, LazyStore, type StoreCalls, type TargetDefinition } from '@env-cli/provider-common';
-import { AzureAppConfigurationTargetSchema } from '@env-cli/wire';
+import { LazyStore, type ProviderAdapter, type StoreCalls, type TargetDefinition } from '@env-cli/provider-common';
 
 import {
   appConfigurationDefinition,
@@ -9,21 +8,17 @@ import {
   appConfigurationTargetOf,
 } from './app-configuration-target.ts';
 import { renderSettings } from './setting-rendering.ts';
-import type { AzureSettings } from './settings.ts';
-import { sectionOf, withMemberIdentity } from './member-defaults.ts';
-import { targetOptions } from './target-options.ts';
+import type { AzureProviderSettings, AzureSettings } from './settings.ts';
+import { withMemberIdentity } from './member-defaults.ts';
 
-export const appConfigurationAdapter = cloudAdapter({
-  schema: AzureAppConfigurationTargetSchema,
-  options: targetOptions['azure-app-configuration'],
-  sectionOf,
-  definitionOf: ({ layout, values }, azure) =>
+export const appConfigurationAdapter: ProviderAdapter<AzureProviderSettings> = {
+  definitionOf: ({ layout, values }, { azure }) =>
     appConfigurationDefinition(layout, {
       ...withMemberIdentity(values, azure),
       secrets_vault: values['secrets_vault'] || azure.vault,
     }),
-  open: (definition, context, { credentials }) => openAppConfiguration(definition, context, credentials),
-});
+  open: (definition, context, { azure }) => openAppConfiguration(definition, context, azure.credentials),
+};
 
 /** Opens the store of a mirror. Throws {@link TargetError} (`refused`) if the definition is not valid. */
 export function openAppConfiguration(

@@ -1,6 +1,4 @@
-import { create } from '@bufbuild/protobuf';
 import { targetsOverlap } from '@env-cli/mirroring';
-import { AzureAppConfigurationTargetSchema, AzureConfigurationSecrets, MirrorLayout } from '@env-cli/wire';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
 
 import { AzureFake } from '../../../../../test/support/azure/azure-fake.ts';
@@ -212,43 +210,44 @@ test('a store that requests fewer calls gets all values later', async () => {
 
 describe('a requested target', () => {
   const azure = {
-    enabled: true,
     vault: 'payments-prod',
     tenantId: '',
     subscriptionId: '',
     credentials: { clientIdEnv: '', clientSecretEnv: '', env: {} },
   };
 
-  test('becomes a definition and back', () => {
-    const target = { store: 'Payments-Prod', prefix: '/app', secrets: AzureConfigurationSecrets.REFERENCE, sentinel: 'ready' };
-    const definition = appConfigurationAdapter.definitionOf(create(AzureAppConfigurationTargetSchema, target), { azure });
+  test('becomes a definition with full host names and the vault of the member', () => {
+    const values = { store: 'Payments-Prod', prefix: '/app', secrets: 'reference', sentinel: 'ready' };
+    const definition = appConfigurationAdapter.definitionOf({ layout: 'per-variable', values }, { azure });
     expect(definition.targetKey).toBe('azure-app-configuration/payments-prod.azconfig.io/app');
-    expect(appConfigurationAdapter.targetOf(definition)).toMatchObject({
+    expect(Object.fromEntries(definition.options.map(({ key, value }) => [key, value]))).toMatchObject({
       store: 'payments-prod.azconfig.io',
       prefix: 'app/',
-      secrets: AzureConfigurationSecrets.REFERENCE,
-      secretsVault: 'payments-prod.vault.azure.net',
+      secrets: 'reference',
+      secrets_vault: 'payments-prod.vault.azure.net',
       sentinel: 'ready',
     });
   });
 
-  test.each([
+  test.each<[string, Record<string, string>, string]>([
     ['no store', {}, 'the store is missing'],
     ['a host outside Azure', { store: 'payments.azconfig.example.com' }, 'the option store must be the name of a store'],
     [
       'a vault with the secrets outside Azure',
-      { store: 'payments', secrets: AzureConfigurationSecrets.REFERENCE, secretsVault: 'payments.vault.example.com' },
+      { store: 'payments', secrets: 'reference', secrets_vault: 'payments.vault.example.com' },
       'the option secrets_vault must be the name of a vault',
     ],
     ['a host that is no store', { store: 'example.com' }, 'the option store must be the name of a store'],
-    [
-      'references in one object',
-      { store: 'payments', secrets: AzureConfigurationSecrets.REFERENCE, objects: { layout: MirrorLayout.BLOB } },
-      'only in the layout per-variable',
-    ],
-  ])('%s is refused with the reason', (_why, target, problem) => {
-    const request = () => appConfigurationAdapter.definitionOf(create(AzureAppConfigurationTargetSchema, target), { azure });
+  ])('%s is refused with the reason', (_why, values, problem) => {
+    const request = () => appConfigurationAdapter.definitionOf({ layout: 'per-variable', values }, { azure });
     expect(request).toThrow(problem);
+  });
+
+  test('cannot have references in one object', () => {
+    const values = { store: 'payments', secrets: 'reference' };
+    expect(() => appConfigurationAdapter.definitionOf({ layout: 'blob', values }, { azure })).toThrow(
+      'only in the layout per-variable',
+    );
   });
 
   test.each(['azconfig.io', 'azconfig.azure.us', 'azconfig.azure.cn'])('can be in the domain %s', (domain) => {

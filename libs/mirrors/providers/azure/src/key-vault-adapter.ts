@@ -1,20 +1,15 @@
 import type { CloudProvider, ProviderContext } from '@env-cli/outbox';
-import { cloudAdapter, LazyStore, render, type StoreCalls, type TargetDefinition } from '@env-cli/provider-common';
-import { AzureKeyVaultTargetSchema } from '@env-cli/wire';
+import { LazyStore, type ProviderAdapter, render, type StoreCalls, type TargetDefinition } from '@env-cli/provider-common';
 
 import { keyVaultDefinition, keyVaultLimits, keyVaultRules, type KeyVaultTarget, keyVaultTargetOf } from './key-vault-target.ts';
-import type { AzureSettings } from './settings.ts';
-import { sectionOf, withMemberIdentity } from './member-defaults.ts';
-import { targetOptions } from './target-options.ts';
+import type { AzureProviderSettings, AzureSettings } from './settings.ts';
+import { withMemberIdentity } from './member-defaults.ts';
 
-export const keyVaultAdapter = cloudAdapter({
-  schema: AzureKeyVaultTargetSchema,
-  options: targetOptions['azure-key-vault'],
-  sectionOf,
-  definitionOf: ({ layout, values }, azure) =>
+export const keyVaultAdapter: ProviderAdapter<AzureProviderSettings> = {
+  definitionOf: ({ layout, values }, { azure }) =>
     keyVaultDefinition(layout, { ...withMemberIdentity(values, azure), vault: values['vault'] || azure.vault }),
-  open: (definition, context, { credentials }) => openKeyVault(definition, context, credentials),
-});
+  open: (definition, context, { azure }) => openKeyVault(definition, context, azure.credentials),
+};
 
 /** Opens the vault of a mirror. Throws {@link TargetError} (`refused`) if the definition is not valid. */
 export function openKeyVault(

@@ -1,8 +1,6 @@
 import { targetsOverlap } from '@env-cli/mirroring';
 import { hash } from '@env-cli/provider-common/testing';
 import { encodeUtf8 } from '@env-cli/support';
-import { AzureCredential, AzureKeyVaultTargetSchema } from '@env-cli/wire';
-import { create } from '@bufbuild/protobuf';
 import { describe, expect, test } from '@jest/globals';
 
 import { keyVaultAdapter, openKeyVault } from './key-vault-adapter.ts';
@@ -10,7 +8,7 @@ import { keyVaultDefinition } from './key-vault-target.ts';
 
 const tenant = '11111111-2222-3333-4444-555555555555';
 const credentials = { clientIdEnv: '', clientSecretEnv: '', env: {} };
-const azure = { enabled: true, vault: 'payments-prod', tenantId: tenant, subscriptionId: '', credentials };
+const azure = { vault: 'payments-prod', tenantId: tenant, subscriptionId: '', credentials };
 
 /** Renders one variable. It needs neither the SDK nor a call. */
 function rendered(environment: string, variable: string, value: string, options: Readonly<Record<string, string>> = {}) {
@@ -74,17 +72,13 @@ test('targets in one vault overlap if one prefix starts with the segments of the
 });
 
 describe('a requested target', () => {
-  test('becomes a definition and back', () => {
-    const target = create(AzureKeyVaultTargetSchema, { identity: { credential: AzureCredential.MANAGED_IDENTITY } });
-    const definition = keyVaultAdapter.definitionOf(target, { azure });
+  test('gets the vault and the tenant of the member', () => {
+    const definition = keyVaultAdapter.definitionOf({ layout: 'per-variable', values: {} }, { azure });
     expect(definition.targetKey).toBe('azure-key-vault/payments-prod.vault.azure.net');
-    expect(keyVaultAdapter.targetOf(definition)).toMatchObject({
-      vault: 'payments-prod.vault.azure.net',
-      identity: { credential: AzureCredential.MANAGED_IDENTITY, tenantId: tenant },
-    });
+    expect(definition.options).toContainEqual({ key: 'tenant_id', value: tenant });
   });
 
-  test.each([
+  test.each<[string, object, Record<string, string>, string]>([
     ['no vault', { vault: '' }, {}, 'the vault is unknown'],
     ['the name of a private endpoint', {}, { vault: 'a.privatelink.vaultcore.azure.net' }, 'use the name of the vault'],
     ['a host outside Azure', {}, { vault: 'payments-prod.vault.example.com' }, 'the option vault must be the name of a vault'],
@@ -95,11 +89,9 @@ describe('a requested target', () => {
       'the option vault must be',
     ],
     ['a host that is no vault', {}, { vault: 'example.com' }, 'the option vault must be the name of a vault'],
-    ['a tenant that is no ID', {}, { identity: { tenantId: 'contoso' } }, 'the option tenant_id must be the ID of a tenant'],
-    ['a member without cloud providers', { enabled: false }, {}, 'cloud.enabled is false'],
-  ])('%s is refused with the reason', (_why, defaults, target, problem) => {
-    const request = () =>
-      keyVaultAdapter.definitionOf(create(AzureKeyVaultTargetSchema, target), { azure: { ...azure, ...defaults } });
+    ['a tenant that is no ID', {}, { tenant_id: 'contoso' }, 'the option tenant_id must be the ID of a tenant'],
+  ])('%s is refused with the reason', (_why, defaults, values, problem) => {
+    const request = () => keyVaultAdapter.definitionOf({ layout: 'per-variable', values }, { azure: { ...azure, ...defaults } });
     expect(request).toThrow(problem);
   });
 });

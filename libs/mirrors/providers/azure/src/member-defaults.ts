@@ -2,10 +2,6 @@ import type { AzureProviderSettings } from './settings.ts';
 
 type AzureSection = AzureProviderSettings['azure'];
 
-export function sectionOf({ azure }: AzureProviderSettings): AzureSection {
-  return azure;
-}
-
 /** Adds the tenant and the subscription of the member to the options of a target that names none. */
 export function withMemberIdentity(values: Readonly<Record<string, string>>, azure: AzureSection): Record<string, string> {
   return {

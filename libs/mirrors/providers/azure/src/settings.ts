@@ -9,8 +9,6 @@ export interface AzureSettings {
 /** The part of a member's configuration that mirrors to Azure use. */
 export interface AzureProviderSettings {
   readonly azure: {
-    /** Whether mirrors to cloud stores can be created and are delivered to. */
-    readonly enabled: boolean;
     /** Defaults for mirrors that do not name these options. Each may be empty. */
     readonly vault: string;
     readonly tenantId: string;

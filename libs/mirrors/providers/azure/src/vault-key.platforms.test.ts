@@ -17,7 +17,7 @@ afterAll(() => fake.close());
 
 function newKey(): { readonly service: KeyService; readonly path: string } {
   const path = fake.vault('clusters').keys.create(`key-${randomUUID()}`);
-  const azure = { enabled: true, vault: '', tenantId: fake.entra.tenant, subscriptionId: '', credentials: settingsOf(fake) };
+  const azure = { vault: '', tenantId: fake.entra.tenant, subscriptionId: '', credentials: settingsOf(fake) };
   return { service: vaultKey(`https://clusters.vault.azure.net${path}`, { azure }), path };
 }
 

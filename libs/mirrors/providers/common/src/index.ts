@@ -1,4 +1,3 @@
-export { cloudAdapter } from './cloud-adapter.ts';
 export { FlatNames, type FlatNameRules, flatPrefixOf } from './flat-names.ts';
 export type { KeyService, KeyServiceProvider } from './key-service.ts';
 export { LazyStore, type StoreCalls } from './lazy-store.ts';
@@ -39,7 +38,7 @@ export { formOf, storedValueOf, variablesOf } from './stored-variables.ts';
 export { optionOf, optionValuesOf, storedOptionsOf, upkeepOption } from './stored-options.ts';
 export { reusableTagsOf, type TagRules, tagsIn, tagsOption } from './tags-option.ts';
 export { matching, oneOf, type TargetOption } from './target-option.ts';
-export { rolloutOptions, type RolloutPolicy, rolloutPolicyOf } from './rollout-options.ts';
+export { durationMsMax, rolloutOptions, type RolloutPolicy, rolloutPolicyOf } from './rollout-options.ts';
 export { blockedSecretReason, renderWorkloads, type WorkloadRules } from './workloads/render-workloads.ts';
 export { markerOf, markerPrefix, markerText, type WorkloadMarker } from './workloads/workload-marker.ts';
 export { markersIn } from './workloads/workload-view.ts';

@@ -55,18 +55,22 @@ export function hasWorkloads({ options }: Pick<TargetKind, 'options'>): boolean 
   return workloadOptions.every((option) => options.includes(option));
 }
 
-/**
- * The part of a provider that runs in a member. `Target` is the message of the API that describes a target, `Settings` is the part of the
- * member's configuration that the provider needs.
- */
-export interface ProviderAdapter<Target, TargetInit, Settings> {
+/** The options of a requested target, as definitions store them. */
+interface RequestedOptions {
+  readonly layout: TargetDefinition['layout'];
+  /** By key. An option that the request does not set has its default, or else is an empty string. */
+  readonly values: Readonly<Record<string, string>>;
+}
+
+/** The part of a provider that runs in a member. `Settings` is the part of the member's configuration that the provider needs. */
+export interface ProviderAdapter<Settings> {
+  /** Set if the provider also works while `cloud.enabled` is false. */
+  readonly isLocal?: true;
   /**
-   * Converts a target of a request. Throws {@link InvalidTarget}, or `TargetError` if the options contradict each other.
+   * Adds the defaults of the member, and checks the options. Throws {@link InvalidTarget}, or `TargetError` if they contradict each other.
    * `isUpdate`: the request changes an existing mirror, which keeps its place.
    */
-  readonly definitionOf: (target: Target, settings: Settings, isUpdate?: boolean) => TargetDefinition;
-  /** Converts a stored definition for a response. */
-  readonly targetOf: (definition: TargetDefinition) => TargetInit;
+  readonly definitionOf: (requested: RequestedOptions, settings: Settings, isUpdate?: boolean) => TargetDefinition;
   /** Rejects with {@link InvalidTarget} if this member already knows that no member can write to the target. */
   readonly check?: (definition: TargetDefinition, settings: Settings) => Promise<void>;
   /** Only for lists of variables: the keys that a mirror would write. Makes no call. */

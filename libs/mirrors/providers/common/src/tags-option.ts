@@ -24,6 +24,7 @@ export function tagsOption(rules: TagRules): TargetOption {
     defaultText: 'none',
     argument: 'list',
     canUpdate: true,
+    isKept: true,
     isValid: (value) => {
       const pairs = pairsIn(value, rules.countMax + 1);
       if (pairs.length > rules.countMax) return false;

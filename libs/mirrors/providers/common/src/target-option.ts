@@ -25,6 +25,8 @@ export interface TargetOption {
   readonly requestedMsMax?: number;
   /** Whether `env-cli mirror update` can change it. Defaults to false. */
   readonly canUpdate?: true;
+  /** Set if an update that does not name the option keeps its value. Other options return to their defaults. */
+  readonly isKept?: true;
   /** Set if it names an account or an identity in it. Only callers with the right `mirror` then see its value. */
   readonly isConcealed?: true;
 }

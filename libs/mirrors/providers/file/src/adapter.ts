@@ -1,10 +1,8 @@
-import type { MessageInitShape } from '@bufbuild/protobuf';
 import { TargetError } from '@env-cli/outbox';
 import { InvalidTarget, type ProviderAdapter } from '@env-cli/provider-common';
-import { FileFormat, type FileTarget, type FileTargetSchema } from '@env-cli/wire';
 
 import { type FolderProblem, openFileTarget, problemOfFileTarget } from './file-provider.ts';
-import { fileDefinition, fileTargetOf } from './file-target.ts';
+import { fileDefinition } from './file-target.ts';
 import type { FileFormatName } from './format.ts';
 
 /** The part of a member's configuration that mirrors to files use. */
@@ -13,25 +11,15 @@ export interface FileProviderSettings {
   readonly folderProblem: FolderProblem;
 }
 
-const formats = {
-  dotenv: FileFormat.DOTENV,
-  json: FileFormat.JSON,
-  'env-file': FileFormat.ENV_FILE,
-} as const satisfies Record<FileFormatName, FileFormat>;
-
-export const fileAdapter: ProviderAdapter<FileTarget, MessageInitShape<typeof FileTargetSchema>, FileProviderSettings> = {
-  definitionOf({ directory, format }) {
-    const name = formatNameOf(format);
+export const fileAdapter: ProviderAdapter<FileProviderSettings> = {
+  isLocal: true,
+  definitionOf({ values }) {
     try {
-      return fileDefinition(directory, name);
+      return fileDefinition(values['directory']!, values['format'] as FileFormatName);
     } catch (error) {
       if (error instanceof TargetError) throw new InvalidTarget('directory', error.message);
       throw error;
     }
-  },
-  targetOf(definition) {
-    const { directory, format } = fileTargetOf(definition);
-    return { directory, format: formats[format] };
   },
   async check(definition, { folderProblem }) {
     const problem = await problemOfFileTarget(definition, folderProblem);
@@ -39,12 +27,3 @@ export const fileAdapter: ProviderAdapter<FileTarget, MessageInitShape<typeof Fi
   },
   open: (definition, context, { folderProblem }) => openFileTarget(definition, context, folderProblem),
 };
-
-function formatNameOf(format: FileFormat): FileFormatName {
-  if (format === FileFormat.UNSPECIFIED) return 'dotenv';
-  const name = (Object.keys(formats) as FileFormatName[]).find((each) => formats[each] === format);
-  if (name === undefined) {
-    throw new InvalidTarget('format', 'must be FILE_FORMAT_DOTENV, FILE_FORMAT_JSON or FILE_FORMAT_ENV_FILE');
-  }
-  return name;
-}

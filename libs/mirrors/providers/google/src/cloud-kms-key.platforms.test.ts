@@ -17,7 +17,7 @@ afterAll(() => fake.stop());
 function newKey(): { readonly service: KeyService; readonly name: string } {
   const name = fake.createKey(randomUUID());
   const env = { CLOUDSDK_API_ENDPOINT_OVERRIDES_CLOUDKMS: `http://127.0.0.1:${fake.port}` };
-  const google = { enabled: true, project: '', secretManagerPrefix: '', credentials: { credentialsFile: '', env } };
+  const google = { project: '', secretManagerPrefix: '', credentials: { credentialsFile: '', env } };
   return { service: cloudKmsKey(name, { google }), name };
 }
 

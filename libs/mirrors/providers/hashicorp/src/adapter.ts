@@ -1,59 +1,34 @@
 import { TargetError } from '@env-cli/outbox';
-import { cloudAdapter, InvalidTarget, type ProviderAdapter } from '@env-cli/provider-common';
-import { ConsulKvTargetSchema, NomadVariablesTargetSchema } from '@env-cli/wire';
+import { InvalidTarget, type ProviderAdapter } from '@env-cli/provider-common';
 
 import { openConsulTarget, openNomadTarget } from './hashicorp-provider.ts';
 import { consulDefinition, nomadDefinition } from './hashicorp-target.ts';
 import { addressOf, type MemberEnvironment, tokenExposure, variablesOf } from './server-access.ts';
-import { consulOptions, nomadOptions } from './target-options.ts';
 
 /** The part of a member's configuration that mirrors to Consul and Nomad use. */
 export interface HashicorpProviderSettings {
   readonly hashicorp: {
-    /** Whether mirrors to cloud stores can be created and are delivered to. */
-    readonly enabled: boolean;
     readonly env: MemberEnvironment;
   };
 }
 
-export const consulAdapter = withRootPrefix(
-  cloudAdapter({
-    schema: ConsulKvTargetSchema,
-    options: consulOptions,
-    sectionOf: ({ hashicorp }: HashicorpProviderSettings) => hashicorp,
-    definitionOf({ layout, values }, { env }, isUpdate) {
-      assertKnown('consul', values['server']!, env);
-      if (!isUpdate) assertTokenProtected('consul', values['server']!, env);
-      return consulDefinition(layout, values);
-    },
-    open: (definition, context, { env }) => openConsulTarget(definition, context, env),
-  }),
-);
+export const consulAdapter: ProviderAdapter<HashicorpProviderSettings> = {
+  definitionOf({ layout, values }, { hashicorp: { env } }, isUpdate) {
+    assertKnown('consul', values['server']!, env);
+    if (!isUpdate) assertTokenProtected('consul', values['server']!, env);
+    return consulDefinition(layout, values);
+  },
+  open: (definition, context, { hashicorp: { env } }) => openConsulTarget(definition, context, env),
+};
 
-export const nomadAdapter = withRootPrefix(
-  cloudAdapter({
-    schema: NomadVariablesTargetSchema,
-    options: nomadOptions,
-    sectionOf: ({ hashicorp }: HashicorpProviderSettings) => hashicorp,
-    definitionOf({ values }, { env }, isUpdate) {
-      assertKnown('nomad', values['server']!, env);
-      if (!isUpdate) assertTokenProtected('nomad', values['server']!, env);
-      return nomadDefinition(values);
-    },
-    open: (definition, context, { env }) => openNomadTarget(definition, context, env),
-  }),
-);
-
-/** Returns the prefix of a whole store as `/`. In a message, an empty prefix means the default. */
-function withRootPrefix<Message, Init, Settings>(adapter: ProviderAdapter<Message, Init, Settings>): typeof adapter {
-  return {
-    ...adapter,
-    targetOf(definition) {
-      const options = definition.options.map(({ key, value }) => ({ key, value: key === 'prefix' ? value || '/' : value }));
-      return adapter.targetOf({ ...definition, options });
-    },
-  };
-}
+export const nomadAdapter: ProviderAdapter<HashicorpProviderSettings> = {
+  definitionOf({ values }, { hashicorp: { env } }, isUpdate) {
+    assertKnown('nomad', values['server']!, env);
+    if (!isUpdate) assertTokenProtected('nomad', values['server']!, env);
+    return nomadDefinition(values);
+  },
+  open: (definition, context, { hashicorp: { env } }) => openNomadTarget(definition, context, env),
+};
 
 /** This member must know the name of the server, so that a mistyped name is found at once. */
 function assertKnown(program: 'consul' | 'nomad', server: string, env: MemberEnvironment): void {

@@ -32,7 +32,7 @@ async function newKey(
 ): Promise<KeyService> {
   await administer(`clusters/transit/keys/${name}`, {});
   const service = vaultKey(`clusters/transit/${name}`, {
-    hashicorp: { enabled: true, env: { VAULT_ADDR: server.address, ...env } },
+    hashicorp: { env: { VAULT_ADDR: server.address, ...env } },
   });
   closing.push(service);
   return service;
@@ -70,7 +70,7 @@ async function newKey(
 
 test('the master key is not sent to another machine without encryption', () => {
   const env = { VAULT_ADDR: 'http://vault.internal:8200', VAULT_TOKEN: 'token' };
-  expect(() => vaultKey('transit/key', { hashicorp: { enabled: true, env } })).toThrow('VAULT_ADDR must start with https://');
+  expect(() => vaultKey('transit/key', { hashicorp: { env } })).toThrow('VAULT_ADDR must start with https://');
 });
 
 test('the id of the cluster is the associated data, which Vault authenticates since version 1.13', async () => {
@@ -92,7 +92,7 @@ test('the id of the cluster is the associated data, which Vault authenticates si
   });
   await new Promise<void>((resolve) => fake.listen(0, '127.0.0.1', resolve));
   const VAULT_ADDR = `http://127.0.0.1:${(fake.address() as AddressInfo).port}`;
-  const service = vaultKey('transit/key', { hashicorp: { enabled: true, env: { VAULT_ADDR, VAULT_TOKEN: 'token' } } });
+  const service = vaultKey('transit/key', { hashicorp: { env: { VAULT_ADDR, VAULT_TOKEN: 'token' } } });
   const wrapped = await service.wrap(new Uint8Array(32), cluster, signal);
   expect(await service.unwrap(wrapped, cluster, signal)).toEqual(new Uint8Array(32));
   expect(await service.unwrap(wrapped, 'other', signal)).toBeNull();

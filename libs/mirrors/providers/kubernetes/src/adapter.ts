@@ -1,25 +1,19 @@
-import { cloudAdapter, InvalidTarget, optionOf } from '@env-cli/provider-common';
-import { KubernetesTargetSchema } from '@env-cli/wire';
+import { InvalidTarget, optionOf, type ProviderAdapter } from '@env-cli/provider-common';
 
 import { clusterAccessOf, openKubernetesTarget } from './kubernetes-provider.ts';
 import { kubernetesDefinition } from './kubernetes-target.ts';
 import type { MemberEnvironment } from './member-environment.ts';
-import { inCluster, kubernetesOptions } from './target-options.ts';
+import { inCluster } from './target-options.ts';
 
 /** The part of a member's configuration that mirrors to Kubernetes use. */
 export interface KubernetesProviderSettings {
   readonly kubernetes: {
-    /** Whether mirrors to cloud stores can be created and are delivered to. */
-    readonly enabled: boolean;
     readonly env: MemberEnvironment;
   };
 }
 
-export const kubernetesAdapter = cloudAdapter({
-  schema: KubernetesTargetSchema,
-  options: kubernetesOptions,
-  sectionOf: ({ kubernetes }: KubernetesProviderSettings) => kubernetes,
-  definitionOf({ values }, { env }) {
+export const kubernetesAdapter: ProviderAdapter<KubernetesProviderSettings> = {
+  definitionOf({ values }, { kubernetes: { env } }) {
     const isPod = (env['KUBERNETES_SERVICE_HOST'] ?? '') !== '';
     if (values['context'] === '' && !isPod) {
       throw new InvalidTarget(
@@ -31,8 +25,8 @@ export const kubernetesAdapter = cloudAdapter({
     return kubernetesDefinition({ ...values, context: values['context'] || inCluster });
   },
   /** Every member needs the context, because any of them can become the leader. */
-  async check(definition, { env }) {
+  async check(definition, { kubernetes: { env } }) {
     await clusterAccessOf(optionOf(definition)('context'), env);
   },
-  open: (definition, context, { env }) => openKubernetesTarget(definition, context, env),
-});
+  open: (definition, context, { kubernetes: { env } }) => openKubernetesTarget(definition, context, env),
+};

@@ -11,7 +11,7 @@ const adapters = await TargetAdapters.load(Object.values(mirrorProviders));
 const addresses = Object.entries({ CONSUL_HTTP_ADDR: 'http', NOMAD_ADDR: 'http', DOCKER_HOST: 'tcp' }).flatMap(([name, scheme]) =>
   [name, `${name}_SAMPLE1`].map((variable) => [variable, `${scheme}://127.0.0.1:1`]),
 );
-const servers = { enabled: true, env: Object.fromEntries(addresses) };
+const servers = { env: Object.fromEntries(addresses) };
 const azure = { ...testProviderSettings.azure, subscriptionId: '00000000-0000-0000-0000-000000000000' };
 const settings = { ...testProviderSettings, azure, hashicorp: servers, docker: servers };
 
@@ -53,7 +53,7 @@ test.each(MirrorTargetSchema.fields.filter(({ name }) => name !== 'generic').map
       const values = { ...layout, ...Object.fromEntries(required), ...changes };
       const value = create(message!, { ...targetInitOf(message!, ({ name }) => values[name]) });
       try {
-        return [fixedPartOf(adapters.definitionOf({ case: localName, value }, settings, true))];
+        return [fixedPartOf(adapters.definitionOf(adapters.requestedOf({ case: localName, value }), settings, true))];
       } catch (error) {
         if (error instanceof InvalidTarget && Object.keys(changes).length > 0) return [];
         throw error;

@@ -10,7 +10,8 @@ export { describeKind } from './kind-description.ts';
 export { targetKinds } from './kinds.ts';
 export { optionsTables, providersIn, withOptionsTables } from './options-table.ts';
 export { mirrorProviders, type MirrorProviders } from './providers.ts';
-export { type ProviderSettings, type RequestedTarget, TargetAdapters } from './target-adapters.ts';
+export type { RequestedTarget } from './requested-target.ts';
+export { type ProviderSettings, TargetAdapters } from './target-adapters.ts';
 export {
   backupOfMark,
   comparePositions,

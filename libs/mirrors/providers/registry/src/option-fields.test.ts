@@ -17,7 +17,7 @@ function requiredPartsOf({ enum: words, scalar, proto }: DescField, option: Targ
   return { argument: scalar === ScalarType.INT32 ? 'integer' : 'duration' };
 }
 
-// The adapters match fields and options by their names at run time, so the compiler does not see a missing one.
+// Fields and options are matched by their names at run time, so the compiler does not see a missing one.
 describe.each(MirrorTargetSchema.fields.filter(({ name }) => name !== 'generic').map((field) => [field.name, field] as const))(
   'the target %s',
   (_name, target) => {
@@ -37,6 +37,7 @@ describe.each(MirrorTargetSchema.fields.filter(({ name }) => name !== 'generic')
       (property, field) => {
         const option = options.find((each) => each.property === property)!;
         expect(option).toMatchObject(requiredPartsOf(field, option));
+        expect(option.isKept ?? false).toBe(field.proto.proto3Optional);
       },
     );
   },

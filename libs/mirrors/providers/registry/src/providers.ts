@@ -1,6 +1,6 @@
 import { awsEcs, awsLambda, awsSecretsManager, awsSsm } from '@env-cli/provider-aws';
 import { azureAppConfiguration, azureContainerInstances, azureFunctions, azureKeyVault } from '@env-cli/provider-azure';
-import type { MirrorProvider, ProviderAdapter } from '@env-cli/provider-common';
+import type { MirrorProvider } from '@env-cli/provider-common';
 import { dockerSwarm } from '@env-cli/provider-docker';
 import { file } from '@env-cli/provider-file';
 import { gcpCloudRun, gcpFunctions, gcpParameterManager, gcpRuntimeConfig, gcpSecretManager } from '@env-cli/provider-google';
@@ -8,14 +8,8 @@ import { kubernetes } from '@env-cli/provider-kubernetes';
 import { consulKv, nomadVariables } from '@env-cli/provider-hashicorp';
 import type { MirrorTarget } from '@env-cli/wire';
 
-type WireProvider = Exclude<Extract<MirrorTarget['provider'], { readonly case: string }>, { readonly case: 'generic' }>;
-
 /** One provider for each kind of target in the API, by the name of its field. */
-export type MirrorProviders = {
-  readonly [Case in WireProvider['case']]: MirrorProvider<
-    ProviderAdapter<Extract<WireProvider, { readonly case: Case }>['value'], any, any>
-  >;
-};
+export type MirrorProviders = Readonly<Record<Exclude<MirrorTarget['provider']['case'], 'generic' | undefined>, MirrorProvider>>;
 
 /** The kinds of targets that have their own message in the API. New kinds have none: see docs/add-a-target.md. */
 export const mirrorProviders = {

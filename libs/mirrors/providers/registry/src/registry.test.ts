@@ -1,6 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 
 import { conformanceCases, type TargetUnderTest } from '@env-cli/outbox/testing';
+import type { TargetDefinition } from '@env-cli/provider-common';
 import { decodeUtf8 } from '@env-cli/support';
 import { describe, expect, test } from '@jest/globals';
 
@@ -29,9 +30,13 @@ const incomplete: MirrorProviders = { file, awsSsm };
 // A provider needs one folder, which is ./testing/memory here, and one line:
 const adapters = await TargetAdapters.load([...targetKinds, memory]);
 
+function definitionOf(kind: string, options: Readonly<Record<string, string>>, member = settings): TargetDefinition {
+  return adapters.definitionOf(adapters.requestedOf({ case: 'generic', value: { kind, options } }), member);
+}
+
 /** A store that is new to each test. */
 function memoryTarget(store: string): TargetUnderTest {
-  const definition = adapters.definitionOf({ case: 'generic', value: { kind: 'memory', options: { store } } }, settings);
+  const definition = definitionOf('memory', { store });
   return {
     definition,
     open: (mirror, context) => adapters.open(mirror, context, settings),
@@ -63,7 +68,7 @@ describe('a new provider', () => {
   );
 
   test('a new provider converts a requested target to a definition and back', () => {
-    const definition = adapters.definitionOf({ case: 'generic', value: { kind: 'memory', options: { store: 'a' } } }, settings);
+    const definition = definitionOf('memory', { store: 'a' });
     expect(definition).toEqual({
       provider: 'memory',
       targetKey: 'memory/a',
@@ -79,16 +84,35 @@ describe('a new provider', () => {
 });
 
 test('an invalid target is rejected with the name of its field', () => {
-  expect(() => adapters.definitionOf({ case: 'generic', value: { kind: 'memory', options: { store: 'A' } } }, settings)).toThrow(
+  expect(() => definitionOf('memory', { store: 'A' })).toThrow(
     expect.objectContaining({
       field: 'generic',
       message: 'is not a valid target: the option store must be lower-case letters',
       inForm: { setting: 'store', shortProblem: 'must be lower-case letters' },
     }),
   );
-  expect(() => adapters.definitionOf({ case: 'awsSsm', value: { layout: 99 } }, settings)).toThrow(
+  expect(() => adapters.requestedOf({ case: 'awsSsm', value: { layout: 99 } })).toThrow(
     expect.objectContaining({ field: 'aws_ssm.layout' }),
   );
+});
+
+test('a kind without its own message stores switches and durations as the other kinds do, and returns them as they were typed', async () => {
+  const kind = { ...mirrorProviders.awsLambda, name: 'later' };
+  const later = await TargetAdapters.load([kind]);
+  const options = { plain_values: 'false', restart_interval: '2m' };
+  const { values } = later.requestedOf({ case: 'generic', value: { kind: 'later', options } });
+  expect(values).toEqual({ plain_values: 'off', restart_interval_ms: '120000' });
+  const stored = Object.entries(values).map(([key, value]) => ({ key, value }));
+  const definition = { provider: 'later', targetKey: 'later/a', options: stored, layout: 'blob' } as const;
+  expect(later.targetOf(definition)?.value).toEqual({ kind: 'later', options });
+});
+
+test('a member without cloud.enabled defines and opens only mirrors to files', () => {
+  const member = { ...settings, isCloudEnabled: false };
+  const context = { owner: { clusterId: 'c', mirror: 'm' }, hash: () => '' };
+  expect(() => definitionOf('aws-ssm', {}, member)).toThrow('cloud.enabled is false');
+  expect(() => adapters.open(definitionOf('aws-ssm', {}), context, member)).toThrow('cloud.enabled is false');
+  expect(() => adapters.open(definitionOf('file', { directory: '/a' }, member), context, member)).not.toThrow();
 });
 
 test('a definition of an unknown provider cannot be opened, and has no target in a response', () => {

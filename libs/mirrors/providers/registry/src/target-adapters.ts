@@ -1,42 +1,33 @@
-import type { DescField } from '@bufbuild/protobuf';
 import { type CloudProvider, type ProviderContext, InvalidOption, TargetError } from '@env-cli/outbox';
 import {
+  durationMsMax,
   hasWorkloads,
   InvalidTarget,
   type ProviderAdapter,
   type TargetDefinition,
   type TargetKind,
+  type TargetOption,
 } from '@env-cli/provider-common';
 import type { ListSettings } from '@env-cli/provider-lists';
-import { type GenericTarget, MirrorTargetSchema, optionNameOf } from '@env-cli/wire';
+import { type GenericTarget, optionNameOf, targetPropertiesOf } from '@env-cli/wire';
 
-import { knownOptionsOf, typedTargetOf } from './generic-target.ts';
 import type { mirrorProviders } from './providers.ts';
+import { type RequestedTarget, valuesOfGeneric, valuesOfMessage } from './requested-target.ts';
+import { fieldOfKind, pathOf, type TargetMessage, targetMessageOf } from './target-message.ts';
 
-type SettingsOf<Provider> =
-  Provider extends TargetKind<infer Adapter>
-    ? Adapter extends {
-        readonly open: (definition: TargetDefinition, context: ProviderContext, settings: infer Settings) => CloudProvider;
-      }
-      ? Settings
-      : never
-    : never;
+type SettingsOf<Provider> = Provider extends TargetKind<ProviderAdapter<infer Settings>> ? Settings : never;
 type Intersection<Union> = (Union extends unknown ? (each: Union) => void : never) extends (all: infer All) => void ? All : never;
 
 /** The part of a member's configuration that the providers use. */
-export type ProviderSettings = Intersection<SettingsOf<(typeof mirrorProviders)[keyof typeof mirrorProviders]>> & ListSettings;
-
-/** A target as the API describes it: the name of a field of `MirrorTarget`, and its message. */
-export interface RequestedTarget {
-  readonly case: string;
-  readonly value: unknown;
-}
+export type ProviderSettings = Intersection<SettingsOf<(typeof mirrorProviders)[keyof typeof mirrorProviders]>> &
+  ListSettings & {
+    /** Whether mirrors to other targets than files can be created and are delivered to. */
+    readonly isCloudEnabled: boolean;
+  };
 
 interface Entry {
   readonly kind: TargetKind;
-  /** Its own field of `MirrorTarget`. Without one, its adapter takes and returns the options of a `GenericTarget`. */
-  readonly field: DescField | undefined;
-  readonly adapter: ProviderAdapter<unknown, object, ProviderSettings>;
+  readonly adapter: ProviderAdapter<ProviderSettings>;
 }
 
 /** The adapters of all kinds of targets. It finds the adapter for a requested target or a stored definition. */
@@ -49,12 +40,7 @@ export class TargetAdapters {
 
   /** Loads the adapters. Each of them loads the SDK of its vendor only with the first call. */
   static async load(kinds: readonly TargetKind[]): Promise<TargetAdapters> {
-    const entries = kinds.map(async (kind) => ({
-      kind,
-      field: MirrorTargetSchema.fields.find(({ name }) => name === kind.name.replaceAll('-', '_')),
-      // The type of `mirrorProviders` ensures that each adapter accepts the message of its own field.
-      adapter: (await kind.load()) as Entry['adapter'],
-    }));
+    const entries = kinds.map(async (kind) => ({ kind, adapter: (await kind.load()) as Entry['adapter'] }));
     return new TargetAdapters(await Promise.all(entries));
   }
 
@@ -67,29 +53,38 @@ export class TargetAdapters {
     return this.#entryOf(definition)?.kind ?? null;
   }
 
-  /** Converts a generic target to the message of its kind, if that has one. Throws {@link InvalidTarget}. */
-  typed<Target extends RequestedTarget>(target: Target): Target {
-    const entry = this.#requestedEntryOf(target);
-    const { kind, field } = entry;
-    if (target.case !== 'generic' || field === undefined) return target;
+  /** Converts the target of a request. Throws {@link InvalidTarget} with the field below `MirrorTarget`. */
+  requestedOf(target: TargetMessage): RequestedTarget {
+    const generic = target.case === 'generic' ? (target.value as GenericTarget) : null;
+    const kind = this.kinds.find((each) => (generic ? each.name === generic.kind : fieldOfKind(each)?.localName === target.case));
+    if (kind === undefined)
+      throw new InvalidTarget('generic.kind', `must be one of ${this.kinds.map(({ name }) => name).join(', ')}`);
     try {
-      return {
-        case: field.localName,
-        value: typedTargetOf(kind, field.message!, (target.value as GenericTarget).options),
-      } as Target;
+      const values = generic
+        ? valuesOfGeneric(kind, generic.options)
+        : valuesOfMessage(kind, fieldOfKind(kind)!.message!, target.value);
+      return { kind, values };
     } catch (error) {
-      throw invalidTargetOf(error, entry);
+      throw invalidTargetOf(error, kind);
     }
   }
 
-  /** Converts a requested target. Throws {@link InvalidTarget} with the field below `MirrorTarget`. */
-  definitionOf(target: RequestedTarget, settings: ProviderSettings, isUpdate = false): TargetDefinition {
-    const [entry, { value }] = [this.#requestedEntryOf(target), this.typed(target)];
+  /** Checks and completes a requested target. Ignores values for which its kind has no option. Throws as {@link requestedOf}. */
+  definitionOf({ kind, values: named }: RequestedTarget, settings: ProviderSettings, isUpdate = false): TargetDefinition {
+    const { adapter } = this.#entryOf({ provider: kind.name })!;
     try {
-      const given = entry.field ? value : knownOptionsOf(entry.kind, (value as GenericTarget).options);
-      return entry.adapter.definitionOf(given, settings, isUpdate);
+      if (!settings.isCloudEnabled && !adapter.isLocal)
+        throw new InvalidTarget('', 'cannot be used: cloud.enabled is false in the configuration of this member');
+      const all: Record<string, string> = {};
+      for (const option of kind.options) {
+        const key = option.key ?? 'layout';
+        if (option.argument === 'duration' && named[key]) requireDuration(kind, option, Number(named[key]));
+        all[key] = named[key] || (option.default ?? '');
+      }
+      const { layout = 'blob', ...values } = all;
+      return adapter.definitionOf({ layout: layout as TargetDefinition['layout'], values }, settings, isUpdate);
     } catch (error) {
-      throw invalidTargetOf(error, entry);
+      throw invalidTargetOf(error, kind);
     }
   }
 
@@ -97,13 +92,9 @@ export class TargetAdapters {
    * Converts a stored definition for a response; null if this version does not have its provider. With `isConcealed`, the result names no
    * account.
    */
-  targetOf(definition: TargetDefinition, isConcealed = false): { readonly case: string; readonly value: object } | null {
-    const entry = this.#entryOf(definition);
-    if (entry === null) return null;
-    const { kind, field, adapter } = entry;
-    const concealed = kind.options.flatMap(({ isConcealed: isAccount, property }) => (isConcealed && isAccount ? property : []));
-    const value = without(field ? concealed : concealed.map(optionNameOf), adapter.targetOf(definition));
-    return field ? { case: field.localName, value } : { case: 'generic', value: { kind: kind.name, options: value } };
+  targetOf(definition: TargetDefinition, isConcealed = false): TargetMessage | null {
+    const kind = this.kindOf(definition);
+    return kind && targetMessageOf(kind, definition, isConcealed);
   }
 
   /** Rejects with {@link InvalidTarget} if this member already knows that no member can write to the target. */
@@ -112,7 +103,7 @@ export class TargetAdapters {
     try {
       await entry?.adapter.check?.(definition, settings);
     } catch (error) {
-      throw invalidTargetOf(error, entry!);
+      throw invalidTargetOf(error, entry!.kind);
     }
   }
 
@@ -130,35 +121,32 @@ export class TargetAdapters {
   /** Opens the target of a mirror. Throws {@link TargetError} (`refused`). */
   open(definition: TargetDefinition, context: ProviderContext, settings: ProviderSettings): CloudProvider {
     const entry = this.#entryOf(definition);
-    if (entry !== null) return entry.adapter.open(definition, context, settings);
-    const problem = `this version does not have the provider ${definition.provider}: start the version that created the mirror`;
-    throw new TargetError('refused', problem);
+    if (entry === null) {
+      const problem = `this version does not have the provider ${definition.provider}: start the version that created the mirror`;
+      throw new TargetError('refused', problem);
+    }
+    if (!settings.isCloudEnabled && !entry.adapter.isLocal)
+      throw new TargetError('refused', 'cloud.enabled is false in the configuration of the leader');
+    return entry.adapter.open(definition, context, settings);
   }
 
   #entryOf({ provider }: Pick<TargetDefinition, 'provider'>): Entry | null {
     return this.#entries.find(({ kind }) => kind.name === provider) ?? null;
   }
-
-  #requestedEntryOf(target: RequestedTarget): Entry {
-    const entry =
-      target.case === 'generic'
-        ? this.#entryOf({ provider: (target.value as GenericTarget).kind })
-        : this.#entries.find(({ field }) => field?.localName === target.case);
-    if (entry) return entry;
-    throw new InvalidTarget('generic.kind', `must be one of ${this.kinds.map(({ name }) => name).join(', ')}`);
-  }
 }
 
-/** Also removes the fields from nested messages. */
-function without(fields: readonly string[], target: object): object {
-  const shown = Object.entries(target).filter(([field]) => !fields.includes(field));
-  return Object.fromEntries(
-    shown.map(([field, value]) => [field, typeof value === 'object' && value !== null ? without(fields, value) : value]),
-  );
+function requireDuration(kind: TargetKind, option: TargetOption, ms: number): void {
+  const { property, requestedMsMin = 0, requestedMsMax = durationMsMax } = option;
+  if (ms >= requestedMsMin && ms <= requestedMsMax) return;
+  const schema = fieldOfKind(kind)?.message;
+  const path = schema
+    ? pathOf(targetPropertiesOf(schema).find(({ name }) => name === property)!)
+    : `options.${optionNameOf(property)}`;
+  throw new InvalidTarget(path, `must be a duration from ${requestedMsMin / 1_000} s to ${requestedMsMax / 3_600_000} hours`);
 }
 
-function invalidTargetOf(error: unknown, entry: Entry): unknown {
-  const field = entry.field?.name ?? 'generic';
+function invalidTargetOf(error: unknown, kind: TargetKind): unknown {
+  const field = fieldOfKind(kind)?.name ?? 'generic';
   if (error instanceof InvalidTarget)
     return new InvalidTarget(error.field === '' ? field : `${field}.${error.field}`, error.message, error.inForm);
   if (!(error instanceof TargetError)) return error;

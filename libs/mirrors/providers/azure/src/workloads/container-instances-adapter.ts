@@ -1,9 +1,8 @@
 import type { CloudProvider } from '@env-cli/outbox';
-import { cloudAdapter, type TargetDefinition } from '@env-cli/provider-common';
-import { AzureContainerInstancesTargetSchema } from '@env-cli/wire';
+import type { ProviderAdapter, TargetDefinition } from '@env-cli/provider-common';
 
-import { sectionOf, withMemberIdentity } from '../member-defaults.ts';
-import { targetOptions } from '../target-options.ts';
+import { withMemberIdentity } from '../member-defaults.ts';
+import type { AzureProviderSettings } from '../settings.ts';
 import {
   containerInstancesDefinition,
   containerInstancesRules,
@@ -11,13 +10,10 @@ import {
 } from './container-instances-target.ts';
 import { type Opening, openWorkloads } from './open-workloads.ts';
 
-export const containerInstancesAdapter = cloudAdapter({
-  schema: AzureContainerInstancesTargetSchema,
-  options: targetOptions['azure-container-instances'],
-  sectionOf,
-  definitionOf: ({ values }, azure) => containerInstancesDefinition(withMemberIdentity(values, azure)),
-  open: (definition, context, { credentials }) => openContainerInstances(definition, { context, settings: credentials }),
-});
+export const containerInstancesAdapter: ProviderAdapter<AzureProviderSettings> = {
+  definitionOf: ({ values }, { azure }) => containerInstancesDefinition(withMemberIdentity(values, azure)),
+  open: (definition, context, { azure }) => openContainerInstances(definition, { context, settings: azure.credentials }),
+};
 
 /** Opens the container groups of a mirror. Throws {@link TargetError} (`refused`) if the definition is not valid. */
 export function openContainerInstances(definition: Pick<TargetDefinition, 'options'>, opening: Opening): CloudProvider {

@@ -65,6 +65,7 @@ export const plainValuesOption: TargetOption = {
   default: 'on',
   defaultText: 'off',
   canUpdate: true,
+  isKept: true,
   ...oneOf('off', 'on'),
 };
 

@@ -1,10 +1,8 @@
 import type { CloudProvider, ProviderContext } from '@env-cli/outbox';
-import { cloudAdapter, LazyStore, render, type TargetDefinition } from '@env-cli/provider-common';
-import { GcpRuntimeConfigTargetSchema } from '@env-cli/wire';
+import { LazyStore, type ProviderAdapter, render, type TargetDefinition } from '@env-cli/provider-common';
 
-import { sectionOf, withMemberProject } from '../adapter.ts';
+import { type GoogleProviderSettings, withMemberProject } from '../adapter.ts';
 import type { GoogleSettings } from '../google-settings.ts';
-import { runtimeConfigOptions } from '../target-options.ts';
 import {
   runtimeConfigDefinition,
   runtimeConfigLimits,
@@ -15,14 +13,11 @@ import {
 /** The prefix of mirrors that name none. */
 const defaultPrefix = 'env-cli-';
 
-export const runtimeConfigAdapter = cloudAdapter({
-  schema: GcpRuntimeConfigTargetSchema,
-  options: runtimeConfigOptions,
-  sectionOf,
-  definitionOf: ({ values }, google) =>
+export const runtimeConfigAdapter: ProviderAdapter<GoogleProviderSettings> = {
+  definitionOf: ({ values }, { google }) =>
     runtimeConfigDefinition({ ...withMemberProject(values, google), prefix: values['prefix'] || defaultPrefix }),
-  open: (definition, context, { credentials }) => openRuntimeConfig(definition, context, credentials),
-});
+  open: (definition, context, { google }) => openRuntimeConfig(definition, context, google.credentials),
+};
 
 /** Opens the target of a mirror. Throws {@link TargetError} (`refused`) if the definition is not valid. */
 export function openRuntimeConfig(

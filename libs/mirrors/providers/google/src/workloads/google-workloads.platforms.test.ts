@@ -1,6 +1,4 @@
 import { targetsOverlap } from '@env-cli/mirroring';
-import { create } from '@bufbuild/protobuf';
-import { GcpCloudRunTargetSchema, GcpFunctionsTargetSchema } from '@env-cli/wire';
 import { expect, test } from '@jest/globals';
 
 import { workloadDefinition, workloadsOf } from './google-workloads.ts';
@@ -11,7 +9,7 @@ const define = (values: Readonly<Record<string, string>>) => workloadDefinition(
 const overlap = (a: Readonly<Record<string, string>>, b: Readonly<Record<string, string>>) =>
   targetsOverlap(define(a).targetKey, define(b).targetKey);
 const settings = {
-  google: { enabled: true, project: 'my-project', secretManagerPrefix: '', credentials: { credentialsFile: '', env: {} } },
+  google: { project: 'my-project', secretManagerPrefix: '', credentials: { credentialsFile: '', env: {} } },
 };
 
 test('mirrors to one region overlap if their name templates are equal and they do not name different containers', () => {
@@ -37,16 +35,9 @@ test.each([
   expect(() => define(values)).toThrow(problem);
 });
 
-test('a requested target is converted to a definition and back, and needs a region', () => {
-  const workloads = { nameTemplate: '{environment}-api' };
-  const run = create(GcpCloudRunTargetSchema, { location: 'europe-west1', container: 'web', workloads });
-  expect(cloudRunAdapter.targetOf(cloudRunAdapter.definitionOf(run, settings))).toMatchObject({
-    projectId: 'my-project',
-    location: 'europe-west1',
-    container: 'web',
-    workloads,
-  });
-  const functions = create(GcpFunctionsTargetSchema, { location: 'europe-west1', workloads });
-  expect(functionsAdapter.definitionOf(functions, settings).provider).toBe('gcp-functions');
-  expect(() => functionsAdapter.definitionOf(create(GcpFunctionsTargetSchema), settings)).toThrow('is missing: name the region');
+test('a requested target gets the project of the member, and needs a region', () => {
+  const requested = { layout: 'blob', values: { location: 'europe-west1' } } as const;
+  expect(cloudRunAdapter.definitionOf(requested, settings)).toEqual(define({}));
+  expect(functionsAdapter.definitionOf(requested, settings).provider).toBe('gcp-functions');
+  expect(() => functionsAdapter.definitionOf({ ...requested, values: {} }, settings)).toThrow('is missing: name the region');
 });

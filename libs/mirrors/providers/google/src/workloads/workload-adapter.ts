@@ -1,41 +1,32 @@
 import type { CloudProvider, ProviderContext } from '@env-cli/outbox';
 import {
-  cloudAdapter,
   InvalidTarget,
   LazyStore,
+  type ProviderAdapter,
   renderWorkloads,
   type StoreCalls,
   type TargetDefinition,
   WorkloadStore,
 } from '@env-cli/provider-common';
-import { GcpCloudRunTargetSchema, GcpFunctionsTargetSchema } from '@env-cli/wire';
 
-import { sectionOf, withMemberProject } from '../adapter.ts';
+import { type GoogleProviderSettings, withMemberProject } from '../adapter.ts';
 import type { GoogleSettings } from '../google-settings.ts';
-import { type GoogleWorkloads, workloadTargetOptions } from '../target-options.ts';
+import type { GoogleWorkloads } from '../target-options.ts';
 import { workloadDefinition, workloadsOf } from './google-workloads.ts';
 import { limitsOf, rulesOf } from './workload-limits.ts';
 
-export const cloudRunAdapter = cloudAdapter({
-  schema: GcpCloudRunTargetSchema,
-  options: workloadTargetOptions['gcp-cloud-run'],
-  sectionOf,
-  checkMessage: checkLocation,
-  definitionOf: ({ values }, google) => workloadDefinition('gcp-cloud-run', withMemberProject(values, google)),
-  open: (definition, context, { credentials }) => openWorkloads(definition, context, credentials),
-});
+export const cloudRunAdapter = adapterOf('gcp-cloud-run');
+export const functionsAdapter = adapterOf('gcp-functions');
 
-export const functionsAdapter = cloudAdapter({
-  schema: GcpFunctionsTargetSchema,
-  options: workloadTargetOptions['gcp-functions'],
-  sectionOf,
-  checkMessage: checkLocation,
-  definitionOf: ({ values }, google) => workloadDefinition('gcp-functions', withMemberProject(values, google)),
-  open: (definition, context, { credentials }) => openWorkloads(definition, context, credentials),
-});
-
-function checkLocation({ location }: { readonly location: string }): void {
-  if (location === '') throw new InvalidTarget('location', 'is missing: name the region of the workloads, such as europe-west1');
+function adapterOf(provider: GoogleWorkloads): ProviderAdapter<GoogleProviderSettings> {
+  return {
+    definitionOf({ values }, { google }) {
+      if (!values['location'])
+        throw new InvalidTarget('location', 'is missing: name the region of the workloads, such as europe-west1');
+      return workloadDefinition(provider, withMemberProject(values, google));
+    },
+    open: (definition, context, { google }) => openWorkloads(definition, context, google.credentials),
+  };
 }
 
 /** Opens the target of a mirror to workloads. Throws {@link TargetError} (`refused`) if the definition is not valid. */

@@ -1,7 +1,6 @@
 import type { ProxyEnvironment } from '@env-cli/http';
-import { InvalidOption, TargetError } from '@env-cli/outbox';
+import { InvalidOption, type TargetError } from '@env-cli/outbox';
 import {
-  InvalidTarget,
   optionValuesOf,
   type ProviderAdapter,
   storedOptionsOf,
@@ -18,8 +17,6 @@ import { readServerFile, serverFileOf } from './server-file.ts';
 /** The part of a member's configuration that mirrors to lists of variables use. */
 export interface ListSettings {
   readonly lists: {
-    /** Whether mirrors to cloud stores can be created and are delivered to. */
-    readonly enabled: boolean;
     /** The directory with one file for each server. */
     readonly tokensDir: string;
     readonly env: ProxyEnvironment;
@@ -28,7 +25,7 @@ export interface ListSettings {
   };
 }
 
-type ListAdapter = ProviderAdapter<Options, Options, ListSettings>;
+type ListAdapter = ProviderAdapter<ListSettings>;
 
 /** Makes a kind of target from a platform. */
 export function listKindOf(platform: Platform): TargetKind<ListAdapter> {
@@ -50,11 +47,8 @@ function adapterOf(platform: Platform): ListAdapter {
   const valuesOf = ({ options }: Pick<TargetDefinition, 'options'>): Options => optionValuesOf(provider, table, options);
   const fileOf = (values: Options, { lists }: ListSettings): string => serverFileOf(lists.tokensDir, provider, values['server']!);
   return {
-    definitionOf(requested, { lists }) {
-      if (!lists.enabled)
-        throw new InvalidTarget('', 'cannot be used: cloud.enabled is false in the configuration of this member');
-      const given = Object.fromEntries(Object.entries(requested).filter(([, value]) => value !== ''));
-      const missing = platform.options.find((option) => option.default === null && !(option.key in given));
+    definitionOf({ values: given }) {
+      const missing = platform.options.find((option) => option.default === null && !given[option.key]);
       if (missing) throw new InvalidOption(missing.key, `it needs the option ${missing.key}: ${missing.text}`, 'is required');
       const options = storedOptionsOf(provider, table, given);
       const values = valuesOf({ options });
@@ -62,7 +56,6 @@ function adapterOf(platform: Platform): ListAdapter {
       const place = platform.placeOf(values).map((segment) => segment.replaceAll(/[^\w.@*-]+/g, encodeURIComponent));
       return { provider, targetKey: [provider, values['server'], ...place].join('/'), options, layout: 'per-variable' };
     },
-    targetOf: ({ options }) => Object.fromEntries(options.map(({ key, value }) => [key, value])),
     async check(definition, settings) {
       await readServerFile(fileOf(valuesOf(definition), settings), url).catch((error: TargetError) => {
         throw new InvalidOption('server', error.message);
@@ -70,8 +63,7 @@ function adapterOf(platform: Platform): ListAdapter {
     },
     render: (definition) => listTargetOf(platform, valuesOf(definition)).render,
     open(definition, context, settings) {
-      const { enabled, env, nowMs = Date.now } = settings.lists;
-      if (!enabled) throw new TargetError('refused', 'cloud.enabled is false in the configuration of the leader');
+      const { env, nowMs = Date.now } = settings.lists;
       const values = valuesOf(definition);
       const problemOf: NonNullable<Platform['problemOf']> = (response) => platform.problemOf?.(response) ?? null;
       const api = new PlatformApi({ vendor: site.vendor, url, headers, problemOf, serverFile: fileOf(values, settings), env });

@@ -33,7 +33,7 @@ export class ListWorld<Fake extends FakePlatform<any> = FakePlatform<any>> {
     const nowMs = (): number => this.#nowMs;
     this.#underTest = underTest;
     this.#adapter = adapter;
-    this.#settings = { lists: { enabled: true, tokensDir: mkdtempSync(join(tmpdir(), 'env-cli-tokens-')), env, nowMs } };
+    this.#settings = { lists: { tokensDir: mkdtempSync(join(tmpdir(), 'env-cli-tokens-')), env, nowMs } };
     this.fake = fake;
     this.place = fake.place(underTest.placeId);
     this.tokenFile = join(this.#settings.lists.tokensDir, `${underTest.platform.name}.default`);
@@ -72,7 +72,7 @@ export class ListWorld<Fake extends FakePlatform<any> = FakePlatform<any>> {
 
   /** Throws for options that a member refuses. */
   definitionOf(options: Options): TargetDefinition {
-    return this.#adapter.definitionOf(options, this.#settings);
+    return this.#adapter.definitionOf({ layout: 'per-variable', values: options }, this.#settings);
   }
 
   /** Defines or updates the mirror, starts a leader if there is none, and waits for the deliveries. `options` add to the usual ones. */

@@ -6,17 +6,11 @@ import { memoryOptions } from './target-options.ts';
 
 const name = 'memory';
 
-/** The message of the API that would describe such a target. */
-interface MemoryTarget {
-  readonly store: string;
-}
-
-export const memoryAdapter: ProviderAdapter<MemoryTarget, MemoryTarget, object> = {
-  definitionOf({ store }) {
-    const options = storedOptionsOf(name, memoryOptions, { store });
-    return { provider: name, targetKey: `${name}/${store}`, options, layout: 'per-variable' };
+export const memoryAdapter: ProviderAdapter<object> = {
+  definitionOf({ values }) {
+    const options = storedOptionsOf(name, memoryOptions, values);
+    return { provider: name, targetKey: `${name}/${values['store']}`, options, layout: 'per-variable' };
   },
-  targetOf: ({ options }) => ({ store: optionValuesOf(name, memoryOptions, options)['store']! }),
   open(definition, context): CloudProvider {
     const values = optionValuesOf(name, memoryOptions, definition.options);
     const { layout } = definition;
