@@ -1,7 +1,7 @@
 import { type Client, connect } from '@env-cli/client';
 import type { Browser, BrowserContext } from 'playwright-core';
 
-import { loadExample } from '../../apps/server/src/subcommands/trial/example.ts';
+import { loadExample } from '../../apps/trial/src/example.ts';
 import { freePorts } from '../../apps/server/src/testing/free-ports.ts';
 import { launchChromium } from '../clients/console/browser.ts';
 import { LocalCluster } from '../support/cluster.ts';

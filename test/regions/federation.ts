@@ -6,7 +6,7 @@ import { createAuthority, type Credential, issue } from '@env-cli/certificates';
 import { type Client, type ClientOptions, connect } from '@env-cli/client';
 import { eventually } from '@env-cli/support/testing';
 
-import { RegionLinks } from '../../apps/server/src/subcommands/trial/region-links.ts';
+import { RegionLinks } from '../../apps/trial/src/region-links.ts';
 import { freePorts } from '../../apps/server/src/testing/free-ports.ts';
 import { type ClusterOptions, LocalCluster } from '../support/cluster.ts';
 import { TrafficRecorder } from './traffic-recorder.ts';

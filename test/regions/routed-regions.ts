@@ -2,7 +2,7 @@ import { connectRegions, type RouterOptions, type TrafficRouter } from '@env-cli
 import { rejoin } from '@env-cli/federation';
 
 import type { AgeTimes } from '../../apps/server/src/calls/reads/state-ages.ts';
-import { RegionLinks } from '../../apps/server/src/subcommands/trial/region-links.ts';
+import { RegionLinks } from '../../apps/trial/src/region-links.ts';
 import type { FakeMember } from '../../apps/server/src/testing/fake-member.ts';
 import { PlacedRegions } from '../../apps/server/src/testing/placed-regions.ts';
 

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 
-import { trialSettings } from '../../apps/server/src/subcommands/trial/settings.ts';
+import { trialSettings } from '../../apps/trial/src/settings.ts';
 import { Program } from '../../apps/server/src/testing/program.ts';
 import { useFolder } from '../kit/folder.ts';
 import { stoppedAtEnd } from '../kit/lifetime.ts';

@@ -62,9 +62,9 @@ export const compactOptions = { minifyWhitespace: true, minifySyntax: true, line
 
 const { version, dependencies } = read('package.json');
 const server = read('apps/server/package.json');
-/** The programs that the server starts by their names: the member, its threads and the trial cluster. */
+/** The programs that are started by their names: the member and its threads. */
 const programs = Object.entries(server.exports)
-  .filter(([, paths]) => typeof paths === 'object')
+  .filter(([name, paths]) => name !== '.' && typeof paths === 'object')
   .map(([name, paths]) => ({ name: name.slice('./'.length), source: join('apps/server', paths['@env-cli/source']) }));
 
 /** The hash of the sources from which `dist` was bundled. */
@@ -80,7 +80,8 @@ export async function bundlePrograms(plugins = []) {
     entryPoints: [
       { out: 'env-cli', in: 'apps/cli/src/main.ts' },
       { out: 'operator', in: 'apps/operator/src/main.ts' },
-      { out: 'local-cluster', in: 'apps/server/src/local-cluster.ts' },
+      { out: 'local-cluster', in: 'apps/trial/src/local-cluster.ts' },
+      { out: 'trial-cluster', in: 'apps/trial/src/trial-cluster.ts' },
       ...programs.map(({ name, source }) => ({ out: name, in: source })),
     ],
     outdir: 'dist/lib',
@@ -121,6 +122,7 @@ const bundleFile = pathOfBundle(import.meta.url);`,
       ...Object.fromEntries(programs.map(({ name }) => [`./${name}`, `./lib/${name}.js`])),
       './package.json': './package.json',
     },
+    imports: { '#trial': './lib/trial-cluster.js' },
     optionalDependencies: server.optionalDependencies,
     lockedPackages: lockedPackages(),
   };

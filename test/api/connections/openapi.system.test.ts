@@ -4,7 +4,7 @@ import { openapiJson } from '@env-cli/wire/openapi';
 import { expect, test } from '@jest/globals';
 
 import { apiServices } from '../../../apps/server/src/calls/rights/rules.ts';
-import { loadExample } from '../../../apps/server/src/subcommands/trial/example.ts';
+import { loadExample } from '../../../apps/trial/src/example.ts';
 import { useCluster } from '../../kit/cluster.ts';
 
 interface Schema {

@@ -8,7 +8,7 @@ import { shellWord } from '@env-cli/support';
 import { eventually, until } from '@env-cli/support/testing';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 
-import { RegionLinks } from '../../../apps/server/src/subcommands/trial/region-links.ts';
+import { RegionLinks } from '../../../apps/trial/src/region-links.ts';
 import { freePorts } from '../../../apps/server/src/testing/free-ports.ts';
 import { bundledMember } from '../../support/cluster.ts';
 

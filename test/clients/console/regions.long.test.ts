@@ -2,7 +2,7 @@ import { eventually } from '@env-cli/support/testing';
 import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
 import type { Browser } from 'playwright-core';
 
-import { loadExample } from '../../../apps/server/src/subcommands/trial/example.ts';
+import { loadExample } from '../../../apps/trial/src/example.ts';
 import { freePorts } from '../../../apps/server/src/testing/free-ports.ts';
 import { LocalFederation } from '../../regions/federation.ts';
 import { describeWhere } from '../../support/capability.ts';

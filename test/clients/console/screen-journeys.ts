@@ -3,7 +3,7 @@ import { join } from 'node:path';
 
 import { beforeAll, expect, test } from '@jest/globals';
 
-import { loadExample } from '../../../apps/server/src/subcommands/trial/example.ts';
+import { loadExample } from '../../../apps/trial/src/example.ts';
 import type { Stage } from './stage.ts';
 
 /** The main screens with the example data. */

@@ -1,5 +1,5 @@
 /** The stores of `npm start -- --clouds`. The trial starts this program from the sources, so that no bundle contains a fake. */
-import type { ChangeRequest, ImitationsMessage } from '../../../apps/server/src/subcommands/trial/cloud-messages.ts';
+import type { ChangeRequest, ImitationsMessage } from '../../../apps/trial/src/cloud-messages.ts';
 import { DemoClouds } from './clouds.ts';
 
 const send = (message: ImitationsMessage): void => void process.send!(message, () => undefined);

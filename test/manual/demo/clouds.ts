@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import type { Cloud } from '../../../apps/server/src/subcommands/trial/cloud-messages.ts';
+import type { Cloud } from '../../../apps/trial/src/cloud-messages.ts';
 import { FakeSecretManager } from '../../../libs/mirrors/providers/google/src/testing/fake-secret-manager.ts';
 import { emulator, RunningEmulator } from '../../support/aws-emulators.ts';
 import { EmulatedStore } from '../../support/aws-store.ts';

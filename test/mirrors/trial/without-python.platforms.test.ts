@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { until } from '@env-cli/support/testing';
 import { beforeAll, expect, test } from '@jest/globals';
 
-import { trialSettings } from '../../../apps/server/src/subcommands/trial/settings.ts';
+import { trialSettings } from '../../../apps/trial/src/settings.ts';
 import { oldPython } from '../../manual/demo/clouds.ts';
 import { useFolder } from '../../kit/folder.ts';
 import type { StartedCluster } from '../../manual/readme/installation.ts';

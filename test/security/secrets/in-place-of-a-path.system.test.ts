@@ -13,7 +13,7 @@ import { isPathOption, type Options, readOptions } from '../../../apps/server/sr
 import { optionKeys, optionOf, variableOf } from '../../../apps/server/src/base/options/table.ts';
 import { checkOptions } from '../../../apps/server/src/lifecycle/check-options.ts';
 import { pathFlags, readRecoverArgs, readRestoreArgs } from '../../../apps/server/src/subcommands/subcommand-args.ts';
-import { trialSettings } from '../../../apps/server/src/subcommands/trial/settings.ts';
+import { trialSettings } from '../../../apps/trial/src/settings.ts';
 import { engineAddressOf } from '../../../libs/mirrors/providers/docker/src/engine-address.ts';
 import { EngineApi } from '../../../libs/mirrors/providers/docker/src/engine-api.ts';
 import { credentialsError } from '../../../libs/mirrors/providers/google/src/credentials-failure.ts';

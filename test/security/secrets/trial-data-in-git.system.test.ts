@@ -4,7 +4,7 @@ import { join } from 'node:path';
 
 import { beforeEach, expect, test } from '@jest/globals';
 
-import { hideFromGit } from '../../../apps/server/src/subcommands/trial/git-ignore.ts';
+import { hideFromGit } from '../../../apps/trial/src/git-ignore.ts';
 import { useFolder, writeIn } from '../../kit/folder.ts';
 
 let folder: string;

@@ -1,8 +1,8 @@
-// `@env-cli/http-api/client-backend` is a separate entry, so that a member does not load the SDK.
-// So is `values-contract`, so that the agent does not load the listener, and `peer-address`, for a member without an HTTP port.
+// `@env-cli/http-api/values-contract` is a separate entry, so that the agent does not load the listener.
+// So is `peer-address`, for a member without an HTTP port.
 export type { ConnectionProtocol, NoteCaller } from './admission.ts';
 export type { ApiCall, Backend, Caller, Connection } from './backend.ts';
-export { Failure } from './failure.ts';
+export { Failure, refusal } from './failure.ts';
 export { healthRoute } from './health-route.ts';
 export { ApiListener } from './listener/api-listener.ts';
 export type { GrpcWebSocket } from './listener/grpc-web-socket.ts';

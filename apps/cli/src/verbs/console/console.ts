@@ -2,13 +2,13 @@ import { once } from 'node:events';
 
 import type { Client } from '@env-cli/client';
 import { ApiListener, CodeLogin, consoleRoute, loginRoute, methodsRoute } from '@env-cli/http-api';
-import { ClientBackend } from '@env-cli/http-api/client-backend';
 
 import { refusedError } from '../../errors/cli-error.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
 import { printData, printMessage } from '../../output/io.ts';
 import { withInterruption } from '../../processes/interruption.ts';
 import { readContextFile } from '../../settings/context-files.ts';
+import { ClientBackend } from './client-backend.ts';
 
 const host = '127.0.0.1';
 

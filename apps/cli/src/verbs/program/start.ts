@@ -51,7 +51,7 @@ interface TrialClusterModule {
 /** Resolved at run time, because the command line must not depend on the server at build time. */
 export async function trialModule(purpose = 'a trial cluster'): Promise<TrialClusterModule> {
   requireFullPackage(purpose);
-  return (await import(import.meta.resolve('@env-cli/server/trial-cluster'))) as TrialClusterModule;
+  return (await import(import.meta.resolve('#trial'))) as TrialClusterModule;
 }
 
 /** `env-cli start`. Runs the trial cluster in this process until it is stopped. */

@@ -1,8 +1,8 @@
 import { connect } from '@env-cli/client';
 import { expect, test } from '@jest/globals';
 
-import { FakeMember } from '../../testing/fake-member.ts';
-import { TestServer } from '../../testing/test-server.ts';
+import { FakeMember } from '../../server/src/testing/fake-member.ts';
+import { TestServer } from '../../server/src/testing/test-server.ts';
 import { loadExample } from './example.ts';
 
 test('the example keeps an environment of the user, changes nothing the second time, and can be browsed with the SDK', async () => {

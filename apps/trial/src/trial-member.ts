@@ -2,7 +2,8 @@ import { type ChildProcessByStdio, spawn } from 'node:child_process';
 import type { Readable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
 
-import { withMemberSettings } from '../../base/process-settings.ts';
+import { withMemberSettings } from '@env-cli/server';
+
 
 /** Delay before a killed member is started again, in milliseconds: long enough to see the effect of its absence. */
 export const restartMs = 2_000;

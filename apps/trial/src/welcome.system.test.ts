@@ -3,7 +3,7 @@ import { join } from 'node:path';
 
 import { expect, test } from '@jest/globals';
 
-import { useFolder } from '../../../../../test/kit/folder.ts';
+import { useFolder } from '../../../test/kit/folder.ts';
 import { trialSettings } from './settings.ts';
 import { addressLines, endpointLine } from './welcome.ts';
 

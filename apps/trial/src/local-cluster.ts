@@ -1,6 +1,6 @@
 import { repeatedFlagWarnings } from '@env-cli/support';
 
-import { runTrialCluster } from './subcommands/trial/trial-cluster.ts';
+import { runTrialCluster } from './trial-cluster.ts';
 
 // The program behind `npm start`.
 for (const warning of repeatedFlagWarnings(process.argv, ['regions'])) process.stderr.write(`${warning}\n`);

@@ -1,7 +1,8 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 
-import { exitCodes } from '../../base/options/exit-codes.ts';
+import { exitCodes } from '@env-cli/server';
+
 import { ownCommand } from './own-command.ts';
 import { hideFromGit } from './git-ignore.ts';
 import { withFreeHttpPorts } from './http-ports.ts';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 
 import { beforeEach, expect, test } from '@jest/globals';
 
-import { useFolder } from '../../../../../test/kit/folder.ts';
+import { useFolder } from '../../../test/kit/folder.ts';
 import { newCloudFolder } from './cloud-folders.ts';
 import { cloudsDirectory, cloudsMark } from './settings.ts';
 import { serveControl } from './trial-control.ts';

@@ -3,7 +3,7 @@ import { createServer } from 'node:net';
 
 import { expect, test } from '@jest/globals';
 
-import { freePorts } from '../../testing/free-ports.ts';
+import { freePorts } from '../../server/src/testing/free-ports.ts';
 import { withFreeHttpPorts } from './http-ports.ts';
 import { trialSettings } from './settings.ts';
 

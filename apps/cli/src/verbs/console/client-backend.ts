@@ -8,6 +8,7 @@ import {
 } from '@bufbuild/protobuf';
 import { anyPack, durationFromMs } from '@bufbuild/protobuf/wkt';
 import { type Client, EnvCliError } from '@env-cli/client';
+import { type ApiCall, type Backend, Failure, refusal } from '@env-cli/http-api';
 import {
   BadRequestSchema,
   ErrorInfoSchema,
@@ -16,9 +17,6 @@ import {
   statusNames,
   StatusSchema,
 } from '@env-cli/wire';
-
-import type { ApiCall, Backend } from './backend.ts';
-import { Failure, refusal } from './failure.ts';
 
 type Relay = Client['parts']['relay'];
 

@@ -9,10 +9,10 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { Environments, Mirrors } from '@env-cli/wire';
 
 import { sendPlain } from '../../../test/api/proxy/raw-callers.ts';
-import { freePorts } from './testing/free-ports.ts';
-import { setOperation } from './testing/operations.ts';
-import { Program } from './testing/program.ts';
-import { TestClient } from './testing/test-server.ts';
+import { freePorts } from '../../server/src/testing/free-ports.ts';
+import { setOperation } from '../../server/src/testing/operations.ts';
+import { Program } from '../../server/src/testing/program.ts';
+import { TestClient } from '../../server/src/testing/test-server.ts';
 
 let folder: string;
 /** The first port of four groups of three consecutive ports. */

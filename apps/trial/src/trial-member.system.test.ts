@@ -3,9 +3,9 @@ import { join } from 'node:path';
 
 import { expect, jest, test } from '@jest/globals';
 
-import { useFolder } from '../../../../../test/kit/folder.ts';
-import { asPlatform } from '../../../../../test/support/platform.ts';
-import { makeLog } from '../../base/observability/log.ts';
+import { useFolder } from '../../../test/kit/folder.ts';
+import { asPlatform } from '../../../test/support/platform.ts';
+import { makeLog } from '../../server/src/base/observability/log.ts';
 import { type End, TrialMember } from './trial-member.ts';
 
 const folder = useFolder();

@@ -2,7 +2,8 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { constants } from 'node:os';
 
-import { withMemberSettings } from '../../base/process-settings.ts';
+import { withMemberSettings } from '@env-cli/server';
+
 import { presentMemberNode } from './member-node.ts';
 
 /** Shells report the end by a signal as this number plus that of the signal. */
