@@ -2,7 +2,7 @@ import { globSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 
 import type { Client } from '@env-cli/client';
-import { formatConnection } from '@env-cli/support';
+import { formatConnection } from '@env-cli/connections';
 import { Consistency, View } from '@env-cli/wire';
 
 import { freePorts } from '../../apps/server/src/testing/free-ports.ts';

@@ -2,7 +2,8 @@
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 
-import { connectionVariableOf, shellWord } from '@env-cli/support';
+import { connectionVariableOf } from '@env-cli/connections';
+import { shellWord } from '@env-cli/support';
 import { assignmentCommand, contextsPath } from '@env-cli/system';
 
 import { ownCommand } from './own-command.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { dirname, resolve } from 'node:path';
 
-import { parseConnection } from '@env-cli/support';
+import { parseConnection } from '@env-cli/connections';
 import { until } from '@env-cli/support/testing';
 import { afterEach, beforeAll, expect, jest, test } from '@jest/globals';
 

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 
-import { parseConnection } from '@env-cli/support';
+import { parseConnection } from '@env-cli/connections';
 import { expect, test } from '@jest/globals';
 
 import { Page } from '../http/page.ts';

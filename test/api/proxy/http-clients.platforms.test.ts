@@ -3,8 +3,8 @@ import { readFileSync } from 'node:fs';
 import { createServer, type IncomingHttpHeaders } from 'node:http';
 import type { AddressInfo } from 'node:net';
 
+import { formatConnection, parseConnection } from '@env-cli/connections';
 import { selfSigned, TestProxy } from '@env-cli/http/testing';
-import { formatConnection, parseConnection } from '@env-cli/support';
 import { afterEach, beforeAll, describe, expect, jest, test } from '@jest/globals';
 
 import { allowFailedAttempts, forbidFailedAttempts } from '../../kit/failed-attempts.ts';

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { formatConnection } from '@env-cli/support';
+import { formatConnection } from '@env-cli/connections';
 import { until } from '@env-cli/support/testing';
 import { beforeAll, beforeEach, expect, test } from '@jest/globals';
 

@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { connect } from '@env-cli/client';
-import { parseConnection } from '@env-cli/support';
+import { parseConnection } from '@env-cli/connections';
 import { expect, test } from '@jest/globals';
 
 import { allowFailedAttempts, forbidFailedAttempts } from '../../kit/failed-attempts.ts';

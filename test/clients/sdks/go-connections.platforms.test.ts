@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 
-import { type Connection, connectionIn, formatConnection, parseConnection } from '@env-cli/support';
+import { type Connection, connectionIn, formatConnection, parseConnection } from '@env-cli/connections';
 import { beforeAll, expect, test } from '@jest/globals';
 
 import { forbidFailedAttempts } from '../../kit/failed-attempts.ts';

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 
 import type { Client } from '@env-cli/client';
-import { parseLoginLink } from '@env-cli/support';
+import { parseLoginLink } from '@env-cli/connections';
 
 import type { Cluster, KitOptions } from '../../kit/cluster.ts';
 import { useFolder } from '../../kit/folder.ts';

@@ -1,4 +1,5 @@
-import { connectionVariableOf, oneLine, shellWord } from '@env-cli/support';
+import { connectionVariableOf } from '@env-cli/connections';
+import { oneLine, shellWord } from '@env-cli/support';
 
 import { refusedError, usageError } from '../errors/cli-error.ts';
 import { failureOf } from '../errors/failure.ts';

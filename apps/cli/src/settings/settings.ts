@@ -8,10 +8,8 @@ import {
   connectionIn,
   connectionPrefix,
   connectionVariableOf,
-  parseDurationMs,
-  shellWord,
-  shownPath,
-} from '@env-cli/support';
+} from '@env-cli/connections';
+import { parseDurationMs, shellWord, shownPath } from '@env-cli/support';
 
 import { refusedError, usageError } from '../errors/cli-error.ts';
 import { inputLimits, readFileWithin } from '../formats/bounded-input.ts';

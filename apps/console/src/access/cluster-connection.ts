@@ -1,4 +1,5 @@
-import { type Connection, httpAddressOf, webSocketFieldsOf } from '@env-cli/support';
+import { type Connection, webSocketFieldsOf } from '@env-cli/connections';
+import { httpAddressOf } from '@env-cli/support';
 
 import { api } from '../api/clients.ts';
 import { loginState, postLogin } from '../api/login.ts';

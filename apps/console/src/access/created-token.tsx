@@ -1,4 +1,4 @@
-import { type Connection, formatConnection, webSocketFieldsOf } from '@env-cli/support';
+import { type Connection, formatConnection, webSocketFieldsOf } from '@env-cli/connections';
 import { useQuery } from '@tanstack/react-query';
 import { Download } from 'lucide-react';
 import { type ReactNode, useState } from 'react';

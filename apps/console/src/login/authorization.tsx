@@ -1,5 +1,5 @@
 import { base64Decode } from '@bufbuild/protobuf/wire';
-import { parseLoginLink } from '@env-cli/support';
+import { parseLoginLink } from '@env-cli/connections';
 import { useMutation } from '@tanstack/react-query';
 import { Terminal } from 'lucide-react';
 import type { ReactNode } from 'react';

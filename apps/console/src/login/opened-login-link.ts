@@ -1,4 +1,4 @@
-import { parseLoginLink } from '@env-cli/support';
+import { parseLoginLink } from '@env-cli/connections';
 
 import { logIn } from '../api/login.ts';
 import { deviceLabel } from '../base/device-label.ts';

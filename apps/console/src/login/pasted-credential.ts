@@ -1,4 +1,4 @@
-import { connectionPrefix, parseLoginLink } from '@env-cli/support';
+import { connectionPrefix, parseLoginLink } from '@env-cli/connections';
 
 import { logIn } from '../api/login.ts';
 import { deviceLabel } from '../base/device-label.ts';

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { connect } from 'node:net';
 
 import { isCertificateName } from '@env-cli/access';
-import { loginLinkAdvice } from '@env-cli/support';
+import { loginLinkAdvice } from '@env-cli/connections';
 
 import { StartRefused } from '../base/options/exit-codes.ts';
 import { duration } from '../base/options/kinds.ts';

@@ -68,3 +68,4 @@ export {
 } from './people/person.ts';
 export { type InviteEdit, isPersonEdit, type LogInEdit, type PersonEdit, removedTokensMax } from './people/person-edit.ts';
 export { editsOfRemoval } from './people/removal.ts';
+export { notesAboutAccess, readRestoredAccess, type RestoredAccess } from './restored-access.ts';

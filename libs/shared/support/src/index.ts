@@ -3,16 +3,6 @@ export { dotenvValue, dotenvValueProblem, isUnquotedValue, quotedDotenvValue } f
 export type { Brand } from './brand.ts';
 export { ByteReader, ByteWriter, compareBytes, equalBytes, hexOf, integerMax, varintBytes, MalformedBytes } from './bytes.ts';
 export type { HoldCause, KeptCause, SilenceCause } from './causes.ts';
-export {
-  addressesOfConnection,
-  type Connection,
-  connectionPrefix,
-  formatConnection,
-  InvalidConnection,
-  parseConnection,
-  webSocketFieldsOf,
-} from './connection-line.ts';
-export { connectionIn, connectionVariableOf } from './connection-variables.ts';
 export { durationText, durationUnitsMs, parseDurationMs } from './duration.ts';
 export { envFileProblem } from './env-file.ts';
 export { httpAddressOf, isLoopbackHost } from './http-address.ts';
@@ -35,7 +25,6 @@ export {
 } from './released-sentences.ts';
 export { repeatedFlagWarnings } from './repeated-flags.ts';
 export { platformIdentityIn } from './platform-identity.ts';
-export { notesAboutAccess, readRestoredAccess, type RestoredAccess } from './restored-access.ts';
 export { fileContentProblem, isFileContent, shownPath } from './secret-as-path.ts';
 export { hmacSha256, sha256 } from './sha256.ts';
 export { shellWord } from './shell-word.ts';
@@ -47,4 +36,3 @@ export { decodeUserFile, encodingOfUserFile, notTextProblem } from './user-file.
 export { decodeName, decodeUtf8, encodeUtf8, encodeUtf8Into, isUtf8 } from './utf8.ts';
 export { escapeHidden, hiddenCharacters, oneLine } from './visible-text.ts';
 export { wordsOf } from './words.ts';
-export { formatLoginLink, hasHostName, type LoginLink, loginLinkAdvice, parseLoginLink } from './login-link.ts';

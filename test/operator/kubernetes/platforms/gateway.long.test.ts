@@ -1,5 +1,5 @@
 import { createAuthority } from '@env-cli/certificates';
-import { parseConnection } from '@env-cli/support';
+import { parseConnection } from '@env-cli/connections';
 import { eventually } from '@env-cli/support/testing';
 import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
 import { parse } from 'yaml';

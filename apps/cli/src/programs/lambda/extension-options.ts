@@ -1,5 +1,6 @@
 import type { Credentials } from '@env-cli/client';
-import { connectionVariableOf, parseDurationMs } from '@env-cli/support';
+import { connectionVariableOf } from '@env-cli/connections';
+import { parseDurationMs } from '@env-cli/support';
 
 import type { CodeVariableRule } from '../../consuming/code-variables.ts';
 import { usageError } from '../../errors/cli-error.ts';

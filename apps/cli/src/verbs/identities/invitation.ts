@@ -1,4 +1,4 @@
-import { addressesOfConnection, connectionPrefix, InvalidConnection, parseConnection } from '@env-cli/support';
+import { addressesOfConnection, connectionPrefix, InvalidConnection, parseConnection } from '@env-cli/connections';
 
 import { certificatesIn } from '../../certificates/pem.ts';
 import { type CliError, refusedError } from '../../errors/cli-error.ts';

@@ -1,5 +1,5 @@
 import { EnvCliError, type NewGrant, parseAddresses } from '@env-cli/client';
-import { formatLoginLink, loginLinkAdvice, parseLoginLink } from '@env-cli/support';
+import { formatLoginLink, loginLinkAdvice, parseLoginLink } from '@env-cli/connections';
 
 import { confirm, hasUser } from '../../arguments/confirm.ts';
 import { namesOfScope } from '../../arguments/filled-argument.ts';

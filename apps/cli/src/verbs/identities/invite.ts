@@ -1,5 +1,5 @@
 import { parseAddresses } from '@env-cli/client';
-import { formatConnection } from '@env-cli/support';
+import { formatConnection } from '@env-cli/connections';
 
 import { usageError } from '../../errors/cli-error.ts';
 import { type Invocation, withClient } from '../../invocation.ts';

@@ -3,7 +3,8 @@ import { tmpdir } from 'node:os';
 import { resolve } from 'node:path';
 
 import { EnvCliError } from '@env-cli/client';
-import { type LoginLink, shellWord } from '@env-cli/support';
+import type { LoginLink } from '@env-cli/connections';
+import { shellWord } from '@env-cli/support';
 
 import { refusedError, usageError } from '../../errors/cli-error.ts';
 import { type Invocation, withClient } from '../../invocation.ts';

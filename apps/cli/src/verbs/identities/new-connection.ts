@@ -1,12 +1,6 @@
 import { type Client, isUrl, parseAddresses } from '@env-cli/client';
-import {
-  type Connection,
-  formatConnection,
-  httpAddressOf,
-  InvalidConnection,
-  isLoopbackHost,
-  webSocketFieldsOf,
-} from '@env-cli/support';
+import { type Connection, formatConnection, InvalidConnection, webSocketFieldsOf } from '@env-cli/connections';
+import { httpAddressOf, isLoopbackHost } from '@env-cli/support';
 
 import { certificatesIn } from '../../certificates/pem.ts';
 import { usageError } from '../../errors/cli-error.ts';

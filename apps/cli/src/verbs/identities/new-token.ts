@@ -1,5 +1,6 @@
 import type { Client, Grant, NewGrant } from '@env-cli/client';
-import { durationUnitsMs, formatConnection, shellWord } from '@env-cli/support';
+import { formatConnection } from '@env-cli/connections';
+import { durationUnitsMs, shellWord } from '@env-cli/support';
 
 import { namesOfScope, requireFilled } from '../../arguments/filled-argument.ts';
 import { refusedError } from '../../errors/cli-error.ts';

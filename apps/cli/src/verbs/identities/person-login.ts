@@ -2,7 +2,8 @@ import { createHash, randomBytes } from 'node:crypto';
 import { hostname } from 'node:os';
 
 import { parseAddresses } from '@env-cli/client';
-import { parseLoginLink, shellWord } from '@env-cli/support';
+import { parseLoginLink } from '@env-cli/connections';
+import { shellWord } from '@env-cli/support';
 
 import { askLine, confirm } from '../../arguments/confirm.ts';
 import { certificatesIn } from '../../certificates/pem.ts';

@@ -1,5 +1,5 @@
+import { notesAboutAccess, readRestoredAccess } from '@env-cli/access';
 import type { Client } from '@env-cli/client';
-import { notesAboutAccess, readRestoredAccess } from '@env-cli/support';
 
 import { type Finding, met } from '../conditions.ts';
 import type { Turn } from '../turn.ts';

@@ -1,7 +1,7 @@
 import { readAccessRules, readPerson } from '@env-cli/access';
+import { formatLoginLink } from '@env-cli/connections';
 import { refusalOfPersonEdit } from '@env-cli/environments';
 import { readProgress } from '@env-cli/keyspace';
-import { formatLoginLink } from '@env-cli/support';
 import { Inject, Injectable } from '@nestjs/common';
 
 import { OPTIONS, type OptionValues } from '../../base/options/table.ts';

@@ -1,4 +1,4 @@
-import type { LoginLink } from '@env-cli/support';
+import type { LoginLink } from '@env-cli/connections';
 
 import { showAddress } from '../../base/options/kinds.ts';
 import type { OptionValues } from '../../base/options/table.ts';

@@ -14,10 +14,11 @@ import {
   readCredential,
   readPerson,
 } from '@env-cli/access';
+import { hasHostName } from '@env-cli/connections';
 import { refusalOfPersonEdit } from '@env-cli/environments';
 import { deriveServiceToken, isSecretOf, parseServiceToken, secretHashOf } from '@env-cli/identity';
 import { readProgress } from '@env-cli/keyspace';
-import { equalBytes, hasHostName } from '@env-cli/support';
+import { equalBytes } from '@env-cli/support';
 import {
   type PeopleAddPasskeyRequest,
   PeopleAddPasskeyResponseSchema,

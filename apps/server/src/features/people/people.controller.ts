@@ -13,8 +13,9 @@ import {
   removedTokensMax,
   rulesAfter,
 } from '@env-cli/access';
+import { formatLoginLink } from '@env-cli/connections';
 import { refusalOfPersonEdit } from '@env-cli/environments';
-import { formatLoginLink, storedSubject } from '@env-cli/support';
+import { storedSubject } from '@env-cli/support';
 import {
   type PeopleEndRequest,
   PeopleEndResponseSchema,

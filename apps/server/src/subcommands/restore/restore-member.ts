@@ -1,5 +1,6 @@
 import { createHash, randomBytes } from 'node:crypto';
 
+import { notesAboutAccess } from '@env-cli/access';
 import { featureLevelMax, RestoredState } from '@env-cli/environments';
 import type { ReadTables } from '@env-cli/keyspace';
 import { type MirrorRow, readMirrors } from '@env-cli/mirroring';
@@ -7,7 +8,7 @@ import type { RegionIdentity } from '@env-cli/regions';
 import type { RotationEnvironment } from '@env-cli/rotation';
 import { type BackupFacts, BackupReader, BackupRefused } from '@env-cli/snapshot-file';
 import { restoreDirectory } from '@env-cli/store-lmdb';
-import { assert, notesAboutAccess } from '@env-cli/support';
+import { assert } from '@env-cli/support';
 
 import type { HeldKeyring } from '../../calls/secrets/key-holders.ts';
 import { readHeldKeyring } from '../../calls/secrets/keyring-proposals.ts';

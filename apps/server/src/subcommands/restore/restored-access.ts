@@ -1,6 +1,5 @@
-import { isEnded, listTokens, readAccessRules, readPeople, type ServiceToken } from '@env-cli/access';
+import { isEnded, listTokens, readAccessRules, readPeople, type RestoredAccess, type ServiceToken } from '@env-cli/access';
 import type { ReadTables } from '@env-cli/keyspace';
-import type { RestoredAccess } from '@env-cli/support';
 
 import { placeOfService } from '../../features/access/token-rights.ts';
 

@@ -2,7 +2,7 @@ import { createHmac } from 'node:crypto';
 
 import { create, type DescMethodUnary, fromBinary, type MessageInitShape, type MessageShape, toBinary } from '@bufbuild/protobuf';
 import { timestampMs } from '@bufbuild/protobuf/wkt';
-import { hasHostName } from '@env-cli/support';
+import { hasHostName } from '@env-cli/connections';
 import { Access, People } from '@env-cli/wire';
 
 import type { Backend } from '../backend.ts';

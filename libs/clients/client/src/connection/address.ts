@@ -1,4 +1,4 @@
-import { connectionPrefix } from '@env-cli/support';
+import { connectionPrefix } from '@env-cli/connections';
 
 import { EnvCliError } from '../errors/error.ts';
 

@@ -5,7 +5,7 @@ import {
   connectionPrefix,
   InvalidConnection,
   parseConnection,
-} from '@env-cli/support';
+} from '@env-cli/connections';
 
 import type { Credentials } from '../credentials/credentials.ts';
 import { EnvCliError } from '../errors/error.ts';

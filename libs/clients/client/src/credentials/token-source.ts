@@ -1,8 +1,9 @@
 import { execFile } from 'node:child_process';
 import { createReadStream } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
+import { connectionPrefix } from '@env-cli/connections';
 import type { HttpClient } from '@env-cli/http';
-import { connectionPrefix, platformIdentityIn, shownPath, unreachable } from '@env-cli/support';
+import { platformIdentityIn, shownPath, unreachable } from '@env-cli/support';
 
 import type { TlsOptions } from '../connection/tls.ts';
 import { EnvCliError } from '../errors/error.ts';

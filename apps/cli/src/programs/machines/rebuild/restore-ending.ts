@@ -1,6 +1,6 @@
+import { notesAboutAccess, readRestoredAccess } from '@env-cli/access';
 import { type Client, EnvCliError } from '@env-cli/client';
 import { notesAfterRestore, stateLabel } from '@env-cli/rotation';
-import { notesAboutAccess, readRestoredAccess } from '@env-cli/support';
 
 import { markerEdit } from '../../../cluster-folder/cluster-folder.ts';
 import { CliError, exitCodes } from '../../../errors/cli-error.ts';

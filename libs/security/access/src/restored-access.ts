@@ -1,5 +1,4 @@
-import { formatCount } from './quantities.ts';
-import { oneLine } from './visible-text.ts';
+import { formatCount, oneLine } from '@env-cli/support';
 
 interface RestoredGrant {
   readonly subject: string;
@@ -52,6 +51,7 @@ export function notesAboutAccess(
   { listedMax = listedAccessMax, auditFiles }: { readonly listedMax?: number; readonly auditFiles?: string | undefined } = {},
 ): string[] {
   const ofValues = ['  env-cli link revoke SOURCE SCOPE', '  env-cli redact ENVIRONMENT VARIABLE --yes'];
+  // oxlint-disable-next-line no-restricted-globals -- It formats a given time, and reads no clock.
   const since = dataMs === null ? '' : `$4 >= "${new Date(dataMs - clockSkewMs).toISOString()}" && `;
   const search = [
     auditFiles === undefined

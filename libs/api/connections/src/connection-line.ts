@@ -1,6 +1,4 @@
-import { hexOf } from './bytes.ts';
-import { sha256 } from './sha256.ts';
-import { decodeUtf8, encodeUtf8 } from './utf8.ts';
+import { decodeUtf8, encodeUtf8, hexOf, sha256 } from '@env-cli/support';
 
 // These have no side effects, and exist on every supported host.
 declare function atob(base64: string): string;

@@ -1,6 +1,6 @@
+import { decodeUserFile, shownPath } from '@env-cli/support';
+
 import { type Connection, InvalidConnection, parseConnection } from './connection-line.ts';
-import { shownPath } from './secret-as-path.ts';
-import { decodeUserFile } from './user-file.ts';
 
 type Variables = Readonly<Record<string, string | undefined>>;
 
