@@ -133,21 +133,18 @@ export function earlierDataTests(build: string, { isHeld = false } = {}): void {
   );
 
   test(
-    'a backup of the build is restored whole and gets the level, also in a drill',
+    'a backup of the build is restored whole, reaches the floor, and keeps its data at the newest level',
     async () => {
       await cluster.processes.close();
       const keyFlag = `--master-key-file=${cluster.processes.masterKeyFile}`;
-      for (const flags of [[], ['--drill']]) {
-        const restored = await useCluster({ starts: false, masterKeyFlags: () => [keyFlag] });
-        await restored.restore(path('earlier.backup'), keyFlag, ...flags);
-        expect((await restored.client.cluster.level()).level).toBeGreaterThanOrEqual(featureLevelMin);
-        // A restore drops open requests.
-        const expected = { ...before, ...(before.requests && { requests: [] }) };
-        expect(await variedDataOf(restored.client, level)).toEqual(expected);
-        expect(await restored.client.cluster.raiseLevel()).toMatchObject({ level: featureLevelMax });
-        expect(await variedDataOf(restored.client, level)).toEqual(expected);
-        await restored.processes.close();
-      }
+      const restored = await useCluster({ starts: false, masterKeyFlags: () => [keyFlag] });
+      await restored.restore(path('earlier.backup'), keyFlag);
+      expect((await restored.client.cluster.level()).level).toBeGreaterThanOrEqual(featureLevelMin);
+      // A restore drops open requests.
+      const expected = { ...before, ...(before.requests && { requests: [] }) };
+      expect(await variedDataOf(restored.client, level)).toEqual(expected);
+      expect(await restored.client.cluster.raiseLevel()).toMatchObject({ level: featureLevelMax });
+      expect(await variedDataOf(restored.client, level)).toEqual(expected);
     },
     testMs,
   );

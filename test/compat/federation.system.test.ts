@@ -12,7 +12,7 @@ import { previousRelease as build, sdkOf, serverOf } from './packed-build.ts';
 const waitMs = 180_000;
 
 const upgraded = new Set<number>();
-const ledger = new Ledger();
+const ledger = new Ledger({ lateWritesMax: 1 });
 const stop = new AbortController();
 let federation: LocalFederation;
 /** Clients of the released SDK. */

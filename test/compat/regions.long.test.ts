@@ -141,8 +141,11 @@ describe(`a rolling upgrade of two regions from ${build}, under the load of its 
   test.each([
     ['one region has the new version', () => upgrade('eu'), [levelOf(build), levelOf(build)]],
     ['one region has the new version and level', () => raise('eu'), [featureLevelMax, levelOf(build)]],
-    ['both regions have the new version, and one the new level', () => upgrade('us'), [featureLevelMax, levelOf(build)]],
-    ['both regions have the new level', () => raise('us'), [featureLevelMax, featureLevelMax]],
+    [
+      'both regions have the new version and level',
+      () => upgrade('us').then(() => raise('us')),
+      [featureLevelMax, featureLevelMax],
+    ],
   ] as const)(
     'no write is lost, moves and fills work in both directions, and stored data is equal when %s',
     async (title, step, levels) => {

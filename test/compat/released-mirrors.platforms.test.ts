@@ -57,7 +57,7 @@ async function expectValues(expected: Readonly<Record<string, string | null>>): 
   test('an upgraded member writes no object of 0.5.0 again', async () => {
     const before = await objectsOf(environments);
     await member.restart('present');
-    client = await member.kit.admin.client({ timeoutMs: waitMs });
+    ({ client } = member.kit);
     for (const name of environments) await client.environments.set(name, { KEY: { keepValue: true, comment: 'the same value' } });
     await expectValues({});
     expect(await objectsOf(environments)).toEqual(before);

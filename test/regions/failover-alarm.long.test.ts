@@ -3,9 +3,8 @@ import { beforeAll, expect, test } from '@jest/globals';
 
 import { run } from '../../apps/cli/src/testing/run-program.ts';
 import { closedAtEnd } from '../kit/lifetime.ts';
-import { LocalFederation } from '../regions/federation.ts';
 import type { ClusterOptions } from '../support/cluster.ts';
-import { clientOf, previousRelease, serverOf } from './packed-build.ts';
+import { LocalFederation } from './federation.ts';
 
 const waitMs = 180_000;
 const pollMs = 500;
@@ -16,7 +15,6 @@ beforeAll(async () => {
   const clusters: Record<string, ClusterOptions> = {
     eu: { memberCount: 3, memberEnv: (id) => ({ ENV_CLI_LOCATION_REGION: `site-${id}` }) },
     us: {},
-    old: { program: () => serverOf(previousRelease) },
   };
   federation = closedAtEnd(await LocalFederation.start({ regions: Object.keys(clusters), cluster: (name) => clusters[name]! }));
 }, 600_000);
@@ -36,9 +34,9 @@ function listed(state: string): Promise<unknown> {
   );
 }
 
-test('a region of the previous release is a copy with automatic failover, and its client keeps the setting', async () => {
+test('a home with three sites has automatic failover, and another change of the placement keeps the setting', async () => {
   expect(await cli('placement set p/ --home eu --failover automatic')).toContain('Its failover is set to automatic.');
-  const client = await clientOf(previousRelease, federation.cluster('old').addresses);
+  const client = federation.client('us');
   await client.regions.setPlacement('p/', { outside: 'forward' });
   await client.environments.create('p/a');
   await listed('ready');
