@@ -53,7 +53,7 @@ function validateTemporary({ operations, options }: WriteBody): Violation | null
 export const sealBytesMax = 64;
 
 /** A violation, and its field within the checked part of a request. */
-export interface PartViolation {
+interface PartViolation {
   readonly part: string;
   readonly violation: Violation;
 }
