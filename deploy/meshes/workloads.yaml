@@ -35,8 +35,6 @@ spec:
         consul.hashicorp.com/sidecar-proxy-lifecycle-shutdown-grace-period-seconds: '40'
         config.alpha.linkerd.io/proxy-wait-before-exit-seconds: '40'
         proxy.istio.io/config: 'terminationDrainDuration: 40s'
-        # The resolver from the files of 0.5.0 finds no pod without this.
-        consul.hashicorp.com/service-meta-environment: payments
     spec:
       serviceAccountName: payments
       terminationGracePeriodSeconds: 60

@@ -114,6 +114,18 @@ func TestRefusalNamesTheWrongField(t *testing.T) {
 	}
 }
 
+func TestUnknownMethodOrFieldSaysToUpgradeTheMembers(t *testing.T) {
+	for _, c := range []struct {
+		reason string
+		isCall bool
+	}{{"UNKNOWN_FIELD", true}, {"PATH_NOT_FOUND", true}, {"PATH_NOT_FOUND", false}} {
+		refusal := refusalOf(&response{status: 400, body: []byte(`{"reason":"` + c.reason + `"}`)}, c.isCall)
+		if strings.Contains(refusal.Message, "upgrade the members first") != c.isCall {
+			t.Errorf("%v: got %q", c, refusal.Message)
+		}
+	}
+}
+
 func TestCallDoesNotWriteThePlaceholderOfASecret(t *testing.T) {
 	client, _ := newClient(t)
 	err := client.Call(context.Background(), "Environments/Write", map[string]any{"value": Secret("planted")}, nil)

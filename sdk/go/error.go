@@ -1,7 +1,6 @@
 package envcli
 
 import (
-	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -55,23 +54,10 @@ func (e *Error) isTemporary() bool {
 	return e.Status == http.StatusServiceUnavailable || e.Status == http.StatusRequestTimeout || e.Reason == "TOO_BUSY"
 }
 
-// Agents before 0.5.0 send no reason.
-var reasonByAgentCode = map[string]string{
-	"denied":          "ACCESS_DENIED",
-	"missing":         "ENVIRONMENT_NOT_FOUND",
-	"request-refused": "REQUEST_REFUSED",
-	"not-served":      "PATH_NOT_FOUND",
-	"code-variables":  "VARIABLES_INVALID",
-	"too-many-waits":  "TOO_BUSY",
-	"waiting":         "UNREACHABLE",
-	"expired":         "UNREACHABLE",
-}
-
 // refusalOf needs a reason in the body, because the 404 of a proxy is no deletion.
 func refusalOf(r *response, isCall bool) *Error {
 	var refusal Error
 	err := json.Unmarshal(r.body, &refusal)
-	refusal.Reason = cmp.Or(refusal.Reason, reasonByAgentCode[refusal.Code])
 	if err != nil || refusal.Reason == "" {
 		// An overloaded member or client can exceed the time for receiving a request, which is then not executed.
 		if r.status == http.StatusRequestTimeout {
@@ -89,6 +75,9 @@ func refusalOf(r *response, isCall bool) *Error {
 			return noResponse(r.address, fmt.Sprint("HTTP status ", r.status), isCall)
 		}
 		refusal = *errorf("OTHER", "%s returned HTTP status %d. Check that it is the HTTP API of env-cli, and not its gRPC port. A connection (ENV_CLI_CONNECTION) has the addresses of both", r.address, r.status)
+	}
+	if refusal.Reason == "UNKNOWN_FIELD" || isCall && refusal.Reason == "PATH_NOT_FOUND" {
+		refusal.Message += ". If the member is older than this client, upgrade the members first"
 	}
 	refusal.Status = r.status
 	refusal.Field = wrongField(r.body)

@@ -57,14 +57,14 @@ const moto = emulatorOrSkip('moto');
     const planned = await cli(...words);
     expect(planned.stderr).toContain('Nothing was written. To write, add --yes.');
     await expect(client.environments.get('legacy/prod')).rejects.toMatchObject({ reason: 'ENVIRONMENT_NOT_FOUND' });
-    expect(await cli(...words, '--apply')).toMatchObject({ exitCode: 0 });
+    expect(await cli(...words, '--yes')).toMatchObject({ exitCode: 0 });
     const { environment } = await client.environments.get('legacy/prod', { view: 'full' });
     expect(environment.variables).toMatchObject([
       { name: 'API_KEY', value: 'hunter2', secret: true },
       { name: 'DB_URL', value: 'postgres://legacy', secret: true },
     ]);
     await client.environments.set('legacy/prod', { DB_URL: 'postgres://new', OWN: 'x' });
-    const refused = await cli(...words, '--apply');
+    const refused = await cli(...words, '--yes');
     expect(refused).toMatchObject({ exitCode: 1 });
     expect(refused.stderr).toContain('DB_URL');
     expect(refused.stderr).not.toContain('postgres');
@@ -74,7 +74,7 @@ const moto = emulatorOrSkip('moto');
       ['DB_URL', 'changed'],
       ['OWN', 'only-in-cluster'],
     ]);
-    expect(await cli(...words, '--apply', '--overwrite')).toMatchObject({ exitCode: 0 });
+    expect(await cli(...words, '--yes', '--overwrite')).toMatchObject({ exitCode: 0 });
     const after = await client.environments.get('legacy/prod', { view: 'full' });
     expect(after.environment.variables.map(({ name, value }) => [name, value])).toEqual([
       ['API_KEY', 'hunter2'],
@@ -224,7 +224,7 @@ const moto = emulatorOrSkip('moto');
     expect(planned.stderr).toContain('Nothing was written. To write, add --yes.');
 
     // The store also has an environment whose name the cluster does not accept.
-    const pulled = await sync('pull', ...names, '--aws-ssm', '--apply', '-o', 'json');
+    const pulled = await sync('pull', ...names, '--aws-ssm', '--yes', '-o', 'json');
     expect(pulled).toMatchObject({ exitCode: 1 });
     expect(JSON.parse(pulled.stdout).items).toMatchObject([
       { environment: 'many/one', outcome: 'imported' },
@@ -238,8 +238,8 @@ const moto = emulatorOrSkip('moto');
   test.each([
     ['pull', '--overwrite'],
     ['push', '--aws-ssm'],
-    ['check', '--apply'],
-    ['mirror', '--apply'],
+    ['check', '--yes'],
+    ['mirror', '--yes'],
   ])('cloud sync %s %s is a usage error, because the strategy does not allow it', async (...args) => {
     expect(await sync(...args)).toMatchObject({ exitCode: 2 });
   });

@@ -14,11 +14,9 @@ import { TestAuthority } from '../../apps/server/src/testing/certificates.ts';
 import { FakeCloudRun } from '../../libs/mirrors/providers/google/src/testing/fake-cloud-run.ts';
 import { FakeParameterManager } from '../../libs/mirrors/providers/google/src/testing/fake-parameter-manager.ts';
 import { FakeSecretManager } from '../../libs/mirrors/providers/google/src/testing/fake-secret-manager.ts';
-import { folderOf } from '../compat/packed-build.ts';
 import { type Cluster, useCluster } from '../kit/cluster.ts';
 import { useFolder } from '../kit/folder.ts';
 import { closedAtEnd, stoppedAtEnd } from '../kit/lifetime.ts';
-import { runProgram } from '../kit/program.ts';
 
 const email = 'env-cli@test-project.iam.gserviceaccount.com';
 const { publicKey, privateKey } = generateKeyPairSync('rsa', { modulusLength: 2_048 });
@@ -126,15 +124,13 @@ describe('a mirror of a real member to Google Cloud (our fakes)', () => {
     expect(cluster.processes.member(1).log).not.toContain(Buffer.from('postgres://prod').toString('base64'));
   });
 
-  test('the tags of a mirror survive an update by 0.6.0, and an empty option removes them', async () => {
+  test('the tags of a mirror survive an update, and an empty option removes them', async () => {
     await start(serviceAccountKey);
     const tags = async (): Promise<unknown> => JSON.parse(await cli('mirror', 'list', '-o', 'json')).mirrors[0].target.tags;
     await cli('mirror', 'create', 'tagged', '--scope', '/', '--gcp-secret-manager', '--tag', 'team=shop');
-    const released = [join(folderOf('level-6-b6c5635'), 'dist/cli.js'), 'mirror', 'update', 'tagged', '--drift=report'];
-    await runProgram([process.execPath, ...released], { env: cluster.admin.env });
+    await cli('mirror', 'update', 'tagged', '--drift=report');
     expect(await tags()).toBe('team=shop');
     await cli('mirror', 'update', 'tagged', '--tag', '');
-    // A client sends back what it has read, and a member of 0.6.0 would refuse even an empty field.
     expect(await tags()).toBeUndefined();
   });
 

@@ -6,8 +6,8 @@ import { messageReadersIn, messageReadersInSdks } from './message-readers.ts';
 
 /** By reason: the files that may search text, with the largest number of lines that do. */
 const allowed: Readonly<Record<string, Readonly<Record<string, number>>>> = {
-  'the sentences of released versions, for a response or a stored status without the field': {
-    'libs/shared/support/src/released-sentences.ts': 8,
+  'the sentences in a status that a released version has stored': {
+    'libs/shared/support/src/released-sentences.ts': 2,
   },
   'the words of other programs, or words that are no message': {
     'apps/cli/src/arguments/parser-message.ts': 3,

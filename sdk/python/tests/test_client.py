@@ -44,6 +44,11 @@ class ClientTest(unittest.TestCase):
         reasons = [Response("", 429, Message(), b"").refusal(is_call=is_call).reason for is_call in (False, True)]
         self.assertEqual(reasons, ["UNREACHABLE", "OUTCOME_UNKNOWN"])
 
+    def test_unknown_method_or_field_says_to_upgrade_the_members(self) -> None:
+        for reason, is_call in [("UNKNOWN_FIELD", True), ("PATH_NOT_FOUND", True), ("PATH_NOT_FOUND", False)]:
+            error = Response("", 400, Message(), f'{{"reason":"{reason}"}}'.encode()).refusal(is_call=is_call)
+            self.assertEqual("upgrade the members first" in str(error), is_call)
+
     def test_no_proxy_matches_domains_ports_and_ranges(self) -> None:
         for entries, host, expected in [
             ("", "127.8.0.1", True),

@@ -1,10 +1,8 @@
 import { afterEach, expect, test } from '@jest/globals';
 
-import { serverOf } from '../../compat/packed-build.ts';
 import { useCluster } from '../../kit/cluster.ts';
 import { allowFailedAttempts, forbidFailedAttempts } from '../../kit/failed-attempts.ts';
-import { type User, userAt } from '../../kit/user.ts';
-import { FakeProxy } from './fake-proxy.ts';
+import type { User } from '../../kit/user.ts';
 import { useProxiedCluster } from './proxied-cluster.ts';
 import { forwardedFor, sendPlain } from './raw-callers.ts';
 
@@ -63,22 +61,4 @@ test('a member with --insecure serves a proxy, and reports that everyone has all
   expect(await proxyCheckOf(open.admin)).toBe('');
   expect(await list(forwardedFor('203.0.113.7'))).toMatchObject({ status: 200 });
   expect(await proxyCheckOf(open.admin)).toMatch(/^problem proxy-without-tls: .*every caller has all rights/);
-});
-
-test.each([
-  ['with', { tls: true }],
-  ['without', {}],
-])('a client names the version of an earlier member %s TLS as the cause', async (_, options) => {
-  allowFailedAttempts();
-  const [earlier, own] = [
-    await useCluster({ ...options, http: true, program: () => serverOf('level-7-7b047ee') }),
-    await FakeProxy.start(),
-  ];
-  own.upstreamPort = Number(new URL(earlier.origins[0]!).port);
-  own.headers = { host: 'env.example.com' };
-  const user =
-    'tls' in options
-      ? earlier.admin.with({ env: { ENV_CLI_ENDPOINT: earlier.origins[0]! } })
-      : userAt(own.url, { ENV_CLI_CA: own.caFile });
-  expect((await user.attempt('list')).stderr).toContain('the member is of version 0.7 or earlier');
 });

@@ -33,7 +33,7 @@ const lastingMistakes: readonly (readonly [string, Partial<FakeProxy>, string])[
   ['a redirect', responds(302, '', 'Location: https://localhost:1/?planted'), 'redirects to https://localhost:1 (HTTP 302)'],
   ['a login page', responds(200, '<html>planted'), 'in place of the member (HTTP 200)'],
   ['the 401 of a gateway', responds(401, '<html>planted'), 'in place of the member (HTTP 401)'],
-  ['the 403 of a gateway with a code of old agents', responds(403, '{"code":"denied"}', json), 'member (HTTP 403)'],
+  ['the 403 of a gateway with a code and no reason', responds(403, '{"code":"denied"}', json), 'member (HTTP 403)'],
   ['the 403 of a gateway with a reason of members', responds(403, '{"reason":"ACCESS_DENIED"}', json), 'member (HTTP 403)'],
 ];
 const outages: typeof lastingMistakes = [

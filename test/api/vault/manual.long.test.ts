@@ -52,7 +52,7 @@ test('with the inputs of the workflow, only a job of the production environment 
   machine.write('keys.json', JSON.stringify(github.keySet));
   await cluster.admin.runAll(
     `issuer create github --preset github --audience env-cli --require repository_owner_id=1234 --url ${github.url} --keys ${machine.folder}/keys.json`,
-    'grant github:5678/environment/production consumer payments/prod',
+    'access grant github:5678/environment/production consumer payments/prod',
   );
   const job = parse(machine.recipe('GitHub Actions')).jobs.deploy;
   const { url, method, role, jwtGithubAudience: aud, secrets } = job.steps[0].with;

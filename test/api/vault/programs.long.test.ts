@@ -86,7 +86,7 @@ describeWhere('Spring Cloud Vault', missingOf('mvn', 'javac'), () => {
   });
 
   test('a Spring application starts if its environment does not exist', async () => {
-    await machine.cluster.admin.runAll('grant service:default/payments/api consumer payments/none');
+    await machine.cluster.admin.runAll('access grant service:default/payments/api consumer payments/none');
     expect(await start(machine.recipe('Spring Cloud Vault').replace('payments/prod', 'payments/none'))).toEqual(
       success('started with null'),
     );
@@ -159,8 +159,8 @@ describeWhere('External Secrets', missingOf('micromamba', 'go'), () => {
     machine.write('keys.json', JSON.stringify(await kubernetes.call('GET', '/openid/v1/jwks')));
     await machine.cluster.admin.runAll(
       `issuer create k8s --preset kubernetes --url https://kubernetes.default.svc --audience env-cli --keys ${machine.folder}/keys.json`,
-      'grant k8s:payments/api consumer payments/prod',
-      'grant k8s:payments/api consumer payments/none',
+      'access grant k8s:payments/api consumer payments/prod',
+      'access grant k8s:payments/api consumer payments/none',
     );
   });
   afterAll(() => kubernetes.stop());

@@ -93,8 +93,8 @@ class Consumers {
   }
 
   startAgents(program = cliProgram): void {
-    // Released agents lack this option.
-    const listen = ['--listen=127.0.0.1:0', ...(program === cliProgram ? ['--no-password'] : [])];
+    // The agent of 0.5.0 lacks this option.
+    const listen = ['--listen=127.0.0.1:0', ...(program.includes('level-5') ? [] : ['--no-password'])];
     this.agents = [
       this.cli(['agent', this.name, ...listen, `--file=${this.file}`, ...this.cache('name')], program),
       this.cli(['agent', `${this.service}/`, ...listen, ...this.cache('prefix')], program),
@@ -282,7 +282,7 @@ describeWhere('consumers of a cluster that is restored or replaced, or that find
 
   test.each([
     ['this version', cliProgram],
-    ['0.6.0', join(folderOf('level-6-b6c5635'), 'dist/cli.js')],
+    ['0.8.0', join(folderOf('level-8-0442d89'), 'dist/cli.js')],
   ])(
     'consumers keep their values long after their token has ended, until it is deleted, with the agents of %s',
     async (_version, program) => {

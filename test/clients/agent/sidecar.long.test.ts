@@ -17,7 +17,7 @@ describeKubernetes('the sidecar example', { nodes: true }, () => {
     const keys = writeIn(folder, 'keys.json', await kubectl('get --raw /openid/v1/jwks'));
     await admin.runAll(
       `issuer create k8s --preset kubernetes --url https://kubernetes.default.svc --audience env-cli --keys ${keys}`,
-      'grant k8s:payments/api consumer payments/prod',
+      'access grant k8s:payments/api consumer payments/prod',
       'set payments/prod LOG_LEVEL=info --create',
     );
     await kubernetes.createNamespace('payments', { 'pod-security.kubernetes.io/enforce': 'restricted' });

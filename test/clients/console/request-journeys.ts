@@ -109,16 +109,6 @@ export function requestJourneys(stage: Stage): void {
     expect(await openRequests('late/')).toHaveLength(1);
   });
 
-  test('a user can save through a member that knows neither protections nor requests', async () => {
-    await stage.admin.environments.create('old/prod', { variables: { POOL: '8' } });
-    const visitor = await stage.person('/');
-    await visitor.page.route(/\.(Protections|ChangeRequests)\//, (route) => route.fulfill({ status: 404 }));
-    await visitor.visit('/environments/old/prod');
-    await visitor.edit('POOL', '9');
-    await visitor.save();
-    expect(await stage.stored('old/prod')).toEqual({ POOL: '9' });
-  });
-
   test('an exempt user saves at once, and a viewer sees why it cannot approve', async () => {
     await stage.admin.environments.create('bank/prod', { variables: { POOL: '8' } });
     await stage.admin.protections.put([{ scope: 'bank/', approvers: ['dave', 'erin'], authors: ['alice'], exempt: [person] }]);

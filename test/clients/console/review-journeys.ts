@@ -1,21 +1,11 @@
-import { type DescMessage, fromBinary, type MessageShape, toBinary } from '@bufbuild/protobuf';
 import { until } from '@env-cli/support/testing';
-import { ChangeRequestsShowResponseSchema, PreviewResponseSchema } from '@env-cli/wire/messages';
 import { expect, test } from '@jest/globals';
-import type { Route } from 'playwright-core';
 
 import { person } from '../../api/http/login-cluster.ts';
 import type { Stage } from './stage.ts';
 
 const dev = 'corp:dev@example.com';
 const secret = (value: string) => ({ value: `${value}-not-real`, secret: true });
-
-/** Responds like an earlier member, which leaves these fields empty. */
-async function withoutFields<Schema extends DescMessage>(route: Route, schema: Schema, empty: object): Promise<void> {
-  const response = await route.fetch({ headers: await route.request().allHeaders() });
-  const message: MessageShape<Schema> = { ...fromBinary(schema, await response.body()), ...empty };
-  await route.fulfill({ contentType: 'application/proto', body: Buffer.from(toBinary(schema, message)) });
-}
 
 export function reviewJourneys(stage: Stage): void {
   const lastRequest = async (scope: string): Promise<number> =>
@@ -52,7 +42,7 @@ export function reviewJourneys(stage: Stage): void {
     expect((await shown.last().boundingBox())!.height).toBeLessThan(30);
   });
 
-  test('a move says what an earlier member does not check, the old name leads to the new one, and only a deleted one can be restored from the list', async () => {
+  test('after a move, the old name leads to the new one, and only a deleted one can be restored from the list', async () => {
     const { environments } = stage.admin;
     for (const name of ['gone/old', 'gone/test']) await environments.create(name, { variables: { POOL: '8' } });
     await environments.delete('gone/test');
@@ -60,9 +50,7 @@ export function reviewJourneys(stage: Stage): void {
     await visitor.push('More actions');
     await visitor.page.getByRole('menuitem', { name: 'Rename or move' }).click();
     await visitor.fill('New name', 'kept/new');
-    await visitor.page.route('**/Preview', (route) => withoutFields(route, PreviewResponseSchema, { consequences: undefined }));
     await visitor.push('Review');
-    await visitor.sees('To list them, run env-cli move gone/old kept/new --dry-run');
     await visitor.push('Move');
     await visitor.sees('gone/old is now kept/new.');
     await visitor.visit('/environments/gone/?tab=recently deleted');
@@ -97,7 +85,6 @@ export function reviewJourneys(stage: Stage): void {
     await protections.put([{ scope: 'app/live', ...rule }]);
     await author.push('Retry');
     await author.sees('the mirror files');
-    expect(await author.page.getByText('Not checked').count()).toBe(0);
     await author.inspect('move-dialog');
     await author.push('Request approval');
     await author.sees(/^Submitted request/);
@@ -205,13 +192,6 @@ export function reviewJourneys(stage: Stage): void {
     expect(await visitor.button('Edit and submit again').getAttribute('aria-disabled')).toBe('true');
     await visitor.visit(`/requests/${unmark}`);
     await visitor.sees('MARK in again/prod has changed');
-    let isEarlier = true;
-    await visitor.page.route('**/Show', (route) =>
-      isEarlier ? withoutFields(route, ChangeRequestsShowResponseSchema, { stored: [] }) : route.continue(),
-    );
-    await visitor.push('Edit and submit again');
-    await visitor.sees('This member is too old');
-    isEarlier = false;
     await visitor.push('Edit and submit again');
     await visitor.sees('lack: the removal of the secret mark of MARK in again/prod.');
   });

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { until } from '@env-cli/support/testing';
 import { expect, test } from '@jest/globals';
 
-import { folderOf, levelOf, packedBuilds, serverOf } from '../../compat/packed-build.ts';
+import { folderOf } from '../../compat/packed-build.ts';
 import { type Cluster, type KitOptions, useCluster } from '../../kit/cluster.ts';
 import { closedAtEnd } from '../../kit/lifetime.ts';
 import { LocalFederation } from '../../regions/federation.ts';
@@ -17,28 +17,8 @@ async function start(options: KitOptions): Promise<Cluster & { readonly notifier
   return { ...cluster, notifier };
 }
 
-test('a notifier works with the release of feature level 4, and sends requests after the upgrade', async () => {
-  const earlier = serverOf(packedBuilds().find((build) => levelOf(build) === 4)!);
-  const programs = [earlier, 'dist/lib/main.js'];
-  const { processes, client, notifier } = await start({ program: () => programs.shift()! });
-  await client.environments.create('payments/prod');
-  await notifier.event('environment.changed');
-  expect(notifier.log.match(/requests are not sent: .*/g)).toEqual([
-    'requests are not sent: the cluster runs an earlier version',
-  ]);
-  await processes.end(1, 'SIGTERM');
-  await processes.startStopped();
-  await notifier.until(() => notifier.log.includes('requests are sent now'));
-  await client.cluster.raiseLevel();
-  await client.environments.set('payments/prod', { A: '1' }, { at: new Date(Date.now() + 3_600_000) });
-  await notifier.event('request.submitted');
-  expect(notifier.events('gap')).toEqual([]);
-});
-
-test('the state file of a 0.5.0 notifier continues without repeats, with a member of 0.5.0 and after its upgrade', async () => {
-  const release = packedBuilds().find((build) => levelOf(build) === 5)!;
-  const programs = [serverOf(release), 'dist/lib/main.js'];
-  const { addresses, processes, client } = await useCluster({ program: () => programs.shift()! });
+test('the state file of a 0.5.0 notifier continues without repeats', async () => {
+  const { addresses, client } = await useCluster({ needs: 'signals' });
   const notifier = await Notifier.create({ ENV_CLI_ENDPOINT: addresses }, { isProcess: true });
   const { environments, protections, requests } = client;
   const at = new Date(Date.now() + 3_600_000);
@@ -46,7 +26,7 @@ test('the state file of a 0.5.0 notifier continues without repeats, with a membe
   await environments.create('payments/free');
   await protections.put([{ scope: 'payments/prod', selfApproval: true }]);
   const { program } = notifier;
-  notifier.program = join(folderOf(release), 'dist/cli.js');
+  notifier.program = join(folderOf('level-5-5b21c1f'), 'dist/cli.js');
   await notifier.start();
   await notifier.stop();
   const { number } = (await environments.set('payments/prod', { A: '1' }, { at })).request!;
@@ -62,10 +42,7 @@ test('the state file of a 0.5.0 notifier continues without repeats, with a membe
   await notifier.event('request.outdated', { number: number + 1 });
   await requests.close(number);
   await protections.delete(['payments/prod']);
-  await notifier.event('protection.deleted', { scope: 'payments/prod', principal: '' });
-  await processes.end(1, 'SIGTERM');
-  await processes.startStopped();
-  await client.cluster.raiseLevel();
+  await notifier.event('protection.deleted', { scope: 'payments/prod' });
   await protections.put([{ scope: 'payments/', selfApproval: true }]);
   await requests.close(number + 1);
   await notifier.event('protection.created');

@@ -6,7 +6,6 @@ import { stateIn } from '@env-cli/rotation';
 import { until } from '@env-cli/support/testing';
 import { beforeAll, expect, test } from '@jest/globals';
 
-import { levelOf, packedBuilds, serverOf } from '../../compat/packed-build.ts';
 import { useCluster } from '../../kit/cluster.ts';
 import { closedAtEnd } from '../../kit/lifetime.ts';
 import { User } from '../../kit/user.ts';
@@ -160,11 +159,4 @@ test('after a restart, the incomplete list alone prevents the retirement, and af
   await processes.end(1, 'SIGTERM');
   await restore(backup, `--master-key-file=${processes.masterKeyFile}`);
   expect([await rotation.failure(), rotation.enabled]).toEqual([expect.stringMatching(/^1 .*as after a restore/), 'ab']);
-}, 180_000);
-
-test('a cluster of feature level 4 is refused before any change', async () => {
-  const build = packedBuilds().find((each) => levelOf(each) === 4)!;
-  const { addresses } = await useCluster({ program: () => serverOf(build) });
-  const rotation = new Rotation(federation.directory, 'db', { ENV_CLI_ENDPOINT: addresses });
-  expect([await rotation.failure(), rotation.enabled]).toEqual([expect.stringMatching(/^1 .*version/), '']);
 }, 180_000);

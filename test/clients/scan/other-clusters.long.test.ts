@@ -1,8 +1,6 @@
 import { expect, test } from '@jest/globals';
 
 import { PlacedRegions } from '../../../apps/server/src/testing/placed-regions.ts';
-import { serverOf } from '../../compat/packed-build.ts';
-import { useCluster } from '../../kit/cluster.ts';
 import { closedAtEnd } from '../../kit/lifetime.ts';
 import { type User, userAt } from '../../kit/user.ts';
 
@@ -18,12 +16,6 @@ async function fill(user: User, folder: string): Promise<string> {
   const secrets = ['prod:KEY (earlier value)', 'prod:KEY (in use)', 'old:KEY (earlier value)'];
   return secrets.map((secret, at) => `standard input:${at + 1}: ${folder}${secret}\n`).join('');
 }
-
-test('a scan works with a member of 0.7.0', async () => {
-  const { admin } = await useCluster({ program: () => serverOf('level-7-7b047ee') });
-  const findings = await fill(admin, 'shop/');
-  expect((await admin.run('scan shop/', { stdin, exitCode: 7 })).stdout).toBe(findings);
-});
 
 test('in a region without a copy, a scan finds the secrets of the home, or is incomplete', async () => {
   const regions = closedAtEnd(await PlacedRegions.start(['eu', 'us', 'ap']));

@@ -267,7 +267,7 @@ describeWhere('programs that start a command with variables', linuxMissing ?? go
 
   test.each([
     ['this version', () => cliCommand],
-    ['0.5.0', () => [process.execPath, join(folderOf('level-5-5b21c1f'), 'dist/cli.js')]],
+    ['0.8.0', () => [process.execPath, join(folderOf('level-8-0442d89'), 'dist/cli.js')]],
   ])(
     'env-cli-run waits for an agent of %s, and needs no identity there',
     async (_version, cliOf) => {

@@ -5,20 +5,14 @@ import { join } from 'node:path';
 import { until } from '@env-cli/support/testing';
 import { expect, test } from '@jest/globals';
 
-import { serverOf } from '../../compat/packed-build.ts';
 import { writeIn } from '../../kit/folder.ts';
 import { describeWhere, missingOf } from '../../support/capability.ts';
 import { bundledMember } from '../../support/cluster.ts';
 import { javaPrograms, page } from './java/build.ts';
 import { Example, testMsMax } from './java/example.ts';
-import { testJourney } from './java/journey.ts';
 import { startLosingRelay } from './java/losing-relay.ts';
 
 const javaMissing = missingOf(...javaPrograms);
-
-describeWhere('the Java example with members of 0.5.0', javaMissing, () =>
-  testJourney(new Example(() => serverOf('level-5-5b21c1f'))),
-);
 
 describeWhere('the Java example with faults', javaMissing, () => {
   const example = new Example(() => bundledMember);

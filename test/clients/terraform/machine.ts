@@ -64,7 +64,7 @@ export async function useMachine(terraformProgram: string, existing?: Cluster): 
     ca: readFileSync(pem('ca'), 'utf8'),
     emptyWorkspace,
     async workspace(team, role) {
-      await admin.run(`grant service:default/${team} ${role} ${team}/`);
+      await admin.run(`access grant service:default/${team} ${role} ${team}/`);
       const workspace = emptyWorkspace({
         ENV_CLI_URL: origins.join(','),
         ENV_CLI_CA: pem('ca'),

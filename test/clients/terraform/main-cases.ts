@@ -138,7 +138,7 @@ export function mainCases(): void {
 
   test('a state of the released provider plans without changes', async () => {
     const workspace = await machine.workspace('released', 'maintainer');
-    await cli('grant service:default/released maintainer released/ --namespace staging');
+    await cli('access grant service:default/released maintainer released/ --namespace staging');
     workspace.write(
       environment('released/base', 'values = { A = "1" }', 'templates = { T = "$${A}" }', 'link_grants = { "*" = ["*"] }') +
         environment('released/a', 'parents = [envcli_environment.base.name]', 'labels = { a = "1" }', key(1)) +

@@ -147,7 +147,7 @@ export function rareCases(): void {
     await workspace.apply(templates('a:'));
     await cli('set link/base A=next HOST=two KEY=other');
     expect(await workspace.run('tofu plan -detailed-exitcode')).not.toContain('Warning');
-    await cli('grant service:default/planner viewer link/');
+    await cli('access grant service:default/planner viewer link/');
     workspace.write(await cli('token create planner'), 'token');
     expect(await workspace.run('ENV_CLI_TOKEN=$(cat token) tofu plan -detailed-exitcode')).toMatch(/not compared.*: DSN\./);
 
@@ -214,7 +214,7 @@ export function rareCases(): void {
     const issuer = await TestIssuer.start(`${machine.origins[0]}/jobs`);
     const settings = issuer.settings({ name: 'jobs', keys: JSON.stringify(issuer.keySet) });
     await machine.client.identities.setIssuer({ ...settings, tokenAgeMaxSeconds: 3_600 });
-    await cli('grant jobs:deploy editor job/');
+    await cli('access grant jobs:deploy editor job/');
     const workspace = await machine.workspace('job', 'viewer');
     workspace.write(environment('job/a'));
     const services = new FakeTokenServices((aud) => issuer.sign({ aud, sub: 'deploy' }));
@@ -236,7 +236,7 @@ export function rareCases(): void {
     await cli('create old/a A=1 --label a=1 --template T=${A}');
     await cli('set old/a --secret KEY=-', secret);
     await cli('link grant old/a old/b --only A');
-    await cli('grant group:corp/a,b viewer old/ --for 1d');
+    await cli('access grant group:corp/a,b viewer old/ --for 1d');
     const grant = resource('grant', 'it', 'subject = "group:corp/a,b"', 'role = "viewer"', 'scope = "old/"');
     const output = await workspace.refused(environment('old/a') + variables('old/a', key(1)) + grant);
     const grantId = 'viewer,default@old/,group:corp/a,b';
@@ -254,13 +254,13 @@ export function rareCases(): void {
     await workspace.apply(grantToBob('expires = "2099-01-01T02:00:00+02:00"'));
     workspace.write(grantToBob());
     await workspace.run('tofu plan -out plan');
-    await cli('revoke bob viewer rights/');
+    await cli('access revoke bob viewer rights/');
     expect(await workspace.run('tofu apply plan', 1)).toContain('PLAN_OUTDATED');
     expect(await workspace.apply()).toContain('1 added');
-    await cli('revoke bob viewer rights/');
-    await cli('grant bob viewer rights/ --for 1h');
+    await cli('access revoke bob viewer rights/');
+    await cli('access grant bob viewer rights/ --for 1h');
     expect(await workspace.apply()).toContain('1 changed');
-    await cli('revoke service:default/rights maintainer rights/');
+    await cli('access revoke service:default/rights maintainer rights/');
     expect(await workspace.run('tofu plan', 1)).toContain('You cannot see the grants of bob');
   });
 
@@ -327,7 +327,7 @@ export function rareCases(): void {
 
   test('a replacement moves no resource into the namespace of the provider', async () => {
     const workspace = await machine.workspace('space', 'maintainer');
-    await cli('grant service:default/space maintainer space/ --namespace staging');
+    await cli('access grant service:default/space maintainer space/ --namespace staging');
     workspace.write(oneOfEach('viewer'));
     const created = await workspace.run('ENV_CLI_NAMESPACE=staging tofu apply -auto-approve; tofu plan -detailed-exitcode');
     expect(created.match(/\+ namespace = "staging"/g)).toHaveLength(3);

@@ -5,14 +5,13 @@ import { join } from 'node:path';
 import { eventually } from '@env-cli/support/testing';
 import { beforeAll, expect, jest, test } from '@jest/globals';
 
-import { serverOf } from '../../compat/packed-build.ts';
 import { useCluster } from '../../kit/cluster.ts';
 import { useFolder } from '../../kit/folder.ts';
 import { stoppedAtEnd } from '../../kit/lifetime.ts';
 import type { Result } from '../../kit/program.ts';
 import { User } from '../../kit/user.ts';
 import { describeWhere } from '../../support/capability.ts';
-import type { LocalCluster } from '../../support/cluster.ts';
+import type { LocalCluster } from '../../kit/cluster.ts';
 import { Seaweed } from '../../support/object-stores.ts';
 import { examine } from './examine.ts';
 
@@ -177,12 +176,4 @@ describeWhere('a production cluster that gets one problem after the other', Seaw
     await cluster.end(3);
     expect(await examine(env)).toMatchObject({ exitCode: 6, found: { quorum: 'no-leader', mirrors: 'no-response' } });
   });
-});
-
-test('what a member of 0.4.0 does not report is not checked', async () => {
-  const cluster = await useCluster({ program: () => serverOf('level-4-f1b3e8d') });
-  const subjects = ['clocks', 'disks', 'certificates', 'keys', 'backups'];
-  const { found, ok } = await examine({ ENV_CLI_ENDPOINT: cluster.addresses });
-  expect(found).toMatchObject(Object.fromEntries(subjects.map((subject) => [subject, 'member-too-old'])));
-  expect(ok).toEqual(expect.arrayContaining(['quorum', 'versions', 'quota', 'tokens', 'mirrors', 'environments', 'regions']));
 });

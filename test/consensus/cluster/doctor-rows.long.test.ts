@@ -7,12 +7,11 @@ import { eventually } from '@env-cli/support/testing';
 import { beforeAll, expect, jest, test } from '@jest/globals';
 
 import { run } from '../../../apps/cli/src/testing/run-program.ts';
-import { serverOf } from '../../compat/packed-build.ts';
 import { useCluster } from '../../kit/cluster.ts';
 import { useFolder } from '../../kit/folder.ts';
 import type { Result } from '../../kit/program.ts';
 import { User } from '../../kit/user.ts';
-import type { LocalCluster } from '../../support/cluster.ts';
+import type { LocalCluster } from '../../kit/cluster.ts';
 import { OidcIssuer } from '../../support/oidc-issuer.ts';
 import { examine } from './examine.ts';
 
@@ -181,11 +180,4 @@ test('doctor and the status propose a replacement only while a majority runs', a
   const { stderr, exitCode } = await run(['cluster', 'status'], { env: at(2) });
   expect([exitCode, stderr]).toEqual([6, expect.stringContaining(command)]);
   expect(JSON.stringify(findings) + stderr).not.toContain('replace');
-});
-
-test('what a member of 0.5.0 does not report is not checked', async () => {
-  const released = await useCluster({ program: () => serverOf('level-5-5b21c1f') });
-  const { found, ok } = await examine({ ENV_CLI_ENDPOINT: released.addresses }, '--timeout', '40s');
-  for (const subject of ['members', 'certificates', 'keys', 'issuers']) expect(found[subject]).toContain('member-too-old');
-  expect(ok).toEqual(expect.arrayContaining(['quorum', 'clocks']));
 });

@@ -23,7 +23,7 @@ export async function installCluster(lab: Lab, program: string, env: Readonly<Re
   await lab.sh('prod/install-all');
   const commands = [
     'cluster status --timeout 1m',
-    'grant service:default/shop/app developer shop/',
+    'access grant service:default/shop/app developer shop/',
     'token create shop/app --for 90d >token',
     'mirror create keys --prefix shop/ --consul --target-prefix keys/',
     'mirror create blobs --prefix shop/ --consul --target-prefix blobs/ --layout blob',

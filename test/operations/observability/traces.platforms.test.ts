@@ -9,11 +9,10 @@ import { credentials, Client as GrpcClient, Metadata } from '@grpc/grpc-js';
 import { beforeAll, expect, test } from '@jest/globals';
 import { type Context, context, type ContextManager, ROOT_CONTEXT, trace } from '@opentelemetry/api';
 
-import { serverOf } from '../../compat/packed-build.ts';
 import { useCluster } from '../../kit/cluster.ts';
 import { closedAtEnd } from '../../kit/lifetime.ts';
 import { describeWhere } from '../../support/capability.ts';
-import type { LocalCluster } from '../../support/cluster.ts';
+import type { LocalCluster } from '../../kit/cluster.ts';
 import { condaPrograms } from '../../support/conda-programs.ts';
 import { type Jaeger, type JaegerSpan, startJaeger } from './jaeger.ts';
 
@@ -152,16 +151,3 @@ describeWhere('traces of three members in Jaeger', 'missing' in found ? found.mi
     limitMs,
   );
 });
-
-test(
-  'traced calls of the SDK succeed once at a member of an earlier version',
-  async () => {
-    const { environments } = (await useCluster({ program: () => serverOf('level-2-9a997e8') })).client;
-    await inSpan(async () => {
-      const writes = await Promise.all([environments.create('a'), environments.create('b')]);
-      expect(writes.map(({ revision }) => revision)).toEqual([1, 2]);
-      expect((await environments.get('a')).environment.name).toBe('a');
-    });
-  },
-  limitMs,
-);

@@ -54,7 +54,7 @@ beforeAll(async () => {
     eu: '--region eu --jurisdiction eu,de --region-principals us=alice',
     us: '--region us --federation ~/eu',
     ap: '--region ap --federation ~/eu',
-    plain: '--days 1',
+    plain: '--for 1d',
   };
   for (const [name, line] of Object.entries(lines))
     messages.set(name, (await init(name, `--machines ${name}.test ${line}`)).stderr);

@@ -15,7 +15,7 @@ test('a conflict hides from a viewer a value that the new home marked and remove
   await cli.run('eu', 'placement set pay/');
   regions.cut('eu');
   await cli.run('eu', 'set pay/a A=lost');
-  for (const line of ['placement move pay/ --to us --force lost', 'mark pay/a KEY --secret', 'unset pay/a KEY'])
+  for (const line of ['placement move pay/ --to us --force --reason lost', 'mark pay/a KEY --secret', 'unset pay/a KEY'])
     await cli.run('us', line);
   regions.heal();
   await cli.run('us', 'placement wait pay/');

@@ -155,7 +155,7 @@ test('take works in a region that has lost its copy', async () => {
     await operated.run('eu', 'placement set pay/');
     pair.cut('eu');
     await operated.run('eu', 'set pay/a A=lost');
-    await operated.run('us', 'placement move pay/ --to us --force lost');
+    await operated.run('us', 'placement move pay/ --to us --force --reason lost');
     pair.heal();
     await operated.run('us', 'placement wait pay/');
     await setPlacementIn(pair.get('us').operation, { namespace: 'default', prefix: 'pay/', force: false, copies: ['us'] });

@@ -98,7 +98,7 @@ test('after a forced move, the schema holds, and conflicts show and take definit
   await cli.run('eu', 'link grant pay/base pay/new');
   await cli.run('eu', 'set pay/new --template OWN=x${pay/base:KEY} --create');
   await cli.run('eu', 'link parents pay/new pay/base');
-  await cli.run('us', 'placement move pay/ --to us --force lost');
+  await cli.run('us', 'placement move pay/ --to us --force --reason lost');
   await expect(cli.run('us', 'set pay/base KEY=1')).rejects.toThrow('must match');
   regions.heal();
   await cli.run('us', 'placement wait pay/');

@@ -25,7 +25,7 @@ const reasonOf = (promise: Promise<unknown>): Promise<string> =>
 test('an administrator switches access control on after a dry run, and a client then has only its grants', async () => {
   await alice.environments.create('shop/web', { variables: { A: '1' } });
   await root.environments.create('payments/prod', { variables: { A: '1' } });
-  expect(await cli('root', 'grant root admin')).toContain('root now has the role admin for the whole cluster.');
+  expect(await cli('root', 'access grant root admin')).toContain('root now has the role admin for the whole cluster.');
   expect(await cli('root', 'access dry-run')).toContain('no request with a certificate is denied');
 
   // Each member records the denials of its own clients.
@@ -36,7 +36,7 @@ test('an administrator switches access control on after a dry run, and a client 
   const denials = await cli('root', 'access denials');
   expect(denials).toMatch(/alice +read +default +shop\/web +3 .* would be denied/);
   expect(await cli('root', 'access on')).toContain("'env-cli access grant alice viewer shop/web'");
-  expect(await cli('root', 'grant alice editor shop/')).toContain('alice now has the role editor for shop/');
+  expect(await cli('root', 'access grant alice editor shop/')).toContain('alice now has the role editor for shop/');
   expect(await cli('root', 'access denials')).toMatch(/alice .* allowed by now/);
   expect(await cli('root', 'access on')).toContain('Access control is on');
 
@@ -46,7 +46,7 @@ test('an administrator switches access control on after a dry run, and a client 
   expect(await cli('alice', 'who-am-i')).toMatch(/editor +default +shop\//);
   expect(await cli('alice', 'can-i reveal shop/web')).toContain('no\n');
   expect(await cli('root', 'can-i write shop/web --as alice')).toContain('Grant to alice: editor for shop/');
-  expect(await cli('root', 'revoke root')).toContain('no permanent administrator would remain');
+  expect(await cli('root', 'access revoke root')).toContain('no permanent administrator would remain');
 });
 
 /** Makes a unary call with the certificate of a user. Returns the headers and trailers, which contain the status and its details. */
@@ -115,7 +115,9 @@ test('a file restores the rules', async () => {
   ]);
 
   const { stdout } = await as('root').run('access export');
-  expect(await cli('root', 'revoke ci')).toContain('ci no longer has the role consumer for all environments in all namespaces');
+  expect(await cli('root', 'access revoke ci')).toContain(
+    'ci no longer has the role consumer for all environments in all namespaces',
+  );
   expect(await reasonOf(ci.environments.get('shop/web'))).toBe('ACCESS_DENIED');
   const applied = await as('root').run('access apply - --prune', { stdin: stdout });
   expect(applied.stdout).toContain('+ ci: consumer for all environments in all namespaces until');

@@ -78,24 +78,24 @@ test('a rollback makes no secret readable', () => {
 
 test('a removed person keeps no access through tokens, and the audit log names what happened', async () => {
   output(
-    'env-cli certs user gone && env-cli grant alice admin && env-cli access on --force && env-cli grant gone maintainer blog/',
+    'env-cli certs user gone && env-cli access grant alice admin && env-cli access on --force && env-cli access grant gone maintainer blog/',
   );
-  output('env-cli set blog/prod A=1 --create && env-cli grant service:default/blog/deploy maintainer blog/', 'gone');
+  output('env-cli set blog/prod A=1 --create && env-cli access grant service:default/blog/deploy maintainer blog/', 'gone');
   const first = await clientOf(output('env-cli token create blog/deploy --for 300d', 'gone'));
   const { id, token } = await first.identities.createToken('blog/deploy');
   const second = await clientOf(token);
-  expect(shell('env-cli grant gone admin', 'gone').status).toBe(1);
+  expect(shell('env-cli access grant gone admin', 'gone').status).toBe(1);
   await first.links.grant('blog/prod', { scope: 'site' });
   await first.environments.set('blog/prod', { KEY: { value: 'k', secret: true } });
   output(
-    "env-cli link grant blog/prod other && env-cli set site --create --template 'KEY=${blog/prod:KEY}' && env-cli grant web consumer site",
+    "env-cli link grant blog/prod other && env-cli set site --create --template 'KEY=${blog/prod:KEY}' && env-cli access grant web consumer site",
   );
   expect(shell('env-cli can-i reveal blog/prod --as web')).toMatchObject({
     status: 1,
     stderr: expect.stringContaining('through these dependents: site.'),
   });
-  expect(shell('env-cli grant service:default/blog/deploy consumer hr/prod').stderr).toContain('--extend-tokens');
-  const listed = shell('env-cli revoke gone --and-made');
+  expect(shell('env-cli access grant service:default/blog/deploy consumer hr/prod').stderr).toContain('--extend-tokens');
+  const listed = shell('env-cli access revoke gone --and-made');
   const revocation = 'env-cli link revoke blog/prod site -n default';
   expect(listed.stderr.match(/env-cli link revoke[^']*/g)).toEqual([revocation]);
   expect(listed.stdout).toContain(`- token ${id} of service:default/blog/deploy`);

@@ -55,7 +55,7 @@ function endToken(): void {
   writeFileSync(tokensFile, JSON.stringify({ [addresses]: { ...storedLogin(), token: 'ended', endMs: 0 } }));
 }
 
-await until(async () => (await admin('grant group:corp/payments developer payments/')).exitCode === 0);
+await until(async () => (await admin('access grant group:corp/payments developer payments/')).exitCode === 0);
 await admin('set payments/prod A=first --create');
 beforeEach(async () => {
   Object.assign(issuer, { idTokenS: 86_400, isEmailVerified: true, interceptor: null });
@@ -241,7 +241,7 @@ describe('renewal', () => {
 
 describe('other proofs at a member with optional certificates', () => {
   test('a token with a line break works, and a note says when a certificate counts more than the token', async () => {
-    await admin('grant service:default/payments/api consumer payments/');
+    await admin('access grant service:default/payments/api consumer payments/');
     const created = await admin('token create payments/api');
     expect(created.stderr).not.toContain('require client certificates');
     const env = { ENV_CLI_TOKEN: created.stdout };

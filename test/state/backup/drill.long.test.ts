@@ -99,7 +99,7 @@ test.each([
   'cloud list --mirror files',
   'cloud get live/app --mirror files',
   'cloud create other A=1 --mirror files',
-  'cloud import live/app --mirror files --apply',
+  'cloud import live/app --mirror files --yes',
 ])('a drill refuses %s', async (command) => {
   expect(await cli(command)).toMatchObject({ exitCode: 1, stderr: saysDrill });
 });

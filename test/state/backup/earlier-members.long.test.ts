@@ -4,27 +4,22 @@ import { join } from 'node:path';
 import { until } from '@env-cli/support/testing';
 import { expect, test } from '@jest/globals';
 
-import { cliOf, serverOf } from '../../compat/packed-build.ts';
+import { serverOf } from '../../compat/packed-build.ts';
 import { useCluster } from '../../kit/cluster.ts';
 import { useFolder } from '../../kit/folder.ts';
-import { runProgram } from '../../kit/program.ts';
-import { bundledMember } from '../../support/cluster.ts';
+import { bundledMember } from '../../kit/cluster.ts';
 
 const waitMs = 90_000;
 const build = 'level-5-5b21c1f';
 
 test(
-  'version 0.5.0 refuses backup --now with a next step, its backups continue after the upgrade, and it lists the new ones',
+  'the backups of version 0.5.0 stay in the list after the upgrade, and new ones follow',
   async () => {
     let program = serverOf(build);
     const folder = join(useFolder(), 'backups');
     const { admin, processes: cluster } = await useCluster({ program: () => program, flags: [`--backup-dir=${folder}`] });
-    const now = () => admin.attempt('backup --now');
     await until(() => cluster.member(1).log.includes('backup is complete'), waitMs);
-    expect(await now()).toMatchObject({
-      exitCode: 1,
-      stderr: expect.stringContaining("Upgrade them, or run 'env-cli backup FILE'"),
-    });
+    const [released] = readdirSync(folder);
 
     await cluster.end(1, 'SIGTERM');
     program = bundledMember;
@@ -32,9 +27,8 @@ test(
     // The key of the earlier backup is unknown, so the leader stores one.
     await until(() => readdirSync(folder).some((name) => /\.backup\.e\d/.test(name)), waitMs);
     await cluster.ready();
-    expect(await now()).toMatchObject({ exitCode: 0 });
-    const list = [...cliOf(build), 'backup', 'list', folder, '-o', 'json'];
-    expect(JSON.parse((await runProgram(list)).stdout)).toHaveLength(3);
+    await admin.run('backup --now');
+    expect((await admin.run(['backup', 'list', folder, '-o', 'json'])).stdout).toContain(released);
   },
   4 * waitMs,
 );

@@ -6,14 +6,6 @@ import { revisionNumber, revisionRange, wholeNumber } from '../settings/settings
 const daysMax = 3650;
 const dayMs = 86_400_000;
 
-/** A number of days, at most ten years. */
-export function daysArgument(text: string): number {
-  const value = wholeNumber(text);
-  if (value === null || value < 1 || value > daysMax)
-    throw new InvalidArgumentError(`Write a number of days from 1 to ${daysMax}.`);
-  return value;
-}
-
 /** A duration of whole days, at most ten years. Returns days. */
 export function wholeDaysArgument(text: string): number {
   const days = (parseDurationMs(text) ?? 0) / dayMs;

@@ -3,7 +3,6 @@ import { Option, type Command } from 'commander';
 import { usageError } from '../errors/cli-error.ts';
 import { globalOptions, optionNames } from '../settings/global-options.ts';
 import { durationArgument, ifRevisionArgument, revisionArgument } from './argument-parsers.ts';
-import { addConsistencyTokenOption } from './released-spellings.ts';
 import { TimeOption } from './time-option.ts';
 
 /** Adds the options that every verb accepts. */
@@ -28,8 +27,8 @@ export function addReadOptions(command: Command, { atRevision = true } = {}): Co
         .choices(['strong', 'read-your-writes', 'eventual'])
         .default('strong'),
     )
-    .option('--max-lag <duration>', 'with eventual: maximum staleness, such as 500ms', durationArgument);
-  addConsistencyTokenOption(command);
+    .option('--max-lag <duration>', 'with eventual: maximum staleness, such as 500ms', durationArgument)
+    .option('--consistency-token <token>', 'read a state at least as new as the response with this token, which -o json shows');
   if (atRevision) command.option('--revision <number>', 'read the state at this revision', revisionArgument);
   return command;
 }

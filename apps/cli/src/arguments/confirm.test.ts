@@ -128,11 +128,11 @@ test.each(['import a --mirror m', 'sync pull a --mirrors m'])(
   'cloud %s writes only with --yes and without --dry-run',
   async (words) => {
     const writing: string[] = [];
-    for (const flags of ['--overwrite', '--dry-run', '--yes', '--apply', '--yes --dry-run', '--dry-run --apply']) {
+    for (const flags of ['--overwrite', '--dry-run', '--yes', '--yes --dry-run']) {
       expect(await cli(`cloud ${words} ${flags}`)).toMatchObject({ exitCode: 0 });
       if (JSON.stringify(member.calls).includes('"apply":true')) writing.push(flags);
     }
-    expect(writing).toEqual(['--yes', '--apply']);
+    expect(writing).toEqual(['--yes']);
   },
 );
 

@@ -61,7 +61,7 @@ test.each([
 
 test.each([
   ['mirror create m file --prefix shop/ --prefix pay/', '--prefix'],
-  ['access block bob --why a --reason b', '--reason'],
+  ['access block bob --reason a --reason b', '--reason'],
   ['list -e prod:1 -e staging:1', '--endpoint'],
 ])('%s is refused, and names %s', (line, flag) => {
   expect(() => parseLine(line)).toThrow(`${flag} takes one value`);

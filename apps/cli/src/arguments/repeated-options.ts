@@ -10,21 +10,20 @@ const overridable: ReadonlySet<string> = new Set(['output', 'timeout', 'color'])
 
 /** Defines the result of a repeated option for all verbs: lists add up, and a second value of any other option is refused. */
 export function handleRepeatedOptions(command: Command): void {
-  // Two spellings of one option share an entry.
-  const lastTexts = new Map<string, string>();
   for (const option of command.options) {
-    if ((option.required || option.optional) && !option.variadic) option.argParser(repeatableParser(command, option, lastTexts));
+    if ((option.required || option.optional) && !option.variadic) option.argParser(repeatableParser(command, option));
   }
   for (const each of command.commands) handleRepeatedOptions(each);
 }
 
 type Parser = (text: string, before: unknown) => unknown;
 
-function repeatableParser(command: Command, option: Option, lastTexts: Map<string, string>): Parser {
+function repeatableParser(command: Command, option: Option): Parser {
   const parse: Parser = option.parseArg ?? ((text) => text);
+  let lastText: string | undefined;
   return (text, before) => {
-    const [name, value, earlierText] = [option.name(), parse(text, before), lastTexts.get(option.attributeName())];
-    lastTexts.set(option.attributeName(), text);
+    const [name, value, earlierText] = [option.name(), parse(text, before), lastText];
+    lastText = text;
     // False is the result of `--no-NAME`.
     if (earlierText === undefined || before === false) return value;
     // A relative time differs between two parses.

@@ -1,4 +1,4 @@
-import { type Client, EnvCliError, type StoredBackup } from '@env-cli/client';
+import type { Client, StoredBackup } from '@env-cli/client';
 
 import { CliError, exitCodes, refusedError } from '../errors/cli-error.ts';
 import { type Invocation, withClient } from '../invocation.ts';
@@ -25,14 +25,7 @@ export async function storeBackups(
   // Otherwise the call would wait for a leader as long as for a large upload.
   if ((await cluster.status()).leaderId === null)
     throw new CliError(exitCodes.unavailable, "there is no leader, so no backup was stored. Run 'env-cli doctor'");
-  try {
-    return (await cluster.storeBackup(options)).backups;
-  } catch (error) {
-    if (!(error instanceof EnvCliError) || error.reason !== 'EARLIER_VERSION' || options.overrule === true) throw error;
-    throw refusedError(
-      "members before version 0.6.0 store backups only on their schedule. Upgrade them, or run 'env-cli backup FILE'",
-    );
-  }
+  return (await cluster.storeBackup(options)).backups;
 }
 
 export async function printStored({ io }: Invocation, backups: readonly StoredBackup[]): Promise<void> {

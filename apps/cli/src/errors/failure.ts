@@ -97,6 +97,7 @@ const messageFormatters: Partial<Record<Reason, MessageFormatter>> = {
   INVALID_FIELD: fieldMessage,
   TOO_LARGE: fieldMessage,
   CONDITION_FAILED: conditionMessage,
+  EARLIER_VERSION: (error) => sentences(error.message),
   DEFINITION_REQUIRED: (error, attempt) =>
     `${environmentOf(error, attempt)} has parents or templates, which this write would replace by values. Import it from a file of its own, or use 'env-cli apply'.`,
   // Only verbs without --request get here.

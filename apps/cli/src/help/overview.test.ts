@@ -45,14 +45,7 @@ test('the verbs of cloud refer to mirror create for the options of a target', as
   expect(await help('help mirror create')).toContain('--role-arn');
 });
 
-test.each([
-  ['grant', 'access grant'],
-  ['cluster snapshot', 'backup'],
-  ['whoami', 'who-am-i'],
-])('the help of %s has examples of %s', async (released, present) => {
-  expect(await help(`help ${released}`)).toContain(`$ env-cli ${present}`);
-});
-
 test('the help of who-am-i hides its other spelling', async () => {
+  expect(await help('help whoami')).toContain('$ env-cli who-am-i');
   expect(await help('help who-am-i')).not.toContain('whoami');
 });

@@ -43,7 +43,7 @@ export function verbGroupsOf(program: Command): readonly VerbGroup[] {
   }));
 }
 
-/** The verbs below a command, without internal ones and released spellings. */
+/** The verbs below a command, without internal ones. */
 export function visibleVerbs(command: Command): readonly Command[] {
   return command
     .createHelp()

@@ -36,8 +36,7 @@ export async function readForecast(
   } catch (error) {
     if (!(error instanceof EnvCliError)) throw error;
     if (signal?.aborted) return { forecast, error: null };
-    const problem = error.code === 'UNIMPLEMENTED' ? 'a member runs a version before 0.6.0' : error.message;
-    return { forecast: { ...forecast, problem }, error };
+    return { forecast: { ...forecast, problem: error.message }, error };
   } finally {
     progress.end();
   }

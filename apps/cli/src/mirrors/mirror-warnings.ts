@@ -7,12 +7,8 @@ export interface Redefinition {
 }
 
 /** The lines for the warnings of the member. */
-export function definitionWarnings({ mirror, warnings }: MirrorPreview): string[] {
-  return (
-    warnings?.map(({ message }) => `Warning: ${message}`) ?? [
-      `The check of the mirror ${mirror.name} is incomplete: a member before 0.7.0 does not report what it shows or destroys at its target.`,
-    ]
-  );
+export function definitionWarnings({ warnings }: MirrorPreview): string[] {
+  return warnings.map(({ message }) => `Warning: ${message}`);
 }
 
 /** Says what a pause stops, apart from the delivery of new changes. */

@@ -9,8 +9,8 @@ import { usageError } from '../errors/cli-error.ts';
 import { attributeOf, changesTarget, flagOf, options, providers, type TargetFlags } from './target-options.ts';
 
 /**
- * The target that the flags of `mirror create` describe. A kind with its own flags gets its own type, also with `--to`: earlier members
- * accept only that, and the questions before a loss read it.
+ * The target that the flags of `mirror create` describe. A kind with its own flags gets its own type, also with `--to`, because
+ * the questions before a loss read it.
  */
 export function targetOf(flags: TargetFlags, defaultProvider: string | null): MirrorTarget {
   const selected = providers.filter(({ flag }) => flags[attributeOf(flag)] !== undefined);

@@ -15,12 +15,15 @@ beforeEach(async () => {
       'Access.Change': () => ({ changed: true }),
       'Access.Show': () => ({ grants: [{ subject: 'lea', role: 'viewer', namespace: 'default', environments: 'app' }] }),
       'Access.Tokens': () => ({}),
+      'Access.WhoAmI': () => ({}),
       'Cluster.Compact': () => ({}),
       'Environments.BatchGet': () => ({}),
       'Environments.History': () => ({}),
       'Environments.Preview': () => ({}),
       'Environments.Write': () => ({ changed: true, revision: 5n }),
       'Redactions.Redact': () => ({}),
+      'Regions.List': () => ({}),
+      'Regions.Status': () => ({}),
     },
     [Redactions, Regions],
   );
@@ -36,7 +39,6 @@ test.each([
   ['access revoke lea viewer app', 'Access.WhoAmI', 'whether access control is on'],
 ])('%s succeeds although %s fails, and says what it could not check', async (line, method, question) => {
   const args = [...line.split(' '), '-e', member.address];
-  // Without a handler, the fake responds like a version that lacks the call.
   expect(await run(args)).toMatchObject({ exitCode: 0, stderr: expect.not.stringContaining('Could not check') });
   member.handlers[method] = () => failure;
   expect(await run(args)).toMatchObject({

@@ -26,8 +26,8 @@ export async function readForWarning<T>(
 /** Without this note, a missing warning would look like a passed check. `question` continues "Could not check". */
 export function notesOfFailedCheck(question: string, error: unknown): string[] {
   if (!(error instanceof EnvCliError)) throw error;
-  // There is nothing to warn of if the object does not exist, the version lacks the feature, or the cluster is not a region.
-  const isAbsent = error.code === 'NOT_FOUND' || error.code === 'UNIMPLEMENTED' || error.reason === 'REGION_NOT_READY';
+  // There is nothing to warn of if the object does not exist, or the cluster is not a region.
+  const isAbsent = error.code === 'NOT_FOUND' || error.reason === 'REGION_NOT_READY';
   return isAbsent ? [] : [oneLine(`Could not check ${question}: ${error.message}`)];
 }
 

@@ -38,7 +38,7 @@ export interface Flags {
   readonly context?: string;
   readonly consistency?: string;
   readonly maxLag?: number;
-  readonly token?: string;
+  readonly consistencyToken?: string;
   readonly revision?: number;
   readonly output?: string;
   readonly reveal?: boolean;
@@ -154,7 +154,7 @@ export function readOwnSettings(flags: Flags, env: Env): Settings {
     pager: origins.pager.value === '' || origins.pager.value === 'cat' ? null : origins.pager.value,
     context: name,
     consistency: consistencyOf(flags),
-    token: flags.token,
+    token: flags.consistencyToken,
     revision: flags.revision ?? 0,
     reveal: flags.reveal ?? false,
     origins,
@@ -266,12 +266,12 @@ function nonEmpty(value: string | undefined): string | undefined {
   return value === '' ? undefined : value;
 }
 
-function consistencyOf({ consistency = 'strong', maxLag, token }: Flags): Consistency {
+function consistencyOf({ consistency = 'strong', maxLag, consistencyToken }: Flags): Consistency {
   switch (consistency) {
     case 'strong':
     case 'read-your-writes':
       if (maxLag !== undefined) throw usageError("--max-lag requires '--consistency eventual'");
-      if (consistency === 'read-your-writes' && token === undefined) {
+      if (consistency === 'read-your-writes' && consistencyToken === undefined) {
         throw usageError(
           "'--consistency read-your-writes' requires --consistency-token with the token of an earlier response. The output of -o json contains the token",
         );

@@ -10,13 +10,18 @@ import {
 import { anyPack, durationFromMs } from '@bufbuild/protobuf/wkt';
 import {
   Access,
+  ChangeRequests,
   Clouds,
   Cluster,
   Environments,
   ErrorInfoSchema,
   grpcService,
   Mirrors,
+  People,
   PipelineCallSchema,
+  Policies,
+  Protections,
+  Regions,
   RetryInfoSchema,
   Sessions,
   StatusSchema,
@@ -68,6 +73,16 @@ export interface RecordedRequest {
 
 const header = { revision: 14n, token: 'tok-14', memberId: 1n };
 
+/** The calls that verbs make by the way. They find nothing. */
+const defaultHandlers: Record<string, (request: any) => FakeResponse> = {
+  'Sessions.Open': () => ({}),
+  'Sessions.Close': () => ({}),
+  'Environments.List': () => ({}),
+  'Environments.Namespaces': () => ({}),
+  'Environments.Preview': () => ({ consequences: {} }),
+  'Mirrors.Preview': ({ mirror }) => ({ mirror }),
+};
+
 /**
  * One member of a scripted cluster. A test sets a handler for each method. The fake records all requests.
  *
@@ -82,10 +97,10 @@ export class FakeMember {
   readonly #server = new Server();
 
   private constructor(handlers: Record<string, (request: any) => FakeResponse>) {
-    this.handlers = { 'Sessions.Open': () => ({}), 'Sessions.Close': () => ({}), ...handlers };
+    this.handlers = { ...defaultHandlers, ...handlers };
   }
 
-  /** A call of a service that the fake does not have fails as at an earlier version, and is not recorded. */
+  /** A call of a service that the fake does not have gets an empty response, and is not recorded. */
   static async start(
     handlers: Record<string, (request: any) => FakeResponse>,
     furtherServices: readonly DescService[] = [],
@@ -97,6 +112,12 @@ export class FakeMember {
         if (method.methodKind === 'server_streaming') unary[method.name] = fakeMember.#serverStream(method) as never;
       const streams = { Pipeline: fakeMember.#pipeline, Watch: fakeMember.#watch };
       fakeMember.#server.addService(grpcService(service), { ...unary, ...(service === Environments ? streams : {}) });
+    }
+    for (const service of [ChangeRequests, People, Policies, Protections, Regions].filter(
+      (each) => !furtherServices.includes(each),
+    )) {
+      const respond = (_call: unknown, callback: sendUnaryData<object>): void => callback(null, { header });
+      fakeMember.#server.addService(grpcService(service), Object.fromEntries(service.methods.map(({ name }) => [name, respond])));
     }
     const port = await new Promise<number>((resolve, reject) => {
       fakeMember.#server.bindAsync('127.0.0.1:0', ServerCredentials.createInsecure(), (error, bound) => {
@@ -185,16 +206,19 @@ export class FakeMember {
   readonly #watch = (stream: ServerDuplexStream<WatchRequest, object>): void => {
     stream.on('end', () => stream.end());
     stream.on('error', () => undefined);
-    stream.on('data', ({ watchId, action }: WatchRequest) => {
+    stream.on('data', ({ watchId: firstId, action, furtherStarts }: WatchRequest) => {
       if (action.case !== 'start') return;
       const start = Environments.method.watch.input.field.start.message!;
-      const result = this.#respond('Environments.Watch', start, action.value as never) as {
-        readonly responses?: readonly object[];
-        /** Receives a function that sends further responses while the watch is open. */
-        readonly begun?: (notify: (response: object) => void) => void;
-      };
-      for (const response of result.responses ?? []) stream.write({ watchId, ...response });
-      result.begun?.((response) => stream.write({ watchId, ...response }));
+      for (const [at, request] of [action.value, ...furtherStarts].entries()) {
+        const watchId = firstId + BigInt(at);
+        const result = this.#respond('Environments.Watch', start, request as never) as {
+          readonly responses?: readonly object[];
+          /** Receives a function that sends further responses while the watch is open. */
+          readonly begun?: (notify: (response: object) => void) => void;
+        };
+        for (const response of result.responses ?? []) stream.write({ watchId, ...response });
+        result.begun?.((response) => stream.write({ watchId, ...response }));
+      }
     });
   };
 }

@@ -85,7 +85,7 @@ test.each(writes)('%s --wait resolved succeeds with a notice for frozen dependen
 test('--wait resolved ends with exit code 5 if the wait fails, and succeeds for a source that keeps changing', async () => {
   const set = () => run('set a A=1 --wait resolved'.split(' '), { env: { ENV_CLI_ENDPOINT: member.address } });
   member.handlers['Environments.Write'] = () => ({ revision: 4n, changed: true, dependents: { pending: true } });
-  member.handlers['Environments.Uses'] = () => new FakeRefusal('UNIMPLEMENTED', 'EARLIER_VERSION', 'no such call');
+  member.handlers['Environments.Uses'] = () => new FakeRefusal('PERMISSION_DENIED', 'ACCESS_DENIED', 'denied');
   expect(await set()).toMatchObject({ exitCode: 5, stderr: expect.stringContaining('the change was written') });
   const passes = [3n, 3n, 4n, 5n, 6n];
   member.handlers['Environments.Uses'] = ({ pageSize }) => (pageSize === 1 ? { pendingRevision: passes.shift() } : {});

@@ -13,7 +13,7 @@ let member: FakeMember;
 beforeEach(async () => {
   const handlers = {
     'Environments.History': () => ({}),
-    'Environments.Preview': () => ({ consequences: { checked: true } }),
+    'Environments.Preview': () => ({ consequences: {} }),
     'Environments.Write': () => ({ changed: true, revision: 5n }),
   };
   member = await FakeMember.start(handlers, [ChangeRequests, Regions]);
@@ -53,7 +53,7 @@ test('a denied write is reported once, and makes one denied call', async () => {
 
 function warnOf(...codes: readonly string[]): void {
   const warnings = codes.map((code) => ({ code, variables: ['A'], message: 'Careful.', needsConfirmation: true }));
-  member.handlers['Environments.Preview'] = () => ({ consequences: { checked: true, warnings } });
+  member.handlers['Environments.Preview'] = () => ({ consequences: { warnings } });
 }
 
 test.each([
@@ -94,7 +94,7 @@ test.each([
 
 test('the pager does not hold back the question of a rollback', async () => {
   const warnings = [{ code: 'LATER_CODE', message: 'Careful.', needsConfirmation: true }];
-  member.handlers['Environments.Preview'] = () => ({ consequences: { checked: true, warnings } });
+  member.handlers['Environments.Preview'] = () => ({ consequences: { warnings } });
   let shown = '';
   const stdin = (async function* answer() {
     yield shown.startsWith('Careful.\nContinue') ? 'y\n' : 'n\n';

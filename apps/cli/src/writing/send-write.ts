@@ -26,7 +26,7 @@ export interface VerbWrite {
 
 export interface SentWrite {
   readonly response: WriteAnswer;
-  /** Null after a failed preview, and at a member before version 0.7.0. */
+  /** Null after a failed preview. */
   readonly warnings: readonly Warning[] | null;
   /** The variables that `keepsRotated` has left out. */
   readonly rotated: readonly string[];
@@ -55,7 +55,7 @@ export async function sendWrite(invocation: Invocation, client: Client, write: V
   // The write needs the same rights, and the member would record a second denial.
   if (failure?.reason === 'ACCESS_DENIED') throw failure;
 
-  const isUnchecked = preview !== undefined || failure?.code === 'DEADLINE_EXCEEDED' || failure?.code === 'RESOURCE_EXHAUSTED';
+  const isUnchecked = failure?.code === 'DEADLINE_EXCEEDED' || failure?.code === 'RESOURCE_EXHAUSTED';
   const rotated =
     preview?.warnings?.flatMap(({ code, variables }) => (code === 'ROTATED_VARIABLE' ? variables : [])) ??
     (write.keepsRotated && isUnchecked ? await rotatedByHistory(client, operations).catch(() => []) : []);
@@ -102,7 +102,7 @@ async function confirmWrite(
   else if (doubts.length > 0) await confirmChange(invocation, flags);
 }
 
-/** For a member that is earlier or busy: the variables of the write that a rotator has written in the newest page of the history. */
+/** For a member that is busy: the variables of the write that a rotator has written in the newest page of the history. */
 async function rotatedByHistory({ environments }: Client, operations: readonly Operation[]): Promise<string[]> {
   const page = await environments.history(operations[0]!.environment).pages().next();
   const isWritten = (name: string): boolean =>

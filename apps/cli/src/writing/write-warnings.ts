@@ -7,12 +7,10 @@ import { printWarnings } from '../output/warnings.ts';
 /** A slow preview must not hold up its write for longer. */
 const previewMsMax = 15_000;
 
-const incomplete = 'The check for warnings was incomplete, because the member is earlier than version 0.7.0.';
-
 /** Asks a member what a write would cause. It needs no other rights than the write, and never rejects. */
 export async function previewWarnings(
   { settings }: Invocation,
-  { operations, options }: { readonly operations: readonly Operation[]; readonly options: WriteOptions },
+  { options }: { readonly options: WriteOptions },
   send: (options: WriteOptions) => Promise<WriteAnswer>,
 ): Promise<Pick<WriteAnswer, 'preview'> & { readonly failure?: EnvCliError }> {
   const { returns, ...rest } = options;
@@ -22,30 +20,22 @@ export async function previewWarnings(
     // With `returns`, the SDK changes the updates of temporary values.
     return returns && first.preview?.hasTemporaryValues ? await send({ ...dry, warningsOnly: true, returns }) : first;
   } catch (error) {
-    if ((error as EnvCliError).reason !== 'UNKNOWN_FIELD') return { failure: error as EnvCliError };
-    // An earlier member has only the full preview. For a restore, that needs the right `reveal`, and can record a denial.
-    return operations.some(({ kind }) => kind === 'restore')
-      ? {}
-      : await send(dry).catch((failure: EnvCliError) => ({ failure }));
+    return { failure: error as EnvCliError };
   }
 }
 
-/** Prints and returns the warnings, except those whose cause the user has declared. Null if the member has only notes. */
+/** Prints and returns the warnings, except those whose cause the user has declared. Null without a preview. */
 export async function printPreviewWarnings(
   { io }: Invocation,
   preview: WriteAnswer['preview'],
   operations: readonly Operation[],
-  { allowEmpty = false, dryRun = false }: { readonly allowEmpty?: boolean; readonly dryRun?: boolean },
+  { allowEmpty = false }: { readonly allowEmpty?: boolean },
 ): Promise<readonly Warning[] | null> {
   const warnings = preview?.warnings?.filter(({ code, environment, variables }) => {
     if (code === 'PLACEHOLDER_REPLACES_SECRET') return !allowEmpty;
     return code !== 'LOOKS_LIKE_SECRET' || !variables.every((name) => isDeclaredPlain(operations, environment, name));
   });
-  const lines = warnings?.map(({ message }) => message) ?? [
-    ...(preview?.notes ?? []),
-    ...(dryRun && preview ? [incomplete] : []),
-  ];
-  await printWarnings(io, lines.map(oneLine));
+  await printWarnings(io, warnings?.map(({ message }) => oneLine(message)) ?? []);
   return warnings ?? null;
 }
 

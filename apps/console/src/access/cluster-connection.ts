@@ -12,7 +12,7 @@ const membersMax = 5;
 export async function readConnection(canInspect: boolean): Promise<Connection> {
   const { mode, endpoint = 'localhost' } = loginState.get()!;
   const isLocal = mode === 'local';
-  const [{ pem: ca }, { httpPort: port = null, httpLoopback: isLoopback }, cluster] = await Promise.all([
+  const [{ pem: ca }, { httpPort: port = 0, httpLoopback: isLoopback }, cluster] = await Promise.all([
     postLogin<{ pem: string }>('ca'),
     api.access.loginOptions({}),
     canInspect && !isLocal ? api.cluster.members({}) : null,

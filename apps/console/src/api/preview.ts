@@ -50,8 +50,7 @@ export function usePreview(
     result: error === null ? data : undefined,
     isLoading,
     error,
-    // Earlier members refuse `warningsOnly` itself.
-    isRefused: !warningsOnly && error instanceof ConnectError && refusalCodes.has(error.code) && !isTemporary(error),
+    isRefused: error instanceof ConnectError && refusalCodes.has(error.code) && !isTemporary(error),
     retry: () => void (build !== null && refetch()),
     canFreeze: freezes || (error !== null && problemOf(error).metadata['dependent'] === 'true'),
     freezes,

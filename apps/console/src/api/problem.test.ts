@@ -23,10 +23,6 @@ function invalidField(field: string, description: string, metadata: Record<strin
 test.each([
   ['has other words', { setting: 'region', short_problem: 'must be a name' }, 'region', 'Must be a name'],
   ['has other words', { setting: 'min' }, 'min', 'Has other words'],
-  // Version 0.7.0 sends no metadata.
-  ['is not a valid target: the option region must be a name', {}, 'region', 'Must be a name'],
-  ['is not a valid target: the vault is unknown', {}, 'vault', 'The vault is unknown'],
-  ['min must not be above max', {}, 'min', 'Min must not be above max'],
 ])('a form finds the setting of the refusal "%s" with the metadata %j', (description, metadata, setting, atSetting) => {
   expect(problemOf(invalidField('a.b', description, metadata))).toMatchObject({ field: 'a.b', setting, atSetting });
 });

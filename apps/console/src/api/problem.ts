@@ -1,5 +1,4 @@
 import { Code, ConnectError } from '@connectrpc/connect';
-import { releasedSettingIn, releasedShortProblemIn } from '@env-cli/support';
 import { BadRequestSchema, ErrorInfoSchema, type Reason, reasonTable } from '@env-cli/wire/messages';
 
 import { withLabels } from '../base/option-labels.ts';
@@ -53,11 +52,8 @@ export function problemOf(error: unknown): Problem {
   const { atField } = wording;
   if (atField === undefined) return { reason, metadata, ...wording };
   const { setting, short_problem: short } = metadata;
-  const inForm =
-    setting === undefined && short === undefined
-      ? { setting: releasedSettingIn(atField), atSetting: capitalized(releasedShortProblemIn(atField)) }
-      : { setting, atSetting: short === undefined ? atField : capitalized(withLabels(wordingOf(reason, short).message)) };
-  return { reason, metadata, ...wording, ...inForm };
+  const atSetting = short === undefined ? atField : capitalized(withLabels(wordingOf(reason, short).message));
+  return { reason, metadata, ...wording, setting, atSetting };
 }
 
 /** Whether the same call can succeed later. */

@@ -1,4 +1,3 @@
-import { Code, ConnectError } from '@connectrpc/connect';
 import type { Protection } from '@env-cli/wire/messages';
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
 
@@ -47,14 +46,7 @@ export function useEmergencyAllowed(names: readonly string[]): readonly string[]
 
 /** Sentences on the names in the protections of these scopes that cannot do their part. */
 export async function readProtectionProblems(scopes: readonly string[]): Promise<string[]> {
-  const problems = await api.protections.check({}).then(
-    (response) => response.problems,
-    (error: unknown) => {
-      // An earlier member does not check.
-      if (ConnectError.from(error).code === Code.Unimplemented) return [];
-      throw error;
-    },
-  );
+  const { problems } = await api.protections.check({});
   return problems
     .filter((each) => each.namespace === namespace && scopes.some((scope) => overlaps(each.scope, scope)))
     .map(({ scope, problem }) => `Protection of ${scope || '/'}: ${problem}.`);

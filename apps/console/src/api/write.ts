@@ -2,7 +2,6 @@ import { create, type MessageInitShape } from '@bufbuild/protobuf';
 import {
   type ChangeRequestsSubmitResponse,
   type ConditionSchema,
-  type Operation,
   type OperationSchema,
   SessionWriteSchema,
   type WriteRequest,
@@ -52,7 +51,6 @@ export const raisedAlarm = new Store(false);
 /** The variables that the member has marked as secrets in the last write. */
 export const guessedSecrets = new Store<WriteResponse['marked']>([]);
 
-/** Earlier members refuse fields that they do not know, so the request has only those that it needs. */
 export function requestOf({ home, freezes, isEmergency, ...content }: Omit<Write, 'isRequest'>): WriteRequest {
   return create(WriteRequestSchema, {
     namespace,
@@ -124,8 +122,6 @@ async function apply(content: Omit<Write, 'isRequest'>): Promise<WriteResponse> 
   };
   await retried(() => api.sessions.open({ sessionId }));
   try {
-    // A member of level 2 would store an empty value. This preview succeeds only in a cluster that can have no such member.
-    if (request.operations.some(hasTemplate)) await retried(() => api.environments.preview({ write: request }));
     return await retriedChange(
       () => api.environments.write(request),
       'The cluster may have saved the change. Check the history.',
@@ -169,10 +165,6 @@ export function writeIfUnchanged(
     isRequest,
     isEmergency,
   });
-}
-
-function hasTemplate({ action }: Operation): boolean {
-  return action.case === 'set' && action.value.variables.some(({ template }) => template !== undefined);
 }
 
 /** Like {@link retried}. If an attempt had no response, a later failure starts with `doubt`. */

@@ -1,4 +1,3 @@
-import { Code, ConnectError } from '@connectrpc/connect';
 import { formatShare, type Seen } from '@env-cli/doctor';
 import { useQuery } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
@@ -21,9 +20,6 @@ async function loadCallers() {
 /** Undefined until the first response. */
 type SeenCallers = Seen<Awaited<ReturnType<typeof loadCallers>>> | undefined;
 
-/** During an upgrade, a load balancer can choose such a member. */
-const earlier = { cause: 'refused', reason: 'EARLIER_VERSION', message: 'The called member runs an earlier version.' } as const;
-
 export function useCallers(): SeenCallers {
   const missing = useMissingRight()('administer');
   const { data } = useQuery({
@@ -32,7 +28,7 @@ export function useCallers(): SeenCallers {
     queryFn: () =>
       loadCallers().then(
         (value) => ({ value }),
-        (error: unknown) => ({ gap: ConnectError.from(error).code === Code.Unimplemented ? earlier : gapOf(error) }),
+        (error: unknown) => ({ gap: gapOf(error) }),
       ),
     refetchInterval: pollMs,
     enabled: missing === null,

@@ -37,10 +37,6 @@ export function Warnings({ of }: { readonly of: readonly string[] | undefined })
   ));
 }
 
-export function Unchecked(): ReactNode {
-  return <small>The check for warnings is incomplete, because the member is earlier than version 0.7.0.</small>;
-}
-
 /** Shows nothing without an error. */
 export function Failure({ error, retry }: { readonly error: unknown; readonly retry?: () => unknown }): ReactNode {
   if (error === null) return null;

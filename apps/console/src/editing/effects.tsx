@@ -4,7 +4,7 @@ import { type ReactNode, useState } from 'react';
 import type { Preview } from '../api/preview.ts';
 import { counted } from '../base/wording.ts';
 import { Checkbox } from '../controls/fields.tsx';
-import { Callout, Failure, Unchecked, Warnings } from '../controls/states.tsx';
+import { Callout, Failure, Warnings } from '../controls/states.tsx';
 import { DifferenceList } from '../values/difference-list.tsx';
 
 interface EffectsProps {
@@ -34,7 +34,6 @@ export function Effects({ preview, ...selection }: EffectsProps): ReactNode {
         />
       )}
       <IndirectChanges result={preview.result} {...selection} />
-      {preview.result && !preview.result.consequences?.checked && <Unchecked />}
     </div>
   );
 }

@@ -6,7 +6,7 @@ import { readEnvironments, type Shown } from '../api/environments.ts';
 import { type RightCheck, useMissingRight } from '../api/identity.ts';
 import { FieldError } from '../api/problem.ts';
 import { readTemporaryValues } from '../api/temporary-values.ts';
-import { commandOf, folderOf, isFolder, routeOf } from '../base/place.ts';
+import { folderOf, isFolder, routeOf } from '../base/place.ts';
 import { Checkbox } from '../controls/fields.tsx';
 import { NameInput } from '../controls/name-input.tsx';
 import { announce } from '../controls/notice.tsx';
@@ -116,7 +116,6 @@ export function MoveDialog({ seen }: { readonly seen: Shown }): ReactNode {
       review="first"
       named={[seen.name, ...named]}
       input={name}
-      unchecked={`Not checked: protections, grants, schemas and mirrors do not move, and a mirror can delete its data. To list them, run ${commandOf('move', seen.name, name, '--dry-run')}`}
       plan={plan}
       onWritten={() => {
         navigate(routeOf(name));

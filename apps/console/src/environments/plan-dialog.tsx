@@ -49,8 +49,6 @@ interface PlanDialogProps {
   readonly review: 'at once' | 'first' | 'if needed';
   /** Whether a protection does not apply to this write. */
   readonly isExempt?: boolean;
-  /** Stands in for the notes of the preview, which an earlier member lacks. */
-  readonly unchecked?: string;
   /** Not called for a request. */
   readonly onWritten?: () => void;
   readonly children?: ReactNode;
@@ -65,7 +63,6 @@ export function PlanDialog({
   review,
   action,
   isExempt,
-  unchecked,
   onWritten,
   children,
   ...dialog
@@ -148,7 +145,6 @@ export function PlanDialog({
         </Callout>
       )}
       <Warnings of={data?.notes} />
-      {unchecked && data && obstacleOf(preview) === null && !preview.result?.consequences && <Warnings of={[unchecked]} />}
       {shown !== undefined && preview.result && (
         <div className="change">
           {own ? <DifferenceList differences={own} /> : <p className="change-head muted">Nothing changes.</p>}

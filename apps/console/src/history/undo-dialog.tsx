@@ -1,5 +1,3 @@
-import { Code, ConnectError } from '@connectrpc/connect';
-import type { PlanUndoResponse } from '@env-cli/wire/messages';
 import { useQuery } from '@tanstack/react-query';
 import { Undo2 } from 'lucide-react';
 import { type ReactNode, useState } from 'react';
@@ -23,15 +21,6 @@ import { emptySelection, undoCommandOf, UndoFields, undoRequestOf, type UndoSele
 /** Each environment needs a call for its protections. Above this number, those wait until the preview shows that the write fits. */
 const earlyProtectionsMax = 16;
 
-async function planUndo(selection: UndoSelection, signal: AbortSignal): Promise<PlanUndoResponse> {
-  try {
-    return await api.environments.planUndo(undoRequestOf(selection), { signal });
-  } catch (cause) {
-    if (ConnectError.from(cause).code !== Code.Unimplemented) throw cause;
-    throw new Error('This member cannot plan an undo, because it is earlier than version 0.8.0. Upgrade the cluster.', { cause });
-  }
-}
-
 interface UndoDialogProps {
   /** The environment whose history the user has open. It and its folders are offered as scopes. */
   readonly environment?: string;
@@ -48,7 +37,7 @@ export function UndoDialog({ environment = '', start }: UndoDialogProps): ReactN
   const query = useQuery({
     // A failed write invalidates this key. Otherwise the plan must stay, because its conditions belong to the changes on screen.
     queryKey: ['effects', 'undo', key],
-    queryFn: ({ signal }) => planUndo(planned, signal),
+    queryFn: ({ signal }) => api.environments.planUndo(undoRequestOf(planned), { signal }),
     staleTime: Infinity,
   });
   const plan = isEdited || query.isFetching || query.isError ? undefined : query.data;

@@ -52,7 +52,7 @@ export function AdoptDialog({ input, next }: AdoptDialogProps): ReactNode {
   const isNew = !('name' in input) || 'provider' in input;
   const title = isNew ? 'Adopt a store' : `Adopt further objects for ${input['name']}`;
   return (
-    <WithKinds title={title} isNew={isNew}>
+    <WithKinds title={title}>
       <AdoptForm {...{ input, next, isNew, title }} />
     </WithKinds>
   );

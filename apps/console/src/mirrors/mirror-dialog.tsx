@@ -93,7 +93,7 @@ const titleOf = (current: Mirror | undefined): string => (current ? `Change the 
 /** Creates a mirror, or changes `current`. Nothing is stored before the review. */
 export function MirrorDialog(props: MirrorDialogProps): ReactNode {
   return (
-    <WithKinds title={titleOf(props.current)} isNew={!props.current}>
+    <WithKinds title={titleOf(props.current)}>
       <MirrorForm {...props} />
     </WithKinds>
   );
@@ -124,7 +124,7 @@ function MirrorForm({ scope = '', current }: MirrorDialogProps): ReactNode {
       drift: Number(form('drift')) as DriftPolicy,
       ...(brake !== '' && { deleteBrakePercent: Number(brake) }),
       regions: Number(form('regions')) as RegionPolicy,
-      // Earlier members refuse these fields. The cluster keeps the names in the adoption.
+      // The cluster keeps the names in the adoption.
       ...((variables !== VariableChoice.ALL || current?.variables) && { variables }),
       ...((scanMs > 0 || current?.scanInterval) && { scanInterval: durationFromMs(Math.round(scanMs)) }),
       ...((managed || encrypt || current?.adoption) && { adoption: { managed, encrypt } }),

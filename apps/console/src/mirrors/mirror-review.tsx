@@ -9,7 +9,7 @@ import { capitalized, counted } from '../base/wording.ts';
 import { Button } from '../controls/button.tsx';
 import { Facts, Tag } from '../controls/labels.tsx';
 import { Table } from '../controls/page.tsx';
-import { Callout, Loaded, Unchecked, Warnings } from '../controls/states.tsx';
+import { Callout, Loaded, Warnings } from '../controls/states.tsx';
 import { Forecast } from './forecast.tsx';
 import { useKinds } from './mirror-kinds.tsx';
 import { selects } from './mirror-queries.ts';
@@ -73,7 +73,6 @@ export function MirrorReview({ preview, current, onBack }: ReviewProps): ReactNo
         </Button>
       </div>
       <Warnings of={preview.warnings.map(({ message }) => withLabels(message))} />
-      {!preview.checked && <Unchecked />}
       <TargetFacts mirror={mirror} />
       <Forecast change={{ case: current ? 'update' : 'create', value: { mirror } }} />
       <Loaded query={query} rows={3}>

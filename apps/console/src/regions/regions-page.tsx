@@ -94,9 +94,7 @@ function Placements({ status }: { readonly status: RegionsStatusResponse }): Rea
               : placement!.spread?.hashedHome
                 ? 'Homes by hash'
                 : `At ${placement!.home}`,
-          Failover: (row) => (
-            <Failover row={row} level={status.regions.find(({ name }) => name === status.region)?.featureLevel ?? 0} />
-          ),
+          Failover: (row) => <Failover row={row} />,
           'Stays in': ({ placement }) => placement!.stay.join(', ') || <span className="muted">no limit</span>,
           ...Object.fromEntries(
             status.regions.map(({ name }) => [name, (row: PlacementStatus) => <Copy row={row} region={name} />]),
@@ -113,12 +111,9 @@ function Placements({ status }: { readonly status: RegionsStatusResponse }): Rea
   );
 }
 
-/** A region below this feature level does not store the setting. */
-const failoverLevel = 5;
-
-function Failover({ row: { placement, failover }, level }: { readonly row: PlacementStatus; readonly level: number }): ReactNode {
+function Failover({ row: { placement, failover } }: { readonly row: PlacementStatus }): ReactNode {
   if (placement!.merge) return <span className="muted">not needed</span>;
-  if (failover === undefined) return <span className="muted">{level < failoverLevel ? 'unknown' : 'manual'}</span>;
+  if (failover === undefined) return <span className="muted">manual</span>;
   return (
     <>
       <Tag tone={tones[failover.state] ?? 'warn'}>automatic, {failover.state}</Tag>

@@ -38,8 +38,7 @@ export async function resume({ number, targets, reason, author }: ChangeRequest)
   const names = targets.flatMap(({ environment, actions }) => (actions.length > 0 ? environment : []));
   const [review, environments] = await Promise.all([api.requests.show({ number, view: View.FULL }), readEnvironments(names)]);
   if (review.nonce.length === 0) throw new Error('The request has ended, and no longer has its values.');
-  const { preview, stored } = review;
-  if (!preview && stored.length === 0) throw new Error('This member is too old to return the values of the request.');
+  const { preview } = review;
   const changes: PendingChange[] = [];
   const lacking = preview?.truncated ? ['each change that the review is too large to show'] : [];
   for (const present of environments) {

@@ -1,5 +1,4 @@
 import { variablePattern } from '@env-cli/formats';
-import { isReleasedLeftRule } from '@env-cli/support';
 import type { Warning } from '@env-cli/wire/messages';
 import { type ReactNode, useState } from 'react';
 
@@ -170,5 +169,5 @@ export function RenameDialog({
 /** Whether a note of the cluster says that a rule of a schema stays with the old name. */
 function isAboutLeftRule(warnings: readonly Warning[], note: string, from: string): boolean {
   const { code, variables = [] } = warnings.find(({ message }) => message === note) ?? {};
-  return variables.length === 0 ? isReleasedLeftRule(note, from) : code === 'NAME_IN_USE' && variables.includes(from);
+  return code === 'NAME_IN_USE' && variables.includes(from);
 }

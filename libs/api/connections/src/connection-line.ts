@@ -16,7 +16,7 @@ export interface Connection {
   readonly ca: string;
   /** Whether the CAs of the system can also certify `urls`, as behind an ingress. */
   readonly systemCas: boolean;
-  /** Whether clients reach gRPC inside a WebSocket to `urls`. `endpoints` is then only for the readers of 0.7.0, which need it. */
+  /** Whether clients reach gRPC inside a WebSocket to `urls`. `endpoints` is then unused, but must not be empty. */
   readonly webSocket?: true;
   /** A service token, or empty. */
   readonly token: string;

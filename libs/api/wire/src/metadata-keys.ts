@@ -1,19 +1,16 @@
-/**
- * Metadata key of a watch stream: the client accepts messages for several watches (`WatchResponse.other_watch_ids`). Earlier members
- * ignore it.
- */
+/** Metadata key of a watch stream: the client accepts messages for several watches (`WatchResponse.other_watch_ids`). */
 export const sharedMessagesKey = 'env-cli-shared-messages';
 
-/** Metadata key of a watch stream: the client accepts several messages in one (`WatchResponse.bundle`). Earlier members ignore it. */
+/** Metadata key of a watch stream: the client accepts several messages in one (`WatchResponse.bundle`). */
 export const bundlesKey = 'env-cli-bundles';
 
 /** Maximum length of `WatchRequest.further_starts`. */
 export const furtherStartsMax = 100;
 
-/** Metadata key of a watch stream: the client can repeat a watch with `WatchStart.span_regions`. Earlier members ignore it. */
+/** Metadata key of a watch stream: the client can repeat a watch with `WatchStart.span_regions`. */
 export const spansRegionsKey = 'env-cli-spans-regions';
 
-/** Metadata key of a watch stream: the member may end it with {@link reconnectMessage} to spread its clients. Earlier members ignore it. */
+/** Metadata key of a watch stream: the member may end it with {@link reconnectMessage} to spread its clients. */
 export const reconnectsKey = 'env-cli-reconnects';
 
 /** The message of that status, whose code is UNAVAILABLE. Clients compare it, so it must not change. */

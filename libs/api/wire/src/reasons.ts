@@ -227,7 +227,7 @@ export const clusterReasons = {
     code: 'FAILED_PRECONDITION',
     remedy: 'never',
     meaning: 'A `replace` without `definition` would turn inherited variables and templates into values.',
-    next: 'Set single variables, or use a client of version 0.4.0 or later.',
+    next: 'Set single variables, or send the own definitions with `definition`.',
   },
   SCHEMA_VIOLATION: {
     code: 'FAILED_PRECONDITION',

@@ -64,8 +64,6 @@ test.each([
   [{ silence: 'late', error: 'other words' }, 'sent no status in time'],
   [{ silence: 'no-api', error: 'other words' }, 'has no API'],
   [{ silence: 'other', error: 'cannot connect to a:1' }, 'sent no status: cannot'],
-  // Version 0.7.0 sends only the words.
-  [{ error: 'Deadline exceeded after 2s' }, 'sent no status in time'],
 ])('the finding about a connected member follows from its report %j', (fields, words) => {
   const facts = factsOf('up:leader up busy', true);
   Object.assign(facts.members.value!.reports[2]!, fields);

@@ -3,7 +3,7 @@ import { formatAge, formatCount } from '@env-cli/support';
 import type { Facts } from './facts.ts';
 import { type Check, notChecked, warning } from './finding.ts';
 import { formatMembers, reportedBy } from './member-warnings.ts';
-import { detailsOf, seenHealth, statusesOf } from './seen-members.ts';
+import { seenHealth, statusesOf } from './seen-members.ts';
 
 const apply = 'env-cli cluster apply FOLDER';
 /** A restore raises the revision by this number. */
@@ -32,10 +32,7 @@ export function* backups(facts: Facts): Check {
   if (leader === undefined)
     return yield notChecked('backup-age-unknown', 'No leader reported the age of the backups.', 'env-cli cluster status');
   const ages: string[] = [];
-  const status = statusesOf(facts)[0]!;
-  const { revision } = status;
-  // An earlier leader knows neither the revision nor the master key of its backups.
-  yield* detailsOf([status]);
+  const { revision } = statusesOf(facts)[0]!;
   for (const { destination, newestTime, newestRevision, hiddenCount, intervalMs } of leader.backups) {
     const ageMs = leader.time.getTime() - (newestTime?.getTime() ?? 0);
     if (newestTime === null || ageMs > 2 * intervalMs)

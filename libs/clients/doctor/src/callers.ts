@@ -30,14 +30,10 @@ export function heavyCallerFindings(caller: CallerFacts): Finding[] {
     );
 }
 
-/**
- * It has no summary, so that the report of a healthy cluster fits on one screen.
- * Members up to 0.6.0 count no callers. They get no finding, because `doctor --strict` must keep its exit code for them.
- */
+/** It has no summary, so that the report of a healthy cluster fits on one screen. */
 export function* callers({ callers: { value, gap } }: Facts): Check {
-  if (gap?.reason === 'EARLIER_VERSION') return;
   if (gap) return yield unseen(gap);
   yield* value.callers.flatMap(heavyCallerFindings);
-  const silent = value.uncountedMembers.filter(({ earlierVersion }) => !earlierVersion);
+  const silent = value.uncountedMembers;
   if (silent.length > 0) yield notChecked('member-unseen', `${formatMembers(silent)} did not respond.`, 'env-cli cluster status');
 }

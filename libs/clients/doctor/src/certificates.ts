@@ -10,7 +10,7 @@ export const certificateNoticeDays = 30;
 
 export function* certificates(facts: Facts): Check {
   const statuses = yield* seenStatuses(facts);
-  const details = yield* detailsOf(statuses);
+  const details = detailsOf(statuses);
   yield* reportedBy(facts, 'certificate-');
   yield* reportedBy(facts, 'ca-');
   yield* ofClients(facts, details);

@@ -82,7 +82,7 @@ export interface MemberReport {
   readonly member: { readonly memberId: number; readonly role: string; readonly connected: boolean };
   readonly status: MemberStatus | null;
   readonly error: string | null;
-  /** The kind of the error. Members before 0.8.0 do not report it. */
+  /** The kind of the error. */
   readonly silence?: SilenceCause;
 }
 
@@ -139,7 +139,7 @@ export interface Facts {
   readonly members: Seen<{ readonly reports: readonly MemberReport[]; readonly sentMs: number; readonly receivedMs: number }>;
   readonly callers: Seen<{
     readonly callers: readonly CallerFacts[];
-    readonly uncountedMembers: readonly { readonly memberId: number; readonly earlierVersion: boolean }[];
+    readonly uncountedMembers: readonly { readonly memberId: number }[];
   }>;
   readonly keys: Seen<{
     readonly masterKey: string;

@@ -6,7 +6,7 @@ import { formatMembers, reportedBy } from './member-warnings.ts';
 import { detailsOf, seenStatuses } from './seen-members.ts';
 
 export function* issuers(facts: Facts): Check {
-  const details = yield* detailsOf(yield* seenStatuses(facts));
+  const details = detailsOf(yield* seenStatuses(facts));
   yield* reportedBy(facts, 'issuer-');
   const states = details.flatMap(({ memberId, issuers: own }) => own.map((state) => ({ ...state, memberId })));
   const names = new Set(states.map(({ name }) => name));

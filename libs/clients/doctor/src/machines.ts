@@ -4,7 +4,7 @@ import type { Facts, MemberStatus } from './facts.ts';
 import { type Check, notChecked, problem, unseen, warning } from './finding.ts';
 import { reportedBy } from './member-warnings.ts';
 import { isReplaceable } from './members.ts';
-import { detailsOf, folderCommand, seenHealth, seenStatuses, statusesOf } from './seen-members.ts';
+import { folderCommand, seenHealth, seenStatuses, statusesOf } from './seen-members.ts';
 
 /** Far more than clocks with NTP differ. */
 const clockOffsetMsMax = 2_000;
@@ -75,7 +75,6 @@ export function* keys(facts: Facts): Check {
       'env-cli cluster keys --help',
     );
   const statuses = yield* seenStatuses(facts);
-  yield* detailsOf(statuses);
   for (const { memberId, health } of statuses)
     if (health?.masterKeyProblem)
       yield problem(

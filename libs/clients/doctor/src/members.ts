@@ -1,4 +1,4 @@
-import { formatCount, shellWord, releasedSilenceCauseIn, type SilenceCause } from '@env-cli/support';
+import { formatCount, shellWord } from '@env-cli/support';
 
 import type { Facts, MemberReport } from './facts.ts';
 import { type Check, type Finding, notChecked, problem, unseen, warning } from './finding.ts';
@@ -34,18 +34,14 @@ export function isReplaceable({ readsAll }: Facts, { role }: { readonly role: st
 
 /** The member sent no status, but is connected to the called member as a peer. */
 function isBusy(report: MemberReport): boolean {
-  return report.status === null && report.member.connected && silenceOf(report) !== 'no-api';
-}
-
-function silenceOf({ silence, error }: MemberReport): SilenceCause {
-  return silence ?? releasedSilenceCauseIn(error ?? '');
+  return report.status === null && report.member.connected && report.silence !== 'no-api';
 }
 
 function findingOfSilent(facts: Facts, report: MemberReport): Finding {
   const { member, error } = report;
   const name = `Member ${member.memberId}`;
   if (isBusy(report)) {
-    const cause = silenceOf(report) === 'late' ? ' in time. It is busy, or a firewall blocks its API port' : `: ${error}`;
+    const cause = report.silence === 'late' ? ' in time. It is busy, or a firewall blocks its API port' : `: ${error}`;
     return unseen({ cause: 'unavailable', reason: '', message: `${name} is connected, but sent no status${cause}.` });
   }
   if (member.connected)
@@ -60,7 +56,7 @@ function findingOfSilent(facts: Facts, report: MemberReport): Finding {
 }
 
 function* units(facts: Facts): Generator<Finding> {
-  for (const { memberId, unit, unitState } of yield* detailsOf(statusesOf(facts))) {
+  for (const { memberId, unit, unitState } of detailsOf(statusesOf(facts))) {
     if (unitState === 'disabled')
       yield warning(
         'unit-disabled',

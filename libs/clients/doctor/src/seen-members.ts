@@ -18,25 +18,14 @@ export function* seenStatuses(facts: Facts): Generator<Finding, MemberStatus[], 
   return statusesOf(facts);
 }
 
-/** Like {@link seenStatuses}, for facts that earlier versions do not report. */
+/** Like {@link seenStatuses}, for the health of the members. */
 export function* seenHealth(facts: Facts): Generator<Finding, (MemberHealth & Pick<MemberStatus, 'memberId' | 'role'>)[], void> {
   const statuses = yield* seenStatuses(facts);
-  const earlier = statuses.filter(({ health }) => health === undefined);
-  if (earlier.length > 0) yield tooOld(earlier, 'Versions before 0.5.0 do not report this.');
   return statuses.flatMap(({ health, memberId, role }) => (health === undefined ? [] : [{ ...health, memberId, role }]));
 }
 
-/** Returns the details of these members, and yields those of an earlier version as not checked. */
-export function* detailsOf(
-  statuses: readonly MemberStatus[],
-): Generator<Finding, (MemberDetails & Pick<MemberStatus, 'memberId'>)[], void> {
-  const earlier = statuses.filter(({ health }) => health?.details === undefined);
-  if (earlier.length > 0) yield tooOld(earlier, 'Versions before 0.6.0 do not report all of this.');
+export function detailsOf(statuses: readonly MemberStatus[]): (MemberDetails & Pick<MemberStatus, 'memberId'>)[] {
   return statuses.flatMap(({ health, memberId }) => (health?.details === undefined ? [] : [{ ...health.details, memberId }]));
-}
-
-function tooOld(members: readonly MemberStatus[], message: string): Finding {
-  return notChecked('member-too-old', `${formatMembers(members)}: ${message}`, 'env-cli cluster upgrade FOLDER');
 }
 
 /** A command that needs the folder of `cluster init`. A standalone member has none, so it gets one that only shows its status. */

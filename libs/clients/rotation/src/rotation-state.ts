@@ -7,7 +7,7 @@ export const stateVariable = 'STATE';
 /** The variable with the password that a rotation has prepared. */
 export const preparedVariable = 'NEXT_PASSWORD';
 
-/** Why a rotation needs an operator. Version 0.5.0 takes a state with any other cause for damaged. */
+/** Why a rotation needs an operator. */
 export const stopTexts = {
   'lost-step': 'the target has a later generation than the state, as after a restore or a forced move',
   'variables-changed': 'the published variables differ from the state',
@@ -48,7 +48,7 @@ export interface RotationState {
   readonly drainMs: number;
   readonly stop: StopCause | null;
 
-  // Version 0.5.0 ignores the remaining fields, and omits them when it writes the state.
+  // A state that version 0.5.0 has stored lacks the remaining fields.
 
   /** The names of the variables with the user and the password. */
   readonly variables?: readonly string[];
@@ -192,7 +192,7 @@ export function changeSinceRun(own: Revised, names: readonly string[], published
   return published.revision - written >= restoreRevisionStep ? 'restore' : null;
 }
 
-/** Like {@link changeSinceRun}, with masked reads. It skips a state of version 0.5.0, whose rotator would never confirm a change. */
+/** Like {@link changeSinceRun}, with masked reads. It skips a state of version 0.5.0, which does not name its variables. */
 export async function findChangeSinceRun(
   own: StateEnvironment & Revised,
   read: (environment: string, variables: string[]) => Promise<Published>,

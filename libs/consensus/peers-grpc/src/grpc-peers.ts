@@ -222,7 +222,6 @@ export class GrpcPeers implements Peers {
       peers_dropped_messages_total: this.droppedMessages,
       peers_connected: this.connected.length,
       // Dashboards for earlier versions query this metric.
-      peers_connected_directly: 0,
       ...this.#roundTrips.figures(this.#links.keys()),
     };
   }

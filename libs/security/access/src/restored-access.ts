@@ -147,11 +147,6 @@ export async function readRestoredAccess({ access, identities, people: all }: Ac
     if (token.expireTime > now && tokens.push(token) > listedAccessMax) break;
   const { limits } = await identities.issuers();
   const people: RestoredPerson[] = [];
-  try {
-    for await (const person of all.list()) if (person.credentials.length > 0) people.push(person);
-  } catch (error) {
-    // An earlier member has no people.
-    if ((error as { readonly code?: string }).code !== 'UNIMPLEMENTED') throw error;
-  }
+  for await (const person of all.list()) if (person.credentials.length > 0) people.push(person);
   return { isEnforced, grants, tokens, people, blocked: limits.flatMap(({ subject, blocked }) => (blocked ? subject : [])) };
 }

@@ -9,7 +9,7 @@ export {
   type SigningAlgorithm,
   signingAlgorithms,
 } from './issuer.ts';
-export { earlierTokenAgeMaxS, entraHosts, issuerAdvice } from './issuer-advice.ts';
+export { entraHosts, issuerAdvice } from './issuer-advice.ts';
 export { type IssuerPreset, type IssuerPresetName, issuerPresets } from './issuer-presets.ts';
 export { issuerProblem } from './issuer-rules.ts';
 export {

@@ -15,8 +15,8 @@ type Settings = Pick<IssuerSettings, 'name' | 'url' | 'clientId' | 'tokenAgeMaxS
 /** The hosts of the issuers of Microsoft Entra. */
 export const entraHosts: ReadonlySet<string> = new Set(['login.microsoftonline.com', 'sts.windows.net']);
 
-/** The limit of the preset `azure` below feature level 8, where members accept no higher one. */
-export const earlierTokenAgeMaxS = 86_400;
+/** The limit that the preset `azure` has stored in issuers from before feature level 8. */
+const earlierTokenAgeMaxS = 86_400;
 
 export function issuerAdvice(issuer: Settings): IssuerAdvice[] {
   // Entra is also an issuer for people.

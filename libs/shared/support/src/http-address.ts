@@ -1,7 +1,7 @@
 /** What a member reports about its HTTP API. */
 export interface HttpPort {
-  /** 0 without this API. Null if the member is too early to report it. */
-  readonly port: number | null;
+  /** 0 without this API. */
+  readonly port: number;
   readonly isLoopback: boolean;
 }
 
@@ -17,6 +17,6 @@ export function httpAddressOf(endpoint: string, { port, isLoopback }: HttpPort, 
   if (port === 0 || (isLoopback && !isLoopbackHost(host))) return null;
   // The trial and deploy/compose.yaml publish a second member at 7372 and 7392.
   const offset = Number(endpoint.slice(host.length + 1)) - usual.api;
-  const isShifted = (port ?? usual.http) === usual.http && offset > 0 && offset < 9;
-  return `${hasTls ? 'https' : 'http'}://${host}:${(port ?? usual.http) + (isShifted ? offset : 0)}`;
+  const isShifted = port === usual.http && offset > 0 && offset < 9;
+  return `${hasTls ? 'https' : 'http'}://${host}:${port + (isShifted ? offset : 0)}`;
 }

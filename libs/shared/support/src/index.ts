@@ -11,18 +11,7 @@ export { expiryForms, parseExpiryMs } from './expiry.ts';
 export { type ProgramResult, programResultIn, programResultLine, programResultVariable } from './program-result.ts';
 export { randomSecret, secretBytes, type SecretFormat, secretFormats } from './random-secret.ts';
 export { formatAge, formatCount, formatDuration, formatSize, formatTime, formatTimeBetween } from './quantities.ts';
-export {
-  hasReleasedNextStep,
-  isReleasedDiskFull,
-  isReleasedLeftRule,
-  isReleasedWithoutCluster,
-  releasedDroppedRequestsIn,
-  releasedHoldCauseIn,
-  releasedKeyIn,
-  releasedSettingIn,
-  releasedShortProblemIn,
-  releasedSilenceCauseIn,
-} from './released-sentences.ts';
+export { releasedHoldCauseIn, releasedKeyIn } from './released-sentences.ts';
 export { repeatedFlagWarnings } from './repeated-flags.ts';
 export { platformIdentityIn } from './platform-identity.ts';
 export { fileContentProblem, isFileContent, shownPath } from './secret-as-path.ts';

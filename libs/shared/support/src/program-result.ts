@@ -6,7 +6,7 @@ export interface ProgramResult {
   readonly lacksCluster?: boolean;
 }
 
-/** If this variable is set, the program prints its result. Earlier versions refuse unknown flags, and unknown variables with `ENV_CLI_`. */
+/** If this variable is set, the program prints its result. Members refuse unknown variables with `ENV_CLI_`. */
 export const programResultVariable = 'ENVCLI_PRINT_RESULT';
 
 const prefix = 'env-cli-result ';
@@ -15,7 +15,7 @@ export function programResultLine(result: ProgramResult): string {
   return `${prefix}${JSON.stringify(result)}\n`;
 }
 
-/** Null if the standard output has no result, as before version 0.8.0. */
+/** Null if the standard output has no result. */
 export function programResultIn(stdout: string): ProgramResult | null {
   const line = stdout.split('\n').findLast((each) => each.startsWith(prefix));
   return line === undefined ? null : (JSON.parse(line.slice(prefix.length)) as ProgramResult);

@@ -7,17 +7,6 @@ from typing import Any
 from ._error import EnvCliError, gateway_mistake, no_response
 from ._values import Values
 
-# Agents before 0.5.0 send no reason.
-REASON_BY_AGENT_CODE = {
-    "denied": "ACCESS_DENIED",
-    "missing": "ENVIRONMENT_NOT_FOUND",
-    "request-refused": "REQUEST_REFUSED",
-    "not-served": "PATH_NOT_FOUND",
-    "code-variables": "VARIABLES_INVALID",
-    "too-many-waits": "TOO_BUSY",
-    "waiting": "UNREACHABLE",
-    "expired": "UNREACHABLE",
-}
 ADVICE = "Check that it is the HTTP API of env-cli"
 GATEWAY_ADVICE = "set ENV_CLI_HEADERS to the headers with which the gateway admits programs"
 # The path and the query of a login page can be secret.
@@ -69,8 +58,11 @@ class Response:
     def refusal(self, *, is_call: bool) -> EnvCliError:
         """Needs a reason in the body, because the 404 of a proxy is no deletion."""
         content = self._decode() or {}
-        if reason := content.get("reason") or REASON_BY_AGENT_CODE.get(str(content.get("code"))):
-            return EnvCliError(str(reason), str(content.get("message")), self.status, content.get("metadata"))
+        if reason := content.get("reason"):
+            message = str(content.get("message"))
+            if reason == "UNKNOWN_FIELD" or (is_call and reason == "PATH_NOT_FOUND"):
+                message += ". If the member is older than this client, upgrade the members first"
+            return EnvCliError(str(reason), message, self.status, content.get("metadata"))
         # The 504 of a member has a code.
         if self.status >= 502 and "code" not in content:
             cause = f"the proxy cannot reach a member (HTTP {self.status}): check that one runs, and its port in the proxy"

@@ -173,21 +173,14 @@ func (c *Cluster) Preview(ctx context.Context, key Key, decide Decision) ([]Warn
 	// Other resources can write to the environment meanwhile.
 	delete(request, "conditions")
 	var response struct {
-		Consequences struct {
-			Checked  bool
-			Warnings []Warning
-			Notes    []string
-		}
+		Consequences struct{ Warnings []Warning }
 	}
 	err := alsoAtEarlierMember(operations, func() error { return c.read(ctx, "Environments/Preview", Object{"write": request}, &response) })
-	found := response.Consequences
-	if !found.Checked && len(found.Notes) > 0 {
-		return []Warning{{"Notes", strings.Join(found.Notes, "\n")}}, err
-	}
-	return found.Warnings, err
+	return response.Consequences.Warnings, err
 }
 
 // alsoAtEarlierMember repeats a call without the field noGuess if a member of 0.8.0 refuses it. Such a member never guesses.
+// The provider is upgraded before the members, because they would mark the plain values of the provider of 0.8.0.
 func alsoAtEarlierMember(operations []Object, call func() error) error {
 	err := call()
 	if refusal, ok := errors.AsType[*envcli.Error](err); !ok || refusal.Reason != "UNKNOWN_FIELD" {

@@ -156,7 +156,7 @@ describeWhere('the undo of one author in the console', chromiumMissing, () => {
     expect(await stage.stored(name)).toEqual({ A: '1', B: '3' });
   });
 
-  test('the dialog explains a plan without changes, an unknown author, a wrong period and an earlier member', async () => {
+  test('the dialog explains a plan without changes, an unknown author and a wrong period', async () => {
     const ci = await authorIn('calm/');
     await stage.admin.environments.create('calm/prod', { variables: { A: '1' } });
     const { revision } = await ci.set('calm/prod', { A: '2' });
@@ -174,9 +174,6 @@ describeWhere('the undo of one author in the console', chromiumMissing, () => {
     await visitor.sees('ci has changed no selected environment in this period');
     await visitor.sees(/These principals have made changes in the period: .*service:default\/calm\/ci/);
     await visitor.inspect('undo-nothing');
-    await visitor.page.route('**/PlanUndo', (route) => route.fulfill({ status: 404 }));
-    await chooseScope(visitor, '');
-    await visitor.sees('earlier than version 0.8.0');
   });
 
   test('a user who cannot write one environment leaves it out, and a viewer cannot start an undo', async () => {

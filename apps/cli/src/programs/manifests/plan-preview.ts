@@ -17,7 +17,7 @@ export interface PlanPreview {
 
 export const noPreview: PlanPreview = { previewed: false, effects: [], notes: [] };
 
-/** Lets a member try the write of the environments. Throws its refusal. Earlier members and callers who cannot write get no preview. */
+/** Lets a member try the write of the environments. Throws its refusal. Callers who cannot write get no preview. */
 export async function previewPlan(client: Client, plan: Plan, flags: WriteFlags, now: Date): Promise<PlanPreview> {
   const { environments: steps, schemas } = plan;
   if (steps.length === 0) return noPreview;
@@ -37,7 +37,6 @@ export async function previewPlan(client: Client, plan: Plan, flags: WriteFlags,
     };
   } catch (error) {
     if (!(error instanceof EnvCliError)) throw error;
-    if (error.code === 'UNIMPLEMENTED') return noPreview;
     if (error.reason === 'ACCESS_DENIED')
       return { ...noPreview, notes: ['The write was not tried, because you lack one of its rights.'] };
     if (error.reason === 'SCHEMA_VIOLATION' && schemas.some(({ manifest }) => manifest.name === error.details.metadata['policy']))

@@ -33,9 +33,8 @@ export async function temporariesOf(
   try {
     if (expiring.length > 0) for await (const { variable } of requests.temporaryValues({ scope: name })) temporary.add(variable);
   } catch (error) {
-    const { reason } = error as EnvCliError;
-    isAtCopy = reason === 'NOT_HOME';
-    if (!isAtCopy && reason !== 'EARLIER_VERSION') throw error;
+    isAtCopy = (error as EnvCliError).reason === 'NOT_HOME';
+    if (!isAtCopy) throw error;
   }
   for (const { name: key, expireTime } of expiring) {
     const { expireMs } = declared.get(key)!;

@@ -152,20 +152,9 @@ describe('requests', () => {
     expect(events[1]!.id).toBe(idOf('request', 7, at(1), 'approved', 'bob'));
   });
 
-  test.each<[string, readonly ChangeRequest[], string]>([
-    ['a new wait', [submitted, submitted], 'unapproved'],
-    ['an end', [{ ...submitted, ...closed }], 'unapproved closed'],
-    ['another approval', [{ ...submitted, approvals: approvals.slice(1) }], 'unapproved approved'],
-    ['the same approver again', [submitted, { ...submitted, approvals: [again] }, submitted], 'unapproved approved unapproved'],
-  ])('if a member of 0.5.0 removes an approval, the notifier sends that and %s', (_what, states, wanted) => {
-    const events = follow(start, approved, ...states);
-    expect(typesOf(events.slice(2)).join(' ').replaceAll('request.', '')).toBe(wanted);
-    expect(new Set(events.map(({ id }) => id)).size).toBe(events.length);
-  });
-
-  test('an outdated request is sent once, also if it returns at a member of 0.5.0', () => {
+  test('an outdated request is sent once', () => {
     const outdated = { ...submitted, state: 'outdated', problem: 'POOL_SIZE has changed' } as const;
-    expect(follow(start, submitted, outdated, outdated, submitted, outdated).slice(1)).toMatchObject([
+    expect(follow(start, submitted, outdated, outdated).slice(1)).toMatchObject([
       { type: 'request.outdated', data: { problem: 'POOL_SIZE has changed' } },
     ]);
   });

@@ -64,7 +64,7 @@ function expiryPoll({ client, namespace, scope, start, queue, signal, now }: Sou
       for await (const value of client.requests.temporaryValues({ scope, signal }))
         temporary.add(`${value.environment} ${value.variable}`);
     } catch (error) {
-      // A copy and an earlier version have no list.
+      // A copy has no list.
       absenceOf(error);
     }
     // A temporary value ends by itself. It is a problem only after its time.

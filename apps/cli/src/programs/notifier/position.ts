@@ -3,7 +3,7 @@ import { idOf } from './event.ts';
 export interface RequestPosition {
   /** The `version` of the list of requests. */
   readonly version: number;
-  /** The reported steps of each open request. A notifier of 0.5.0 writes and reads only the count. */
+  /** The reported steps of each open request. An old position has only the count. */
   readonly open: readonly (readonly [key: string, count: number, marks?: readonly string[]])[];
   /** The last requests whose event `request.applied` names all that they have changed. */
   readonly applied?: readonly (readonly [number: number, revision: number])[];

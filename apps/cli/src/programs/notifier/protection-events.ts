@@ -41,7 +41,7 @@ export function protectionEvents(
   return { events, position };
 }
 
-/** The cluster records no change below feature level 6, at a copy, or by a restore. */
+/** The cluster records no change at a copy, or by a restore. */
 function differences(known: ReadonlyMap<string, string>, protections: ProtectionList['protections'], time: Date): Found[] {
   const scopes = new Set(protections.map(({ scope }) => scope));
   const deleted = [...known.keys()].filter((scope) => !scopes.has(scope)).map((scope) => ({ scope, protection: null }));

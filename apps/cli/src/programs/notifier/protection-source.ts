@@ -26,7 +26,7 @@ export function protectionPoll({ client, namespace, scope, start, queue, signal,
         changes.push(...page.changes.filter(isInScope));
       }
     } catch (error) {
-      // Members of 0.5.0 record no changes.
+      // Only the home records changes.
       absenceOf(error);
     }
     const next = protectionEvents(position, { protections, changes, version, forgottenVersion }, { namespace, now: now() });

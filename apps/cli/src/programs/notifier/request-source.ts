@@ -6,14 +6,10 @@ import { grantSentences, targetsWith } from './request-effects.ts';
 import { requestEvents } from './request-events.ts';
 import { absenceOf, reportFailure, type SourceContext } from './source.ts';
 
-/** Below feature level 6, a request becomes outdated without a new version. Each such number of polls therefore reads all open requests. */
-const pollsPerFullList = 12;
-
 /** Queues the steps of requests. */
 export class RequestSource {
   readonly #context: SourceContext;
   #position: RequestPosition | null;
-  #polls = 0;
   #running: Promise<unknown> = Promise.resolve();
 
   constructor(context: SourceContext) {
@@ -60,9 +56,6 @@ export class RequestSource {
         versions ??= { version, forgottenVersion };
         for (const request of items) requests.set(request.number, request);
       }
-      if (before !== null && before.open.length > 0 && this.#polls % pollsPerFullList === 0)
-        for await (const request of client.requests.list({ scope, signal }))
-          if (!requests.has(request.number)) requests.set(request.number, request);
     } catch (error) {
       absence = absenceOf(error);
       if (before !== null) return absence;
@@ -76,7 +69,6 @@ export class RequestSource {
     const next = requestEvents(before, list, { consoleUrl, now: now() });
     await queue.add('requests', next.events, next.position);
     this.#position = next.position;
-    this.#polls++;
     return absence;
   }
 

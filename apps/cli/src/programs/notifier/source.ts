@@ -21,11 +21,9 @@ export interface SourceContext extends Runtime {
 /** Reads a source once, and queues its events. Returns null, or the reason for which this source has no events here. */
 export type Poll = () => Promise<string | null>;
 
-/** These refusals are no failures. They end with an upgrade, or with a move of the home. */
+/** These refusals are no failures. They end with a move of the home. */
 const absences: Partial<Record<Reason, string>> = {
   NOT_HOME: 'another region is the home of the scope. Run a notifier there for them',
-  EARLIER_VERSION: 'the cluster runs an earlier version',
-  FEATURE_LEVEL_TOO_LOW: 'the feature level of the cluster is too low',
 };
 
 /** The audit log records each denial, so a denied call is repeated rarely. */

@@ -32,7 +32,7 @@ export async function readNamedFile(io: Io, { path, source }: NamedFile): Promis
   return text.replace(/\r?\n$/, '');
 }
 
-/** The comment of the newest user holds its generation. Version 0.5.0 reads no generation from a comment with more text. */
+/** The comment of the newest user holds its generation. */
 export const generationStart = 'env-cli rotate: generation ';
 /** The comment of the other user names the rotation. */
 export const markStart = 'env-cli rotate: state ';

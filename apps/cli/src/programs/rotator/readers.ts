@@ -9,7 +9,7 @@ const rememberedMax = 100;
 
 /** After a repair, the reads of the lost steps are unknown. */
 export const unknownReader = 'a program from before the repair';
-/** A list was full, a repair has reset it, or version 0.5.0 has kept none. A member may have forgotten the read. */
+/** A list was full, a repair has reset it, or an old state has none. A member may have forgotten the read. */
 export const unlistedReader = 'a program that the state does not list';
 /**
  * Whatever connects to the target. A connection of a user shows that programs have its password, and that it works for them.
@@ -31,7 +31,7 @@ export function remembered(names: readonly string[], followers: readonly string[
   return surplus.size === 0 || kept.includes(unlistedReader) ? kept : [...kept, unlistedReader];
 }
 
-/** Version 0.5.0 has noted no reads, and the members have forgotten them at their upgrade. */
+/** An old state has no list of reads, and the members have forgotten them at their upgrade. */
 export function withLists(state: RotationState): RotationState {
   if (state.holders !== undefined) return state;
   const { phase } = state;

@@ -1,8 +1,7 @@
-import { Argument, type Command, type CommandOptions, Option } from 'commander';
+import { Argument, type Command, Option } from 'commander';
 
 import { durationArgument, repeatedArgument } from '../../arguments/argument-parsers.ts';
 import { addExamples, addOutputOption, addDryRunOption } from '../../arguments/command-options.ts';
-import { whyAlias } from '../../arguments/released-spellings.ts';
 import { setAction, type ProgramState } from '../../verb-action.ts';
 import type { ApplyFlags } from './apply-rules.ts';
 import type { GrantFlags } from './grant.ts';
@@ -29,11 +28,9 @@ export function addAccessVerbs(program: Command, state: ProgramState): void {
   addWhoAmIVerb(program, state);
   addCanIVerb(program, state);
   const access = program.command('access').description('Give and revoke rights, block users, and switch access control');
-  for (const addVerb of [addGrantVerb, addRevokeVerb, addBlockVerbs]) {
-    addVerb(access, state, { hidden: false });
-    // These verbs were released without `access`.
-    addVerb(program, state, { hidden: true });
-  }
+  addGrantVerb(access, state);
+  addRevokeVerb(access, state);
+  addBlockVerbs(access, state);
   addStatusVerb(access, state);
   addDenialsVerb(access, state);
   addRemovalVerbs(access, state);
@@ -70,16 +67,15 @@ function addCanIVerb(program: Command, state: ProgramState): void {
   });
 }
 
-function addGrantVerb(parent: Command, state: ProgramState, options: CommandOptions): void {
-  const grant = parent
-    .command('grant', options)
+function addGrantVerb(access: Command, state: ProgramState): void {
+  const grant = access
+    .command('grant')
     .argument('<subject>', subjectText)
     .addArgument(new Argument('<role>', 'the rights').choices(roles))
     .argument('[scope]', scopeText)
     .description('Give the rights of a role to a user, a service or a group')
     .option('--for <duration>', 'end the grant after this time, such as 2h or 30d', durationArgument)
     .option('--reason <text>', 'reason, shown with the grant')
-    .addOption(whyAlias())
     .option(
       '--target <key>',
       'for maintainer: a target that the subject can mirror to, read and change, or a prefix that ends in /; can be repeated',
@@ -104,9 +100,9 @@ The roles operator, backup, auditor and admin apply to the whole cluster and hav
   });
 }
 
-function addRevokeVerb(parent: Command, state: ProgramState, options: CommandOptions): void {
-  const revoke = parent
-    .command('revoke', options)
+function addRevokeVerb(access: Command, state: ProgramState): void {
+  const revoke = access
+    .command('revoke')
     .argument('<subject>', 'the subject of the grant')
     .addArgument(new Argument('[role]', 'role of the grant (default: all grants of the subject)').choices(roles))
     .argument('[scope]', `scope of the grant, as 'env-cli access status' shows it (default: all of the namespace)`)
@@ -198,7 +194,6 @@ function addApplyVerb(access: Command, state: ProgramState): void {
     .option('--prune', 'revoke the grants that the file does not contain')
     .option('--dry-run', 'show the changes, and write nothing')
     .option('--reason <text>', 'reason, shown with the grants')
-    .addOption(whyAlias())
     .option('--extend-tokens', extendTokensText);
   addExamples(
     addOutputOption(apply),

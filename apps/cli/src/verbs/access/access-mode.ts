@@ -48,7 +48,7 @@ export async function switchOn(invocation: Invocation, force: boolean): Promise<
     if (admins.length === 0 && mode !== 'on')
       throw refusedError(`the cluster has no administrator. First run 'env-cli access grant ${shellWord(principal)} admin'.`);
     if (admins.length > 0) await printMessage(invocation.io, `Administrators: ${admins.map(formatAdmin).join(', ')}.`);
-    const problem = mode === 'on' ? null : await problemOf(client, mode, invocation.settings.timeoutMs);
+    const problem = mode === 'on' ? null : await problemOf(client, mode);
     if (problem !== null && !force)
       throw refusedError(`${problem} Nothing was changed. To switch access control on anyway, add --force.`);
     return await client.access.change([{ setMode: 'on' }]);
@@ -71,10 +71,10 @@ function formatAdmin({ subject, expireTime }: Grant): string {
 }
 
 /** Returns why clients could lose rights that they use, or null. */
-async function problemOf(client: Client, mode: AccessMode, timeoutMs: number): Promise<string | null> {
+async function problemOf(client: Client, mode: AccessMode): Promise<string | null> {
   if (mode === 'off')
     return "without a dry run, the members do not know which requests would be denied. First run 'env-cli access dry-run'.";
-  const { denials, unreached } = await denialsOfCluster(client, timeoutMs);
+  const { denials, unreached } = await denialsOfCluster(client);
   const missing = denials.filter(({ granted, dryRun }) => dryRun && !granted);
   if (missing.length > 0) {
     const principals = [...new Set(missing.map(({ principal }) => oneLine(principal)))];

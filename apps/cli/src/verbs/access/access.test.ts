@@ -68,25 +68,25 @@ const changes = (): readonly unknown[] =>
 describe('the scope of a grant', () => {
   const cases = [
     // arguments                                        scope in the request
-    ['grant bob viewer /', { namespace: 'default' }],
-    ['grant bob viewer payments/ -n prod', { namespace: 'prod', environments: 'payments/' }],
-    ['grant bob viewer payments/ --all-namespaces', { namespace: '*', environments: 'payments/' }],
-    ['grant bob operator', { namespace: '*' }],
+    ['access grant bob viewer /', { namespace: 'default' }],
+    ['access grant bob viewer payments/ -n prod', { namespace: 'prod', environments: 'payments/' }],
+    ['access grant bob viewer payments/ --all-namespaces', { namespace: '*', environments: 'payments/' }],
+    ['access grant bob operator', { namespace: '*' }],
   ] as const;
   test.each(cases)('the request of "%s" has the scope', async (line, scope) => {
     expect(await cli(line)).toMatchObject({ exitCode: 0 });
-    expect(changes()).toEqual([{ edits: [{ give: { subject: 'bob', role: line.split(' ')[2], ...scope } }] }]);
+    expect(changes()).toEqual([{ edits: [{ give: { subject: 'bob', role: line.split(' ')[3], ...scope } }] }]);
   });
 
   test.each([
-    ['grant bob admin payments/', 'the role admin applies to the whole cluster'],
-    ['grant bob backup -n prod', 'the role backup applies to the whole cluster'],
-    ['grant bob viewer / -n prod --all-namespaces', '--all-namespaces cannot be used with --namespace'],
+    ['access grant bob admin payments/', 'the role admin applies to the whole cluster'],
+    ['access grant bob backup -n prod', 'the role backup applies to the whole cluster'],
+    ['access grant bob viewer / -n prod --all-namespaces', '--all-namespaces cannot be used with --namespace'],
     ['can-i operate payments/', 'the right operate applies to the whole cluster'],
-    ['grant bob editr', 'Allowed choices are viewer, consumer, editor'],
-    ['grant bob viewer / --target aws/', '--target requires the role maintainer'],
-    ['revoke bob -n prod', 'name the role too'],
-    ['block group:corp/shop', 'not a group or a pattern'],
+    ['access grant bob editr', 'Allowed choices are viewer, consumer, editor'],
+    ['access grant bob viewer / --target aws/', '--target requires the role maintainer'],
+    ['access revoke bob -n prod', 'name the role too'],
+    ['access block group:corp/shop', 'not a group or a pattern'],
     ['access remove corp:*', 'not a group or a pattern'],
   ])('"%s" is a usage error', async (line, message) => {
     expect(await cli(line)).toMatchObject({ exitCode: 2, stderr: expect.stringContaining(message) });
@@ -96,12 +96,12 @@ describe('the scope of a grant', () => {
 
 describe('empty arguments', () => {
   test.each([
-    [['grant', 'erin', 'consumer', ''], 'the scope is empty'],
-    [['grant', 'erin', 'consumer', ' '], 'the scope is empty'],
-    [['grant', 'erin', 'consumer', '-n', ''], '--namespace'],
-    [['revoke', ''], 'the subject is empty'],
-    [['revoke', '', '--and-made', '--yes'], 'the subject is empty'],
-    [['revoke', 'erin', 'consumer', ''], 'the scope is empty'],
+    [['access', 'grant', 'erin', 'consumer', ''], 'the scope is empty'],
+    [['access', 'grant', 'erin', 'consumer', ' '], 'the scope is empty'],
+    [['access', 'grant', 'erin', 'consumer', '-n', ''], '--namespace'],
+    [['access', 'revoke', ''], 'the subject is empty'],
+    [['access', 'revoke', '', '--and-made', '--yes'], 'the subject is empty'],
+    [['access', 'revoke', 'erin', 'consumer', ''], 'the scope is empty'],
     [['access', 'remove', '', '--yes'], 'the subject is empty'],
     [['mirror', 'create', 'm', '--file', '/srv', '--prefix', ''], '--prefix is empty'],
     [['mirror', 'create', 'm', '--file', '/srv', '-l', ''], '--selector is empty'],
@@ -161,7 +161,7 @@ test('a group with a space in a file equals its stored grant, so that --prune ke
   expect(changes()).toEqual([]);
 });
 
-test.each(['revoke corp:carol', 'can-i write payments/prod --as corp:carol'])(
+test.each(['access revoke corp:carol', 'can-i write payments/prod --as corp:carol'])(
   '"%s" says that it did not check groups',
   async (line) => {
     member.handlers['Access.CanI'] = () => ({ allowed: false, mode: AccessMode.ON });
@@ -187,8 +187,8 @@ test('access remove lists the tokens that services created', async () => {
 describe('grant', () => {
   test('a grant can have an end, a reason and targets', async () => {
     const { stderr } = await cli(
-      'grant alice maintainer payments/ -n prod --for 2h --target aws-ssm/ --target file/srv',
-      '--why',
+      'access grant alice maintainer payments/ -n prod --for 2h --target aws-ssm/ --target file/srv',
+      '--reason',
       'a b',
     );
     const give = {
@@ -204,9 +204,13 @@ describe('grant', () => {
   });
 
   test.each([
-    ['grant alcie viewer /', [editor, { ...editor, subject: 'alcie' }], "If you meant alice, run 'env-cli access revoke alcie'."],
-    ['grant bob viewer payments', [], "To include them, run 'env-cli access grant bob viewer payments/'."],
-    ['grant bob viewer shop/', [], 'Namespace default has no environment below shop/ yet.'],
+    [
+      'access grant alcie viewer /',
+      [editor, { ...editor, subject: 'alcie' }],
+      "If you meant alice, run 'env-cli access revoke alcie'.",
+    ],
+    ['access grant bob viewer payments', [], "To include them, run 'env-cli access grant bob viewer payments/'."],
+    ['access grant bob viewer shop/', [], 'Namespace default has no environment below shop/ yet.'],
   ])('"%s" succeeds with a hint at a probable typing error', async (line, grants, hint) => {
     rules = { ...rules, grants };
     expect(await cli(line)).toMatchObject({ exitCode: 0, stderr: expect.stringContaining(hint) });
@@ -216,7 +220,7 @@ describe('grant', () => {
 describe('revoke', () => {
   test('the message for a revoked grant does not name its end, which would read as the end of the revocation', async () => {
     rules = { ...rules, grants: [{ ...editor, expireTime: { seconds: 4_000_000_000n } }, admin] };
-    expect((await cli('revoke alice')).stderr).toContain(
+    expect((await cli('access revoke alice')).stderr).toContain(
       'alice no longer has the role editor for payments/ in namespace prod.\n',
     );
   });
@@ -224,20 +228,20 @@ describe('revoke', () => {
   test('all grants of a subject are revoked without a role, and one with a role', async () => {
     const other = { ...editor, role: 'viewer', environments: '' };
     rules = { ...rules, grants: [editor, other, admin] };
-    expect((await cli('revoke alice')).stderr).toBe(
+    expect((await cli('access revoke alice')).stderr).toBe(
       'alice no longer has the role editor for payments/ in namespace prod.\n' +
         'alice no longer has the role viewer for all environments in namespace prod.\n' +
         notEnforced('alice'),
     );
-    await cli('revoke alice viewer -n prod');
+    await cli('access revoke alice viewer -n prod');
     expect(changes()).toMatchObject([{ edits: [{ revoke: {} }, { revoke: {} }] }, { edits: [{ revoke: { role: 'viewer' } }] }]);
   });
 
   test.each([
-    ['revoke alcie', 'alcie has no grants that you can see. Did you mean alice?'],
-    ['revoke zoe', "zoe has no grants that you can see. To list all grants, run 'env-cli access status'."],
+    ['access revoke alcie', 'alcie has no grants that you can see. Did you mean alice?'],
+    ['access revoke zoe', "zoe has no grants that you can see. To list all grants, run 'env-cli access status'."],
     [
-      'revoke alice editor -n prod',
+      'access revoke alice editor -n prod',
       'alice has no grant editor for all environments in namespace prod. It has: editor for payments/ in namespace prod.',
     ],
   ])('"%s" finds no grant and says which ones exist', async (line, message) => {
@@ -259,14 +263,14 @@ const subjectsIn = (request: unknown): string[] =>
 describe('revoke --and-made', () => {
   test('the grants that a subject made are listed first, and revoked with --yes if the rules have not changed', async () => {
     rules = { ...rules, grants: [admin, made('root', 'mia', 'maintainer', 'shop/'), made('mia', 'eve', 'viewer', 'shop/a')] };
-    expect(await cli('revoke mia --and-made')).toEqual({
+    expect(await cli('access revoke mia --and-made')).toEqual({
       exitCode: 1,
       stdout:
         '- mia: maintainer for shop/ in namespace default, given by root\n- eve: viewer for shop/a in namespace default, given by mia\n',
       stderr: 'env-cli: 2 grants would be revoked. Nothing was changed. To revoke them, add --yes.\n',
     });
     expect(changes()).toEqual([]);
-    expect((await cli('revoke mia --and-made --yes')).stderr).toBe(
+    expect((await cli('access revoke mia --and-made --yes')).stderr).toBe(
       'mia no longer has the role maintainer for shop/ in namespace default.\n' +
         'eve no longer has the role viewer for shop/a in namespace default.\n' +
         notEnforced('mia'),
@@ -298,14 +302,14 @@ describe('revoke --and-made', () => {
     ],
   ])('it revokes %s', async (_what, grants, revoked) => {
     rules = { ...rules, grants: [admin, made('root', 'mia', 'maintainer'), ...grants] };
-    await cli('revoke mia --and-made --yes');
+    await cli('access revoke mia --and-made --yes');
     expect(changes().flatMap(subjectsIn)).toEqual(['mia', ...revoked.split(' ')]);
   });
 
   test.each([
-    ['revoke mia viewer --and-made', 2, 'Omit the role'],
-    ['revoke group:corp/ops --and-made', 2, 'needs a user or a service'],
-    ['revoke zoe --and-made', 3, 'zoe has no grants that you can see'],
+    ['access revoke mia viewer --and-made', 2, 'Omit the role'],
+    ['access revoke group:corp/ops --and-made', 2, 'needs a user or a service'],
+    ['access revoke zoe --and-made', 3, 'zoe has no grants that you can see'],
   ])('"%s" fails with exit code %d', async (line, exitCode, message) => {
     expect(await cli(line)).toMatchObject({ exitCode, stderr: expect.stringContaining(message) });
     expect(changes()).toEqual([]);
@@ -361,7 +365,7 @@ describe('access control is switched on only if no client loses rights that it u
   });
 
   test('a member that does not report its denials prevents the switch', async () => {
-    member.handlers['Access.Denials'] = () => new FakeRefusal('UNAVAILABLE', 'STOPPING', 'the member is stopping');
+    member.handlers['Access.Denials'] = () => ({ uncountedMembers: [{ memberId: 2n, error: 'the member is stopping' }] });
     const result = await cli('access on');
     member.handlers['Access.Denials'] = () => ({ denials });
     expect(result).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('did not report the denials') });
@@ -378,7 +382,8 @@ test.each([
 });
 
 test('access denials adds the requests of all members, and names the grant that is missing', async () => {
-  denials = [denial, { ...denial, principal: 'bob', verb: 'read', granted: true }];
+  const ofMember = [denial, { ...denial, principal: 'bob', verb: 'read', granted: true }];
+  denials = [...ofMember, ...ofMember];
   expect(await cli('access denials')).toMatchInlineSnapshot(`
    {
      "exitCode": 0,

@@ -34,7 +34,7 @@ export async function block(invocation: Invocation, given: string, blocked: bool
 }
 
 /** Keeps a limit on the age of the proofs of the identity. Returns whether this changed anything. */
-export async function setBlocked({ identities }: Client, subject: string, blocked: boolean, reason: string): Promise<boolean> {
+async function setBlocked({ identities }: Client, subject: string, blocked: boolean, reason: string): Promise<boolean> {
   const { limits } = await identities.issuers();
   const issuedAfter = limits.find((limit) => limit.subject === subject)?.issuedAfter ?? null;
   return await identities.limitIdentity({ subject, blocked, issuedAfter }, { reason });

@@ -1,4 +1,4 @@
-import type { Client, EnvCliError, Grant } from '@env-cli/client';
+import type { Client, Grant } from '@env-cli/client';
 
 interface Rules {
   readonly grants: readonly Grant[];
@@ -18,8 +18,5 @@ export async function currentRules({ access }: Client, options: Parameters<Clien
 
 /** The rules for a revocation. They include ended grants, which apply again if the clock of the member was ahead. */
 export function revocableRules(client: Client, subject = ''): Promise<Rules> {
-  return currentRules(client, { subject, includeEnded: true }).catch((error: EnvCliError) => {
-    if (error.reason !== 'UNKNOWN_FIELD') throw error;
-    return currentRules(client, { subject });
-  });
+  return currentRules(client, { subject, includeEnded: true });
 }

@@ -1,4 +1,4 @@
-import { type Client, type Denial, isUrl } from '@env-cli/client';
+import type { Client, Denial } from '@env-cli/client';
 import { shellWord } from '@env-cli/support';
 
 import { smallestRoles } from '../../errors/smallest-roles.ts';
@@ -20,9 +20,6 @@ const columns: readonly Column[] = [
   { title: 'RESULT' },
 ];
 
-/** Time limit for the response of one member, in milliseconds. */
-const memberTimeoutMs = 5_000;
-
 /** The denials of all members. */
 export interface ClusterDenials {
   /** The newest first. */
@@ -33,7 +30,7 @@ export interface ClusterDenials {
 
 /** `env-cli access denials`. */
 export async function denials(invocation: Invocation): Promise<void> {
-  const found = await withClient(invocation, (client) => denialsOfCluster(client, invocation.settings.timeoutMs));
+  const found = await withClient(invocation, denialsOfCluster);
   if (await printAsData(invocation, found)) return;
   for (const { memberId, error } of found.unreached)
     await printMessage(invocation.io, `Member ${memberId} did not report its denials: ${oneLine(error)}.`);
@@ -61,31 +58,11 @@ export async function denials(invocation: Invocation): Promise<void> {
 }
 
 /** Asks every member. Equal denials of several members are counted together. */
-export async function denialsOfCluster(client: Client, timeoutMs: number): Promise<ClusterDenials> {
-  const found = await (client.parts.addresses.some(isUrl) ? client.access.denialsOfAll() : askEachMember(client, timeoutMs));
+export async function denialsOfCluster({ access }: Client): Promise<ClusterDenials> {
+  const found = await access.denialsOfAll();
   const byKey = new Map<string, Denial>();
   for (const denial of found.denials) merge(byKey, denial);
   return { denials: [...byKey.values()].toSorted((a, b) => timeOf(b) - timeOf(a)), unreached: found.unreached };
-}
-
-/** This also works with members before 0.8.0. */
-async function askEachMember({ access, cluster }: Client, timeoutMs: number): Promise<ClusterDenials> {
-  const { members } = await cluster.members();
-  const unreached: { memberId: number; error: string }[] = [];
-  const all: Denial[] = [];
-  const ask = async ({ memberId, apiAddress: address }: (typeof members)[number]): Promise<void> => {
-    try {
-      if (address === '') throw new Error('its API address is not known yet');
-      const response = await access.denials({ address, timeoutMs: Math.min(timeoutMs, memberTimeoutMs) });
-      all.push(...response.denials);
-    } catch (error) {
-      // Every member refuses a client without the right.
-      if ((error as { readonly reason?: string }).reason === 'ACCESS_DENIED') throw error;
-      unreached.push({ memberId, error: (error as Error).message });
-    }
-  };
-  await Promise.all(members.map(ask));
-  return { denials: all, unreached };
 }
 
 function timeOf({ lastTime }: Denial): number {
@@ -104,7 +81,7 @@ function merge(byKey: Map<string, Denial>, denial: Denial): void {
   byKey.set(key, { ...newer, count: older.count + newer.count, granted: older.granted && newer.granted });
 }
 
-/** The form of a scope. Earlier members record any text that a caller sends. */
+/** The form of a scope. No other text of a denial may reach a proposed command. */
 const scopePattern = /^(?:[a-z0-9][a-z0-9._/-]*)?$/;
 
 /**

@@ -40,9 +40,7 @@ export async function linkGrantsMadeBy(
     }
   } catch (error) {
     if (!(error instanceof EnvCliError)) throw error;
-    // A cluster with such a member has no links.
-    if (error.code !== 'UNIMPLEMENTED')
-      await printMessage(io, `The list of link grants is incomplete: ${oneLine(error.message)}`);
+    await printMessage(io, `The list of link grants is incomplete: ${oneLine(error.message)}`);
   }
   return linkGrants.length === 0 ? {} : { linkGrants };
 }

@@ -32,7 +32,7 @@ export function formatToken(token: ServiceToken): string {
 
 /**
  * Lists the tokens that the user can see. It asks only where the user has the right, because members record each denial. `namespaces`
- * are used in place of all namespaces if the user or an earlier member cannot list these at once.
+ * are used in place of all namespaces if the user cannot list these at once.
  */
 export async function visibleTokens(client: Client, namespaces: readonly string[]): Promise<readonly ServiceToken[]> {
   const { mode, grants } = await client.access.whoAmI();
@@ -54,8 +54,7 @@ async function tokensIn({ identities }: Client, namespace: string): Promise<read
   try {
     for await (const token of identities.tokens('', { namespace })) tokens.push(token);
   } catch (error) {
-    const { reason } = error as { readonly reason?: string };
-    if (reason === 'ACCESS_DENIED' || reason === 'INVALID_FIELD') return null;
+    if ((error as { readonly reason?: string }).reason === 'ACCESS_DENIED') return null;
     throw error;
   }
   return tokens;

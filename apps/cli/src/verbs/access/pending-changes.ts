@@ -34,9 +34,8 @@ export async function pendingChangesOf({ environments, requests: service }: Clie
       for await (const value of service.temporaryValues(options)) found.temporaryValues.push({ ...value, namespace });
     }
     return { ...found, isComplete: true };
-  } catch (error) {
-    // Such members have no requests.
-    return { ...found, isComplete: (error as { readonly code?: string }).code === 'UNIMPLEMENTED' };
+  } catch {
+    return { ...found, isComplete: false };
   }
 }
 

@@ -1,26 +1,24 @@
-import type { Command, CommandOptions } from 'commander';
+import type { Command } from 'commander';
 
 import { durationArgument } from '../../arguments/argument-parsers.ts';
 import { addExamples, addOutputOption, addDryRunOption } from '../../arguments/command-options.ts';
-import { whyAlias } from '../../arguments/released-spellings.ts';
 import { type ProgramState, setAction } from '../../verb-action.ts';
 import type { RemoveFlags } from './remove-person.ts';
 
 const subjectText = "one user or service, with the name that 'env-cli who-am-i' shows to it";
 
 /** Registers `env-cli access block` and `env-cli access unblock`. */
-export function addBlockVerbs(parent: Command, state: ProgramState, options: CommandOptions): void {
+export function addBlockVerbs(access: Command, state: ProgramState): void {
   const verbs = [
     ['block', 'Refuse all calls of a user or a service, whatever its grants and groups are'],
     ['unblock', 'Accept the calls of a blocked user or service again'],
   ] as const;
   for (const [name, description] of verbs) {
-    const verb = parent
-      .command(name, options)
+    const verb = access
+      .command(name)
       .argument('<subject>', subjectText)
       .description(description)
-      .option('--reason <text>', 'reason for the audit')
-      .addOption(whyAlias());
+      .option('--reason <text>', 'reason for the audit');
     addExamples(addOutputOption(verb), [`env-cli access ${name} corp:carol@example.com`]);
     setAction<{ reason?: string }>(verb, state, async (invocation, { one }, { reason }) => {
       await (await import('./block.ts')).block(invocation, one(0), name === 'block', reason);
@@ -44,8 +42,7 @@ export function addRemovalVerbs(access: Command, state: ProgramState): void {
       '--yes',
       "make the changes; without it, the command lists them, and asks on a terminal for one of the cluster's own people",
     )
-    .option('--reason <text>', 'reason for the audit')
-    .addOption(whyAlias());
+    .option('--reason <text>', 'reason for the audit');
   addExamples(
     addOutputOption(addDryRunOption(remove)),
     [

@@ -8,11 +8,9 @@ import { printAsData } from '../../output/data-output.ts';
 import { printData, printMessage } from '../../output/io.ts';
 import { formatCount, oneLine } from '../../output/text.ts';
 import { printWarnings } from '../../output/warnings.ts';
-import { explainEarlierVersion, lacksPeople } from './people-level.ts';
 import { formatCredential } from './credential-text.ts';
 import { otherRegionsOf } from '../regions/other-regions.ts';
 import { protectionWarnings } from '../requests/protection-problems.ts';
-import { setBlocked } from './block.ts';
 import { changeInSteps } from './change-in-steps.ts';
 import { revocableRules } from './current-rules.ts';
 import { grantsMadeBy, lasts } from './made-grants.ts';
@@ -94,38 +92,29 @@ export async function removePerson(invocation: Invocation, given: string, flags:
         grants.map((grant) => ({ revoke: grant })),
         { reason },
       );
-    const own = await client.people
-      .remove(subject, { keepTokensMs, reason })
-      .catch((error: unknown) => (lacksPeople(error) && keepTokensMs === 0 ? null : explainEarlierVersion(error)));
-    // Below feature level 8, the removal needs several changes. An administrator cannot be blocked, so the grants go first.
+    const own = await client.people.remove(subject, { keepTokensMs, reason });
     const stoppedMirrors = [
-      ...(own?.stoppedMirrors ?? []),
-      ...(await revoke(planned.revoked.filter((grant) => own === null || grant.subject !== subject))),
+      ...own.stoppedMirrors,
+      ...(await revoke(planned.revoked.filter((grant) => grant.subject !== subject))),
     ];
-    if (own === null) await setBlocked(client, subject, true, reason);
     // Until the block, the person could still make grants and tokens.
     const late = await planOf(client, subject, andMade, invocation.io.now());
     stoppedMirrors.push(...(await revoke(late.revoked)));
-    const isHandled = new Set(own?.tokens.map(({ id }) => id));
+    const isHandled = new Set(own.tokens.map(({ id }) => id));
     const others = late.deletedTokens.filter(({ id }) => !isHandled.has(id));
     for (const { id } of others) await client.identities.deleteToken(id, { reason });
     warnings = await protectionWarnings(client);
-    // Only the first plan knows the grants that the deleted tokens have made.
-    const remainingGrants = own === null ? late.remainingGrants : planned.remainingGrants;
     const done = {
       ...late,
       ...(await findings()),
       revoked: [...planned.revoked, ...late.revoked],
-      deletedTokens: [...(own?.tokens ?? []), ...others],
-      remainingGrants,
+      deletedTokens: [...own.tokens, ...others],
+      // Only the first plan knows the grants that the deleted tokens have made.
+      remainingGrants: planned.remainingGrants,
+      madeByServices: planned.madeByServices,
       stoppedMirrors,
     };
-    return withOwn(
-      { ...done, madeByServices: (own === null ? late : planned).madeByServices },
-      own,
-      keepTokensMs,
-      invocation.io.now(),
-    );
+    return withOwn(done, own, keepTokensMs, invocation.io.now());
   });
   if (!(await printAsData(invocation, { ...removal, done: yes }))) {
     await printData(invocation.io, changeLines(removal).join(''));

@@ -8,7 +8,7 @@ import type { VerifyFlags } from './verify.ts';
 
 /** Registers `env-cli backup` and its verbs. */
 export function addBackupVerbs(program: Command, state: ProgramState): void {
-  const backup = program.command('backup').argument('[file]', fileArgumentHelp);
+  const backup = program.command('backup').argument('[file]', "file to write, or '-' for standard output");
   backup.description('Write the whole state of the cluster, with its history, to a file or to its object store');
   backup.option('--now', 'instead of a file: let the leader store a backup in backup.url and backup.directory');
   backup.option('--overrule', 'with --now: keep the present state although a backup has a newer one, and let mirrors deliver it');
@@ -41,15 +41,6 @@ export function addBackupVerbs(program: Command, state: ProgramState): void {
   });
   addDrillVerb(backup, state);
 }
-
-/** Registers `env-cli cluster snapshot`, a released name of `env-cli backup`. */
-export function addSnapshotVerb(cluster: Command, state: ProgramState): void {
-  const snapshot = cluster.command('snapshot', { hidden: true }).argument('<file>', fileArgumentHelp);
-  snapshot.description("Write a backup, like 'env-cli backup'");
-  setBackupAction(snapshot, state);
-}
-
-const fileArgumentHelp = "file to write, or '-' for standard output";
 
 function setBackupAction(command: Command, state: ProgramState): void {
   addOutputOption(command).option('--force', 'replace the file if it exists');

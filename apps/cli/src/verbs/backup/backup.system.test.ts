@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
@@ -30,18 +30,11 @@ beforeEach(() => {
 
 function respondWith(responses: readonly object[]): void {
   fakeMember.handlers['Cluster.Backup'] = () => ({ responses });
+  fakeMember.handlers['Cluster.Keys'] = () => ({ masterKey: 'k', dataKeys: [{ id: 1n }] });
 }
 const backup = (...args: readonly string[]) => run(['backup', ...args, '-e', fakeMember.address]);
 
 describe('backup', () => {
-  test('cluster snapshot writes the same file as backup', async () => {
-    respondWith(whole);
-    const ran = await run(['cluster', 'snapshot', file, '-e', fakeMember.address]);
-    expect(ran).toMatchObject({ exitCode: 0, stderr: expect.stringContaining('contains the cluster at revision 14') });
-    expect(readFileSync(file).equals(bytes)).toBe(true);
-    rmSync(file);
-  });
-
   test('backup writes a file that only its owner can read, and describes it', async () => {
     respondWith(whole);
     const ran = await backup(file);

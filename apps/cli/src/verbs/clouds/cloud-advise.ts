@@ -19,7 +19,7 @@ const adoptedNote =
 /** `env-cli cloud advise`. */
 export async function advise(invocation: Invocation, flags: PlaceFlags): Promise<void> {
   const { io } = invocation;
-  await withCosts(invocation, flags, async ({ stores, isEstimated, data }) => {
+  await withCosts(invocation, flags, async ({ stores, data }) => {
     const advice = stores
       .flatMap(({ mirror, advice: ofStore }) => ofStore.map((each) => ({ mirror, ...each })))
       .toSorted((a, b) => b.savingUsd - a.savingUsd);
@@ -27,7 +27,7 @@ export async function advise(invocation: Invocation, flags: PlaceFlags): Promise
     if (advice.length > 0) await printData(io, advice.map((each) => formatAdvice(invocation, each)).join('\n'));
     else if (stores.length === 0)
       await printMessage(io, 'There are no mirrors. For advice on a store, add the flags of a target, such as --aws-ssm.');
-    else if (data.failed === undefined && !isEstimated) await printMessage(io, 'No safe change has a known saving.');
+    else if (data.failed === undefined) await printMessage(io, 'No safe change has a known saving.');
     if (
       stores.some(({ mirror, provider, objectCount }) => mirror === '' && objectCount !== 0 && /secrets?-manager$/.test(provider))
     )

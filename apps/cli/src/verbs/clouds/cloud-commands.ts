@@ -11,7 +11,6 @@ import {
   addRevealOption,
   addRequiredYesOption,
 } from '../../arguments/command-options.ts';
-import { applyAlias } from '../../arguments/released-spellings.ts';
 import { confirmDeletion, type ConfirmFlags } from '../../arguments/confirm.ts';
 import { setAction, type ProgramState } from '../../verb-action.ts';
 import { addTargetOptions, referToTargetOptions } from '../../mirrors/target-options.ts';
@@ -195,7 +194,6 @@ Latency, failed calls and free quota come from the calls of existing mirrors.`,
   addTargetOptions(addOutputOption(sync).option('--mirrors <names>', 'only the stores of these mirrors: A,B,C', namesArgument))
     .option('--dry-run', 'with pull: show the changes, and write nothing')
     .option('--yes', 'with pull: make the changes; without it, the command only lists them')
-    .addOption(applyAlias())
     .option(
       '--overwrite',
       'with pull: replace different values of the cluster; with push: overwrite drift, whatever the policy is',
@@ -226,7 +224,6 @@ synchronised, 1 if check finds a difference or an environment fails, and 5 if a 
   addPlaceOptions(addOutputOption(importVerb))
     .option('--dry-run', 'show the changes, and write nothing')
     .option('--yes', 'make the changes; without it, the command only lists them')
-    .addOption(applyAlias())
     .option('--overwrite', 'replace values of the cluster that are different')
     .option('--allow-empty', 'with --overwrite: let empty values and placeholders replace secrets')
     .option('--skip-unfit', 'leave out objects that the cluster cannot store')

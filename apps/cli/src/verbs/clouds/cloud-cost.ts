@@ -22,7 +22,7 @@ export async function cost(invocation: Invocation, flags: PlaceFlags): Promise<v
   await withCosts(invocation, flags, (costs) => printCosts(invocation, costs));
 }
 
-async function printCosts(invocation: Invocation, { stores, totalUsd, complete, isEstimated, data }: ReadCosts): Promise<void> {
+async function printCosts(invocation: Invocation, { stores, totalUsd, complete, data }: ReadCosts): Promise<void> {
   const mirrors = stores
     .filter(({ error, lines }) => error === null || lines.length > 0)
     .map(({ mirror, provider, objectCount, lines, usd, ageMs }) => ({ mirror, provider, objectCount, lines, usd, ageMs }));
@@ -38,9 +38,7 @@ async function printCosts(invocation: Invocation, { stores, totalUsd, complete, 
   await printData(invocation.io, formatTable(columns, [...stores.flatMap(rowsOf), total], invocation));
   const notes = [
     'Monthly cost by list prices, without taxes, free quotas and the calls of other programs.',
-    isEstimated
-      ? 'The calls of deliveries are not counted.'
-      : 'The calls of deliveries are those since the last election, of at most 30 days.',
+    'The calls of deliveries are those since the last election, of at most 30 days.',
     'RECORDED is the day on which a price was copied from a source of unknown age. The vendor can have another price now.',
   ];
   for (const note of notes) await printMessage(invocation.io, note);

@@ -1,8 +1,7 @@
-import { ScalarType } from '@bufbuild/protobuf';
 import { timestampFromMs } from '@bufbuild/protobuf/wkt';
 import { connect } from '@env-cli/client';
-import { describeKind, mirrorProviders, targetKinds } from '@env-cli/provider-registry';
-import { DeliveryState, MirrorTargetSchema, targetInitOf } from '@env-cli/wire';
+import { describeKind, targetKinds } from '@env-cli/provider-registry';
+import { DeliveryState } from '@env-cli/wire';
 import { afterAll, beforeAll, beforeEach, expect, test } from '@jest/globals';
 
 import { FakeMember, FakeRefusal } from '../../testing/fake-member.ts';
@@ -33,8 +32,8 @@ beforeAll(async () => {
 afterAll(() => member.stop());
 beforeEach(() => {
   member.requests.length = 0;
-  delete member.handlers['Mirrors.Kinds'];
   Object.assign(member.handlers, {
+    'Mirrors.Kinds': () => ({ kinds: targetKinds.map(describeKind) }),
     'Cluster.Defaults': () => ({}),
     'Mirrors.List': () => ({ mirrors }),
     'Mirrors.Status': ({ name }: { name: string }) => statuses[name],
@@ -85,8 +84,8 @@ test('a mirror whose status cannot be read is not shown as delivered, and a dele
   ]);
 });
 
-test('the overview at a member without the call for costs has the states, and no total of 0', async () => {
-  delete member.handlers['Clouds.Costs'];
+test('the overview has the states, and no total of 0, if the call for costs fails', async () => {
+  member.handlers['Clouds.Costs'] = () => new FakeRefusal('INTERNAL', 'INTERNAL', 'the read failed');
   const { exitCode, stdout, stderr } = await list();
   expect(stdout).toMatch(/^aws .* unknown +delivered .* unknown$[^]*^total +unknown$/m);
   expect(stderr).toContain('Objects and costs are unknown: ');
@@ -185,24 +184,6 @@ test('the overview without mirrors names the next steps, and its JSON is an empt
   expect(await list()).toMatchObject({ exitCode: 0, stdout: '', stderr: expect.stringContaining('env-cli cloud adopt --help') });
   expect(JSON.parse((await list('-o', 'json')).stdout)).toMatchObject({ mirrors: [], totalUsd: 0, complete: true });
 });
-
-test.each(['shown', 'hidden'])(
-  'the overview of all released kinds with %s accounts is the same with a member of 0.7.0',
-  async (view) => {
-    const released = Object.keys(mirrorProviders).map((field) => {
-      const { message } = MirrorTargetSchema.fields.find(({ localName }) => localName === field)!;
-      const target = targetInitOf(message!, ({ name, field: { scalar } }) =>
-        view === 'shown' && scalar === ScalarType.STRING ? name : undefined,
-      );
-      return mirrorTo(field, field, target);
-    });
-    Object.assign(member.handlers, { 'Mirrors.List': () => ({ mirrors: released }), 'Mirrors.Status': () => ({}) });
-    const earlier = (await list('-o', 'json')).stdout;
-    member.handlers['Mirrors.Kinds'] = () => ({ kinds: targetKinds.map(describeKind) });
-    expect((await list('-o', 'json')).stdout).toBe(earlier);
-    expect(earlier).not.toContain('"vendor": "unknown"');
-  },
-);
 
 test('the overview names the site of a kind that only the member knows', async () => {
   const kind = { name: 'new-kind', vendor: 'Newco', service: 'Builds', accountOptions: ['team'], regionOption: 'stage' };

@@ -76,8 +76,6 @@ function problemNotes({ mirrors }: CloudOverview): string[] {
 
 /** The reasons for each `unknown`, `hidden` and `~` in the table. */
 function gapNotes({ mirrors, costError }: CloudOverview): string[] {
-  if (costError?.reason === 'EARLIER_VERSION')
-    return [cell(`Objects, costs and the last drift are unknown: ${costError.message}. Upgrade the members.`)];
   const notes: string[] = [];
   if (costError?.reason === 'ACCESS_DENIED') notes.push(rightNote);
   else if (costError !== null) notes.push(cell(`Objects and costs are unknown: ${costError.message}`));

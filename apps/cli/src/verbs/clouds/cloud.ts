@@ -1,11 +1,4 @@
-import {
-  type CloudDifference,
-  type CloudEnvironment,
-  type CloudPlace,
-  type CloudVariableDifference,
-  EnvCliError,
-  type SkippedObject,
-} from '@env-cli/client';
+import type { CloudDifference, CloudEnvironment, CloudPlace, CloudVariableDifference, SkippedObject } from '@env-cli/client';
 import { shellWord } from '@env-cli/support';
 
 import { type ConfirmFlags, isConfirmed } from '../../arguments/confirm.ts';
@@ -55,12 +48,7 @@ export async function list(invocation: Invocation, flags: ListFlags): Promise<vo
   if (concernsStore && flags.all === true)
     throw usageError('--all lists all mirrors, and reads no store. Remove it, or the place and --max-age');
   if (concernsStore) return await listStore(invocation, await placeOf(invocation, flags), flags);
-  const { provider, cloudsImitated } = await withClient(invocation, (client) =>
-    client.cluster.defaults().catch((error: unknown) => {
-      if (!(error instanceof EnvCliError) || error.code !== 'UNIMPLEMENTED') throw error;
-      return { provider: null, cloudsImitated: false };
-    }),
-  );
+  const { provider, cloudsImitated } = await withClient(invocation, (client) => client.cluster.defaults());
   if (provider === null || flags.all === true) return await listMirrors(invocation, { cloudsImitated });
   try {
     await listStore(invocation, { target: targetOf(flags, provider) }, flags);

@@ -1,7 +1,6 @@
-import { EnvCliError } from '@env-cli/client';
 import { blockCommandOf, formatShare, heavyCallerFindings } from '@env-cli/doctor';
 
-import { CliError, exitCodes } from '../../errors/cli-error.ts';
+import { exitCodes } from '../../errors/cli-error.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { printData, printMessage } from '../../output/io.ts';
@@ -18,7 +17,7 @@ const columns: readonly Column[] = [
 /** `env-cli cluster status --callers`. Returns the exit code. */
 export async function callers(invocation: Invocation): Promise<number> {
   const { io, style, settings } = invocation;
-  const response = await withClient(invocation, (client) => client.cluster.callers().catch(explainEarlierVersion));
+  const response = await withClient(invocation, (client) => client.cluster.callers());
   if (await printAsData(invocation, response)) return exitCodes.ok;
   const rows = response.callers.map(({ name, timeShare, callsPerSecond, connections, writtenBytes, addedBytes }) => [
     cell(name),
@@ -42,12 +41,4 @@ export async function callers(invocation: Invocation): Promise<number> {
     if (command !== null) await printMessage(io, `To block it, run '${command}${connectionFlagsOf(settings)}'.`);
   }
   return exitCodes.ok;
-}
-
-function explainEarlierVersion(error: unknown): never {
-  if (!(error instanceof EnvCliError) || error.reason !== 'EARLIER_VERSION') throw error;
-  throw new CliError(
-    exitCodes.refused,
-    "the called member runs release 0.6.0 or an earlier one, which does not count callers. Upgrade it, or name an upgraded member with --endpoint. Until then, 'env-cli audit search' shows who writes or reveals secrets",
-  );
 }

@@ -10,10 +10,9 @@ import {
 } from '../../arguments/argument-parsers.ts';
 import { addExamples, addOutputOption, addDryRunOption, addRequiredYesOption } from '../../arguments/command-options.ts';
 import type { ConfirmFlags } from '../../arguments/confirm.ts';
-import { addValidityOption } from '../../arguments/released-spellings.ts';
+import { addValidityOption } from '../../arguments/validity-option.ts';
 import type { InitFlags } from '../../programs/machines/index.ts';
 import { setAction, type ProgramState } from '../../verb-action.ts';
-import { addSnapshotVerb } from '../backup/backup-commands.ts';
 import { addApplyVerb, addFetchVerb, addUpgradeVerb } from './apply-commands.ts';
 import { addKeyVerbs } from './key-commands.ts';
 import { addAddVerb, addReplaceVerb, addRestoreVerb } from './rebuild-commands.ts';
@@ -29,7 +28,6 @@ export function addClusterVerbs(program: Command, state: ProgramState): void {
   addRestoreVerb(cluster, state);
   addFetchVerb(cluster, state);
   addStatusVerb(cluster, state);
-  addSnapshotVerb(cluster, state);
   addTransferLeaderVerb(cluster, state);
   addLevelVerb(cluster, state);
   addAlarmsVerb(cluster, state);

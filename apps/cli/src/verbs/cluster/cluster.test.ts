@@ -38,14 +38,9 @@ test('cluster keys add says how to remove a recovery key that it could not print
   expect(stderr).toContain("is lost. Run 'env-cli cluster keys remove recovery:x'");
 });
 
-test.each([
-  [5, 'for the past only, and for values that return\n', true],
-  [6, 'for the past only\n', false],
-])('at feature level %i, cluster keys says what can still use a retired key', async (featureLevel, state, warns) => {
-  member.handlers['Cluster.Status'] = () => ({ featureLevel });
+test('cluster keys says that a retired key is only for the past', async () => {
   member.handlers['Cluster.Keys'] = () => ({ dataKeys: [{ id: 1n }, { id: 2n }], sealingDataKeyId: 2n, resealedDataKeyId: 2n });
-  const { stdout, stderr } = await run(['cluster', 'keys', '-e', member.address]);
-  expect([stdout, stderr.includes('Below feature level 6')]).toEqual([expect.stringContaining(state), warns]);
+  expect((await run(['cluster', 'keys', '-e', member.address])).stdout).toContain('for the past only\n');
 });
 
 function failToWrite(): never {
@@ -76,10 +71,9 @@ const fixed = { nodeVersion: '24.2.0', opensslVersion: '3.5.2' };
 test.each([
   [[fixed, fixed], ['Members 1, 2: Node.js 24.2.0, OpenSSL 3.5.2.']],
   [
-    [fixed, { ...fixed, nodeVersion: '24.1.0' }, {}],
-    ['Member 1: Node.js 24.2.0, OpenSSL 3.5.2.', 'Member 2: Node.js 24.1.0, OpenSSL 3.5.2.', 'Member 3: Node.js not reported.'],
+    [fixed, { ...fixed, nodeVersion: '24.1.0' }],
+    ['Member 1: Node.js 24.2.0, OpenSSL 3.5.2.', 'Member 2: Node.js 24.1.0, OpenSSL 3.5.2.'],
   ],
-  [[{}, {}], null],
 ])('cluster status groups the members %j by their Node.js, also through a forwarded port', async (runtimes, lines) => {
   const members = runtimes.map((runtime, at) => ({
     member: { memberId: BigInt(at + 1), apiAddress: '', connected: true },

@@ -10,30 +10,16 @@ const columns: readonly Column[] = [
   { title: 'STATE' },
 ];
 
-/** From this feature level on, the cluster encrypts the secrets again that return with an earlier key. */
-const returnsLevel = 6;
-
 /** `env-cli cluster keys`. */
 export async function keys(invocation: Invocation): Promise<void> {
-  // The level is read first, because its rise starts another scan.
-  const [level, response] = await withClient(
-    invocation,
-    async ({ cluster }) => [(await cluster.status()).featureLevel, await cluster.keys()] as const,
-  );
-  const isComplete = level >= returnsLevel;
-  if (!isComplete)
-    await printMessage(
-      invocation.io,
-      `Below feature level ${returnsLevel}, a secret from a rollback, an undelete, a temporary value or a request can keep an earlier key or have none. See 'env-cli cluster level'.`,
-    );
+  const response = await withClient(invocation, ({ cluster }) => cluster.keys());
   if (await printAsData(invocation, response)) return;
-  const retired = isComplete ? 'for the past only' : 'for the past only, and for values that return';
   const { dataKeys, sealingDataKeyId, resealedDataKeyId, masterKey, masterKeysHere, masterKeyProblem, keyHolders } = response;
   const rows = dataKeys.map(({ id, createdTime, sealsTaken }) => [
     String(id),
     createdTime?.toISOString() ?? '',
     String(sealsTaken),
-    id === sealingDataKeyId ? invocation.style.green('seals') : id < resealedDataKeyId ? retired : '',
+    id === sealingDataKeyId ? invocation.style.green('seals') : id < resealedDataKeyId ? 'for the past only' : '',
   ]);
   await printData(invocation.io, formatTable(columns, rows, invocation));
   if (resealedDataKeyId < (dataKeys.at(-1)?.id ?? 0))

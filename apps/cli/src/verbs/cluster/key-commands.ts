@@ -1,7 +1,7 @@
 import { type Command, Option } from 'commander';
 
 import { addExamples, addOutputOption } from '../../arguments/command-options.ts';
-import { addValidityOption } from '../../arguments/released-spellings.ts';
+import { addValidityOption } from '../../arguments/validity-option.ts';
 import { usageError } from '../../errors/cli-error.ts';
 import type { JobFlags, RenewFlags } from '../../programs/machines/index.ts';
 import { setAction, type ProgramState } from '../../verb-action.ts';

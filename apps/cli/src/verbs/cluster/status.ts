@@ -131,9 +131,9 @@ function hiddenRow({ member }: MemberStatus): string[] {
   return [String(member.memberId), cell(member.apiAddress), member.role, ...statusColumns.slice(3).map(() => '')];
 }
 
-/** The highest feature level that a member understands. Earlier versions do not report it, and other members may know it. 0: unknown. */
+/** The highest feature level that a member understands. Other members may know that of a silent one. 0: unknown. */
 function levelMaxOf({ member, status: memberStatus }: MemberStatus): number {
-  return memberStatus === null || memberStatus.featureLevelMax === 0 ? member.featureLevelMax : memberStatus.featureLevelMax;
+  return (memberStatus ?? member).featureLevelMax;
 }
 
 function statusRow(

@@ -206,12 +206,7 @@ async function askCluster(client: Client, { io, settings }: Invocation, hasToken
         yield { ...own, change: await see(() => findChangeSinceRun(own, read)) };
     }),
     see(async () => ((await client.regions.list(call)).regions.length === 0 ? null : await client.regions.status(call))),
-    see(() =>
-      client.protections.check(call).catch((error: unknown) => {
-        if (error instanceof EnvCliError && error.code === 'UNIMPLEMENTED') return [];
-        throw error;
-      }),
-    ),
+    see(() => client.protections.check(call)),
   ] as const;
   const [
     identity,

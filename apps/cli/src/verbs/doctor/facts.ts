@@ -6,7 +6,6 @@ export type AddressGap = Gap & { readonly connection?: ConnectionProblem | undef
 
 export interface ClusterFacts extends Omit<DoctorFacts, 'now' | 'namespace'> {
   readonly identity: Seen<Identity>;
-  /** Empty if the member is too old to check them. */
   readonly protections: Seen<readonly ProtectionProblem[]>;
 }
 

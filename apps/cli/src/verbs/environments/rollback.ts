@@ -82,7 +82,7 @@ export async function rollback(
   await endWrite(invocation, response, flags);
 }
 
-/** Prints a comparison, which also works for a viewer and at an earlier member. With links, only the preview shows the real effect. */
+/** Prints a comparison, which also works for a viewer. With links, only the preview shows the real effect. */
 async function showRollback(
   invocation: Invocation,
   client: Client,
@@ -132,7 +132,6 @@ async function showRollback(
 }
 
 async function skipPreview({ io }: Invocation, error: EnvCliError): Promise<null> {
-  if (error.code === 'UNIMPLEMENTED') return null;
   if (error.code !== 'PERMISSION_DENIED') throw error;
   await printMessage(io, 'Without the rights write and reveal, this dry run checks neither schemas nor dependents.');
   return null;

@@ -81,8 +81,7 @@ export function addMarkVerb(program: Command, state: ProgramState): void {
       'env-cli mark payments/ --detect-secrets',
     ],
     `--secret also masks the earlier values of the variables in the history. Anyone who has read a value before still
-knows it, and mirrors may have copied it. --no-secret and --type need the right reveal. A value stays encrypted on disk.
-The cluster needs feature level 4.`,
+knows it, and mirrors may have copied it. --no-secret and --type need the right reveal. A value stays encrypted on disk.`,
   );
   const assertOneSecretFlag = secretFlagsCheck(mark);
   setAction<MarkFlags>(mark, state, async (invocation, { one, many }, flags) => {

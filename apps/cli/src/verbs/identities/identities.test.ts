@@ -39,7 +39,7 @@ const cli = (line: string, stdin = ''): Promise<RunResult> =>
 
 describe('token', () => {
   test('token create prints only the token to standard output, and its id and end as a message', async () => {
-    expect(await cli('token create payments/api --for 30d --why CI -n prod')).toEqual({
+    expect(await cli('token create payments/api --for 30d --reason CI -n prod')).toEqual({
       exitCode: 0,
       stdout: `${token}\n`,
       stderr: expect.stringMatching(
@@ -71,7 +71,7 @@ describe('token', () => {
   });
 
   test('token delete fails if the token does not exist', async () => {
-    expect(await cli('token delete 7 --why lost')).toEqual({ exitCode: 0, stdout: '', stderr: 'The token was deleted.\n' });
+    expect(await cli('token delete 7 --reason lost')).toEqual({ exitCode: 0, stdout: '', stderr: 'The token was deleted.\n' });
     expect(member.calls.at(-1)!.request).toEqual({ id: '7', reason: 'lost' });
     expect(await cli('token delete 8')).toMatchObject({ exitCode: 3, stderr: expect.stringContaining('env-cli token list') });
   });
@@ -79,7 +79,7 @@ describe('token', () => {
 
 describe('issuer create', () => {
   test('a preset contains the settings that all tokens of a platform have in common', async () => {
-    const flags = '--preset github --audience env-cli --require repository_owner_id=12,34 --why CI';
+    const flags = '--preset github --audience env-cli --require repository_owner_id=12,34 --reason CI';
     expect(await cli(`issuer create github ${flags}`)).toMatchObject({ exitCode: 0 });
     const { url, algorithms, subjects, tokenAgeMaxS } = issuerPresets.github;
     const setIssuer = {
@@ -137,13 +137,6 @@ describe('issuer create', () => {
     expect([exitCode, stderr.includes('does not confirm e-mail addresses')]).toEqual([0, isWarned]);
   });
 
-  test('below feature level 8, the presets stay usable, and a warning says that earlier members admit forks', async () => {
-    member.handlers['Cluster.Status'] = () => ({ featureLevel: 7 });
-    expect((await cli('issuer create ci --preset github --audience a')).stderr).toMatch(/^Members before version 0\.8\.0 .*fork/);
-    await cli('issuer create azure --preset azure --url https://a --audience a');
-    expect(member.calls.at(-1)!.request).toMatchObject({ edits: [{ setIssuer: { tokenAgeMaxSeconds: 86_400 } }] });
-  });
-
   test('issuer update does not create an issuer', async () => {
     expect(await cli('issuer update ci --subject {sub}')).toMatchObject({ exitCode: 3 });
     expect(member.calls.map(({ method }) => method)).not.toContain('Access.Change');
@@ -172,7 +165,7 @@ test('issuer list shows the form of the principals of each issuer', async () => 
 });
 
 test('issuer delete fails if the issuer does not exist', async () => {
-  expect(await cli('issuer delete corp --why merger')).toMatchObject({ exitCode: 0 });
+  expect(await cli('issuer delete corp --reason merger')).toMatchObject({ exitCode: 0 });
   expect(member.calls.at(-1)!.request).toEqual({ edits: [{ deleteIssuer: 'corp' }], reason: 'merger' });
   member.handlers['Access.Change'] = () => ({ changed: false });
   expect(await cli('issuer delete corp')).toMatchObject({ exitCode: 3, stderr: expect.stringContaining('does not exist') });

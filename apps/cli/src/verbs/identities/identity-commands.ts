@@ -2,7 +2,6 @@ import { InvalidArgumentError, Option, type Command } from 'commander';
 
 import { durationArgument, portArgument, repeatedArgument } from '../../arguments/argument-parsers.ts';
 import { addExamples, addOutputOption } from '../../arguments/command-options.ts';
-import { whyAlias } from '../../arguments/released-spellings.ts';
 import { usageError } from '../../errors/cli-error.ts';
 import { setAction, type ProgramState } from '../../verb-action.ts';
 import { addRevocationOptions } from '../people/revocation-options.ts';
@@ -156,8 +155,7 @@ function addTokenVerbs(token: Command, state: ProgramState): void {
     .option('--with-grants', 'with --read: accept that the token also has the other grants of the service')
     .option('--extend-tokens', 'allow that --read reaches tokens of the service whose creators lack this right')
     .option('--for <duration>', 'time until the token ends, at most 365d (default: 30d)', durationArgument)
-    .option('--reason <text>', 'reason that lists of tokens show')
-    .addOption(whyAlias());
+    .option('--reason <text>', 'reason that lists of tokens show');
   addExamples(
     addAddressOptions(create),
     [
@@ -180,9 +178,7 @@ function addTokenVerbs(token: Command, state: ProgramState): void {
     { paged: true },
   );
   const remove = token.command('delete <id>').description('Delete a token; calls with it end at once');
-  addExamples(addOutputOption(remove).option('--reason <text>', 'reason for the audit').addOption(whyAlias()), [
-    'env-cli token delete 5Jd2kfB81xa',
-  ]);
+  addExamples(addOutputOption(remove).option('--reason <text>', 'reason for the audit'), ['env-cli token delete 5Jd2kfB81xa']);
   setAction<TokenFlags>(remove, state, async (invocation, { one }, flags) => {
     await (await import('./token.ts')).remove(invocation, one(0), flags);
   });
@@ -209,8 +205,7 @@ function addIssuerVerbs(issuer: Command, state: ProgramState): void {
     .option('--keys <file>', 'public keys of the issuer (JSON Web Key Set), if members cannot load them; they are never updated')
     .option('--keys-url <address>', 'address of the public keys, if the issuer does not name it')
     .option('--issuer-ca <file>', "CA certificate (PEM) of the issuer's server, if it is not a public one")
-    .option('--reason <text>', 'reason for the audit')
-    .addOption(whyAlias());
+    .option('--reason <text>', 'reason for the audit');
   addExamples(create, [
     'env-cli issuer create corp --url https://login.example.com --client-id env-cli --scope offline_access',
     'env-cli issuer create github --preset github --audience env-cli --require repository_owner_id=1234',
@@ -232,9 +227,7 @@ function addIssuerVerbs(issuer: Command, state: ProgramState): void {
   addExamples(addOutputOption(list), ['env-cli issuer list']);
   setAction(list, state, async (invocation) => (await import('./issuer.ts')).list(invocation), { paged: true });
   const remove = issuer.command('delete <name>').description('Delete an issuer; its tokens are refused at once');
-  addExamples(addOutputOption(remove).option('--reason <text>', 'reason for the audit').addOption(whyAlias()), [
-    'env-cli issuer delete github',
-  ]);
+  addExamples(addOutputOption(remove).option('--reason <text>', 'reason for the audit'), ['env-cli issuer delete github']);
   setAction<IssuerFlags>(remove, state, async (invocation, { one }, flags) => {
     await (await import('./issuer.ts')).remove(invocation, one(0), flags);
   });

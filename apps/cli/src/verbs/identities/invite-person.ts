@@ -15,7 +15,6 @@ import { formatGrant } from '../access/scope.ts';
 import type { RevocationFlags } from '../people/revocation-options.ts';
 import { printRevocationPlan, revocationFields, revocationLines, stepsAfterRevocation } from '../people/revocation.ts';
 import { trustedCaOf } from './new-connection.ts';
-import { explainEarlierVersion } from '../access/people-level.ts';
 
 export interface InvitePersonFlags extends RevocationFlags {
   readonly grant?: readonly string[];
@@ -46,10 +45,10 @@ export async function invitePerson(invocation: Invocation, name: string, flags: 
   const ca = await trustedCaOf(invocation);
   const { header: _header, ...made } = await withClient(invocation, async ({ people }) => {
     const options = { grants, reset, claim, allowCertificate, reason, since, keepTokensMs };
-    const plan = reset && !yes ? await people.planReset(name, options).catch(explainEarlierVersion) : null;
+    const plan = reset && !yes ? await people.planReset(name, options) : null;
     if (plan !== null) await printRevocationPlan(io, plan, flags);
     return await people.invite(name, { ...options, existing: yes }).catch(async (error: unknown) => {
-      if (!(error instanceof EnvCliError && error.reason === 'PERSON_EXISTS' && hasUser(io))) return explainEarlierVersion(error);
+      if (!(error instanceof EnvCliError && error.reason === 'PERSON_EXISTS' && hasUser(io))) throw error;
       await printMessage(
         io,
         oneLine(`${name} already exists, with these rights: ${error.details.metadata['rights'] || 'none'}.`),

@@ -1,12 +1,5 @@
 import type { Client, IssuerDefinition, RequiredClaim, TokenTest } from '@env-cli/client';
-import {
-  earlierTokenAgeMaxS,
-  groupsProblem,
-  type IssuerPresetName,
-  issuerPresets,
-  namingRulesOf,
-  signingAlgorithms,
-} from '@env-cli/identity';
+import { groupsProblem, type IssuerPresetName, issuerPresets, namingRulesOf, signingAlgorithms } from '@env-cli/identity';
 import { shownPath } from '@env-cli/support';
 
 import { CliError, exitCodes, refusedError, usageError } from '../../errors/cli-error.ts';
@@ -48,8 +41,6 @@ const columns: readonly Column[] = [
 
 const hourS = 3_600;
 const dayS = 86_400;
-/** From this feature level on, all members know `!=` in templates, and accept an age of 25 hours. */
-const presetsLevel = 8;
 
 /** The arguments for the fields of an issuer. */
 const fields = {
@@ -69,11 +60,7 @@ const fields = {
 /** `env-cli issuer create NAME`. */
 export async function create(invocation: Invocation, name: string, flags: IssuerFlags): Promise<void> {
   const issuer = definitionOf(name, flags);
-  await store(invocation, name, flags, async (client) => {
-    const isLowered =
-      flags.tokenAgeMax === undefined && issuer.tokenAgeMaxSeconds > earlierTokenAgeMaxS && (await canHaveEarlierMembers(client));
-    return isLowered ? { ...issuer, tokenAgeMaxSeconds: earlierTokenAgeMaxS } : issuer;
-  });
+  await store(invocation, name, flags, () => issuer);
 }
 
 /** `env-cli issuer update NAME`. */
@@ -83,7 +70,7 @@ export async function update(invocation: Invocation, name: string, flags: Issuer
     throw usageError(
       "no setting is named. Set --subject or --token-age-max, or replace all settings with 'env-cli issuer create'",
     );
-  await store(invocation, name, flags, async (_client, before) => {
+  await store(invocation, name, flags, (before) => {
     if (before === undefined) throw unknownIssuer(name);
     return {
       ...before,
@@ -98,18 +85,13 @@ async function store(
   invocation: Invocation,
   name: string,
   { reason = '' }: IssuerFlags,
-  define: (client: Client, before: IssuerDefinition | undefined) => Promise<IssuerDefinition>,
+  define: (before: IssuerDefinition | undefined) => IssuerDefinition,
 ): Promise<void> {
   const { io } = invocation;
   invocation.attempt = { fields: { ...fields, name: `'${name}'` } };
   const { issuer, consequences, changed } = await withClient(invocation, async (client) => {
     const before = (await client.identities.issuers()).issuers.find((each) => each.name === name);
-    const after = await define(client, before);
-    if (after.subjects.some((template) => template.includes('!=')) && (await canHaveEarlierMembers(client)))
-      await printMessage(
-        io,
-        'Members before version 0.8.0 skip templates with !=, so they can give a job for a fork the principal of a branch. Upgrade all members.',
-      );
+    const after = define(before);
     const changesNames = before !== undefined && namingRulesOf(before) !== namingRulesOf(after);
     return {
       issuer: after,
@@ -128,10 +110,6 @@ async function store(
   if (changed) await printConsequences(io, consequences);
   for (const note of issuerNotes(issuer)) await printMessage(io, note);
   await noteIfCertificateRequired(invocation);
-}
-
-async function canHaveEarlierMembers({ cluster }: Client): Promise<boolean> {
-  return (await cluster.status()).featureLevel < presetsLevel;
 }
 
 function unknownIssuer(name: string): CliError {

@@ -34,13 +34,12 @@ export async function newConnection(
     throw usageError('--program-endpoint and --program-url require -o connection');
   }
   const { namespace, tls } = invocation.settings;
-  const { isAssumed = false, ...addresses } = await addressesOf(invocation, { programEndpoint, programUrl });
+  const addresses = await addressesOf(invocation, { programEndpoint, programUrl });
   const { endpoints, urls, webSocket } = addresses;
   const connection = { ...addresses, namespace, tls: tls !== null, ca: await trustedCaOf(invocation), token: '' };
   requireValid(connection);
   const notes = [
     `The connection has the addresses ${[...(webSocket ? [] : endpoints), ...urls].join(', ')}.`,
-    isAssumed && 'The members do not report their HTTP port, so it has the usual one. To name another, use --program-url.',
     urls.length === 0 &&
       'It has no HTTP address, which env-cli-run, Terraform, Python and Go need. Set http.listen on the members, or use --program-url.',
     programUrl === undefined &&
@@ -50,7 +49,7 @@ export async function newConnection(
   return { connection, notes: notes.filter((note) => note !== false) };
 }
 
-type Addresses = Pick<Connection, 'endpoints' | 'urls' | 'webSocket' | 'systemCas'> & { readonly isAssumed?: boolean };
+type Addresses = Pick<Connection, 'endpoints' | 'urls' | 'webSocket' | 'systemCas'>;
 
 async function addressesOf(invocation: Invocation, { programEndpoint, programUrl }: ConnectionFlags): Promise<Addresses> {
   const { endpoint, connection: own } = invocation.settings;
@@ -99,7 +98,7 @@ async function httpAddressesOf(invocation: Invocation, endpoints: readonly strin
     endpoints.map(async (each) => (asked.includes(each) ? await portAt(invocation, each, memberMsMax).catch(() => any) : any)),
   );
   const urls = endpoints.flatMap((each, at) => httpAddressOf(each, ports[at]!, settings.tls !== null) ?? []);
-  return { urls: [...new Set(urls)], systemCas: false, isAssumed: ports.some(({ port }) => port === null) };
+  return { urls: [...new Set(urls)], systemCas: false };
 }
 
 function requireValid(connection: Connection): void {

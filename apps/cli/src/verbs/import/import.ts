@@ -233,7 +233,7 @@ async function groupsOf(client: Client, imports: readonly Import[], flags: Impor
   try {
     for await (const { scope } of client.protections.list()) scopes.push(scope);
   } catch {
-    // An earlier version has no protections. The writes report any other error.
+    // The writes report the error.
   }
   const isGuarded = ({ environment }: Import): boolean =>
     scopes.some((scope) => scope === environment || (/(?:^|\/)$/.test(scope) && environment.startsWith(scope)));

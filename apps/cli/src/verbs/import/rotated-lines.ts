@@ -42,7 +42,7 @@ export async function rotatedByEnvironment(
     const names = new Set<string>();
     const states: string[] = [];
     for (const { name, state } of naming) {
-      // A state of version 0.5.0 does not name its variables.
+      // An old state does not name its variables.
       const claimed = state.variables ?? (await readRotated(client.environments, environment, 0, {})).map((each) => each.name);
       const affected = own.filter((each) => claimed.includes(each));
       // Any editor can create a state that names this environment.

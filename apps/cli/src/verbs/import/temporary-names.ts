@@ -41,8 +41,7 @@ export class TemporaryNames {
       return { names, foreignPrefixes };
     } catch (error) {
       if (!(error instanceof EnvCliError)) throw error;
-      // Versions without these calls have no temporary values.
-      return error.code === 'UNIMPLEMENTED' ? { names: new Set(), foreignPrefixes: [] } : null;
+      return null;
     }
   }
 }

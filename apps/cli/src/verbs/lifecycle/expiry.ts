@@ -1,4 +1,4 @@
-import type { Client, EnvCliError, Environment } from '@env-cli/client';
+import type { Client, Environment } from '@env-cli/client';
 import { expiryLabel } from '@env-cli/editing';
 
 import { refusedError } from '../../errors/cli-error.ts';
@@ -29,12 +29,8 @@ export async function expiryChangeOf(
 
 /** Why an environment does not expire, or null. */
 export async function expiryObstacle(client: Client, environment: string): Promise<string | null> {
-  try {
-    // An exempt principal could delete it, so the refusal of the cluster is not enough.
-    for await (const _ of client.protections.list({ environment })) return 'it is protected';
-  } catch (error) {
-    if ((error as EnvCliError).reason !== 'EARLIER_VERSION') throw error;
-  }
+  // An exempt principal could delete it, so the refusal of the cluster is not enough.
+  for await (const _ of client.protections.list({ environment })) return 'it is protected';
   return (await client.regions.isShared(environment))
     ? 'a deletion in a shared placement can miss a later time from another region'
     : null;

@@ -72,12 +72,8 @@ export async function assertNoTemporaryValue(
           `${variable} in ${name} is temporary. Nothing was changed. Wait for its end, or keep it with 'env-cli mark ${shellWord(name)} ${shellWord(variable)} --expires never'.`,
         );
     } catch (error) {
-      const { reason } = error as EnvCliError;
-      if (reason === 'NOT_HOME')
-        throw refusedError(
-          `${suspect.name} in ${name} may be temporary, which only its home region knows. Run the command there.`,
-        );
-      if (reason !== 'EARLIER_VERSION') throw error;
+      if ((error as EnvCliError).reason !== 'NOT_HOME') throw error;
+      throw refusedError(`${suspect.name} in ${name} may be temporary, which only its home region knows. Run the command there.`);
     }
   }
 }

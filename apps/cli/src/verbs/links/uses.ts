@@ -1,5 +1,3 @@
-import type { Client, EnvCliError, UsesPage } from '@env-cli/client';
-
 import { assertOnlyNames } from '../../arguments/assignments.ts';
 import { CliError, exitCodes, usageError } from '../../errors/cli-error.ts';
 import { type Invocation, readOptions, withClient } from '../../invocation.ts';
@@ -31,7 +29,8 @@ export async function uses(invocation: Invocation, source: string, selection: Se
   let hidden = 0;
   let isFound = false;
   await withClient(invocation, async ({ links }) => {
-    for await (const page of pagesOf(invocation, links, source, selection)) {
+    const options = { ...readOptions(invocation), ...selection, contained: copies, pageSize };
+    for await (const page of links.uses(source, options).pages()) {
       hidden += page.hidden;
       isFound ||=
         hidden > 0 || page.items.some(({ state, variables }) => state !== 'source' || variable === '' || variables.length > 0);
@@ -56,20 +55,4 @@ export async function uses(invocation: Invocation, source: string, selection: Se
       invocation.io,
       'The search covers only the environments of this namespace whose secrets you may read, and finds no copy in base64.',
     );
-}
-
-async function* pagesOf(
-  invocation: Invocation,
-  links: Client['links'],
-  source: string,
-  selection: Selection,
-): AsyncGenerator<UsesPage> {
-  const options = { ...readOptions(invocation), ...selection, pageSize };
-  try {
-    yield* links.uses(source, { ...options, contained: selection.copies }).pages();
-  } catch (error) {
-    if ((error as EnvCliError).reason !== 'UNKNOWN_FIELD') throw error;
-    await printMessage(invocation.io, 'The member has an earlier version, which finds only equal secrets.');
-    yield* links.uses(source, options).pages();
-  }
 }

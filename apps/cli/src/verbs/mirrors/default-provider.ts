@@ -15,9 +15,8 @@ export async function defaultProvider(invocation: Invocation): Promise<string | 
     return (await withClient(invocation, (client) => client.cluster.defaults())).provider;
   } catch (error) {
     if (!(error instanceof EnvCliError)) throw error;
-    // Earlier versions have no default. In them, a missing provider is a usage error also without a cluster, and it stays one.
-    if (error.code !== 'UNIMPLEMENTED')
-      await printMessage(invocation.io, oneLine(`env-cli: cannot read the default provider of the cluster: ${error.message}`));
+    // A missing provider is a usage error also without a cluster.
+    await printMessage(invocation.io, oneLine(`env-cli: cannot read the default provider of the cluster: ${error.message}`));
     return null;
   }
 }

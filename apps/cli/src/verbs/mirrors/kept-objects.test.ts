@@ -6,7 +6,11 @@ import { run, type RunResult } from '../../testing/run-program.ts';
 
 let member: FakeMember;
 beforeAll(async () => {
-  member = await FakeMember.start({ 'Mirrors.List': () => ({}), 'Mirrors.Retry': () => ({}) });
+  member = await FakeMember.start({
+    'Mirrors.List': () => ({}),
+    'Mirrors.Repair': () => ({ run: { done: true } }),
+    'Mirrors.Retry': () => ({}),
+  });
 });
 afterAll(() => member.stop());
 

@@ -21,7 +21,8 @@ beforeEach(async () => {
     'Mirrors.List': () => ({ mirrors: [stored] }),
     'Mirrors.Create': ({ mirror }) => ({ mirror }),
     'Mirrors.Update': ({ mirror }) => ({ mirror }),
-    'Mirrors.Preview': ({ mirror }) => ({ mirror, checked: true }),
+    'Mirrors.Preview': ({ mirror }) => ({ mirror }),
+    'Mirrors.Forecast': () => ({ run: { done: true } }),
     'Mirrors.Delete': () => ({}),
     'Mirrors.Wait': () => new FakeRefusal('NOT_FOUND', 'MIRROR_NOT_FOUND', 'gone'),
   });
@@ -31,14 +32,15 @@ afterEach(() => member.stop());
 const cli = (line: string, options: RunOptions = {}) => run([...line.split(' '), '-e', member.address], options);
 const methods = () => member.calls.map(({ method }) => method);
 
-test.each(['create m --file /srv/a', 'update m --drift report', 'delete m --yes'].flatMap((line) => [line, `${line} --dry-run`]))(
-  'mirror %s works with a member that has no forecast, and says that the numbers are unknown',
+test.each(['create m --file /srv/a', 'update m --drift report', 'delete m --yes'])(
+  'mirror %s works although its forecast fails, and says that the numbers are unknown',
   async (line) => {
+    member.handlers['Mirrors.Forecast'] = () => new FakeRefusal('INTERNAL', 'INTERNAL', 'the forecast failed');
     expect(await cli(`mirror ${line}`)).toMatchObject({
       exitCode: 0,
       stderr: expect.stringContaining('numbers of objects are unknown'),
     });
-    expect(methods().some((method) => /Create|Update|Delete/.test(method))).toBe(!line.endsWith('--dry-run'));
+    expect(methods().join()).toMatch(/Create|Update|Delete/);
   },
 );
 
@@ -70,10 +72,6 @@ test('the question of mirror delete has the numbers, and a no deletes nothing', 
   expect(stderr).toMatch(/3 to release, 2 to delete.*This deletes the mirror m, and its data.*\[y\/N\]/s);
   expect(await cli('mirror delete m --yes', terminal)).toEqual(await cli('mirror delete m --yes'));
   expect((await cli('mirror delete m')).stderr).toMatch(/3 to release, 2 to delete.*add --yes/s);
-});
-
-test('mirror delete does not promise that an earlier member keeps adopted objects', async () => {
-  expect((await cli('mirror delete m --dry-run')).stderr).toContain('also deletes adopted objects');
 });
 
 test('no forecast delays the release of a mirror that is deleting its objects', async () => {
@@ -132,7 +130,7 @@ test('cloud cost shows the other mirrors if one cannot be read, and then fails',
 });
 
 function warnOf(message: string): void {
-  member.handlers['Mirrors.Preview'] = ({ mirror }) => ({ mirror, checked: true, warnings: [{ message }] });
+  member.handlers['Mirrors.Preview'] = ({ mirror }) => ({ mirror, warnings: [{ message }] });
 }
 
 function storeMirror(provider: string, value: object, fields: object = {}): void {
@@ -145,7 +143,7 @@ test.each([
   'mirror create m --consul --dry-run -o json',
   'mirror update m --own',
   'apply -f - --dry-run',
-])('%s shows the warnings of the member, or says that an earlier member has none', async (line) => {
+])('%s shows the warnings of the member', async (line) => {
   const spec = { target: { provider: 'aws-ssm' } };
   const stdin = JSON.stringify({ apiVersion: 'env-cli.io/v1', kind: 'Mirror', metadata: { name: 'm' }, spec });
   warnOf('It shows secrets.');
@@ -153,13 +151,11 @@ test.each([
     exitCode: 0,
     stderr: expect.stringContaining('Warning: It shows secrets.'),
   });
-  member.handlers['Mirrors.Preview'] = ({ mirror }) => ({ mirror });
-  expect(await cli(line, { stdin })).toMatchObject({ exitCode: 0, stderr: expect.stringContaining('is incomplete') });
 });
 
 test('a terminal asks before a mirror shows secrets, unless the user adds --yes', async () => {
   const warnings = [{ message: 'It shows secrets.', needsConfirmation: true }];
-  member.handlers['Mirrors.Preview'] = ({ mirror }) => ({ mirror, checked: true, warnings });
+  member.handlers['Mirrors.Preview'] = ({ mirror }) => ({ mirror, warnings });
   const folder = useFolder();
   const spec = { target: { provider: 'aws-ssm' } };
   writeFileSync(

@@ -198,12 +198,9 @@ async function store(
 async function preview(invocation: Invocation, client: Client, changeOf: () => Promise<DefinitionChange>): Promise<void> {
   const { effect, current: _listed, ...change } = await changeOf();
   const { forecast, error } = await readForecast(invocation, client, change, 'dry-run');
-  if (error !== null && error.code !== 'UNIMPLEMENTED') throw error;
+  if (error !== null) throw error;
   const previewed = await client.mirrors.preview(change.definition);
-  const { mirror, current } = previewed;
-  // Members without forecasts have not checked this.
-  if (change.kind === 'create' && current !== null)
-    throw new CliError(exitCodes.conflict, `mirror ${mirror.name} already exists.`);
+  const { mirror } = previewed;
   await printWarnings(invocation.io, definitionWarnings(previewed));
   if (await printAsData(invocation, { dryRun: true, mirror, forecast })) return;
   const remains = effect ? remainingSecretsOf(change.definition, forecast) : '';

@@ -20,9 +20,11 @@ const briefWait: WaitLimits = { totalMsMax: 5_000 };
 /** Large environments share the rate limit of a store, so minutes can pass before one of them is done. */
 const releaseWait: WaitLimits = { stalledMsMax: 300_000 };
 
+const lostData = 'its data at the target, except for adopted objects';
+
 const tagsStay =
   'The tags of env-cli stay too. A later mirror of this cluster, with any name, adopts the objects whose values are equal.' +
-  ' With --follow-home or before 0.6.0, it needs the same name.';
+  ' With --follow-home, it needs the same name.';
 
 /** `env-cli mirror delete NAME`. Only with `--release` is an unfinished deletion an error, because scripts rely on the exit code 0. */
 export async function remove(invocation: Invocation, name: string, flags: DeletionFlags): Promise<void> {
@@ -44,7 +46,7 @@ export async function remove(invocation: Invocation, name: string, flags: Deleti
         return read.forecast;
       });
   if (asks && forecast !== null) await printMessage(io, formatForecast(forecast));
-  const data = forecast === null || release ? '. Its data stays at the target' : `, and ${lostData(forecast)}`;
+  const data = forecast === null || release ? '. Its data stays at the target' : `, and ${lostData}`;
   await confirmDeletion(invocation, flags, `the mirror ${withNamespace(invocation, name)}${data}`);
   const { response, rest } = await withClient(invocation, async (client) => ({
     response: await client.mirrors.delete(name, { abandon, release }),
@@ -70,7 +72,7 @@ export async function previewDeletion(invocation: Invocation, name: string, flag
   });
   const deletesData = forecast !== null && !release;
   if (await printAsData(invocation, { dryRun: true, name, deletesData, ...(forecast && { forecast }) })) return;
-  const data = deletesData ? lostData(forecast) : 'leave its data at the target';
+  const data = deletesData ? lostData : 'leave its data at the target';
   const unchecked = forecast?.done ? '' : ' A dry run does not check your right to delete.';
   const details = forecast === null ? tagsStay : formatForecast(forecast);
   await printMessage(
@@ -91,13 +93,6 @@ async function warnOfUndelivered(io: Io, mirror: Mirror | undefined): Promise<vo
     io,
     `Warning: the deletion drops undelivered changes (${counts}). Objects that stay keep their values, also those of removed variables.`,
   );
-}
-
-/** Only a forecast shows that the leader keeps adopted objects. */
-function lostData({ done, environmentCount }: MirrorForecast): string {
-  const adopted =
-    done || environmentCount > 0 ? ', except for adopted objects' : '. A leader before 0.6.0 also deletes adopted objects';
-  return `its data at the target${adopted}`;
 }
 
 async function visibleMirror(client: Client, name: string): Promise<Mirror> {

@@ -37,7 +37,7 @@ beforeEach(async () => {
     'Mirrors.List': () => ({ mirrors: stored }),
     'Mirrors.Create': write,
     'Mirrors.Update': write,
-    'Mirrors.Preview': ({ mirror }) => ({ mirror, checked: true }),
+    'Mirrors.Preview': ({ mirror }) => ({ mirror }),
     'Mirrors.Forecast': () => ({ run: { done: true, comparedCount: 1n }, notes: [note] }),
     'Mirrors.Status': () => ({ mirror: stored[0], notes: kind.notes }),
     'Mirrors.Delete': () => ({}),
@@ -88,8 +88,7 @@ test('an update keeps the other options of a generic mirror, and an empty value 
   ]);
 });
 
-test('--to and --option work for a released kind at a member of 0.7.0', async () => {
-  delete member.handlers['Mirrors.Kinds'];
+test('--to and --option work for a kind with its own flags', async () => {
   await cli('mirror create new --to aws-ssm --option account_id=123456789012 --option high_throughput=true --region eu-west-1');
   await cli('mirror update sm --option write_interval=90s --option kms_key_id= --option tags=');
   expect(written.map((target) => target!.provider.value)).toMatchObject([
@@ -121,14 +120,6 @@ test.each([
   expect(result.stderr).not.toContain('pasted_token');
 });
 
-test.each(['mirror kinds', 'mirror create new --to newco-builds', 'cloud list --to newco-builds'])(
-  '%s names the version that a member needs',
-  async (line) => {
-    delete member.handlers['Mirrors.Kinds'];
-    expect(await cli(line)).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('a version before 0.8.0') });
-  },
-);
-
 test.each(
   ['create new --to newco-builds', 'update ci --drift report', 'delete ci'].flatMap((line) => [line, `${line} --dry-run`]),
 )('mirror %s prints the notes of the forecast', async (line) => {
@@ -137,7 +128,7 @@ test.each(
 
 test('the names of replaced values come before the question, and only once', async () => {
   const warnings = [{ code: 'MIRROR_REPLACES_VARIABLES', message: 'It replaces.', needsConfirmation: true }];
-  member.handlers['Mirrors.Preview'] = ({ mirror }) => ({ mirror, checked: true, warnings });
+  member.handlers['Mirrors.Preview'] = ({ mirror }) => ({ mirror, warnings });
   const { stderr } = await cli('mirror update ci --existing-variables replace', { ...terminal, stdin: 'y\n' });
   expect(stderr.split('[y/N]').map((part) => part.includes(note))).toEqual([true, false]);
 });

@@ -1,4 +1,4 @@
-import { EnvCliError, type MirrorKind, type MirrorKindOption } from '@env-cli/client';
+import type { MirrorKind, MirrorKindOption } from '@env-cli/client';
 import { shellWord } from '@env-cli/support';
 
 import { similarWord } from '../../arguments/similar-word.ts';
@@ -53,17 +53,8 @@ async function showKind(invocation: Invocation, kind: MirrorKind): Promise<void>
   await printMessage(invocation.io, [...kind.notes, next].map((line) => oneLine(line)).join('\n'));
 }
 
-export async function readKinds(invocation: Invocation) {
-  try {
-    return await withClient(invocation, (client) => client.mirrors.kinds());
-  } catch (error) {
-    if (!(error instanceof EnvCliError) || error.code !== 'UNIMPLEMENTED') throw error;
-    const next = "Upgrade the members, or use a kind with its own flags: see 'env-cli help mirror create'.";
-    throw new CliError(
-      exitCodes.refused,
-      `the member runs a version before 0.8.0, which does not describe its kinds of targets. ${next}`,
-    );
-  }
+export function readKinds(invocation: Invocation) {
+  return withClient(invocation, (client) => client.mirrors.kinds());
 }
 
 export function kindNamed(name: string, kinds: readonly MirrorKind[]): MirrorKind {

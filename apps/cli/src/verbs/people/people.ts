@@ -10,7 +10,6 @@ import { cell, type Column, formatTable } from '../../output/table.ts';
 import { formatTime, oneLine } from '../../output/text.ts';
 import { formatCredential } from '../access/credential-text.ts';
 import { formatGrant } from '../access/scope.ts';
-import { explainEarlierVersion } from '../access/people-level.ts';
 import type { RevocationFlags } from './revocation-options.ts';
 import { endsMadeAccess, printRevocationPlan, revocationFields, revocationLines, stepsAfterRevocation } from './revocation.ts';
 
@@ -38,11 +37,7 @@ const dayOf = (time: Date | null, absent = 'never'): string => time?.toISOString
 
 async function peopleOf({ people }: Client, name: string): Promise<Person[]> {
   const found: Person[] = [];
-  try {
-    for await (const person of people.list(name)) found.push(person);
-  } catch (error) {
-    explainEarlierVersion(error);
-  }
+  for await (const person of people.list(name)) found.push(person);
   return found;
 }
 
@@ -115,7 +110,7 @@ const unknownId = (): CliError =>
 export async function endCredential(invocation: Invocation, given: string): Promise<void> {
   const [{ io }, id] = [invocation, idIn(given)];
   invocation.attempt = { checkCommand: 'env-cli people list' };
-  const ended = await withClient(invocation, ({ people }) => people.end(id).catch(explainEarlierVersion));
+  const ended = await withClient(invocation, ({ people }) => people.end(id));
   if (ended === null) throw unknownId();
   if (await printAsData(invocation, { ended, done: true })) return;
   await printData(io, ended.map((each) => `end  ${formatCredential(each)}\n`).join(''));
@@ -128,7 +123,7 @@ export async function revokeCredential(invocation: Invocation, given: string, fl
   const { since, keepTokens: keepTokensMs, dryRun: isDryRun = false } = flags;
   invocation.attempt = { checkCommand: 'env-cli people list', fields: revocationFields };
   const result = await withClient(invocation, async ({ people }) => {
-    const revoke = (dryRun: boolean) => people.revoke(id, { since, keepTokensMs, dryRun }).catch(explainEarlierVersion);
+    const revoke = (dryRun: boolean) => people.revoke(id, { since, keepTokensMs, dryRun });
     const plan = isConfirmed(flags) || isDryRun ? null : await revoke(true);
     if (plan !== null && (plan.ended.length > 1 || endsMadeAccess(plan))) {
       await printRevocationPlan(io, plan, flags);

@@ -1,7 +1,7 @@
 import { Argument, type Command } from 'commander';
 
 import { addExamples, addOutputOption } from '../../arguments/command-options.ts';
-import { addValidityOption } from '../../arguments/released-spellings.ts';
+import { addValidityOption } from '../../arguments/validity-option.ts';
 import { usageError } from '../../errors/cli-error.ts';
 import { topics } from '../../help/topics.ts';
 import { visibleVerbs } from '../../help/verb-groups.ts';

@@ -13,7 +13,7 @@ export interface LastPromotion {
 }
 
 export async function lastPromotion(client: Client, source: Environment, target: Environment | null): Promise<LastPromotion> {
-  const region = source.home ?? (await regionOf(client));
+  const region = source.home ?? (await client.regions.list()).region ?? '';
   const record = promotionRecord({ ...source, region }, target, (content) => createHash('sha256').update(content).digest('hex'));
   if (record.kind === 'refused') throw refusedError(record.message);
   const earlier = await promotedState(
@@ -22,13 +22,4 @@ export async function lastPromotion(client: Client, source: Environment, target:
     (error) => ({ reason: (error as EnvCliError).reason, ...(error as EnvCliError).details }),
   );
   return { earlier, labels: record.labels };
-}
-
-async function regionOf({ regions }: Client): Promise<string> {
-  try {
-    return (await regions.list()).region ?? '';
-  } catch (error) {
-    if ((error as EnvCliError).code === 'UNIMPLEMENTED') return '';
-    throw error;
-  }
 }

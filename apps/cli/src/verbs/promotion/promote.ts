@@ -1,4 +1,4 @@
-import type { Client, Condition, EnvCliError, Environment, Operation, Updates, Variable } from '@env-cli/client';
+import type { Client, Condition, Environment, Operation, Updates, Variable } from '@env-cli/client';
 import { planPromotion, planSelection, type PromotionStep, promotionWrite } from '@env-cli/editing';
 import { shellWord } from '@env-cli/support';
 
@@ -164,13 +164,9 @@ async function planOf(
 
 async function localNames({ schemas }: Client, environments: readonly string[]): Promise<ReadonlySet<string>> {
   const names = new Set<string>();
-  try {
-    for (const environment of environments) {
-      for await (const { variables } of schemas.list({ environment, consistency: 'strong' }))
-        for (const [name, { local }] of Object.entries(variables)) if (local) names.add(name);
-    }
-  } catch (error) {
-    if ((error as EnvCliError).code !== 'UNIMPLEMENTED') throw error;
+  for (const environment of environments) {
+    for await (const { variables } of schemas.list({ environment, consistency: 'strong' }))
+      for (const [name, { local }] of Object.entries(variables)) if (local) names.add(name);
   }
   return names;
 }

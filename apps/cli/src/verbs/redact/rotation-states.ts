@@ -12,7 +12,7 @@ export async function rotationStatesOf(
 ): Promise<string[]> {
   const rotations = await listRotations(invocation, client, 'whether a rotation has also stored these values');
   return rotations.flatMap(({ name, state }) => {
-    // A state of version 0.5.0 does not name its variables.
+    // An old state does not name its variables.
     const password = state.variables?.[1];
     return state.environment === environment && (password === undefined || variables.includes(password)) ? name : [];
   });

@@ -2,7 +2,6 @@ import { parseDurationMs } from '@env-cli/support';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 
 import { addExamples, addOutputOption, addRequiredYesOption } from '../../arguments/command-options.ts';
-import { acceptReasonAfterForce } from '../../arguments/released-spellings.ts';
 import { confirmDeletion, type ConfirmFlags, withNamespace } from '../../arguments/confirm.ts';
 import { usageError } from '../../errors/cli-error.ts';
 import { setAction, type ProgramState } from '../../verb-action.ts';
@@ -47,7 +46,6 @@ export function addPlacementVerbs(program: Command, state: ProgramState): void {
     .option('--lost <regions>', 'with --force, for a spread placement: the regions whose slots move', listArgument)
     .option('--accept-incomplete', 'with --force: move even if the new home has no complete copy')
     .option('--abandon', 'move although open requests fail, and temporary values lose their end');
-  acceptReasonAfterForce(move);
   addExamples(
     move,
     ['env-cli placement move payments/ --to us', "env-cli placement move payments/ --to us --force --reason 'eu is lost'"],

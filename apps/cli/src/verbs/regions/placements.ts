@@ -40,8 +40,7 @@ export interface SetFlags extends ConfirmFlags {
 
 export interface MoveFlags {
   readonly to: string;
-  /** A string is the reason, in its released spelling. */
-  readonly force?: true | string;
+  readonly force?: true;
   readonly reason?: string;
   readonly acceptIncomplete?: true;
   readonly abandon?: true;
@@ -309,8 +308,7 @@ export async function adopt(invocation: Invocation, prefix: string): Promise<voi
 function forceReasonOf({ force, reason }: MoveFlags): string | undefined {
   const example = "such as --force --reason 'eu is lost'";
   if (force === undefined && reason !== undefined) throw usageError('--reason needs --force');
-  if (force === true ? reason === undefined : force?.startsWith('-')) throw usageError(`--force needs a reason, ${example}`);
-  const [flag, text] = force === true ? ['--reason', reason] : ['--force', force];
-  requireFilled(flag, text, `State the reason for the audit log, ${example}`);
-  return text;
+  if (force && reason === undefined) throw usageError(`--force needs a reason, ${example}`);
+  requireFilled('--reason', reason, `State the reason for the audit log, ${example}`);
+  return reason;
 }

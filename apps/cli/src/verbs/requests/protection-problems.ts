@@ -18,10 +18,8 @@ export async function protectionWarnings({ protections }: Client, without = ''):
     const lines = (await protections.check({ without })).map((problem) => `${problemText(problem)}.`);
     return lines.length === 0 ? [] : [...lines, "Correct the grants, or repeat 'env-cli protect' with other names."];
   } catch (error) {
-    // Members of 0.5.0 have no such check, and a caller can have revoked its own last right.
+    // A caller can have revoked its own last right.
     const { code } = error as { readonly code?: string };
-    return code === 'UNIMPLEMENTED' || code === 'PERMISSION_DENIED'
-      ? []
-      : ["The protections were not checked. Run 'env-cli doctor'."];
+    return code === 'PERMISSION_DENIED' ? [] : ["The protections were not checked. Run 'env-cli doctor'."];
   }
 }

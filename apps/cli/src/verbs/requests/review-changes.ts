@@ -22,7 +22,7 @@ export async function printChanges(invocation: Invocation, review: RequestReview
       `\n${style.bold(change.environment)} was ${change.kind}\n${changeLines(change, style, wholeVariableLine)}`,
     );
   if (request.revision > 0 && applied.length === 0)
-    await printMessage(io, 'Its changes cannot be shown: they are compacted, or the member is older than version 0.6.0.');
+    await printMessage(io, 'Its changes cannot be shown, because they are compacted.');
   const moved = new Set(preview?.moves?.filter((each) => each.differing.length === 0).map(({ to }) => to));
   const masked = [...(preview?.changes ?? []), ...stored, ...applied].filter(
     ({ environment, variables }) =>

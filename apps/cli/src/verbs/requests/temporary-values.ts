@@ -2,7 +2,7 @@ import type { Client, Environment, Variable } from '@env-cli/client';
 
 /**
  * The variables of an environment whose values end by themselves, also inherited ones. It asks only if a variable has an expiry. `unknown`
- * has those for which the cluster gives no answer: at a copy, in an earlier version, or for an origin that the caller cannot read.
+ * has those for which the cluster gives no answer: at a copy, or for an origin that the caller cannot read.
  */
 export async function temporaryNamesOf(
   { requests }: Client,

@@ -109,7 +109,7 @@ function isOption(arg: string): boolean {
   return arg.length > 1 && arg.startsWith('-') && !/^-(\d+|\d*\.\d+)(e[+-]?\d+)?$/.test(arg);
 }
 
-/** Whether the value of an option is the next argument: `--token T`, not `--token=T`. */
+/** Whether the value of an option is the next argument: `--timeout 5s`, not `--timeout=5s`. */
 function takesNextArgument({ required, short, long }: Option, arg: string): boolean {
   return required && (arg === short || arg === long);
 }

@@ -30,13 +30,6 @@ test.each([
   expect(podFacts(1, pod, node, Date.parse(at(hour)))).toMatchObject({ running, ready: false, terminating: true });
 });
 
-test('a member that stops because its disk became full has the failure disk-full', () => {
-  const metadata = { namespace: 'env-cli', name: 'main-1-0', uid: 'u', resourceVersion: '1', creationTimestamp: at(0) };
-  const message = '{"level":"fatal","msg":"log: writing failed (ENOSPC). Free space on this disk, then start the member again."}';
-  const status = { containerStatuses: [{ name: 'env-cli', state: { terminated: { exitCode: 1, message } } }] };
-  expect(podFacts(1, { metadata, spec: {}, status }, null).failure).toBe('disk-full');
-});
-
 test.each(['{"level":"fatal","code":"disk-full","msg":"other words"}', '07:31:05.120 fatal other words code=disk-full'])(
   'the field in the last line of the log shows a full disk: %s',
   (message) => {

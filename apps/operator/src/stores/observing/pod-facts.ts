@@ -1,5 +1,4 @@
 import type { PodFacts, PodRole } from '@env-cli/operating';
-import { isReleasedDiskFull } from '@env-cli/support';
 
 import type { Kube } from '../../kube/kube.ts';
 import type { KubeObject } from '../../kube/resource.ts';
@@ -58,7 +57,7 @@ async function newestPod(kube: Kube, { metadata: { namespace, name } }: KubeObje
 
 function failureOf(line: string): string {
   // A member whose disk fills while it runs ends with a line of its log, in JSON or as text.
-  const isDiskFull = /\bcode(?:":"|=)disk-full\b/.test(line) || isReleasedDiskFull(line);
+  const isDiskFull = /\bcode(?:":"|=)disk-full\b/.test(line);
   return /^env-cli-server: \[([a-z-]+)\]/.exec(line)?.[1] ?? (isDiskFull ? 'disk-full' : '');
 }
 

@@ -103,7 +103,6 @@ export const metricCatalogue: Readonly<Record<string, MetricEntry>> = {
   }),
 
   peers_connected: gauge('Connected peers.'),
-  peers_connected_directly: gauge('Always 0, because all messages to peers use gRPC. Use env_cli_peers_connected.'),
   peers_dropped_messages_total: counter('Messages to peers that were dropped.', {
     details: 'The member drops a message if it has no connection to the peer, or if the queue is full.',
   }),

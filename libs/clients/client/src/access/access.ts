@@ -72,7 +72,7 @@ export interface CanIAnswer {
 export interface ShowOptions extends CallOptions {
   /** Only the grants of this subject. Defaults to all. */
   readonly subject?: string;
-  /** Also the grants that have ended. Defaults to false. Members before version 0.8.0 refuse it with UNKNOWN_FIELD. */
+  /** Also the grants that have ended. Defaults to false. */
   readonly includeEnded?: boolean;
   /** Maximum number of grants in a page, up to 1,000, which is the default. */
   readonly pageSize?: number;
@@ -220,7 +220,7 @@ export class Access {
     return { header: headerOf(response.header), denials: response.denials.map(denialOf) };
   }
 
-  /** Like {@link denials}, but the called member asks all members. Equal denials of several members stay separate. Available since 0.8.0. */
+  /** Like {@link denials}, but the called member asks all members. Equal denials of several members stay separate. */
   async denialsOfAll(options: CallOptions = {}): Promise<{
     readonly header: Header;
     readonly denials: readonly Denial[];

@@ -25,7 +25,7 @@ export interface AuditFilter {
   readonly namespace?: string;
   /** The name of an environment, or a prefix of names that ends in `/`. */
   readonly environment?: string;
-  /** Only the reveals of `environment`. Needs the right `grant` for it in place of `audit`, and version 0.5.0. Defaults to false. */
+  /** Only the reveals of `environment`. Needs the right `grant` for it in place of `audit`,. Defaults to false. */
   readonly readers?: boolean;
 }
 
@@ -71,11 +71,11 @@ export interface AuditPage {
   readonly records: readonly AuditRecord[];
   /** The members whose records are missing, because they did not respond. Only in the last part. */
   readonly missingMembers: readonly number[];
-  /** Other reasons why matching records can be missing, as sentences. Only in the last part, from version 0.6.0 on. */
+  /** Other reasons why matching records can be missing, as sentences. Only in the last part. */
   readonly gaps: readonly string[];
-  /** If no record matches: what you can have meant, as sentences. Only in the last part, from version 0.6.0 on. */
+  /** If no record matches: what you can have meant, as sentences. Only in the last part. */
   readonly hints: readonly string[];
-  /** The names of the selected environments before a move, whose records need another search. Only in the last part, from version 0.6.0 on. */
+  /** The names of the selected environments before a move, whose records need another search. Only in the last part. */
   readonly earlierNames: readonly { readonly environment: string; readonly earlier: string; readonly moveTime: Date }[];
 }
 

@@ -56,7 +56,7 @@ export interface IssuerDefinition {
   readonly clientId: string;
   /**
    * The secret that some issuers, such as Google, require from programs on the machines of users. Every caller can read it. Defaults to
-   * none. Needs feature level 4.
+   * none.
    */
   readonly publicClientSecret?: string;
   /** Scopes that a login requests besides `openid`. */
@@ -177,7 +177,7 @@ export class Identities {
       const response = await this.#calls.unary(Service.method.tokens, request, this.#calls.bounds(options), read);
       return {
         header: headerOf(response.header),
-        items: response.tokens.map((token) => serviceTokenOf(token, request.namespace)),
+        items: response.tokens.map(serviceTokenOf),
         nextPageToken: response.nextPageToken,
       };
     });
@@ -258,9 +258,9 @@ export class Identities {
     }));
   }
 
-  /** The HTTP port of the called member. 0 if it has none, and null before version 0.7.0. */
+  /** The HTTP port of the called member. 0 if it has none. */
   async httpPort(options: CallOptions = {}): Promise<{
-    readonly port: number | null;
+    readonly port: number;
     readonly isLoopback: boolean;
     /** Present if the port takes only requests from the proxy with this URL. */
     readonly proxyUrl?: string;
@@ -272,7 +272,7 @@ export class Identities {
     const request = create(AccessLoginOptionsRequestSchema);
     const response = await this.#calls.unary(Service.method.loginOptions, request, this.#calls.bounds(options), read);
     return {
-      port: response.httpPort ?? null,
+      port: response.httpPort ?? 0,
       isLoopback: response.httpLoopback,
       ...(response.people && { hasPeople: true as const, ...(response.publicUrl && { peopleUrl: response.publicUrl }) }),
       ...(response.proxyUrl && { proxyUrl: response.proxyUrl }),
@@ -291,12 +291,11 @@ export class Identities {
   }
 }
 
-/** Earlier members do not return the namespace, which is then `asked`. */
-export function serviceTokenOf(token: AccessToken, asked: string): ServiceToken {
+export function serviceTokenOf(token: AccessToken): ServiceToken {
   const { id, namespace, service, createdBy, reason, expireTime, createTime, lastUseDay, blocked } = token;
   return {
     id,
-    namespace: namespace || asked || 'default',
+    namespace,
     service,
     expireTime: timestampDate(expireTime!),
     createdBy,

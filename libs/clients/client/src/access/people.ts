@@ -171,7 +171,7 @@ const once = { repeatable: 'once', began: null } as const;
 
 const dateOf = (time: Timestamp | undefined): Date | null => (time === undefined ? null : timestampDate(time));
 
-/** The cluster's own people, who log in without an identity provider. Needs feature level 8. */
+/** The cluster's own people, who log in without an identity provider. */
 export class People {
   readonly #calls: Calls;
 
@@ -283,7 +283,7 @@ export class People {
       person,
       ended: ended.map(credentialOf),
       revoked: revoked.map(grantOf),
-      tokens: tokens.map((token) => serviceTokenOf(token, '')),
+      tokens: tokens.map(serviceTokenOf),
       stoppedMirrors,
       invited,
     };
@@ -340,7 +340,7 @@ function effectsOf(revocation: PeopleRevocation | undefined): RevocationEffects 
 function madeAccessOf({ credentials, tokens, grants }: WireMadeAccess): MadeAccess {
   return {
     credentials: credentials.map(credentialOf),
-    tokens: tokens.map((token) => serviceTokenOf(token, '')),
+    tokens: tokens.map(serviceTokenOf),
     grants: grants.map(grantOf),
   };
 }

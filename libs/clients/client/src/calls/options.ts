@@ -64,7 +64,7 @@ export interface WriteOptions extends CallOptions, HomeOptions {
   readonly awaitMirrors?: AwaitMirrors;
   /** Writes nothing. The result has the changes in `preview`, and the call rejects as the write would. Defaults to false. */
   readonly dryRun?: boolean;
-  /** A dry run that returns only `preview.warnings`, and needs only the rights of the write. Needs members of version 0.7.0. */
+  /** A dry run that returns only `preview.warnings`, and needs only the rights of the write. */
   readonly warningsOnly?: boolean;
   /** Rejects with TOO_MANY_DEPENDENTS unless all dependents change in the revision of the write. Defaults to false. */
   readonly atomic?: boolean;
@@ -89,7 +89,7 @@ export interface WriteOptions extends CallOptions, HomeOptions {
   readonly at?: Date;
   /** Lets the variables of a `set` return to their earlier definitions after this time. Whole seconds, at most 30 days. */
   readonly temporaryMs?: number;
-  /** Cancels the return of each temporary variable that the write sets, also to its present value. Needs feature level 6. Defaults to false. */
+  /** Cancels the return of each temporary variable that the write sets, also to its present value. Defaults to false. */
   readonly permanent?: boolean;
   /**
    * Reports the effects on temporary values in `returns` of the result. This costs a preview before the write, which later writes can overtake.

@@ -54,7 +54,7 @@ export interface ChangeRequest {
   readonly problem: string;
   /** Empty unless the state is `closed`. */
   readonly closedBy: string;
-  /** Null unless it is outdated, and below feature level 6. */
+  /** Null unless it is outdated. */
   readonly outdatedTime: Date | null;
   /** The service token with which it was submitted, or empty. */
   readonly tokenId: string;
@@ -62,7 +62,7 @@ export interface ChangeRequest {
   readonly closeTime: Date | null;
   /** The revision of its write. 0 unless it was applied and changed something. */
   readonly revision: number;
-  /** The version of the list at its last change. Below feature level 6, only a submission, an approval and an end count. */
+  /** The version of the list at its last change. */
   readonly version: number;
 }
 

@@ -64,7 +64,7 @@ const repeatable = { repeatable: 'repeatable', began: null } as const;
 const pauseMsMin = 100;
 const pauseMsMax = 1_000;
 
-/** Reviews change requests. The write options `request` and `at` submit them. The cluster needs feature level 5. */
+/** Reviews change requests. The write options `request` and `at` submit them. */
 export class ChangeRequests {
   readonly #calls: Calls;
 

@@ -19,16 +19,16 @@ export interface Protection {
   readonly authors?: readonly string[];
   /** The principals that write without a request. */
   readonly exempt?: readonly string[];
-  /** Any writer can approve, also the author. It allows no list but `exempt` and `emergency`, from feature level 6 on. Defaults to false. */
+  /** Any writer can approve, also the author. It allows no list but `exempt` and `emergency`. Defaults to false. */
   readonly selfApproval?: boolean;
-  /** Principals and groups that can write with `emergency`, without the right `administer`. Needs feature level 6. */
+  /** Principals and groups that can write with `emergency`, without the right `administer`. */
   readonly emergency?: readonly string[];
-  /** Programs that count as authors, with any proof. An approver who controls one can approve its own change. Needs feature level 6. */
+  /** Programs that count as authors, with any proof. An approver who controls one can approve its own change. */
   readonly pipelines?: readonly string[];
 }
 
 export interface ProtectOptions extends CallOptions {
-  /** Lets a protection without `emergency` and `pipelines` replace one that has them. Members of 0.5.0 refuse it. Defaults to false. */
+  /** Lets a protection without `emergency` and `pipelines` replace one that has them. Defaults to false. */
   readonly clearLists?: boolean;
 }
 
@@ -84,7 +84,7 @@ const { method } = Service;
 const once = { repeatable: 'once', began: null } as const;
 const repeatable = { repeatable: 'repeatable', began: null } as const;
 
-/** Manages protections. The cluster needs feature level 5. */
+/** Manages protections. */
 export class Protections {
   readonly #calls: Calls;
 
@@ -152,7 +152,7 @@ export class Protections {
     });
   }
 
-  /** Returns the changes after a version, of the last 1,000. Only the home of a protection records them, from feature level 6 on. */
+  /** Returns the changes after a version, of the last 1,000. Only the home of a protection records them. */
   async changes(afterVersion: number, options: CallOptions = {}): Promise<ProtectionChanges> {
     const request = create(method.changes.input, {
       namespace: this.#calls.namespace(options),

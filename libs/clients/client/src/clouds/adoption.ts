@@ -39,7 +39,7 @@ export interface CloudAdoptOptions extends CallOptions {
   readonly exclude?: readonly string[];
   /** Whether the values of the store replace other values of the cluster. Defaults to false: they are a problem. */
   readonly overwrite?: boolean;
-  /** With `overwrite`: whether an empty value or a placeholder may replace a secret. Defaults to false. Members of 0.5.0 always allow it, and refuse this option. */
+  /** With `overwrite`: whether an empty value or a placeholder may replace a secret. Defaults to false. */
   readonly allowEmpty?: boolean;
   /** Whether variables that only the cluster has are written to the store. Defaults to false: they are a problem. */
   readonly merge?: boolean;

@@ -59,7 +59,7 @@ export interface CloudListPage extends Page<CloudEnvironment> {
   readonly header: Header;
   /** Number of objects at the place whose names do not match the name template. */
   readonly otherObjectCount: number;
-  /** The first 100 of these objects. Absent if there are none, or if the leader has an earlier version. */
+  /** The first 100 of these objects. Absent if there are none. */
   readonly otherObjects?: readonly SkippedObject[];
   /** How long ago the leader has read the store, in milliseconds; 0 if it has read it for this page. */
   readonly ageMs: number;
@@ -93,7 +93,7 @@ export interface CloudUsageAnswer {
   readonly recentFailureCount: number;
   /**
    * The share of the calls allowed in an hour that were not made in the last hour, from 0 to 1. Mirrors with the same quota share it. Null if
-   * the leader does not deliver the mirror, or has an earlier version.
+   * the leader does not deliver the mirror.
    */
   readonly freeQuotaShare: number | null;
 }
@@ -116,7 +116,7 @@ export interface CloudCompareAnswer {
   readonly unreadableKeys: readonly string[];
   /** How long ago the leader has read the store, in milliseconds; 0 if it has read it for this call. */
   readonly ageMs: number;
-  /** The version of the environment in the store at that time, for `update` and `delete`. Empty if the leader has an earlier version. */
+  /** The version of the environment in the store at that time, for `update` and `delete`. */
   readonly version: string;
 }
 
@@ -127,11 +127,11 @@ export interface CloudImportOptions extends CallOptions {
   readonly apply?: boolean;
   /** Whether to replace other values of the cluster. Defaults to false: such a value lets the import fail with IMPORT_OVERWRITES. */
   readonly overwrite?: boolean;
-  /** With `overwrite`: whether an empty value or a placeholder may replace a secret. Defaults to false. Members of 0.5.0 always allow it, and refuse this option. */
+  /** With `overwrite`: whether an empty value or a placeholder may replace a secret. Defaults to false. */
   readonly allowEmpty?: boolean;
   /** Whether to skip objects that the cluster cannot store. Defaults to false: they let the import fail with STORED_ENVIRONMENT_UNFIT. */
   readonly skipUnfit?: boolean;
-  /** Whether to import only what a mirror wrote after the backup from which the cluster was restored. Needs members of version 0.8.0. */
+  /** Whether to import only what a mirror wrote after the backup from which the cluster was restored. */
   readonly onlyLost?: boolean;
   /** The reason for the change, shown in the history. */
   readonly reason?: string;
@@ -280,7 +280,7 @@ export class Clouds {
     };
   }
 
-  /** Returns the monthly cost of all mirrors of the namespace, or of one place, with advice. Members of 0.5.0 do not have this call. */
+  /** Returns the monthly cost of all mirrors of the namespace, or of one place, with advice. */
   async costs(options: CloudCostsOptions = {}): Promise<CloudCostsAnswer> {
     const { place, refresh = false } = options;
     const fields = { namespace: this.#calls.namespace(options), refresh, ...(place && { place: wirePlace(place) }) };
@@ -330,12 +330,10 @@ export class Clouds {
   }
 }
 
-/** Leaders of earlier versions refuse the field, so it is sent only if it changes something. */
 function maxAgeOf({ maxAgeMs = 0 }: CloudReadOptions): { maxAge?: Duration } {
   return maxAgeMs === 0 ? {} : { maxAge: durationFromMs(Math.round(maxAgeMs)) };
 }
 
-/** Leaders of earlier versions always read the store, and do not report an age. */
 function ageMsOf({ age }: { readonly age?: Duration | undefined }): number {
   return age === undefined ? 0 : durationMs(age);
 }

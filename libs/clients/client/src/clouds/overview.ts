@@ -22,7 +22,6 @@ import { deliveryOf, type Mirror, mirrorOf, wireStatesOf } from '../mirrors/mirr
 import type { MirrorTarget } from '../mirrors/mirror-target.ts';
 import { Mirrors } from '../mirrors/mirrors.ts';
 import type { CloudCostsAnswer, StoreCost } from './costs.ts';
-import { earlierKinds } from './earlier-kinds.ts';
 
 /** All mirrors of a namespace that you can see. */
 export interface CloudOverview {
@@ -33,7 +32,7 @@ export interface CloudOverview {
   readonly totalUsd: number | null;
   /** Whether the cost of each mirror is known. Otherwise `totalUsd` is a lower bound. */
   readonly complete: boolean;
-  /** Why no objects and costs are known, for example without the right `mirror`, or at a member of 0.5.0. */
+  /** Why no objects and costs are known, for example without the right `mirror`. */
   readonly costError: { readonly reason: string; readonly message: string } | null;
 }
 
@@ -70,11 +69,12 @@ export async function overview(
   readCosts: () => Promise<CloudCostsAnswer>,
   options: CallOptions,
 ): Promise<CloudOverview> {
-  const listed = await new Mirrors(calls).list(options);
+  const service = new Mirrors(calls);
+  const listed = await service.list(options);
   const { header } = listed;
   if (listed.mirrors.length === 0) return { header, mirrors: [], totalUsd: 0, complete: true, costError: null };
   const costsRead = readCosts().catch(asValue);
-  const rowsRead = kindsOf(calls, options).then((kinds) => rowsOf(calls, listed.mirrors, kinds, calls.bounds(options)));
+  const rowsRead = service.kinds(options).then(({ kinds }) => rowsOf(calls, listed.mirrors, kinds, calls.bounds(options)));
   const [costs, rows] = await Promise.all([costsRead, rowsRead]);
   const known = costs instanceof EnvCliError ? null : costs;
   const stores = new Map(known?.stores.map((store) => [store.mirror, store]));
@@ -93,11 +93,6 @@ export async function overview(
 }
 
 type Row = Omit<MirrorOverview, 'objectCount' | 'monthlyCostUsd' | 'costState'>;
-
-async function kindsOf(calls: Calls, options: CallOptions): Promise<readonly KindSite[]> {
-  const result = await new Mirrors(calls).kinds(options).catch(asValue);
-  return result instanceof EnvCliError ? earlierKinds : result.kinds;
-}
 
 /** All calls share one deadline. */
 async function rowsOf(

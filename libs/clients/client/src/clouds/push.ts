@@ -56,17 +56,13 @@ export async function push(mirrors: PushCalls, mirror: string, options: PushOpti
 
 async function repairNow(mirrors: PushCalls, mirror: string, options: PushOptions): Promise<MirrorRepair> {
   let last: MirrorRepair | undefined;
-  try {
-    for await (const progress of mirrors.repair(mirror, options)) {
-      // The run starts again if the mirror gets a new worker.
-      last = { ...progress, startTime: (last ?? progress).startTime };
-      options.onProgress?.(mirror, progress.comparedCount);
-    }
-    if (last !== undefined) return last;
-  } catch (error) {
-    if (!(error instanceof EnvCliError) || error.code !== 'UNIMPLEMENTED' || options.overwrite === true) throw error;
+  for await (const progress of mirrors.repair(mirror, options)) {
+    // The run starts again if the mirror gets a new worker.
+    last = { ...progress, startTime: (last ?? progress).startTime };
+    options.onProgress?.(mirror, progress.comparedCount);
   }
-  return { done: true, comparedCount: 0, problem: 'a member runs a version before 0.6.0', startTime: new Date() };
+  if (last !== undefined) return last;
+  throw new EnvCliError({ reason: 'MALFORMED_ANSWER', message: 'the repair has ended without a result' });
 }
 
 /** The status no longer has an environment whose last object was deleted. */

@@ -18,7 +18,7 @@ let paused: string[];
 /** The calls that change something, in their order. */
 let changes: string[];
 /** The end of each comparison. */
-let comparison: 'done' | 'stalled' | 'unknown call';
+let comparison: 'done' | 'stalled';
 
 const nameOf = (place: CloudPlace) => ('mirror' in place ? place.mirror : place.target.provider);
 
@@ -53,7 +53,6 @@ const calls = {
         yield* deliveries[mirror]![0]!;
       })(),
     async *repair() {
-      if (comparison === 'unknown call') throw new EnvCliError({ reason: 'EARLIER_VERSION', message: 'no such call' });
       yield { done: comparison === 'done', comparedCount: 1, problem: '', startTime: new Date(100) };
     },
     retry: async (mirror: string, { environment = '' }: { readonly environment?: string }) => {
@@ -201,13 +200,6 @@ describe('push', () => {
   test('push does not report a delivery if the comparison has stalled', async () => {
     comparison = 'stalled';
     expect(await outcomes('push', { places: [vault] })).toEqual([['vault', 'b', 'pending']]);
-  });
-
-  test('with an earlier member, push says that drift can remain, and fails if it must overwrite', async () => {
-    comparison = 'unknown call';
-    const { items } = await sync(calls, 'push', { timeoutMs: 10_000, places: [vault] });
-    expect(items).toMatchObject([{ outcome: 'delivered', error: expect.stringContaining('drift can remain') }]);
-    expect(await outcomes('push', { places: [vault], overwrite: true })).toEqual([['vault', '', 'failed']]);
   });
 
   test('push to a target without a mirror is refused', async () => {

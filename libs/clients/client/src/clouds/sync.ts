@@ -29,7 +29,7 @@ export interface CloudSyncOptions extends CallOptions {
    * mirror is. Defaults to false: an environment that keeps a difference fails.
    */
   readonly overwrite?: boolean;
-  /** With `overwrite`: whether an empty value or a placeholder may replace a secret. Defaults to false. Members of 0.5.0 always allow it, and refuse this option. */
+  /** With `overwrite`: whether an empty value or a placeholder may replace a secret. Defaults to false. */
   readonly allowEmpty?: boolean;
   /** With `pull`: whether to skip objects that the cluster cannot store. Defaults to false: their environment fails. */
   readonly skipUnfit?: boolean;

@@ -56,11 +56,10 @@ type Messages = AsyncGenerator<ClusterBackupResponse, void, void>;
 
 /** Starts a backup on any member. */
 export async function beginBackup(calls: Calls, members: Members, options: ReadOptions, bounds: Bounds): Promise<Backup> {
-  let acceptsCompression = true;
   for (let attempts = 1; ; attempts++) {
     const channel = await members.channel(bounds);
     const read = calls.readAttempt(options);
-    const request = create(ClusterBackupRequestSchema, { options: wireReadOptions(read.options), acceptsCompression });
+    const request = create(ClusterBackupRequestSchema, { options: wireReadOptions(read.options), acceptsCompression: true });
     const messages = channel.serverStream(Service.method.backup, request, bounds);
     try {
       const first = await messages.next();
@@ -69,11 +68,6 @@ export async function beginBackup(calls: Calls, members: Members, options: ReadO
       if (header !== undefined) calls.onHeader(header, read.began);
       return backupOf(headerOf(header), part.value, messages);
     } catch (error) {
-      // Members before version 0.4.0 refuse the field.
-      if (acceptsCompression && error instanceof EnvCliError && error.reason === 'UNKNOWN_FIELD') {
-        acceptsCompression = false;
-        continue;
-      }
       const remedy = error instanceof EnvCliError ? remedyOf(error) : 'never';
       if (attempts >= attemptsMax || (remedy !== 'elsewhere' && remedy !== 'same-session')) throw error;
       members.failed(channel);

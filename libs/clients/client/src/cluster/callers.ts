@@ -28,7 +28,7 @@ export interface ClusterCallers {
   /** At most 30, including the first 5 by each figure. Heavy callers are first, then those with the most time. */
   readonly callers: readonly CallerLoad[];
   /** The members whose callers are missing. */
-  readonly uncountedMembers: readonly { readonly memberId: number; readonly error: string; readonly earlierVersion: boolean }[];
+  readonly uncountedMembers: readonly { readonly memberId: number; readonly error: string }[];
 }
 
 /** @internal */
@@ -45,10 +45,6 @@ export function callersOf({ header, callers, uncountedMembers }: ClusterCallersR
       heavyIn,
       blockable,
     })),
-    uncountedMembers: uncountedMembers.map(({ memberId, error, earlierVersion }) => ({
-      memberId: numberOf(memberId),
-      error,
-      earlierVersion,
-    })),
+    uncountedMembers: uncountedMembers.map(({ memberId, error }) => ({ memberId: numberOf(memberId), error })),
   };
 }

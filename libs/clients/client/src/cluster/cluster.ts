@@ -80,16 +80,16 @@ export interface ClusterStatus {
   readonly compactedRevision: number;
   /** The feature level of the cluster, as this member has applied it. */
   readonly featureLevel: number;
-  /** The highest feature level that the version of the member supports; 0 if the version does not report it. */
+  /** The highest feature level that the version of the member supports. */
   readonly featureLevelMax: number;
   /** Hashes of the tables at `appliedIndex`. Members with the same index have the same hashes. */
   readonly hashes: Readonly<Record<string, string>>;
   /** The version of the member. */
   readonly version: string;
-  /** The version of Node.js that runs the member. Absent from members of release 0.6.0 and earlier ones. */
-  readonly nodeVersion?: string;
-  /** The version of OpenSSL in that Node.js. Present together with `nodeVersion`. */
-  readonly opensslVersion?: string;
+  /** The version of Node.js that runs the member. */
+  readonly nodeVersion: string;
+  /** The version of OpenSSL in that Node.js. */
+  readonly opensslVersion: string;
   /** Size of the state on disk. */
   readonly storeBytes: number;
   /** Size of the log on disk. */
@@ -108,7 +108,6 @@ export interface ClusterStatus {
   readonly missingVoters: number;
   /** Set if `restore --drill` created the cluster. */
   readonly drill?: true;
-  /** Absent from members before version 0.5.0. */
   readonly health?: MemberHealth;
   /** The present and the recommended number of readers. Null unless the member is a leader with `autoscaling.enabled`. */
   readonly readers: { readonly count: number; readonly recommended: number } | null;
@@ -159,7 +158,7 @@ export interface Alarm {
   /** The log index at which the problem was found. */
   readonly index: number;
   readonly raisedTime: Date | null;
-  /** The fault, and what an operator should do. Absent from earlier versions. */
+  /** The fault, and what an operator should do. */
   readonly description?: string;
   readonly nextStep?: string;
 }
@@ -223,7 +222,7 @@ export interface MembersAnswer {
 }
 
 export interface MemberListAnswer extends MembersAnswer {
-  /** The highest id that the cluster has used, including removed members. A new member needs a higher one. 0 from earlier versions. */
+  /** The highest id that the cluster has used, including removed members. A new member needs a higher one. */
   readonly highestMemberId: number;
 }
 
@@ -341,10 +340,7 @@ export class Cluster {
     };
   }
 
-  /**
-   * Returns the heaviest callers of all members, to administrators. The connected member asks the others. Rejects with
-   * `EARLIER_VERSION` if it runs release 0.6.0 or an earlier one.
-   */
+  /** Returns the heaviest callers of all members, to administrators. The connected member asks the others. */
   async callers(options: CallOptions = {}): Promise<ClusterCallers> {
     const request = create(ClusterCallersRequestSchema);
     const how = { repeatable: 'repeatable', began: -1 } as const;
@@ -386,7 +382,7 @@ export class Cluster {
 
   /**
    * Replaces the voter `memberId` with a new member that was started with `--join`. When the new member has caught up, one change
-   * makes it a voter and removes the old one. Rejects with `FEATURE_LEVEL_TOO_LOW` below feature level 2.
+   * makes it a voter and removes the old one.
    */
   async replaceMember(
     replaced: { readonly memberId: number; readonly newMemberId: number; readonly peerAddress: string },
@@ -657,7 +653,8 @@ function statusOf(response: ClusterStatusResponse): ClusterStatus {
     featureLevel: response.featureLevel,
     hashes: Object.fromEntries(response.hashes.map(({ table, hash }) => [table, hash])),
     version: response.version,
-    ...(response.nodeVersion !== '' && { nodeVersion: response.nodeVersion, opensslVersion: response.opensslVersion }),
+    nodeVersion: response.nodeVersion,
+    opensslVersion: response.opensslVersion,
     storeBytes: numberOf(response.storeBytes),
     logBytes: numberOf(response.logBytes),
     alarms: response.alarms.map(alarmOf),

@@ -14,7 +14,7 @@ export interface MemberHealth {
     readonly destination: string;
     readonly intervalMs: number;
     readonly newestTime: Date | null;
-    /** Absent without `newestTime`, and from members before version 0.6.0. */
+    /** Absent without `newestTime`. */
     readonly newestRevision?: number;
     /** The number of backups behind delete markers. Absent if the leader knows none. */
     readonly hiddenCount?: number;
@@ -26,7 +26,6 @@ export interface MemberHealth {
   readonly mirrorsDisabled: boolean;
   /** Certificates that end within 30 days, an old CA or master key, and backups that fail or are overdue. */
   readonly warnings: readonly { readonly kind: string; readonly description: string; readonly command: string }[];
-  /** Absent from members before version 0.6.0. */
   readonly details?: MemberDetails;
 }
 

@@ -14,11 +14,6 @@ export function causeOfRefusedUpgrade({
   body,
 }: Extract<WebSocketResponse, { kind: 'refused' }>): ConnectFailure {
   const { reason, message } = refusalOfMember(body);
-  // Earlier members treat the upgrade as an ordinary request. Without TLS, they check its host first.
-  if (reason === 'PATH_NOT_FOUND' || (reason === 'REQUEST_REFUSED' && headers['cache-control'] !== undefined))
-    return lasting(
-      'the member is of version 0.7 or earlier, which serves no gRPC at its HTTP port: upgrade it, or use HOST:7371',
-    );
   if (reason !== '') return status === 503 || status === 429 ? { problem: 'proxy', why: message } : lasting(message);
   // Node.js responds in this way at a port that serves only HTTP/2.
   if (status === 403 && body.includes('ALPN Protocol')) return lasting('this is a gRPC port: write the address without https://');

@@ -130,7 +130,7 @@ export class WebSocketWay extends ChannelCredentials {
   }
 }
 
-/** Earlier versions can write to a stream after they have closed its HTTP/2 session. That fails an assertion, and ends the process. */
+/** Earlier versions of Node.js can write to a stream after they have closed its HTTP/2 session. That fails an assertion, and ends the process. */
 function requireFixedHttp2(): void {
   const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
   if (major > 20 || minor >= 11) return;

@@ -40,9 +40,9 @@ export interface ListOptions extends ReadOptions {
   readonly selector?: string;
   /** Only environments that have a variable with this name. */
   readonly variable?: string;
-  /** Only environments whose name contains this text, in either case. Needs version 0.5.0. */
+  /** Only environments whose name contains this text, in either case. */
   readonly namePart?: string;
-  /** Only the variables whose name contains this text, in either case, and only environments with one. Needs version 0.5.0. */
+  /** Only the variables whose name contains this text, in either case, and only environments with one. */
   readonly variablePart?: string;
   /** Names with a `/` after the prefix appear as the `folders` of the pages, and not as items. */
   readonly delimiter?: '/';
@@ -51,7 +51,7 @@ export interface ListOptions extends ReadOptions {
   /** Omits the variables. Defaults to false. */
   readonly namesOnly?: boolean;
   /**
-   * Lists the deleted environments that a restore can bring back, in place of the existing ones. Needs the right `read` and version 0.5.0.
+   * Lists the deleted environments that a restore can bring back, in place of the existing ones. Needs the right `read`.
    * It allows no `selector`, `variable`, `namePart`, `variablePart`, `delimiter` or `revision`. Defaults to false.
    */
   readonly deleted?: boolean;
@@ -141,11 +141,11 @@ export interface WriteAnswer {
       readonly differing: readonly string[];
       readonly uncompared: readonly string[];
     }[];
-    /** The message of each warning. A member of version 0.6.0 has only these, for fewer rules. */
+    /** The message of each warning. */
     readonly notes?: readonly string[];
-    /** Absent if the member is earlier than version 0.7.0. */
+    /** The effects that the author may not expect. */
     readonly warnings?: readonly Warning[];
-    /** Only with `warnings`: set if a named environment can have a temporary value before or after the write. */
+    /** Set if a named environment can have a temporary value before or after the write. */
     readonly hasTemporaryValues?: true;
   };
   /** Absent if the write affects no dependent, or if it is `replayed`. */
@@ -170,7 +170,7 @@ export interface SetOptions extends WriteOneOptions {
 }
 
 export interface ReplaceOptions extends SetOptions {
-  /** Declares that the variables are the own ones, and not the result of a read. The parents stay. Needs feature level 4. */
+  /** Declares that the variables are the own ones, and not the result of a read. The parents stay. */
   readonly definition?: boolean;
 }
 

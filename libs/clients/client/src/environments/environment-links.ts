@@ -13,7 +13,7 @@ export interface EnvironmentLinks {
   readonly parents: readonly string[];
   /** Sorted by scope. */
   readonly grants: readonly Required<LinkGrant>[];
-  /** Present while the environment does not follow its sources, so that its values can be outdated. Needs feature level 5. */
+  /** Present while the environment does not follow its sources, so that its values can be outdated. */
   readonly frozen?: true;
 }
 

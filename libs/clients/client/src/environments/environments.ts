@@ -331,7 +331,7 @@ export class Environments {
     return { header: headerOf(response.header), publicKey: response.publicKey };
   }
 
-  /** Plans the write that reverses the changes of one principal in a period. Changes nothing, and returns no value. Since version 0.8.0. */
+  /** Plans the write that reverses the changes of one principal in a period. Changes nothing, and returns no value. */
   planUndo(principal: string, options: UndoOptions): Promise<UndoPlan> {
     return planUndo(this.#calls, principal, options);
   }
@@ -355,7 +355,7 @@ export class Environments {
   }
 
   /**
-   * Hides the earlier values of a variable for ever, also in dependents. Needs the right `administer` and feature level 5. Rejects with
+   * Hides the earlier values of a variable for ever, also in dependents. Needs the right `administer`. Rejects with
    * NOTHING_TO_REDACT or REDACTION_BLOCKED.
    */
   async redact(name: string, variable: string, options: RedactOptions = {}): Promise<RedactAnswer> {

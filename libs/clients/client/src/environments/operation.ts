@@ -19,14 +19,11 @@ export interface VariableUpdate {
   readonly removesType?: true;
   /** At most 4 KiB in UTF-8. */
   readonly comment?: string;
-  /** When the value expires. Null removes the expiry. If omitted, it stays until the value changes. Needs feature level 4. */
+  /** When the value expires. Null removes the expiry. If omitted, it stays until the value changes. */
   readonly expireTime?: Date | null;
 }
 
-/**
- * A value with references. Needs the right `reveal` and feature level 4. Other writes can overtake the first write of a client with a
- * template, an expiry or `keepValue`, so await writes that depend on each other.
- */
+/** A value with references. Needs the right `reveal`. */
 export interface TemplateUpdate extends Pick<VariableUpdate, 'secret' | 'noGuess' | 'comment' | 'expireTime'> {
   /** Can contain `${NAME}` and `${ENVIRONMENT:NAME}`. `${NAME|url}` percent-encodes the value, and `$${` is a literal `${`. */
   readonly template: string;
@@ -38,15 +35,14 @@ export interface TemplateUpdate extends Pick<VariableUpdate, 'secret' | 'noGuess
 export type Updates = Readonly<Record<string, string | VariableUpdate | SealedUpdate | KeptUpdate | TemplateUpdate>>;
 
 /**
- * Changes the properties of a variable that exists, and keeps its value. `secret: false` and `type` need the right `reveal`. The cluster
- * needs feature level 4.
+ * Changes the properties of a variable that exists, and keeps its value. `secret: false` and `type` need the right `reveal`.
  */
 export interface KeptUpdate extends Omit<VariableUpdate, 'value' | 'noGuess'> {
   readonly keepValue: true;
   readonly value?: never;
   /**
    * In place of the properties: the variable gets the whole definition that it had at this revision of the called region, and need not exist
-   * now. It needs the rights of a `restore`, and `read`. Since version 0.8.0.
+   * now. It needs the rights of a `restore`, and `read`.
    */
   readonly fromRevision?: number;
 }

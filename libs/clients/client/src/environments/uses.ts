@@ -28,7 +28,7 @@ export interface UsesOptions extends NewestReadOptions {
   readonly variable?: string;
   /** Also finds equal secrets without a link. Needs `variable` and the right `reveal`. */
   readonly copies?: boolean;
-  /** With `copies`: also finds the value inside of longer and of plain values. Members before 0.5.0 reject with UNKNOWN_FIELD. */
+  /** With `copies`: also finds the value inside of longer and of plain values. */
   readonly contained?: boolean;
   /** At most 1,000. Defaults to 100. */
   readonly pageSize?: number;

@@ -25,7 +25,7 @@ import { stuckMirrorOf } from '../mirrors/mirror.ts';
 import { changeOf } from './change.ts';
 import type { WriteAnswer, WriteOneOptions } from './environment-calls.ts';
 import { dependentsOf } from './environment-links.ts';
-import { type Condition, isTemplateUpdate, type Operation, type Updates } from './operation.ts';
+import type { Condition, Operation } from './operation.ts';
 import { countFrozen, resolvedWaitMsDefault, untilResolved } from './uses.ts';
 
 /** Default of the cluster for the time that a write waits for mirrors, in milliseconds. */
@@ -45,7 +45,6 @@ interface Write {
 export class Writes {
   readonly #calls: Calls;
   readonly #client: { readonly environments: EnvironmentReader };
-  #hasLevel4 = false;
 
   constructor(calls: Calls, client: { readonly environments: EnvironmentReader }) {
     this.#client = client;
@@ -61,9 +60,9 @@ export class Writes {
 
   write(request: Write, options: WriteOptions): Promise<WriteAnswer> {
     const answer = this.#write(request, options);
-    if (!request.operations.some((operation) => someUpdate(operation, (update) => 'noGuess' in update))) return answer;
+    if (!request.operations.some(hasNoGuess)) return answer;
     return answer.catch((error: unknown) => {
-      // A member of 0.8.0 refuses the field, and never guesses.
+      // A member of 0.8.0 refuses the field, and never guesses. The operator sends the field, and is upgraded before its members.
       if (!(error instanceof EnvCliError) || error.reason !== 'UNKNOWN_FIELD') throw error;
       return this.#write({ ...request, operations: request.operations.map(withoutNoGuess) }, options);
     });
@@ -84,10 +83,6 @@ export class Writes {
     const waitMs = awaitMirrors === undefined ? 0 : (awaitMirrors.timeoutMs ?? mirrorsWaitMsDefault);
     const bounds = this.#calls.bounds(options, timeoutMs + waitMs);
     const bytes = toBinary(WriteRequestSchema, wireWrite(this.#calls.namespace(options), request, options));
-    if (!this.#hasLevel4 && needsLevel4(request, options)) {
-      // A member of level 2 would store an empty value, or a permanent one. This preview succeeds only in a cluster that can have no such member.
-      await this.#preview(request, options);
-    }
     let home = options.home === false ? undefined : options.home;
     const withHome =
       options.home === undefined && !hasRevision(request) ? (name: string) => writeAtHome(bytes, (home = name)) : undefined;
@@ -136,9 +131,8 @@ export class Writes {
       if (!isResolved) await untilResolved(this.#calls, sources, wait, bounds);
       // Dependents that froze before or after the revision of the write also lack its change.
       dependents.frozen = Math.max(dependents.frozen, await countFrozen(this.#calls, sources, wait, bounds));
-    } catch (error) {
-      dependents.pending =
-        !isResolved && (answer.dependents !== undefined || (error as EnvCliError).reason !== 'EARLIER_VERSION');
+    } catch {
+      dependents.pending = !isResolved;
     }
     return answer.dependents || dependents.pending || dependents.frozen > 0 ? { ...answer, dependents } : answer;
   }
@@ -150,7 +144,6 @@ export class Writes {
     return await this.#calls.read(read, async ({ options: { home }, began }) => {
       const message = create(PreviewRequestSchema, { write: { ...write, home }, warningsOnly: options.warningsOnly ?? false });
       const response = await this.#calls.unary(Service.method.preview, message, bounds, { repeatable: 'repeatable', began });
-      this.#hasLevel4 ||= needsLevel4(request, options);
       const header = headerOf(response.header, home);
       return {
         header,
@@ -214,29 +207,18 @@ export function previewOf({
           uncompared,
         })),
         notes: consequences.notes,
-        ...(consequences.checked && { warnings: consequences.warnings.map(warningOf) }),
+        warnings: consequences.warnings.map(warningOf),
         ...(consequences.hasTemporaryValues && { hasTemporaryValues: true }),
       }),
     },
   };
 }
 
-function needsLevel4({ operations }: Write, { temporaryMs }: WriteOptions): boolean {
-  return temporaryMs !== undefined || operations.some(hasIgnorableField);
-}
-
-function hasIgnorableField(operation: Operation): boolean {
-  return someUpdate(
-    operation,
-    (update) => isTemplateUpdate(update) || Boolean(update.expireTime) || ('keepValue' in update && update.keepValue),
-  );
-}
-
-function someUpdate(operation: Operation, test: (update: Exclude<Updates[string], string>) => boolean): boolean {
+function hasNoGuess(operation: Operation): boolean {
   if (!('variables' in operation)) return false;
   for (const name in operation.variables) {
     const update = operation.variables[name];
-    if (typeof update === 'object' && test(update)) return true;
+    if (typeof update === 'object' && 'noGuess' in update) return true;
   }
   return false;
 }

@@ -62,13 +62,8 @@ export function errorOfCall(error: ServiceError, address: string): EnvCliError {
     });
   }
   // gRPC returns this status for an unknown method.
-  if (code === 'UNIMPLEMENTED') {
-    return new EnvCliError({
-      reason: 'EARLIER_VERSION',
-      message: `${address} runs an earlier version, which does not have this call`,
-      cause: error,
-    });
-  }
+  if (code === 'UNIMPLEMENTED')
+    return new EnvCliError({ reason: 'EARLIER_VERSION', message: olderMemberMessage(address, 'this call'), cause: error });
   if (code === 'UNKNOWN' && /^Received HTTP status code (?:415|501)$/.test(error.details)) {
     const message = `${address} is an HTTP port, and not the gRPC port of a member`;
     return new EnvCliError({
@@ -93,7 +88,14 @@ export function errorOfStatus(status: Status): EnvCliError {
   if (reason === 'REPLAYED_REFUSAL' && earlier !== undefined && isReason(earlier)) {
     return new EnvCliError({ reason: earlier, code: reasonTable[earlier].code, message: status.message, details });
   }
-  return new EnvCliError({ reason, code, message: status.message, details });
+  const { number, type } = details.metadata;
+  const message = reason === 'UNKNOWN_FIELD' ? olderMemberMessage('the member', `field ${number} of ${type}`) : status.message;
+  return new EnvCliError({ reason, code, message, details });
+}
+
+/** The one message for a client that is newer than its member. */
+function olderMemberMessage(member: string, unknown: string): string {
+  return `${member} is older than this client, and does not know ${unknown}. Upgrade the members first`;
 }
 
 /** Returns what the client can do about an error. */

@@ -43,7 +43,7 @@ export interface ExplainAnswer {
   readonly frozen: string;
 }
 
-/** Changes and inspects the links between environments. The cluster needs feature level 4. */
+/** Changes and inspects the links between environments. */
 export class Links {
   readonly #calls: Calls;
   readonly #writes: Writes;

@@ -101,7 +101,7 @@ export interface LiveStatus {
   readonly deleted: boolean;
   /**
    * Whether the environment does not follow its sources, so that its values can be outdated even while `following`. The start and
-   * the end are each a change of the kind `values`. Needs feature level 5.
+   * the end are each a change of the kind `values`.
    */
   readonly frozen: boolean;
   /** The cause of the state `away`, or the reason why the newest state was not accepted. Null if there is no problem. */

@@ -25,8 +25,7 @@ export interface AwsSsmOptions extends AwsOptions {
   /** Defaults to `auto`: standard up to 4,096 bytes, advanced above. */
   readonly tier?: 'auto' | 'standard' | 'advanced';
   /**
-   * Deletes advanced parameters whose values fit the standard tier, and creates them again. Each is missing for 30 s or more. Needs feature
-   * level 6. Defaults to false.
+   * Deletes advanced parameters whose values fit the standard tier, and creates them again. Each is missing for 30 s or more. Defaults to false.
    */
   readonly downgradeTier?: boolean;
   /** Writes variables that are not secret as String parameters. Defaults to false. */

@@ -31,7 +31,7 @@ export interface AzureKeyVaultOptions extends AzureOptions {
   readonly vault?: string;
   /**
    * Time after which a version of a secret expires, in milliseconds, from 1 to 3,650 days. The mirror renews it after two thirds. Defaults to
-   * 0: none. Needs feature level 6.
+   * 0: none.
    */
   readonly validityMs?: number;
 }

@@ -19,7 +19,7 @@ export interface GoogleOptions extends TaggedObjectOptions {
 export interface GcpSecretManagerOptions extends GoogleOptions {
   /** Number of versions of a secret that the mirror keeps, from 1 to 100. It destroys older versions that it wrote. Defaults to 2. */
   readonly keepVersions?: number;
-  /** The regions that store global secrets, separated by commas. Defaults to none: Google chooses them. Needs feature level 4. */
+  /** The regions that store global secrets, separated by commas. Defaults to none: Google chooses them. */
   readonly replicaLocations?: string;
 }
 

@@ -18,7 +18,7 @@ export interface ObjectOptions {
 /** Options of stores with tags or labels. */
 export interface TaggedObjectOptions extends ObjectOptions {
   /**
-   * The tags or labels of the objects that the mirror creates, such as `team=shop,tier=1`. Needs feature level 7.
+   * The tags or labels of the objects that the mirror creates, such as `team=shop,tier=1`.
    * An update without this option keeps them, and an empty string removes them.
    */
   readonly tags?: string;

@@ -24,7 +24,7 @@ export type FileFormat = 'dotenv' | 'json' | 'env-file';
 
 /**
  * A target of any kind that `mirrors.kinds` describes. A response has this form only for kinds without a type of their own, and omits
- * defaults. Members before version 0.8.0 refuse it with UNKNOWN_FIELD.
+ * defaults.
  */
 export interface GenericTarget {
   readonly provider: 'generic';

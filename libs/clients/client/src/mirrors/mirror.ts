@@ -1,6 +1,6 @@
 import { create } from '@bufbuild/protobuf';
 import { durationFromMs, durationMs, timestampDate } from '@bufbuild/protobuf/wkt';
-import { type KeptCause, releasedHoldCauseIn } from '@env-cli/support';
+import type { KeptCause } from '@env-cli/support';
 import {
   DeliveryState as WireState,
   DriftPolicy as WireDrift,
@@ -42,7 +42,7 @@ export type RegionPolicy = 'home' | 'copies' | 'follow-home';
 /** The variables that a mirror delivers: all, only secrets, or only the others. A value that contains or links to a secret is a secret. */
 export type VariableChoice = 'all' | 'secret' | 'plain';
 
-/** How a mirror treats a store that was in use before it. Needs feature level 6. */
+/** How a mirror treats a store that was in use before it. */
 export interface MirrorAdoption {
   /** Whether the mirror also adopts and writes objects that another system manages. Defaults to false. */
   readonly managed?: boolean;
@@ -85,10 +85,10 @@ export interface MirrorDefinition {
   readonly adoption?: MirrorAdoption;
   /**
    * The average time between two scans for drift in milliseconds, from 1 second to 7 days. 0 selects `mirrors.scan_interval` of the leader.
-   * Defaults to 0, and in an update to the present interval. Needs feature level 6.
+   * Defaults to 0, and in an update to the present interval.
    */
   readonly scanIntervalMs?: number;
-  /** Defaults to `all`, and in an update to the present choice. The others need feature level 6. */
+  /** Defaults to `all`, and in an update to the present choice. */
   readonly variables?: VariableChoice;
 }
 
@@ -329,12 +329,6 @@ export function wireStatesOf(states: readonly DeliveryFilter[]): { readonly stat
   return { states: wanted, deadLetters: states.includes('dead-letter') };
 }
 
-/** Whether an environment matches the filter. An empty filter matches all environments. */
-export function isInStates(delivery: EnvironmentDelivery, states: readonly DeliveryFilter[]): boolean {
-  const { state } = delivery;
-  return states.length === 0 || states.some((wanted) => (wanted === 'dead-letter' ? isDeadLetter(delivery) : wanted === state));
-}
-
 /** Whether the delivery failed permanently: the revision is not delivered, and no attempt is scheduled. */
 export function isDeadLetter({ state, pendingRevision, nextAttemptTime }: EnvironmentDelivery): boolean {
   return pendingRevision > 0 && nextAttemptTime === null && state !== 'pending' && state !== 'synced';
@@ -370,9 +364,8 @@ const keptCauses: Readonly<Record<number, KeptCause>> = {
   [KeptReason.HIDDEN_DRIFT]: 'hidden-drift',
 };
 
-function keptOf({ kept, error }: Pick<WireDelivery, 'kept' | 'error'>): { readonly kept?: KeptCause } {
-  const released = kept === KeptReason.UNSPECIFIED ? releasedHoldCauseIn(error) : undefined;
-  const cause = keptCauses[kept] ?? Object.values(keptCauses).find((each) => each === released);
+function keptOf({ kept }: Pick<WireDelivery, 'kept'>): { readonly kept?: KeptCause } {
+  const cause = keptCauses[kept];
   return cause === undefined ? {} : { kept: cause };
 }
 

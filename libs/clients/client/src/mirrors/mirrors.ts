@@ -27,7 +27,6 @@ import { headerOf, type Header } from '../calls/header.ts';
 import { Listing, type Page } from '../calls/listing.ts';
 import {
   deliveryOf,
-  isInStates,
   mirrorOf,
   planItemOf,
   stuckMirrorOf,
@@ -65,8 +64,8 @@ export interface MirrorAnswer {
 export interface MirrorPreview extends MirrorAnswer {
   /** The existing mirror with this name, or null. */
   readonly current: Mirror | null;
-  /** What the definition shows or destroys at the target. Absent if the member is earlier than version 0.7.0. */
-  readonly warnings?: readonly Warning[];
+  /** What the definition shows or destroys at the target. */
+  readonly warnings: readonly Warning[];
 }
 
 export interface MirrorStatusOptions extends CallOptions {
@@ -163,7 +162,7 @@ export class Mirrors {
   async preview(definition: MirrorDefinition, options: CallOptions = {}): Promise<MirrorPreview> {
     const request = create(MirrorsPreviewRequestSchema, { mirror: wireMirror(this.#calls.namespace(options), definition) });
     const how = { repeatable: 'repeatable', began: null } as const;
-    const { header, mirror, current, checked, warnings } = await this.#calls.unary(
+    const { header, mirror, current, warnings } = await this.#calls.unary(
       Service.method.preview,
       request,
       this.#calls.bounds(options),
@@ -173,7 +172,7 @@ export class Mirrors {
       header: headerOf(header),
       mirror: mirrorOf(requireMirror(mirror)),
       current: current === undefined ? null : mirrorOf(current),
-      ...(checked && { warnings: warnings.map(warningOf) }),
+      warnings: warnings.map(warningOf),
     };
   }
 
@@ -210,7 +209,7 @@ export class Mirrors {
     });
   }
 
-  /** Describes the kinds of targets that the member supports. Rejects with EARLIER_VERSION if the member is earlier than version 0.8.0. */
+  /** Describes the kinds of targets that the member supports. */
   async kinds(options: CallOptions = {}): Promise<{ readonly header: Header; readonly kinds: readonly MirrorKind[] }> {
     const request = create(MirrorsKindsRequestSchema);
     const response = await this.#calls.unary(Service.method.kinds, request, this.#calls.bounds(options), idempotent);
@@ -233,8 +232,7 @@ export class Mirrors {
       const response = await this.#calls.unary(Service.method.status, request, this.#calls.bounds(options), how);
       return {
         header: headerOf(response.header),
-        // Members of earlier versions ignore the filter.
-        items: response.environments.map(deliveryOf).filter((delivery) => isInStates(delivery, states)),
+        items: response.environments.map(deliveryOf),
         nextPageToken: response.nextPageToken,
         mirror: mirrorOf(requireMirror(response.mirror)),
         pendingCount: numberOf(response.pendingCount),

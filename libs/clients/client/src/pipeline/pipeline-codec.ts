@@ -1,7 +1,5 @@
 import { ProtoWriter } from '@env-cli/wire';
 
-import type { EnvCliError } from '../errors/error.ts';
-
 /** The kinds of pipeline calls with their field numbers in `envcli.v1.PipelineCall`. */
 export const callFields = { get: 2, batchGet: 3, write: 4 } as const;
 
@@ -64,11 +62,4 @@ export function encodePipelineRequest(calls: readonly EncodedCall[]): Buffer {
     writer.end(call);
   }
   return writer.take();
-}
-
-/** Whether a member of an earlier version refused a call because of its `traceparent`. It has not executed the call. */
-export function isTraceparentUnknown({ reason, details: { metadata } }: EnvCliError): boolean {
-  return (
-    reason === 'UNKNOWN_FIELD' && metadata['type'] === 'envcli.v1.PipelineCall' && metadata['number'] === String(traceparentField)
-  );
 }

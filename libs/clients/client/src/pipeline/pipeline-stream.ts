@@ -24,8 +24,6 @@ export class PipelineStream {
   readonly generation: number;
   /** No more calls follow. */
   isFinished = false;
-  /** False after the member has refused a `traceparent`. */
-  acceptsTraces = true;
   /** Calls without a response. */
   readonly inFlight = new InFlightCalls();
   /** Bytes that gRPC has not written yet because the connection is slow. */

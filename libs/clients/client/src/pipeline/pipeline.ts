@@ -10,7 +10,7 @@ import { errorOfStatus, remedyOf } from '../errors/grpc-errors.ts';
 import { closedError, type Members } from '../connection/members.ts';
 import { CallDeadlines } from './call-deadlines.ts';
 import type { ResponseWithHeader, ResponseByKind, PendingCall } from './pending-call.ts';
-import { callOverheadBytes, type CallKind, type EncodedCall, isTraceparentUnknown } from './pipeline-codec.ts';
+import { callOverheadBytes, type CallKind, type EncodedCall } from './pipeline-codec.ts';
 import { PipelineStream } from './pipeline-stream.ts';
 import type { Session } from './session.ts';
 import { pipelineLimits, WaitingCalls } from './waiting-calls.ts';
@@ -184,7 +184,7 @@ export class Pipeline {
       if (call === undefined) break;
       bytesLeft -= call.request.length + callOverheadBytes;
       const id = stream.inFlight.add(call);
-      const traceparent = stream.acceptsTraces ? call.bounds.traceparent : '';
+      const { traceparent } = call.bounds;
       batch.push({ id, kind: call.kind, request: call.request, session: this.#sessionPlaceOf(call), traceparent });
     }
     return batch;
@@ -285,10 +285,6 @@ export class Pipeline {
     const remedy = remedyOf(error);
     const isFinal = this.#options.tokens?.isRefusedAgain(error, call.lastError) ?? true;
     call.failures++;
-    if (isTraceparentUnknown(error)) {
-      stream.acceptsTraces = false;
-      return false;
-    }
     call.lastError = error;
     const home = error.offeredHome;
     if (home !== undefined && call.withHome !== undefined) {

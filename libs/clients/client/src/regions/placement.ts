@@ -21,7 +21,7 @@ export interface Placement {
   readonly outside: 'refuse' | 'forward' | 'hide';
   /** Null unless the placement is shared. Each copy then accepts writes, which compete for each variable or the whole environment. */
   readonly merge: 'variable' | 'environment' | null;
-  /** Present if the home must survive the loss of any one site. Absent if the failover is manual, and in a region below feature level 5. */
+  /** Present if the home must survive the loss of any one site. Absent if the failover is manual. */
   readonly failover?: 'automatic';
   /** The delays of regions that follow later on purpose. */
   readonly followAfterMs: Readonly<Record<string, number>>;

@@ -145,13 +145,8 @@ export class Regions {
   /** Whether an environment is in a shared placement. Unlike {@link placements}, it needs only the right `list` for that name. */
   async isShared(name: string, options: CallOptions = {}): Promise<boolean> {
     if ((await this.list(options)).regions.length === 0) return false;
-    const { shared, local, epochs } = await this.#read(
-      Routes.method.locate,
-      { namespace: this.#calls.namespace(options), name },
-      options,
-    );
-    // An earlier member has no such field, but reports no epoch for its copy of a shared placement.
-    return shared || (!local && epochs.length === 0);
+    const { shared } = await this.#read(Routes.method.locate, { namespace: this.#calls.namespace(options), name }, options);
+    return shared;
   }
 
   /** Creates or changes a placement. Fills and recalls continue afterwards, until no copy in {@link status} is `pending`. */

@@ -189,7 +189,7 @@ export class Routing {
       this.seen.add({ ...scope, ...nothingSeen, needsHome: true, servedBy: writers.map(({ name }) => name) });
     }
     const region = this.links.length === 1 ? this.links[0]!.name : this.seen.of(scope)?.servedBy[0];
-    // With one region, or from version 0.5.0, `seen` has no histories.
+    // With one region, or in an old cache, `seen` has no histories.
     if (
       history !== undefined &&
       region !== undefined &&

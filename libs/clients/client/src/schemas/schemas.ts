@@ -35,7 +35,6 @@ export interface CheckOptions extends NewestReadOptions {
 
 export interface CheckPage extends Page<Finding> {
   readonly header: Header;
-  /** Empty from members before version 0.5.0. */
   readonly doubts: readonly Doubt[];
   /** The number of environments whose check ends on this page. */
   readonly checked: number;
@@ -46,7 +45,7 @@ export interface CheckPage extends Page<Finding> {
 /** A repeated change could overwrite a later one of another client. */
 const once = { repeatable: 'once', began: null } as const;
 
-/** Manages schemas, and checks environments. The cluster needs feature level 4. */
+/** Manages schemas, and checks environments. */
 export class Schemas {
   readonly #calls: Calls;
 

@@ -324,8 +324,14 @@ export class FakeMember {
     stream.on('end', () => stream.end());
     stream.on('data', (request: WatchRequest) => {
       const refused = this.#refusalOf(stream);
-      if (refused === undefined) this.script.watch?.(stream, request, this);
-      else stream.emit('error', serviceError(refused));
+      if (refused !== undefined) return void stream.emit('error', serviceError(refused));
+      this.script.watch?.(stream, request, this);
+      for (const [at, value] of request.furtherStarts.entries())
+        this.script.watch?.(
+          stream,
+          { ...request, watchId: request.watchId + BigInt(at + 1), action: { case: 'start', value } },
+          this,
+        );
     });
   }
 

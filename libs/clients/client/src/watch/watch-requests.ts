@@ -4,20 +4,11 @@ import { furtherStartsMax, type WatchRequest, WatchRequestSchema, type WatchStar
 /** Writes one message, and calls `done` when the connection has taken it. */
 type WriteRequest = (request: WatchRequest, done: () => void) => void;
 
-/** Requests that a new stream sends before its member has said whether starts can share a message. Further ones wait for that. */
-export const earlyRequestsMax = 4;
-/** The first watches can wait for another region, and must not delay the others for longer. */
-const firstResponseWaitMsMax = 1_000;
-
 /**
  * Sends the requests of a watch stream in their order. grpc-js writes each message separately to the socket, which costs more than
  * the start of a watch. Starts that wait for an earlier message therefore share the next one.
  */
 export class WatchRequests {
-  #sharesStarts = false;
-  /** Infinity after the wait for the first response. */
-  #requestsLeft: number = earlyRequestsMax;
-  #timer: NodeJS.Timeout | undefined;
   readonly #write: WriteRequest;
   /** A null start is a cancel. */
   #waiting: { readonly id: bigint; readonly start: WatchStart | null }[] = [];
@@ -37,25 +28,15 @@ export class WatchRequests {
     if (!this.#isWriting) this.#writeNext();
   }
 
-  /** Call it when a watch has started or was refused. */
-  onReply(acceptsFurtherStarts: boolean): void {
-    this.#sharesStarts ||= acceptsFurtherStarts;
-    this.#requestsLeft = Infinity;
-    clearTimeout(this.#timer);
-    if (!this.#isWriting) this.#writeNext();
-  }
-
   /** Drops the waiting requests. */
   clear(): void {
-    clearTimeout(this.#timer);
     this.#waiting = [];
   }
 
   #writeNext(): void {
-    const first = this.#requestsLeft > 0 ? this.#waiting.shift() : undefined;
+    const first = this.#waiting.shift();
     this.#isWriting = first !== undefined;
     if (first === undefined) return;
-    if (--this.#requestsLeft === 0) this.#timer = setTimeout(() => this.onReply(false), firstResponseWaitMsMax).unref();
     const { id: watchId, start } = first;
     const request =
       start === null
@@ -70,7 +51,6 @@ export class WatchRequests {
 
   #takeStartsAfter(watchId: bigint): WatchStart[] {
     const starts: WatchStart[] = [];
-    if (!this.#sharesStarts) return starts;
     for (const { id, start } of this.#waiting) {
       if (start === null || id !== watchId + BigInt(starts.length + 1) || starts.length === furtherStartsMax) break;
       starts.push(start);

@@ -216,9 +216,7 @@ export class WatchStreams implements WatchTransport {
   }
 
   #onReceived(stream: WatchStream, message: WatchMessage): void {
-    const { watchId, otherWatchIds, event } = message.response;
-    if (event.case === 'started') stream.requests.onReply(event.value.acceptsFurtherStarts);
-    else if (event.case === 'ended') stream.requests.onReply(false);
+    const { watchId, otherWatchIds } = message.response;
     this.#deliver(stream, watchId, message);
     for (const id of otherWatchIds) this.#deliver(stream, id, message);
   }

@@ -370,21 +370,3 @@ test('if the buffer is full, the watch is cancelled, and it continues at the sam
   expect(revisions).toEqual(Array.from({ length: total }, (_, i) => i + 1));
   expect(watched.starts.length).toBeGreaterThan(2);
 });
-
-test('a watch of names only works with a member of an earlier version, which refuses the field', async () => {
-  const watched = await WatchedMember.start();
-  const asked = (): unknown[] => watched.starts.map(({ action }) => action.case === 'start' && action.value.namesOnly);
-  watched.onStart = (send, from) => {
-    if (asked().at(-1) === true) {
-      const status = refusal('UNKNOWN_FIELD', { type: 'envcli.v1.WatchStart', number: '8' });
-      send({ event: { case: 'ended', value: { status } } });
-      return;
-    }
-    send(started(from));
-    send(changed(from));
-  };
-  const client = await clientOf([watched]);
-  const { value } = await client.environments.watch({ namesOnly: true }).next();
-  expect(value).toMatchObject({ kind: 'changes', changes: [{ environment: 'a', variables: [] }] });
-  expect(asked()).toEqual([true, false]);
-});

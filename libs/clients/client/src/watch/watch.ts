@@ -1,5 +1,5 @@
 import { unreachable } from '@env-cli/support';
-import { type WatchStart, WatchStartSchema } from '@env-cli/wire';
+import type { WatchStart } from '@env-cli/wire';
 
 import { boundsFrom, expiredError, onExpired } from '../calls/bounds.ts';
 import { deferred } from '../calls/deferred.ts';
@@ -43,12 +43,6 @@ export function isTransient(error: EnvCliError): boolean {
 /** Whether a watch can continue after its last event. After a change of rights, the client may see other environments than before. */
 export function canResume(error: EnvCliError): boolean {
   return isTransient(error) && error.reason !== 'RIGHTS_CHANGED';
-}
-
-/** Whether a member of an earlier version refused a watch because it does not know `names_only`. */
-function isNamesOnlyUnknown({ reason, details: { metadata } }: EnvCliError): boolean {
-  const { typeName, field } = WatchStartSchema;
-  return reason === 'UNKNOWN_FIELD' && metadata['type'] === typeName && metadata['number'] === String(field.namesOnly.number);
 }
 
 /** Starts and cancels watches on a stream. */
@@ -99,11 +93,9 @@ export class Watch implements AsyncIterableIterator<WatchEvent> {
   #lag: Lag | undefined;
   #begun = false;
   #wasInterrupted = false;
-  /** Whether the watch removes the variables itself, because the member cannot omit them. */
-  #removesVariables = false;
   /** Null until a revision can be incomplete. */
   #parts: RevisionParts | null = null;
-  /** Undefined until a member offers it. Earlier members would refuse the field. */
+  /** Undefined until a member offers it. */
   #spanRegions: boolean | undefined;
   #lastError: EnvCliError | null = null;
 
@@ -161,7 +153,6 @@ export class Watch implements AsyncIterableIterator<WatchEvent> {
   get start(): WatchStart {
     const scope = {
       ...this.#options.scope,
-      ...(this.#removesVariables && { namesOnly: false }),
       ...(this.#spanRegions !== undefined && { spanRegions: this.#spanRegions }),
     };
     if (this.#resumeToken === '') return scope;
@@ -230,8 +221,7 @@ export class Watch implements AsyncIterableIterator<WatchEvent> {
         const isNew = this.spansRegions || (first !== undefined && first.revision > this.#revision);
         const later = isNew ? message.changes : message.changes.filter((change) => change.revision > this.#revision);
         if (this.spansRegions || revision < (later.at(-1)?.revision ?? 0)) this.#parts ??= new RevisionParts();
-        const unseen = this.#parts?.take(later) ?? later;
-        const changes = this.#removesVariables ? unseen.map((change) => ({ ...change, variables: [] })) : unseen;
+        const changes = this.#parts?.take(later) ?? later;
         const last = changes.at(-1);
         if (last === undefined) break;
         // A revision that exceeds one message is sent in parts. Only the last part has its number, which completes it.
@@ -268,10 +258,7 @@ export class Watch implements AsyncIterableIterator<WatchEvent> {
    */
   interrupted(error: EnvCliError): void {
     if (this.#state === 'ended') return;
-    if (!this.#removesVariables && isNamesOnlyUnknown(error)) {
-      this.#removesVariables = true;
-      if (this.#state === 'running') this.#transport.start(this);
-    } else if (!canResume(error)) {
+    if (!canResume(error)) {
       this.#end(error);
     } else if (this.#state === 'running') {
       this.#lastError = error;

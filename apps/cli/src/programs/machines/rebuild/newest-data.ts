@@ -3,7 +3,7 @@ import { pipeline } from 'node:stream/promises';
 
 import { BackupReader } from '@env-cli/snapshot-file';
 import { renameOverSync } from '@env-cli/system';
-import { isReleasedWithoutCluster, programResultIn, programResultVariable } from '@env-cli/support';
+import { programResultIn, programResultVariable } from '@env-cli/support';
 
 import { withBackupFile } from '../../../backups/stored-backups.ts';
 import type { FolderBackups } from '../../../cluster-folder/folder-backups.ts';
@@ -101,7 +101,7 @@ code=$?
 chown -R --reference=. .
 exit $code`);
   try {
-    if (code !== 0 && (programResultIn(stdout)?.lacksCluster ?? isReleasedWithoutCluster(stderr))) return false;
+    if (code !== 0 && programResultIn(stdout)?.lacksCluster) return false;
     if (code !== 0) throw refusedError(printable(stderr));
     await pipeline(machine.download(`${work}/backup`), createWriteStream(file, { mode: 0o600, flush: true })).catch(
       (error: Error) => {

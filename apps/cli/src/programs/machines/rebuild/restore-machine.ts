@@ -2,7 +2,7 @@ import { createReadStream } from 'node:fs';
 import { Readable } from 'node:stream';
 
 import { isShellName } from '@env-cli/formats';
-import { programResultIn, programResultVariable, releasedDroppedRequestsIn } from '@env-cli/support';
+import { programResultIn, programResultVariable } from '@env-cli/support';
 
 import type { FolderMember } from '../../../cluster-folder/cluster-folder.ts';
 import { environmentOf, installedDirectories } from '../../../cluster-folder/member-environment.ts';
@@ -54,7 +54,7 @@ export async function restoreMachine(
 
 /** The lines about requests in the output of `env-cli-server restore`. */
 export function droppedRequestsIn(output: string): readonly string[] {
-  return programResultIn(output)?.droppedRequests ?? releasedDroppedRequestsIn(output);
+  return programResultIn(output)?.droppedRequests ?? [];
 }
 
 function restoreScript(data: string, accessFlag: string): string {
