@@ -6,8 +6,8 @@ import { defaultOutboxLimits, type KeyedHash, type OpenProvider, OutboxWorker, T
 import { hexOf } from '@env-cli/support';
 
 import { plainSecrets } from '../../../apps/server/src/calls/secrets/secrets.ts';
-import { MemberOutboxSource } from '../../../apps/server/src/features/mirrors/outbox-source.ts';
-import { MemberReportSink } from '../../../apps/server/src/features/mirrors/report-sink.ts';
+import { MemberOutboxSource } from '../../../apps/server/src/features/mirrors/delivery/outbox-source.ts';
+import { MemberReportSink } from '../../../apps/server/src/features/mirrors/delivery/report-sink.ts';
 import type { Member } from '../../../apps/server/src/member/member.ts';
 import type { Cluster } from '../../../libs/consensus/simulation/src/regions/cluster.ts';
 import type { Scheduler } from '../../../libs/consensus/simulation/src/regions/scheduler.ts';

@@ -23,7 +23,7 @@ import { OPENED_SECRETS } from '../calls/secrets/open-secrets.ts';
 import { plainSecrets, type Secrets } from '../calls/secrets/secrets.ts';
 import { AuditLog } from '../features/audit/audit-log.ts';
 import { LevelWatch } from '../features/cluster/levels/level-watch.ts';
-import { OUTBOX, type OutboxView } from '../features/mirrors/outbox-view.ts';
+import { OUTBOX, type OutboxView } from '../features/mirrors/status/outbox-view.ts';
 import { ServerModule } from '../lifecycle/server.module.ts';
 import { type Member, MEMBER } from '../member/member.ts';
 import { Readiness } from '../member/readiness.ts';

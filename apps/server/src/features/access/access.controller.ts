@@ -30,7 +30,7 @@ import { forCluster, forScope } from '../../calls/rights/demand.ts';
 import { loginIdOf } from '../../calls/rights/token-proofs.ts';
 import { Writes } from '../../calls/writes/writes.ts';
 import { MEMBER, type Member } from '../../member/member.ts';
-import { mirrorsStoppedBy } from '../mirrors/mirror-rights.ts';
+import { mirrorsStoppedBy } from '../mirrors/rights/mirror-rights.ts';
 import { accessChangeOf } from './access-change.ts';
 import { addedToPresentGrants } from './added-grants.ts';
 import { requireEditRights } from './edit-rights.ts';

@@ -13,7 +13,7 @@ import { type CloudProvider, omitsEnvironments, type StoredObject } from '@env-c
 import { forEachConcurrently } from '@env-cli/provider-common';
 
 import type { OpenState } from '../../calls/reads/snapshot.ts';
-import { recentNamesOf } from '../mirrors/removals.ts';
+import { recentNamesOf } from '../mirrors/delivery/removals.ts';
 import { clusterEnvironmentOf } from './differences.ts';
 import { contentOf, type SkippedObject, type StoredContent } from './stored-content.ts';
 

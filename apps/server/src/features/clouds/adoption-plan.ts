@@ -10,7 +10,7 @@ import type { SortedObjects } from './adoptable-objects.ts';
 import { comparable } from './comparable-content.ts';
 import { clusterEnvironmentOf, type Difference, differencesOf, lostNamesOf, requireOwnValues } from './differences.ts';
 import { importWriteOf } from './import-write.ts';
-import type { ProposedMirror } from '../mirrors/proposed-mirror.ts';
+import type { ProposedMirror } from '../mirrors/definitions/proposed-mirror.ts';
 import { contentOf } from './stored-content.ts';
 
 /** Maximum number of variables that a conflict names. */

@@ -9,7 +9,7 @@ import { FakeMember } from '../../testing/fake-member.ts';
 import { InProcessApi } from '../../testing/in-process-calls.ts';
 import { setOperation } from '../../testing/operations.ts';
 import { idleWorker } from '../../testing/test-modules.ts';
-import { OUTBOX } from '../mirrors/outbox-view.ts';
+import { OUTBOX } from '../mirrors/status/outbox-view.ts';
 
 const account = { accountId: '123456789012', region: 'eu-west-1' };
 const secretsAt = (prefix: string) => ({ provider: { case: 'awsSecretsManager', value: { account, prefix } } }) as const;

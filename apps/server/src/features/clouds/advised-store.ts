@@ -14,8 +14,8 @@ import { optionOf } from '@env-cli/provider-common';
 import { adviceFor, type AdvisedStore, type CostInput } from '@env-cli/provider-registry';
 
 import type { Snapshot } from '../../calls/reads/snapshot.ts';
-import { missingRightOfOwner } from '../mirrors/mirror-rights.ts';
-import { protectedScopesOf } from '../mirrors/protected-mirrors.ts';
+import { missingRightOfOwner } from '../mirrors/rights/mirror-rights.ts';
+import { protectedScopesOf } from '../mirrors/rights/protected-mirrors.ts';
 
 /** What the replicated state says about a store. It stays valid after the read. */
 export interface AdviceContext extends Omit<AdvisedStore, 'input' | 'isListed'> {

@@ -11,11 +11,11 @@ import type { Snapshot } from '../../calls/reads/snapshot.ts';
 import { namespaceOf } from '../../calls/requests/requested-names.ts';
 import type { CallerRights } from '../../calls/rights/caller-rights.ts';
 import { type Demand, forAll, forOne } from '../../calls/rights/demand.ts';
-import { isStoredName, storedNameRule } from '../mirrors/adoption.ts';
-import { closedMirrorsBeside, requireForPlace, requirePlace, revealsAll } from '../mirrors/mirror-rights.ts';
-import { withheldStampsOf } from '../mirrors/stamp-authority.ts';
-import { mirrorOf } from '../mirrors/status.ts';
-import { targetAdapters } from '../mirrors/target-adapters.ts';
+import { isStoredName, storedNameRule } from '../mirrors/definitions/adoption.ts';
+import { closedMirrorsBeside, requireForPlace, requirePlace, revealsAll } from '../mirrors/rights/mirror-rights.ts';
+import { withheldStampsOf } from '../mirrors/rights/stamp-authority.ts';
+import { mirrorOf } from '../mirrors/status/status.ts';
+import { targetAdapters } from '../mirrors/targets/target-adapters.ts';
 import type { StoredContent } from './stored-content.ts';
 import { isMirrorStamp } from './stored-environments.ts';
 

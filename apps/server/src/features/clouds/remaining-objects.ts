@@ -3,8 +3,8 @@ import { optionOf } from '@env-cli/provider-common';
 import { candidatesOf, targetWordsOf } from '@env-cli/provider-registry';
 import { shellWord } from '@env-cli/support';
 
-import type { OtherMirrors, ProposedMirror } from '../mirrors/proposed-mirror.ts';
-import { forWholeStore, slashFolderOf } from '../mirrors/whole-store.ts';
+import type { OtherMirrors, ProposedMirror } from '../mirrors/definitions/proposed-mirror.ts';
+import { forWholeStore, slashFolderOf } from '../mirrors/targets/whole-store.ts';
 import { findingOf, layoutsOf, withBestLayout, type WithStore } from './store-layout.ts';
 
 /** A label has the name of the mirror, which must stay valid with a suffix. */

@@ -3,7 +3,7 @@ import { shellWord } from '@env-cli/support';
 import type { CloudsSurveyRequest } from '@env-cli/wire';
 
 import { invalid } from '../../calls/errors/refusal.ts';
-import type { ProposedMirror } from '../mirrors/proposed-mirror.ts';
+import type { ProposedMirror } from '../mirrors/definitions/proposed-mirror.ts';
 
 /** An existing mirror keeps its definition. Refuses a request for another one, which would adopt other objects than the caller expects. */
 export function requireSameChoices(

@@ -13,8 +13,8 @@ import { FakeMember } from '../../testing/fake-member.ts';
 import { InProcessApi } from '../../testing/in-process-calls.ts';
 import { setOperation } from '../../testing/operations.ts';
 import { idleWorker } from '../../testing/test-modules.ts';
-import { OUTBOX } from '../mirrors/outbox-view.ts';
-import { targetAdapters } from '../mirrors/target-adapters.ts';
+import { OUTBOX } from '../mirrors/status/outbox-view.ts';
+import { targetAdapters } from '../mirrors/targets/target-adapters.ts';
 
 function objectOf(key: string, environment: string | null): StoredObject {
   const variables = [{ name: key.split('/').at(-1)!, value: encodeUtf8('stored') }];

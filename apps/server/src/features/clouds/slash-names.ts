@@ -1,8 +1,8 @@
 import type { MirrorDefinition } from '@env-cli/mirroring';
 import type { Mirror } from '@env-cli/wire';
 
-import type { OtherMirrors } from '../mirrors/proposed-mirror.ts';
-import { forWholeStore, slashFolderOf } from '../mirrors/whole-store.ts';
+import type { OtherMirrors } from '../mirrors/definitions/proposed-mirror.ts';
+import { forWholeStore, slashFolderOf } from '../mirrors/targets/whole-store.ts';
 import { findingOf, type LaidOut, type LayoutChoices, withBestLayout, type WithStore } from './store-layout.ts';
 
 /**

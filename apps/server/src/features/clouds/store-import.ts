@@ -19,7 +19,7 @@ import { CloudDifference, type CloudsImportRequest, type WriteRequest } from '@e
 import { Refused } from '../../calls/errors/refusal.ts';
 import type { OpenState } from '../../calls/reads/snapshot.ts';
 import { plaintextOf } from '../../calls/secrets/secrets.ts';
-import { lostHistoryOf, rescueReason, restoreFactsOf } from '../mirrors/restores.ts';
+import { lostHistoryOf, rescueReason, restoreFactsOf } from '../mirrors/delivery/restores.ts';
 import { adoptedContentOf, adoptedStateOf } from './adopted-content.ts';
 import { comparable } from './comparable-content.ts';
 import { clusterEnvironmentOf, type Difference, differencesOf, lostNamesOf, requireOwnValues } from './differences.ts';

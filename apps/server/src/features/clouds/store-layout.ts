@@ -3,7 +3,7 @@ import { type CloudProvider, omitsEnvironments, type StoredObject } from '@env-c
 import { forEachConcurrently, optionOf } from '@env-cli/provider-common';
 import { formatCount, shellWord } from '@env-cli/support';
 
-import type { OtherMirrors } from '../mirrors/proposed-mirror.ts';
+import type { OtherMirrors } from '../mirrors/definitions/proposed-mirror.ts';
 import type { OpenStore, ReadObjects } from './store-session.ts';
 import { unfitReasonOf } from './stored-content.ts';
 

@@ -13,7 +13,7 @@ import {
 
 import type { CallContext } from '../../calls/admission/call-context.ts';
 import { Refused } from '../../calls/errors/refusal.ts';
-import type { OutboxView } from '../mirrors/outbox-view.ts';
+import type { OutboxView } from '../mirrors/status/outbox-view.ts';
 import type { AllowedPlace } from './place.ts';
 
 /** Maximum number of objects that one request reads. A larger place needs a longer prefix. */

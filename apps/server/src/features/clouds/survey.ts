@@ -12,8 +12,8 @@ import type { CloudsSurveyRequest } from '@env-cli/wire';
 
 import { invalid } from '../../calls/errors/refusal.ts';
 import { selectorOf } from '../../calls/requests/selector.ts';
-import { isSpelling } from '../mirrors/adoption.ts';
-import { type OtherMirrors, type ProposedMirror, requireNoOverlap } from '../mirrors/proposed-mirror.ts';
+import { isSpelling } from '../mirrors/definitions/adoption.ts';
+import { type OtherMirrors, type ProposedMirror, requireNoOverlap } from '../mirrors/definitions/proposed-mirror.ts';
 import { terraformNotesOf } from './adoption-notes.ts';
 import { settingsNotesOf } from './common-settings.ts';
 import { withBestNames } from './slash-names.ts';

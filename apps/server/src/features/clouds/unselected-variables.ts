@@ -3,7 +3,7 @@ import { type MirrorDefinition, selectsVariable } from '@env-cli/mirroring';
 import { CloudDifference } from '@env-cli/wire';
 
 import { invalid } from '../../calls/errors/refusal.ts';
-import type { ProposedMirror } from '../mirrors/proposed-mirror.ts';
+import type { ProposedMirror } from '../mirrors/definitions/proposed-mirror.ts';
 import type { Difference } from './differences.ts';
 import type { SkippedObject, StoredVariable } from './stored-content.ts';
 

@@ -50,7 +50,7 @@ import type { Keyring } from '../../calls/secrets/keyring.ts';
 import { KEYRING } from '../../calls/secrets/open-secrets.ts';
 import { Writes } from '../../calls/writes/writes.ts';
 import { MEMBER, type Member } from '../../member/member.ts';
-import { mirrorAlarms } from '../mirrors/mirror-alarms.ts';
+import { mirrorAlarms } from '../mirrors/status/mirror-alarms.ts';
 import { Backups } from './backup/backups.ts';
 import { spaceAdvice } from './callers/block-advice.ts';
 import { MemberCallers } from './callers/member-callers.ts';

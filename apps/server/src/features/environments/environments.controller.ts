@@ -43,8 +43,8 @@ import { hasSealedUpdates, openSealedUpdates } from '../../calls/writes/sealed-u
 import { sizeOfWrite } from '../../calls/writes/write-size.ts';
 import { Writes } from '../../calls/writes/writes.ts';
 import { MEMBER, type Member } from '../../member/member.ts';
-import { awaitedOf, awaitMirrors } from '../mirrors/await-mirrors.ts';
-import { MIRROR_WAITS, type WaitServices } from '../mirrors/wait.ts';
+import { awaitedOf, awaitMirrors } from '../mirrors/waits/await-mirrors.ts';
+import { MIRROR_WAITS, type WaitServices } from '../mirrors/waits/wait.ts';
 import { respondToListInTurns } from './list-response.ts';
 import { respondToNamespaces } from './namespaces.ts';
 import { writeResponseOf } from './pipeline/call-result.ts';

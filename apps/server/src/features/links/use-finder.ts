@@ -10,7 +10,7 @@ import type { PageWork } from '../../calls/reads/page-work.ts';
 import type { Snapshot } from '../../calls/reads/snapshot.ts';
 import { keyedHash } from '../../calls/secrets/keyed-hash.ts';
 import { plaintextOf, storedTextOf } from '../../calls/secrets/secrets.ts';
-import { canSee } from '../mirrors/mirror-rights.ts';
+import { canSee } from '../mirrors/rights/mirror-rights.ts';
 
 type Use = MessageInitShape<typeof UseSchema>;
 

@@ -27,8 +27,8 @@ import { FakeMember } from '../../testing/fake-member.ts';
 import { setOperation } from '../../testing/operations.ts';
 import { idleWorker } from '../../testing/test-modules.ts';
 import { CallFailed, TestClient, TestServer } from '../../testing/test-server.ts';
-import { OUTBOX, type OutboxView } from './outbox-view.ts';
-import { MemberReportSink } from './report-sink.ts';
+import { OUTBOX, type OutboxView } from './status/outbox-view.ts';
+import { MemberReportSink } from './delivery/report-sink.ts';
 
 let member: FakeMember;
 let serving: TestServer;
@@ -115,7 +115,7 @@ function drifting() {
 
 /** Reports a delivery to the cluster, like the mirror worker. */
 async function deliver(environment: string, revision: number, kind: 'delivered' | 'failed' = 'delivered'): Promise<void> {
-  const [snapshot] = await import('./outbox-source.ts').then(({ MemberOutboxSource }) =>
+  const [snapshot] = await import('./delivery/outbox-source.ts').then(({ MemberOutboxSource }) =>
     new MemberOutboxSource(member, plainSecrets).snapshots(1, [environment]),
   );
   await new MemberReportSink(member).propose(1, [

@@ -13,14 +13,14 @@ import { SECRETS } from '../../calls/secrets/secrets.ts';
 import { TRACER } from '../../calls/tracing/tracer.ts';
 import { MEMBER, type Member } from '../../member/member.ts';
 import { IS_BOOTSTRAPPING } from '../../member/start-member.ts';
-import { createDefaultMirror } from './default-mirror.ts';
-import { DELIVERY_GATE } from './delivery-gate.ts';
+import { createDefaultMirror } from './definitions/default-mirror.ts';
+import { DELIVERY_GATE } from './delivery/delivery-gate.ts';
 import { MirrorsController } from './mirrors.controller.ts';
-import { OtherRegions } from './other-regions.ts';
-import { outboxService } from './outbox-service.ts';
-import { OUTBOX } from './outbox-view.ts';
+import { OtherRegions } from './waits/other-regions.ts';
+import { outboxService } from './delivery/outbox-service.ts';
+import { OUTBOX } from './status/outbox-view.ts';
 import { MirrorRunsController } from './runs.controller.ts';
-import { MIRROR_WAITS } from './wait.ts';
+import { MIRROR_WAITS } from './waits/wait.ts';
 
 /** Mirrors and their deliveries. */
 @Module({

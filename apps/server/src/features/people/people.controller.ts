@@ -45,7 +45,7 @@ import { MEMBER, type Member } from '../../member/member.ts';
 import { grantMessageOf, inputOf } from '../access/grant-messages.ts';
 import { tokenMessageOf } from '../access/token-page.ts';
 import { whileRulesChange } from '../access/token-rights.ts';
-import { mirrorsStoppedBy } from '../mirrors/mirror-rights.ts';
+import { mirrorsStoppedBy } from '../mirrors/rights/mirror-rights.ts';
 import { newLoginLink, planInvitation, requireNewPerson } from './invitation.ts';
 import { requireKnownIdentity } from './known-identity.ts';
 import { loginWayOf } from './login-way.ts';

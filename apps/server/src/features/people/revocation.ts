@@ -22,7 +22,7 @@ import { canRevoke } from '../access/edit-rights.ts';
 import { grantMessageOf } from '../access/grant-messages.ts';
 import { tokenMessageOf } from '../access/token-page.ts';
 import { placeOfService } from '../access/token-rights.ts';
-import { mirrorsStoppedBy } from '../mirrors/mirror-rights.ts';
+import { mirrorsStoppedBy } from '../mirrors/rights/mirror-rights.ts';
 import type { PeopleChanges } from './people-changes.ts';
 import { credentialMessageOf, type PeopleView } from './people-messages.ts';
 

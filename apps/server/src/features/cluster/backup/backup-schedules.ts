@@ -11,7 +11,7 @@ import { providerSettingsOf } from '../../../base/options/provider-settings.ts';
 import type { OptionValues } from '../../../base/options/table.ts';
 import { localReadNeed } from '../../../calls/secrets/keyring-proposals.ts';
 import type { Member } from '../../../member/member.ts';
-import type { DeliveryGate } from '../../mirrors/delivery-gate.ts';
+import type { DeliveryGate } from '../../mirrors/delivery/delivery-gate.ts';
 import { BackupRecord } from './backup-record.ts';
 import type { Destination } from './destination.ts';
 import { heldProblem, HistoryGuard } from './history-guard.ts';

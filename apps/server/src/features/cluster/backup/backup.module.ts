@@ -5,7 +5,7 @@ import { OPTIONS } from '../../../base/options/table.ts';
 import { factory, service } from '../../../base/providers.ts';
 import { stateBytes } from '../../../base/storage.ts';
 import { MEMBER } from '../../../member/member.ts';
-import { DELIVERY_GATE } from '../../mirrors/delivery-gate.ts';
+import { DELIVERY_GATE } from '../../mirrors/delivery/delivery-gate.ts';
 import { BackupSchedules, schedulesOptionsOf } from './backup-schedules.ts';
 
 /** Scheduled backups. Global, because the mirrors wait for their comparison with the state. */

@@ -13,7 +13,7 @@ import type { Inbox } from '../../../calls/transport-calls.ts';
 import { hasEarlierUpdates } from '../../../calls/writes/earlier-updates.ts';
 import { openSealedUpdates } from '../../../calls/writes/sealed-updates.ts';
 import { Writes } from '../../../calls/writes/writes.ts';
-import { MIRROR_WAITS, type WaitServices } from '../../mirrors/wait.ts';
+import { MIRROR_WAITS, type WaitServices } from '../../mirrors/waits/wait.ts';
 import { Pipeline } from './pipeline.ts';
 import { fillEarlierUpdates } from '../undo/earlier-variables.ts';
 

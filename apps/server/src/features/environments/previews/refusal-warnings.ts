@@ -6,9 +6,9 @@ import { encodeUtf8 } from '@env-cli/support';
 
 import type { Snapshot } from '../../../calls/reads/snapshot.ts';
 import { plaintextOf } from '../../../calls/secrets/secrets.ts';
-import { workloadSecretsOf } from '../../mirrors/plain-values.ts';
-import { targetAdapters } from '../../mirrors/target-adapters.ts';
-import { refusesSecrets } from '../../mirrors/variable-choice.ts';
+import { workloadSecretsOf } from '../../mirrors/targets/plain-values.ts';
+import { targetAdapters } from '../../mirrors/targets/target-adapters.ts';
+import { refusesSecrets } from '../../mirrors/definitions/variable-choice.ts';
 import type { NameUsers } from './name-users.ts';
 import type { PreviewSight, TriedWrite } from './preview-sight.ts';
 import { listed, type Warning } from './warning.ts';

@@ -6,7 +6,7 @@ import { shellWord } from '@env-cli/support';
 import type { Snapshot } from '../../../calls/reads/snapshot.ts';
 import { scopeText } from '../../access/edit-rights.ts';
 import { placeOfService, tokensOf } from '../../access/token-rights.ts';
-import { canSee } from '../../mirrors/mirror-rights.ts';
+import { canSee } from '../../mirrors/rights/mirror-rights.ts';
 import { commandOf, listed } from '../previews/warning.ts';
 
 const note = (what: string, names: readonly string[]): string[] => (names.length === 0 ? [] : [`${what}: ${listed(names)}.`]);

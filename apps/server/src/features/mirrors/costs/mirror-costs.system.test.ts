@@ -18,9 +18,9 @@ import { InProcessApi } from '../../../testing/in-process-calls.ts';
 import { templateOperation } from '../../../testing/link-operations.ts';
 import { setOperation } from '../../../testing/operations.ts';
 import { idleWorker } from '../../../testing/test-modules.ts';
-import { OUTBOX } from '../outbox-view.ts';
-import { MemberReportSink } from '../report-sink.ts';
-import { targetAdapters } from '../target-adapters.ts';
+import { OUTBOX } from '../status/outbox-view.ts';
+import { MemberReportSink } from '../delivery/report-sink.ts';
+import { targetAdapters } from '../targets/target-adapters.ts';
 import { MirrorCosts } from './mirror-costs.ts';
 
 const account = { accountId: '123456789012', region: 'eu-west-1' };

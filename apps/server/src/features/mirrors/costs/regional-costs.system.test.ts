@@ -12,8 +12,8 @@ import { expect, test } from '@jest/globals';
 import { plainSecrets } from '../../../calls/secrets/secrets.ts';
 import { setOperation } from '../../../testing/operations.ts';
 import { type TestRegion, TestRegions } from '../../../testing/test-regions.ts';
-import { MemberReportSink } from '../report-sink.ts';
-import { targetAdapters } from '../target-adapters.ts';
+import { MemberReportSink } from '../delivery/report-sink.ts';
+import { targetAdapters } from '../targets/target-adapters.ts';
 import { MirrorCosts } from './mirror-costs.ts';
 
 const targets = {

@@ -36,7 +36,7 @@ import type { CallContext } from '../../../calls/admission/call-context.ts';
 import { invalid } from '../../../calls/errors/refusal.ts';
 import { RegionCalls } from '../../../calls/regions/region-calls.ts';
 import type { Encoded } from '../../../calls/requests/service-definition.ts';
-import { MIRROR_WAITS, type WaitServices } from '../../mirrors/wait.ts';
+import { MIRROR_WAITS, type WaitServices } from '../../mirrors/waits/wait.ts';
 import { quickSurvey } from '../status/federation-view.ts';
 import { placementMessage } from '../status/placement-messages.ts';
 import { placementRequestOf, scopeOf, withDefaultCopies } from './placement-requests.ts';
