@@ -23,7 +23,7 @@ import {
   requireSurvival,
 } from '../rebuild/replacement-checks.ts';
 import { retireMachine } from '../rebuild/retire-machine.ts';
-import { waitFor } from '../rebuild/wait-for.ts';
+import { waitFor } from '../wait-for.ts';
 import {
   type Addition,
   additionMarkerEdit,

@@ -27,7 +27,7 @@ import {
 import { begunReplacement, locationChanges, planReplacement, type Replacement } from './replacement-plan.ts';
 import { retireMachine } from './retire-machine.ts';
 import { hasInstallationOf, uninstall } from './reused-machine.ts';
-import { waitFor } from './wait-for.ts';
+import { waitFor } from '../wait-for.ts';
 
 export interface ReplaceFlags extends JobFlags {
   readonly location?: string;

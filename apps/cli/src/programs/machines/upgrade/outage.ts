@@ -4,7 +4,7 @@ import { refusedError } from '../../../errors/cli-error.ts';
 import { requireAllMembers } from '../all-members.ts';
 import type { Job } from '../job.ts';
 import type { Plan } from '../plan.ts';
-import { waitFor } from '../rebuild/wait-for.ts';
+import { waitFor } from '../wait-for.ts';
 import { levelOf } from './way-back.ts';
 
 export const outageFlag = '--allow-outage';

@@ -2,9 +2,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 import { EnvCliError } from '@env-cli/client';
 
-import { CliError, exitCodes } from '../../../errors/cli-error.ts';
-import { rollLimitsOf } from '../../../rolling-update/rolling-update.ts';
-import type { Job } from '../job.ts';
+import { CliError, exitCodes } from '../../errors/cli-error.ts';
+import { rollLimitsOf } from '../../rolling-update/rolling-update.ts';
+import type { Job } from './job.ts';
 
 const pollMs = 250;
 
