@@ -7,7 +7,7 @@ import { expect, test } from '@jest/globals';
 import { serverOf } from '../../compat/packed-build.ts';
 import { useCluster } from '../../kit/cluster.ts';
 import { useFolder } from '../../kit/folder.ts';
-import { bundledMember } from '../../kit/cluster.ts';
+import { bundledMember } from '../../support/cluster.ts';
 
 const waitMs = 90_000;
 const build = 'level-5-5b21c1f';
