@@ -11,7 +11,7 @@ import { stoppedAtEnd } from '../../kit/lifetime.ts';
 import type { Result } from '../../kit/program.ts';
 import { User } from '../../kit/user.ts';
 import { describeWhere } from '../../support/capability.ts';
-import type { LocalCluster } from '../../kit/cluster.ts';
+import type { LocalCluster } from '../../support/cluster.ts';
 import { Seaweed } from '../../support/object-stores.ts';
 import { examine } from './examine.ts';
 

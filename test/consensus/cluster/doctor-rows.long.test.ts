@@ -11,7 +11,7 @@ import { useCluster } from '../../kit/cluster.ts';
 import { useFolder } from '../../kit/folder.ts';
 import type { Result } from '../../kit/program.ts';
 import { User } from '../../kit/user.ts';
-import type { LocalCluster } from '../../kit/cluster.ts';
+import type { LocalCluster } from '../../support/cluster.ts';
 import { OidcIssuer } from '../../support/oidc-issuer.ts';
 import { examine } from './examine.ts';
 

@@ -12,7 +12,7 @@ import { type Context, context, type ContextManager, ROOT_CONTEXT, trace } from 
 import { useCluster } from '../../kit/cluster.ts';
 import { closedAtEnd } from '../../kit/lifetime.ts';
 import { describeWhere } from '../../support/capability.ts';
-import type { LocalCluster } from '../../kit/cluster.ts';
+import type { LocalCluster } from '../../support/cluster.ts';
 import { condaPrograms } from '../../support/conda-programs.ts';
 import { type Jaeger, type JaegerSpan, startJaeger } from './jaeger.ts';
 
