@@ -53,7 +53,7 @@ test('a leader stores a backup of the earlier level before the raise', async () 
 test('the level stays while the place for backups fails', async () => {
   const [member, place] = [await oldLeader(), join(useFolder(), 'file')];
   writeFileSync(place, '');
-  expect(await start(member, `--backup-dir=${place}`)).toMatch(/waits for a backup.*Repair that place/);
+  expect(await start(member, `--backup-dir=${place}`)).toMatch(/waits for a backup.*name another one in backup.directory/);
   expect(levelOf(member)).toBe(7);
 });
 

@@ -7,6 +7,7 @@ import type { OptionValues } from '../base/options/table.ts';
 import { stateBytes } from '../base/storage.ts';
 import { internalProposal } from '../calls/requests/internal-proposal.ts';
 import { BackupSchedules, schedulesOptionsOf } from '../features/cluster/backup/backup-schedules.ts';
+import { heldProblem } from '../features/cluster/backup/history-guard.ts';
 import { BootstrapFiles, readFirstEntry } from '../member/bootstrap/first-entry.ts';
 import { type Member, MemberUnavailable } from '../member/member.ts';
 
@@ -49,11 +50,11 @@ async function raiseAfterBackup(member: Member, options: OptionValues, log: Log)
     // The stop only repeats a failure that the outcomes show.
     const outcomes = await schedules.takeNow().finally(() => schedules.stop().catch(() => undefined));
     if (outcomes === null) return null;
-    const failures = outcomes.flatMap((each) => ('problem' in each ? [`${each.destination}: ${each.problem}`] : []));
+    const failures = outcomes.flatMap((each) => ('problem' in each ? [failureText(each)] : []));
     if (failures.length > 0 && failures.length === outcomes.length)
       return (
         `the upgrade to feature level ${featureLevelMin} waits for a backup, which is the only way back. ${failures.join('; ')}. ` +
-        'Repair that place, or start the member with another one in backup.directory'
+        'To go on without that place, remove it from the options, and name another one in backup.directory'
       );
     const raise = internalProposal({ kind: 'raise-level', featureLevel: featureLevelMin }, { principal: 'feature levels' });
     await member.propose(raise, performance.now() + attemptMs);
@@ -61,4 +62,9 @@ async function raiseAfterBackup(member: Member, options: OptionValues, log: Log)
     if (!(error instanceof MemberUnavailable) || error.code === 'stopping') throw error;
   }
   return null;
+}
+
+/** The usual advice for a newer backup needs the API, which has not started. */
+function failureText({ destination, problem }: { readonly destination: string; readonly problem: string }): string {
+  return `${destination}: ${problem === heldProblem ? 'a backup has a newer state than this cluster, so restore that one' : problem}`;
 }

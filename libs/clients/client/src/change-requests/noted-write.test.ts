@@ -2,6 +2,7 @@ import { expect, test } from '@jest/globals';
 
 import type { WriteOptions } from '../calls/options.ts';
 import type { WriteAnswer } from '../environments/environment-calls.ts';
+import type { Environment } from '../environments/environment.ts';
 import { EnvCliError } from '../errors/error.ts';
 import { notedWrite } from './noted-write.ts';
 
@@ -52,8 +53,24 @@ test.each(['DEADLINE_EXCEEDED', 'HOME_UNREACHED'] as const)(
   },
 );
 
-test('a preview that is refused changes no write', async () => {
-  expect(await set([failure('ENVIRONMENT_NOT_FOUND')])).toEqual({ sent: [{}], returns: undefined });
+test('after a preview that is refused, the write is sent as permanent without a note', async () => {
+  expect(await set([failure('ENVIRONMENT_NOT_FOUND')])).toEqual({ sent: [{ permanent: true }], returns: undefined });
+});
+
+test('a declared mark keeps a temporary value, also if the home of the previous release sends no notes', async () => {
+  const variables = [{ name: 'X', value: '1', secret: false, type: null, expireTime: new Date(1) }];
+  const sent: unknown[] = [];
+  await notedWrite(
+    [{ kind: 'set', environment: 'a', variables: { X: { value: '1', secret: false } } }],
+    { returns: 'keep' },
+    {
+      timeoutMs,
+      reader: { batchGet: async () => ({ environments: [{ name: 'a', variables } as unknown as Environment] }) },
+      preview: async () => ({ preview: { hasTemporaryValues: true } }) as WriteAnswer,
+      send: async (operations) => ({ changed: sent.push(...operations) > 0 }) as WriteAnswer,
+    },
+  );
+  expect(sent).toEqual([{ kind: 'set', environment: 'a', variables: { X: { keepValue: true } } }]);
 });
 
 test.each(['UNREACHABLE', 'ACCESS_DENIED'] as const)('a write is not sent after a preview that fails with %s', async (reason) => {

@@ -3,7 +3,6 @@ import type { WriteAnswer } from '../environments/environment-calls.ts';
 import type { Environment, Variable } from '../environments/environment.ts';
 import type { Operation, Updates } from '../environments/operation.ts';
 import type { EnvCliError } from '../errors/error.ts';
-import type { ReturnNote } from './return-note.ts';
 
 type Update = Updates[string];
 
@@ -45,7 +44,7 @@ export async function notedWrite(
     tried = await preview(operations, { ...options, ...tryOptions });
     if (tried.preview?.hasTemporaryValues && options.temporaryMs === undefined) {
       if (cancels) options = { ...options, permanent: true };
-      else operations = await keepingReturns(given, tried.returns ?? [], reader, { ...options, timeoutMs: previewMs });
+      else operations = await keepingReturns(given, reader, { ...options, timeoutMs: previewMs });
       if (cancels || operations !== given) tried = await preview(operations, { ...options, ...tryOptions });
     }
     const restores = (environment: string): boolean =>
@@ -55,10 +54,8 @@ export async function notedWrite(
     const { code, reason, message: problem } = error as EnvCliError;
     // The write would wait for the same members again, or cause a second record of the denial.
     if (isDry || reason === 'ACCESS_DENIED' || (reason === 'UNREACHABLE' && performance.now() < previewEndMs)) throw error;
-    if (outageCodes.includes(code)) {
-      notes = namesOf(given).map((environment) => ({ environment, effect: 'unknown', problem }));
-      if (cancels) options = { ...options, permanent: true };
-    }
+    if (outageCodes.includes(code)) notes = namesOf(given).map((environment) => ({ environment, effect: 'unknown', problem }));
+    if (cancels) options = { ...options, permanent: true };
   }
   const { returns: _all, ...answer } = isDry ? tried! : await send(operations, options);
   return notes.length === 0 ? answer : { ...answer, returns: notes };
@@ -71,46 +68,37 @@ function namesOf(parts: readonly { readonly environment: string }[]): string[] {
 /** Replaces the updates that give a temporary variable its present value with a mark. Returns `operations` itself if there are none. */
 async function keepingReturns(
   operations: readonly Operation[],
-  notes: NonNullable<WriteAnswer['returns']>,
   reader: EnvironmentReader,
   { namespace, signal, timeoutMs }: WriteOptions & { readonly timeoutMs: number },
 ): Promise<readonly Operation[]> {
-  const markedIn = (operation: Operation): ReturnNote[] =>
-    notes.filter(
-      (note): note is ReturnNote =>
-        note.effect !== 'unknown' &&
-        note.effect !== 'absent' &&
-        (operation.kind === 'set' || operation.kind === 'replace') &&
-        operation.environment === note.environment &&
-        declaresMark(operation.variables[note.variable]),
-    );
-  const names = namesOf(operations.flatMap(markedIn));
+  const names = namesOf(operations.filter((each) => setsValues(each) && Object.values(each.variables).some(declaresMark)));
   if (names.length === 0) return operations;
   const call = { ...(namespace !== undefined && { namespace }), ...(signal && { signal }), timeoutMs };
   // Without the present values, the write can cancel a return. Its notes then say so.
   const present = await reader.batchGet(names, { ...call, consistency: 'strong', view: 'masked' }).catch(() => null);
   if (present === null) return operations;
   return operations.map((operation) => {
-    if (operation.kind !== 'set' && operation.kind !== 'replace') return operation;
-    const entries = markedIn(operation).map(
-      (note) => [note.variable, carried(operation.variables[note.variable]!, variableAt(present.environments, note))] as const,
-    );
+    if (!setsValues(operation)) return operation;
+    const variables = present.environments.find(({ name }) => name === operation.environment)?.variables ?? [];
+    // Each temporary variable has an expiry.
+    const entries = variables
+      .filter(({ name, expireTime }) => expireTime && declaresMark(operation.variables[name]))
+      .map((variable) => [variable.name, carried(operation.variables[variable.name]!, variable)] as const);
     return { ...operation, variables: { ...operation.variables, ...Object.fromEntries(entries) } };
   });
+}
+
+function setsValues(operation: Operation): operation is Extract<Operation, { readonly kind: 'set' | 'replace' }> {
+  return operation.kind === 'set' || operation.kind === 'replace';
 }
 
 function declaresMark(update: Update | undefined): boolean {
   return typeof update === 'object' && update.value !== undefined && update.secret !== undefined;
 }
 
-function variableAt(environments: readonly Environment[], { environment, variable }: ReturnNote): Variable | undefined {
-  return environments.find(({ name }) => name === environment)?.variables.find(({ name }) => name === variable);
-}
-
 /** A declared mark can store the present value in another form. The cluster would take it for a new value, and cancel the return. */
-function carried(update: Update, present: Variable | undefined): Update {
-  if (typeof update === 'string' || present === undefined || present.secret || present.template || update.value !== present.value)
-    return update;
+function carried(update: Update, present: Variable): Update {
+  if (typeof update === 'string' || present.secret || present.template || update.value !== present.value) return update;
   const { secret, type, comment, expireTime } = update;
   // A mark that is removed and a type need the right `reveal`, so they are sent only if they change.
   return {

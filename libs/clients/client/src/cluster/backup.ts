@@ -56,10 +56,11 @@ type Messages = AsyncGenerator<ClusterBackupResponse, void, void>;
 
 /** Starts a backup on any member. */
 export async function beginBackup(calls: Calls, members: Members, options: ReadOptions, bounds: Bounds): Promise<Backup> {
+  let acceptsCompression = true;
   for (let attempts = 1; ; attempts++) {
     const channel = await members.channel(bounds);
     const read = calls.readAttempt(options);
-    const request = create(ClusterBackupRequestSchema, { options: wireReadOptions(read.options), acceptsCompression: true });
+    const request = create(ClusterBackupRequestSchema, { options: wireReadOptions(read.options), acceptsCompression });
     const messages = channel.serverStream(Service.method.backup, request, bounds);
     try {
       const first = await messages.next();
@@ -68,6 +69,11 @@ export async function beginBackup(calls: Calls, members: Members, options: ReadO
       if (header !== undefined) calls.onHeader(header, read.began);
       return backupOf(headerOf(header), part.value, messages);
     } catch (error) {
+      // The backup before an upgrade must work with every release, and the first ones refuse the field.
+      if (acceptsCompression && error instanceof EnvCliError && error.reason === 'UNKNOWN_FIELD') {
+        acceptsCompression = false;
+        continue;
+      }
       const remedy = error instanceof EnvCliError ? remedyOf(error) : 'never';
       if (attempts >= attemptsMax || (remedy !== 'elsewhere' && remedy !== 'same-session')) throw error;
       members.failed(channel);
