@@ -4,7 +4,6 @@ import { fileURLToPath } from 'node:url';
 
 import { withMemberSettings } from '@env-cli/server';
 
-
 /** Delay before a killed member is started again, in milliseconds: long enough to see the effect of its absence. */
 export const restartMs = 2_000;
 

@@ -9,7 +9,7 @@ import { describeWhere } from '../../support/capability.ts';
 jest.setTimeout(900_000);
 
 const upgrade = 'env-cli cluster upgrade prod --settle 0s';
-const [released, own] = ['0.7.0', softwareVersion()];
+const [released, own] = ['0.7.0', softwareVersion()] as const;
 let lab: Lab;
 /** The command that the refusal names. */
 let way: string;
