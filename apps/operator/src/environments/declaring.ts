@@ -147,7 +147,7 @@ async function temporaryNamesOf({ requests }: Client, environment: Environment, 
   try {
     for await (const { variable } of requests.temporaryValues({ scope: environment.name })) names.push(variable);
   } catch (error) {
-    if (!(error instanceof EnvCliError && ['NOT_HOME', 'EARLIER_VERSION'].includes(error.reason))) throw error;
+    if (!(error instanceof EnvCliError && error.reason === 'NOT_HOME')) throw error;
   }
   return names;
 }

@@ -133,7 +133,12 @@ test('the watch at a lagging member decides the revision of its caller, until it
 test('a watch for other labels, and masked watches like those of the console, subscribe no reader', async () => {
   const revision = await write('1');
   await toLeader.call(Environments, 'get', { name, options: full });
-  const starts = [{ ...full, selector: 'team=none' }, {}, { namesOnly: true, startRevision: revision }];
+  const starts = [
+    { ...full, selector: 'team=none' },
+    {},
+    { startRevision: revision },
+    { namesOnly: true, startRevision: revision },
+  ];
   const streams = await Promise.all(starts.map((start) => watch(toLeader, start)));
   expect(await listed()).toEqual([[revision, false]]);
   for (const stream of streams) stream.cancel();

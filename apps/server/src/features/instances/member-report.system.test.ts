@@ -57,8 +57,6 @@ test.each<[string, Partial<Sighting>[], [number, boolean] | null]>([
   ['a watch without variables needs a read of the change', [{ namesSent: 9, namesAfter: 3 }], [3, true]],
   ['that read can be at another member', [{ namesSent: 9, namesAfter: 3 }, { lastRead: 9 }], [9, true]],
   ['the read of another process does not raise a stalled watch', [{ namesSent: 3, namesAfter: 3 }, { lastRead: 9 }], [3, true]],
-  ['a masked watch has the revision of its read', [{ maskedSent: 9 }, { lastRead: 3 }], [3, true]],
-  ['a masked watch without a read is no instance', [{ maskedSent: 9 }], null],
 ])('%s', (_rule, sightings, expected) => {
   const instances = instancesOf(
     sightings.map((facts) => ({ principal: 'ann', host: 'h', ...facts })),

@@ -94,8 +94,7 @@ export class MemberReporter {
       const { principal, host } = caller;
       const { sent, after } = progress.home === subject.home ? progress : { sent: 0, after: 0 };
       if (kind === 'values') yield { principal, host, sent, valuesSent: sent };
-      else if (kind === 'names') yield { principal, host, namesSent: sent, namesAfter: after };
-      else yield { principal, host, maskedSent: sent };
+      else yield { principal, host, namesSent: sent, namesAfter: after };
     }
   }
 }

@@ -7,8 +7,6 @@ export interface Sighting extends Caller {
   /** The lowest revision of its watches without variables, and the lowest one after which they have started. */
   namesSent?: number;
   namesAfter?: number;
-  /** The lowest revision of its masked watches. */
-  maskedSent?: number;
   /** The lowest revision among the selections of variables that it has read. */
   partRead?: number;
   /** The highest revision that it has read with all variables. */
@@ -21,7 +19,7 @@ export interface Sighting extends Caller {
   readMs?: number;
 }
 
-const lowestFacts = ['sent', 'namesSent', 'namesAfter', 'maskedSent', 'partRead'] as const;
+const lowestFacts = ['sent', 'namesSent', 'namesAfter', 'partRead'] as const;
 const highestFacts = ['wholeRead', 'valuesSent', 'lastRead', 'readMs'] as const;
 
 export interface Instance extends Caller {
@@ -71,12 +69,11 @@ export function instancesOf(sightings: Iterable<Sighting>, revision: number): In
   );
 }
 
-function subscribedRevisionOf({ sent, namesSent, namesAfter = 0, maskedSent, lastRead }: Sighting): number | null {
+function subscribedRevisionOf({ sent, namesSent, namesAfter = 0, lastRead }: Sighting): number | null {
   const lowest = Math.min(
     sent ?? Infinity,
     // Such a client has the state at the start of its watch. Its read can be from before the restart of a member.
     namesSent === undefined ? Infinity : Math.min(namesSent, Math.max(namesAfter, lastRead ?? 0)),
-    maskedSent === undefined || lastRead === undefined ? Infinity : Math.min(maskedSent, lastRead),
   );
   return lowest === Infinity ? null : lowest;
 }

@@ -11,9 +11,7 @@ export type SubscriptionKind =
   /** The watch sends them. */
   | 'values'
   /** The client reads them after a change, like a long poll. */
-  | 'names'
-  /** The client can be `run --watch` of a released command line, which reads after a change. It can also read nothing. */
-  | 'masked';
+  | 'names';
 
 /** An open watch, as the list of instances sees it. */
 export interface Subscriber {
@@ -33,16 +31,9 @@ export interface WatchProgress {
   readonly home: string;
 }
 
-/** `continues`: the watch starts at a position that its client has. The console and `env-cli watch` begin without one. */
-export function subscriptionOf(
-  caller: Caller | null,
-  { name, namesOnly }: WatchScope,
-  view: ValueView,
-  continues: boolean,
-): Subscriber['subscription'] {
-  if (caller === null) return null;
-  if (view === 'full') return { caller, kind: namesOnly ? 'names' : 'values' };
-  return name !== null && !namesOnly && continues ? { caller, kind: 'masked' } : null;
+/** A masked watch makes no instance. Otherwise, an open console would subscribe each earlier reader at its host. */
+export function subscriptionOf(caller: Caller | null, { namesOnly }: WatchScope, view: ValueView): Subscriber['subscription'] {
+  return caller !== null && view === 'full' ? { caller, kind: namesOnly ? 'names' : 'values' } : null;
 }
 
 /** Every selector counts if the labels are unknown. */

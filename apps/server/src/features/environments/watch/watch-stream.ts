@@ -325,7 +325,7 @@ export class WatchStream {
     const after = resumed?.revision ?? (await starts.before(context, start));
     if (this.#closed) return;
     requireProof(context, access.rules.version);
-    const subscription = subscriptionOf(callerOf(context), scope, view, resumed !== null || start.startRevision > 0n);
+    const subscription = subscriptionOf(callerOf(context), scope, view);
     if (start.spanRegions === true) {
       if (regions === null) throw invalid('start.span_regions', 'needs a region of a federation');
       const copies = new WatchedCopies(regions.known, scope, { reach: 'spans', slotsIn: null });
