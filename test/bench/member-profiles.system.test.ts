@@ -17,8 +17,7 @@ const window: Window = { fromUs, toUs: nowUs() };
 await client.close();
 await processes.end(1, 'SIGTERM');
 
-test('each thread of a member has a profile of the load, also beside a profile from before its restart', () => {
-  // The names of the files contain the second of the start. After a fast restart, the second profile replaces the first one.
+test('each thread of a member has a profile of the load, also beside an earlier profile', () => {
   const earlier: CpuProfile = { startTime: 0, nodes: [], samples: [1, 1], timeDeltas: [0, 500] };
   writeFileSync(join(directory, 'CPU.0.cpuprofile'), JSON.stringify(earlier));
   const busy = threadProfiles(directory, window).filter(({ profile }) => threadTime(profile, window).functions.length > 0);

@@ -26,7 +26,6 @@ export function threadProfiles(directory: string, window: Window): ThreadProfile
   const profiles = readdirSync(directory)
     .filter((name) => name.endsWith('.cpuprofile'))
     .map((name) => JSON.parse(readFileSync(join(directory, name), 'utf8')) as CpuProfile)
-    // A member restarts its program to apply its memory settings. The first program also leaves a profile of its main thread.
     .filter((profile) => threadTime(profile, window).windowUs > 0);
   return threads.map((thread) => {
     const profile = profiles.find((candidate) => threadOf(candidate) === thread);

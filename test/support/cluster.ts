@@ -272,6 +272,8 @@ export class LocalCluster {
       ...memberEnv?.(id),
       NODE_OPTIONS: '',
     };
+    // A profiled member does not restart with its settings.
+    if (execArgv.includes('--cpu-prof')) return withMemberSettings({ execArgv, env });
     if (!shortLived || isFullRun || node !== undefined) return { execArgv, env };
     return withMemberSettings({ execArgv: ['--efficiency-mode', ...execArgv], env });
   }

@@ -81,7 +81,9 @@ export function restartWithMemberSettings(options: { readonly 'server.standalone
     process.send !== undefined || descriptorPath.test(inspect([options, execArgv, process.argv, env], { depth: null }));
   // The variables of such a file would appear in the list of processes.
   const hasEnvFile = execArgv.some((option) => option.startsWith('--env-file'));
-  if (needsDescriptor || hasEnvFile || process.platform === 'win32') return;
+  // A pending SIGPROF would kill the new program before it has a handler.
+  const isProfiled = execArgv.includes('--cpu-prof');
+  if (needsDescriptor || hasEnvFile || isProfiled || process.platform === 'win32') return;
   process.execve?.(process.execPath, [process.argv0, ...execArgv, ...process.argv.slice(1)], env);
 }
 
