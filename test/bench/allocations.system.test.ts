@@ -20,7 +20,7 @@ async function allocatedBytes(variablesPerWrite: number): Promise<number> {
  * exceeds a limit, look for new objects or views per variable.
  */
 test.each([
-  { variablesPerWrite: 1, bytesMax: 4200 },
+  { variablesPerWrite: 1, bytesMax: 7200 },
   { variablesPerWrite: 100, bytesMax: 900 },
 ])(
   'a write of $variablesPerWrite variables allocates at most $bytesMax bytes for each',

@@ -133,9 +133,9 @@ test.each([
   expect(JSON.parse(stdout)).toMatchObject({ spec: { variables } });
 });
 
-test('schema init proposes itself for a compressed file, and explains a scope without a slash', async () => {
+test('schema init refuses a compressed file, and explains a scope without a slash', async () => {
   const line = 'schema init --from-file - --scope shop';
-  expect(await cli(line, gzipSync('A=1'))).toMatchObject(ends(1, `| env-cli ${line}`));
+  expect(await cli(line, gzipSync('A=1'))).toMatchObject(ends(1, 'decrypt or unpack it'));
   expect(await cli(line, 'A=1')).toMatchObject(ends(0, 'For a folder, write shop/'));
 });
 

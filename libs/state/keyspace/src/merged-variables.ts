@@ -44,7 +44,7 @@ export class MergedVariables {
   changesBytes = 0;
   readonly #content: Uint8Array;
   readonly #variablesAt: number;
-  readonly #edits: VariableEdit[] = [];
+  #edits: VariableEdit[] = [];
 
   constructor(base: StoredVariables | null) {
     this.#content = base?.content ?? none;
@@ -64,7 +64,9 @@ export class MergedVariables {
     this.count += (afterBytes > 0 ? 1 : 0) - (beforeBytes > 0 ? 1 : 0);
     this.lengthBytes += afterBytes - beforeBytes;
     this.changesBytes += 1 + beforeBytes + afterBytes;
-    this.#edits.push(edit);
+    // A push to an empty array reserves 17 slots, and most writes have one edit.
+    if (this.#edits.length === 0) this.#edits = [edit];
+    else this.#edits.push(edit);
   }
 
   /** Sorted by name. */

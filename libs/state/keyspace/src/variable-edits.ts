@@ -40,7 +40,9 @@ export class VariableEdits {
     const before = this.#finder?.find(name);
     const start = this.#finder?.start ?? 0;
     const edit = { name, start, end: before?.end ?? start, after };
-    this.#edits.push(edit);
+    // A push to an empty array reserves 17 slots, and most writes have one edit.
+    if (this.#edits.length === 0) this.#edits = [edit];
+    else this.#edits.push(edit);
     this.#byName?.set(name, edit);
   }
 

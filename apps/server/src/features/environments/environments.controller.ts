@@ -20,7 +20,6 @@ import {
   type SealingKeyRequest,
   SealingKeyResponseSchema,
   type WriteRequest,
-  WriteResponseSchema,
 } from '@env-cli/wire';
 import { Controller, Inject } from '@nestjs/common';
 import { GrpcMethod } from '@nestjs/microservices';
@@ -47,7 +46,7 @@ import { awaitedOf, awaitMirrors } from '../mirrors/waits/await-mirrors.ts';
 import { MIRROR_WAITS, type WaitServices } from '../mirrors/waits/wait.ts';
 import { respondToListInTurns } from './list-response.ts';
 import { respondToNamespaces } from './namespaces.ts';
-import { writeResponseOf } from './pipeline/call-result.ts';
+import { writeResponse } from './pipeline/call-result.ts';
 import { selectionOfBatch, selectionOfDiff, selectionOfList, selectionOfOne } from './read-selections.ts';
 import { respondToBatchGet, respondToDiff, respondToGet, respondToHistory } from './responses.ts';
 import { candidateValuesOf, respondToCompareSecrets } from './secret-comparison.ts';
@@ -165,7 +164,7 @@ export class EnvironmentsController {
     }
     context.turns.usage.writtenBytes += bytes;
     const done = await awaitMirrors(this.waits, context, request, written, context.hasDeadline ? context.deadline : null);
-    return responseOf(WriteResponseSchema, this.reads.headerOf(context, done), writeResponseOf(done));
+    return writeResponse(done, this.reads.headerOf(context, done));
   }
 
   @GrpcMethod(service, 'SealingKey')

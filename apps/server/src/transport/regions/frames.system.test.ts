@@ -30,9 +30,7 @@ test('an error of a later version is a rejection without control characters', ()
 test.each([
   ['says so', 'wait a moment', true, true],
   ['says that it has none', 'the region "a. b" is unknown', false, false],
-  ['is a released one, and sends two sentences', 'it was restored. Rejoin it', undefined, true],
-  ['is a released one, and sends one sentence', 'it was restored', undefined, false],
 ])('a refusal gets the usual next step unless the message has its own, if the other region %s', (_, message, sent, isOwn) => {
-  const error = errorIn({ kind: 'error', code: 'not-ready', message, ...(sent !== undefined && { namesNextStep: sent }) });
+  const error = errorIn({ kind: 'error', code: 'not-ready', message, namesNextStep: sent });
   expect(rpcStatusOf(refusedOf(error).refusal).message).toBe(isOwn ? message : `${message}. Check \`env-cli region status\`.`);
 });

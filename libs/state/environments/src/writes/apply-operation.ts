@@ -151,8 +151,11 @@ function setVariables(
   return refusal ?? (decodedBytes === 0 ? null : context.work.charge(Math.floor(decodedBytes / decodedBytesPerRow)));
 }
 
+const onlyIndex: readonly number[] = [0];
+
 /** The indexes of variables, sorted by their names. No name occurs twice. */
 function orderOfNames(variables: readonly VariableInput[]): readonly number[] {
+  if (variables.length === 1) return onlyIndex;
   return variables.map((_, index) => index).toSorted((a, b) => (variables[a]!.name < variables[b]!.name ? -1 : 1));
 }
 

@@ -1,11 +1,11 @@
-import { type MessageInitShape, toBinary } from '@bufbuild/protobuf';
+import { toBinary } from '@bufbuild/protobuf';
 import type { Mark } from '@env-cli/regions';
 import { ProtoWriter, type Status, StatusSchema, WriteResponseSchema } from '@env-cli/wire';
 import type { status } from '@grpc/grpc-js';
 
 import { headerOf } from '../../../calls/reads/snapshot.ts';
 import type { Encoded } from '../../../calls/requests/service-definition.ts';
-import { writeHeader } from '../../../calls/responses/response-header.ts';
+import { type Header, writeHeader } from '../../../calls/responses/response-header.ts';
 import { messageOf } from '../../../calls/responses/response.ts';
 import type { ProposalResult } from '../../../calls/writes/proposal-result.ts';
 import type { Member } from '../../../member/member.ts';
@@ -28,32 +28,31 @@ export interface CallResult {
 
 const writer = new ProtoWriter(64 * 1024);
 
-/** The fields of a `WriteResponse`, without its header. */
-export function writeResponseOf(done: ProposalResult): MessageInitShape<typeof WriteResponseSchema> {
-  const {
-    revision,
-    changed,
-    replayed,
-    dependents,
-    mirrorsBehind = [],
-    mirrorsStuck = [],
-    heldVariables = [],
-    marked = [],
-  } = done;
-  return {
-    revision: BigInt(revision),
-    changed,
-    replayed,
-    dependents,
-    mirrorsBehind: [...mirrorsBehind],
-    mirrorsStuck: [...mirrorsStuck],
-    heldVariables: [...heldVariables],
-    marked: [...marked],
-  };
+const { revision: revisionField, changed: changedField, replayed: replayedField } = WriteResponseSchema.field;
+
+/** Encodes a `WriteResponse`. Most have only three small fields, which need no generated message. */
+export function writeResponse(done: ProposalResult, header: Header | null): Encoded {
+  const { dependents, mirrorsBehind, mirrorsStuck, heldVariables, marked } = done;
+  writer.truncate(0);
+  if (header !== null) writeHeader(writer, header);
+  writer.uint(revisionField.number, done.revision);
+  writer.bool(changedField.number, done.changed);
+  writer.bool(replayedField.number, done.replayed);
+  if (dependents ?? mirrorsBehind ?? mirrorsStuck ?? heldVariables ?? marked) {
+    const rest = {
+      dependents,
+      mirrorsBehind: [...(mirrorsBehind ?? [])],
+      mirrorsStuck: [...(mirrorsStuck ?? [])],
+      heldVariables: [...(heldVariables ?? [])],
+      marked: [...(marked ?? [])],
+    };
+    writer.raw(messageOf(WriteResponseSchema, rest));
+  }
+  return writer.take();
 }
 
 export function resultOfWrite(id: bigint, done: ProposalResult): CallResult {
-  const response = messageOf(WriteResponseSchema, writeResponseOf(done));
+  const response = writeResponse(done, null);
   return { id, kind: 'write', response, appliedIndex: done.appliedIndex, revision: done.stateRevision ?? done.revision };
 }
 
