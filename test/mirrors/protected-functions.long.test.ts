@@ -3,7 +3,7 @@ import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 
 import { RawFunctions } from '../../libs/mirrors/providers/aws/src/testing/lambda-functions.ts';
 import { type PaymentsTeam, usePaymentsTeam } from '../security/access/payments-team.ts';
-import { serverOf } from '../compat/packed-build.ts';
+import { cliOf, serverOf } from '../compat/packed-build.ts';
 import { closedAtEnd, stoppedAtEnd } from '../kit/lifetime.ts';
 import { emulatorOrSkip, RunningEmulator } from '../support/aws-emulators.ts';
 import { bundledMember } from '../support/cluster.ts';
@@ -23,11 +23,14 @@ const ministack = emulatorOrSkip('ministack');
 
   beforeAll(async () => {
     aws = stoppedAtEnd(await RunningEmulator.start(ministack!));
-    team = await usePaymentsTeam({
-      env: aws.clientEnv,
-      flags: ['--mirror-scan-interval=2s'],
-      program: () => (isUpgraded ? bundledMember : serverOf('level-5-5b21c1f')),
-    });
+    team = await usePaymentsTeam(
+      {
+        env: aws.clientEnv,
+        flags: ['--mirror-scan-interval=2s'],
+        program: () => (isUpgraded ? bundledMember : serverOf('level-5-5b21c1f')),
+      },
+      cliOf('level-5-5b21c1f'),
+    );
     functions = closedAtEnd(new RawFunctions({ account: aws.account, region: 'eu-west-1', endpoint: aws.endpoint }));
     await functions.create('payments-prod');
     const target = `--aws-lambda --account ${aws.account} --region eu-west-1 --restart-interval 0s`;

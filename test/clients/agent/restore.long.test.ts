@@ -93,8 +93,8 @@ class Consumers {
   }
 
   startAgents(program = cliProgram): void {
-    // The agent of 0.5.0 lacks this option.
-    const listen = ['--listen=127.0.0.1:0', ...(program.includes('level-5') ? [] : ['--no-password'])];
+    // Released agents lack this option.
+    const listen = ['--listen=127.0.0.1:0', ...(program === cliProgram ? ['--no-password'] : [])];
     this.agents = [
       this.cli(['agent', this.name, ...listen, `--file=${this.file}`, ...this.cache('name')], program),
       this.cli(['agent', `${this.service}/`, ...listen, ...this.cache('prefix')], program),

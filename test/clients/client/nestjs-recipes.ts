@@ -56,7 +56,10 @@ export function nestjsRecipes(install: () => string): void {
     await cluster.admin.run('create shop/prod POOL_SIZE=8');
     await sh(setup!);
     for (const [name, source] of Object.entries({ sdk, grpc }))
-      writeFileSync(join(folder, `${name}.ts`), replaced(source!, { 'env.example.com:7371': cluster.addresses }));
+      writeFileSync(
+        join(folder, `${name}.ts`),
+        replaced(source!, { 'env.example.com:7371': cluster.addresses.replace('127.0.0.1', 'localhost') }),
+      );
     writeFileSync(join(folder, 'main.js'), main);
     const flags =
       '--strict --skipLibCheck --experimentalDecorators --emitDecoratorMetadata --module nodenext --target es2023 --types node';

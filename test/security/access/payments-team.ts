@@ -12,15 +12,21 @@ export interface PaymentsTeam extends Cluster, Readonly<Record<'root' | 'dev' | 
   readonly valueOf: (environment: string, variable: string) => Promise<string>;
 }
 
-/** Starts a cluster with access control, the team, `payments/prod` and `payments/dev`. */
-export async function usePaymentsTeam(options: KitOptions = {}): Promise<PaymentsTeam> {
+/** Starts a cluster with access control, the team, `payments/prod` and `payments/dev`. `cli` is the command line for members of an earlier build. */
+export async function usePaymentsTeam(options: KitOptions = {}, cli?: readonly string[]): Promise<PaymentsTeam> {
   const cluster = await useCluster({ access: true, admin: 'root', ...options });
   const { admin: root, addUser } = cluster;
-  await root.runAll(
+  for (const line of [
     'set payments/prod POOL_SIZE=10 OLD=1 --create',
     'set payments/prod TOKEN=tiger --secret',
     'set payments/dev LOG_LEVEL=info --create',
-  );
+  ])
+    await (cli
+      ? root
+          .start([...cli, ...line.split(' ')])
+          .result()
+          .then((result) => result.expecting(0, line))
+      : root.run(line));
   const dev = await addUser('dev', 'maintainer payments/');
   return {
     ...cluster,
