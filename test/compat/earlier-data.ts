@@ -35,10 +35,6 @@ export function earlierDataTests(build: string, { isHeld = false } = {}): void {
       .toSorted()
       .map((file) => [file, readFileSync(file, 'utf8'), statSync(file).mtimeMs]);
 
-  async function waitForMirrors({ mirrors }: Client): Promise<void> {
-    expect(await mirrors.wait({ timeoutMs: waitMs })).toMatchObject({ behind: [], stuck: [] });
-  }
-
   async function killUnderLoad(earlier: Client): Promise<void> {
     const stop = new AbortController();
     const load = Promise.all(['load/a', 'load/b'].map((name) => ledger.writeUntil(earlier, name, 3, stop.signal)));
@@ -121,7 +117,8 @@ export function earlierDataTests(build: string, { isHeld = false } = {}): void {
       expect(items.map(({ action }) => action)).toEqual(before.environments.map(() => 'unchanged'));
       expect(filesBefore).toHaveLength(items.length);
       // Earlier builds quote each value, so their files get the present spelling.
-      if (level >= 3) expect(mirroredFiles()).toEqual(filesBefore);
+      const anyFiles = filesBefore.map(() => expect.anything());
+      expect(mirroredFiles()).toEqual(level >= 3 ? filesBefore : anyFiles);
 
       // The mirror reports drift, so it replaces only a file that it recognizes.
       await client.environments.set('shop/prod', { PORT: '82' });
@@ -148,4 +145,8 @@ export function earlierDataTests(build: string, { isHeld = false } = {}): void {
     },
     testMs,
   );
+}
+
+async function waitForMirrors({ mirrors }: Client): Promise<void> {
+  expect(await mirrors.wait({ timeoutMs: waitMs })).toMatchObject({ behind: [], stuck: [] });
 }

@@ -20,12 +20,13 @@ const regions = ['eu', 'us'];
 const small = { shortLived: true, flags: [], env: smallFiles };
 const firstLevelWithRegions = 4;
 
+const dataOf = (clients: readonly Client[]) => Promise.all(clients.map((client) => linkedDataOf(client)));
+
 // The tests continue with the state of the previous ones.
 describe.each(releasedBuilds().filter((build) => levelOf(build) >= firstLevelWithRegions))('two regions of %s', (build) => {
   let federation: LocalFederation;
   let before: Awaited<ReturnType<typeof linkedDataOf>>[];
   const backup = (): string => join(federation.directory, 'eu.backup');
-  const dataOf = (clients: readonly Client[]) => Promise.all(clients.map((client) => linkedDataOf(client)));
 
   beforeAll(async () => {
     let program = serverOf(build);
@@ -93,4 +94,5 @@ test('the data of the last release without regions gets a copy in another region
   await federation.federate();
   await federation.client('eu').regions.setPlacement('shop/');
   await arrived(federation.client('us'), 'shop/prod', 'hush');
+  expect(federation.faults()).toEqual([]);
 });

@@ -11,6 +11,8 @@ const secret = (value: string) => ({ value, secret: true });
 
 type Step = (client: Client, folder: string) => Promise<void>;
 
+const grantOf = (subject: string) => ({ subject, role: 'consumer', namespace: 'default', environments: 'shop/' }) as const;
+
 /** Each step uses what its feature level has added. The folder is for the files of mirrors. */
 const stepsByLevel: Readonly<Record<number, Step>> = {
   1: async ({ environments, cluster, mirrors }, folder) => {
@@ -42,7 +44,6 @@ const stepsByLevel: Readonly<Record<number, Step>> = {
     for (const held of [true, false]) await cluster.holdLevel(held);
   },
   3: async ({ access, environments, identities }) => {
-    const grantOf = (subject: string) => ({ subject, role: 'consumer', namespace: 'default', environments: 'shop/' }) as const;
     await access.change([{ give: grantOf('service:default/web') }, { give: grantOf('gone') }]);
     await access.change([{ revoke: grantOf('gone') }]);
     await identities.createToken('web');

@@ -79,14 +79,14 @@ function functionsNamed(name: string, source: ts.SourceFile): { readonly source:
   return nodesIn(source, isNamed).map((node) => ({ source, node }));
 }
 
-/** The outermost nodes below `root` for which `matches` is true. */
-function nodesIn(root: ts.Node, matches: (node: ts.Node) => boolean): ts.Node[] {
+/** The outermost nodes below `top` for which `matches` is true. */
+function nodesIn(top: ts.Node, matches: (node: ts.Node) => boolean): ts.Node[] {
   const found: ts.Node[] = [];
   const visit = (node: ts.Node): void => {
     if (matches(node)) found.push(node);
     else ts.forEachChild(node, visit);
   };
-  ts.forEachChild(root, visit);
+  ts.forEachChild(top, visit);
   return found;
 }
 

@@ -6,7 +6,6 @@ import type { WriteRequest } from '@env-cli/wire';
 import type { Member, Proposal } from '../../member/member.ts';
 import type { CallContext } from '../admission/call-context.ts';
 import { onlyGroup } from '../cursors/read-token.ts';
-import { Refused } from '../errors/refusal.ts';
 import type { AccessControl } from '../rights/access-control.ts';
 import type { Demands } from '../rights/demand.ts';
 import { requireEmergency } from '../rights/emergency-demands.ts';

@@ -184,13 +184,14 @@ test('a retry returns the stored result for any state, data key and nonces of it
   expect(keyIds.size).toBeGreaterThan(1);
 });
 
+const set = (fields: object) => ({ case: 'set', value: { createIfAbsent: true, variables: [{ name: 'A', ...fields }] } });
+
 test('a retry of a rollback gets its first result, although one of its variables has become a secret and was removed', async () => {
   leader = FakeMember.alone();
   const writes = new Writes(leader, await openKeyring(), new AccessControl(leader));
   await openSession();
   const run = (place: number | null, ...actions: object[]): Promise<string> =>
     outcomeOf(writes, { operations: actions.map((each) => ({ environment: 'a', action: each })) } as Init, place);
-  const set = (fields: object) => ({ case: 'set', value: { createIfAbsent: true, variables: [{ name: 'A', ...fields }] } });
   const restore = { case: 'restore', value: { revision: 1n } };
   const invalid = set({ name: 'B', value: '', secret: false, type: 2 });
   for (const value of ['1', '2']) await run(null, set({ value, secret: false }));

@@ -37,7 +37,6 @@ import { keepsValues, KeptInputs } from './kept-inputs.ts';
 import { MarkedInputs } from './marked-inputs.ts';
 import type { ProposalResult } from './proposal-result.ts';
 import { checkProposal } from './proposal-rules.ts';
-import { propose } from './proposer.ts';
 import { demandsOfRestores, requireKeptMarks, restores } from './restored-secrets.ts';
 import { type GuessSource, withGuesses } from './secret-guesses.ts';
 import { skippedChecksOf } from './skipped-checks.ts';

@@ -107,7 +107,7 @@ export class GrpcConnection implements ConnectionProtocol {
 
   renew(): void {
     this.#isRenewing = true;
-    for (const stream of [...this.streams]) if (stream.metadata.get(reconnectsKey).length > 0) stream.askToReconnect();
+    for (const stream of this.streams) if (stream.metadata.get(reconnectsKey).length > 0) stream.askToReconnect();
     // After GOAWAY, a client with grpc-js drops its running calls at its next keepalive ping.
     if (this.#isGrpcJs !== true || this.#calls === 0) this.close();
   }

@@ -115,7 +115,7 @@ function updateOf(name: string, given: Exclude<Updates[string], string>): WireUp
     secret,
     comment,
     keepValue: keepValue === true && fromRevision === undefined,
-    noGuess: 'noGuess' in given && given.noGuess === true,
+    noGuess: 'noGuess' in given && given.noGuess,
     ...('removesType' in given && { type: VariableType.UNSPECIFIED }),
     ...(type !== undefined && { type: wireTypes[type] }),
     ...(typeof sealed === 'string' && { sealed }),

@@ -2,7 +2,7 @@ import { readMirrorOwner } from '@env-cli/access';
 import { deliveryFactsOf } from '@env-cli/environments';
 import { custodyOf, isStandby, type MirrorDefinition, type MirrorRow, mirrorVerdict, slashTemplateOf } from '@env-cli/mirroring';
 import { formatLabelSelector } from '@env-cli/mirroring';
-import { optionOf, type TargetDefinition } from '@env-cli/provider-common';
+import type { TargetDefinition } from '@env-cli/provider-common';
 import type { ProviderSettings, RequestedTarget } from '@env-cli/provider-registry';
 import { create } from '@bufbuild/protobuf';
 import { durationFromMs } from '@bufbuild/protobuf/wkt';

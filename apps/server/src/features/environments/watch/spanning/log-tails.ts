@@ -36,7 +36,7 @@ import { barrierOf } from '../../../../calls/regions/placed-names.ts';
 import type { MemberRegion } from '../../../../calls/regions/region.ts';
 import type { Member } from '../../../../member/member.ts';
 
-const { list, natural, nullable, object, optional } = shape;
+const { list, natural, nullable, object } = shape;
 
 /** Limits for one read of the change log. */
 const readLimit = { rowsMax: 4_000, bytesMax: 4 * 1024 * 1024 } as const;
