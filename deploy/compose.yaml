@@ -2,7 +2,7 @@
 #   docker build -f deploy/Containerfile -t env-cli .
 #   docker compose -f deploy/compose.yaml up
 #   docker compose -f deploy/compose.yaml run --rm cli cluster status
-# docs/compose.md explains the ports and the console. In production, run each member on its own machine: docs/first-cluster.md.
+# docs/platforms/compose.md explains the ports and the console. In production, run each member on its own machine: docs/guide/first-cluster.md.
 name: env-cli
 
 x-member: &member

@@ -1,5 +1,5 @@
 # Runs 'env-cli rotate' every 10 minutes. The rotation file decides when a password changes.
-# docs/rotation.md creates the Secret with that file, the files that it names, and the connection of the rotator.
+# docs/security/rotation.md creates the Secret with that file, the files that it names, and the connection of the rotator.
 apiVersion: batch/v1
 kind: CronJob
 metadata: { name: rotate-db, namespace: payments }

@@ -1,4 +1,4 @@
-# docs/kubernetes.md describes these values. Unknown keys are refused.
+# docs/platforms/kubernetes.md describes these values. Unknown keys are refused.
 global:
   # The registry to which you pushed the image of deploy/Containerfile. No image is published.
   imageRegistry: ''
@@ -39,7 +39,7 @@ controller:
             labelSelector: { matchLabels: { app.kubernetes.io/name: env-cli-operator } }
   priorityClassName: ''
 
-# The cluster. Further fields of a Store, such as tolerations, options, region or external, can be added here (docs/kubernetes-store.md).
+# The cluster. Further fields of a Store, such as tolerations, options, region or external, can be added here (docs/platforms/kubernetes-store.md).
 store:
   # With false, you maintain the Store yourself.
   create: true
@@ -65,11 +65,11 @@ store:
     enabled: true
     interval: 6h
     keepCount: 28
-    # Also uploads backups to an object store, with the credentials of mirrors (docs/backup.md).
+    # Also uploads backups to an object store, with the credentials of mirrors (docs/guide/backup.md).
     # url: s3://acme-backups/prod
     # Gives Jobs a volume for their temporary files. Defaults to true on GKE Autopilot.
     # scratchVolume: true
-  # Mirrors to targets of any kind, and a Secret with the tokens of CI and hosting platforms (docs/kubernetes-store.md).
+  # Mirrors to targets of any kind, and a Secret with the tokens of CI and hosting platforms (docs/platforms/kubernetes-store.md).
   # mirrors:
   #   - { name: ci, kind: github-actions, scope: shop/ci, options: { repository: acme/shop } }
   # mirrorTokensSecretName: mirror-tokens
@@ -96,7 +96,7 @@ console:
   # A Secret whose key client-secret has a line "ISSUER CLIENT_ID SECRET" for each issuer that needs one.
   clientSecretName: ''
 
-# Each entry runs 'env-cli notify' in one pod, with a volume for its position (docs/notifications.md).
+# Each entry runs 'env-cli notify' in one pod, with a volume for its position (docs/environments/notifications.md).
 notifiers: []
 #  - name: payments
 #    scope: payments/
@@ -132,7 +132,7 @@ observability:
   log_level: info
   # With auto, the objects are created if the Prometheus Operator is installed.
   podMonitor: { enabled: auto, interval: 15s, labels: {} }
-  # runbookUrl is the address of your copy of docs/alerts.md. Without it, alerts link to their first steps in Prometheus.
+  # runbookUrl is the address of your copy of docs/operate/alerts.md. Without it, alerts link to their first steps in Prometheus.
   prometheusRule: { enabled: auto, labels: {}, runbookUrl: '' }
   dashboards: { enabled: true, labels: { grafana_dashboard: '1' } }
 

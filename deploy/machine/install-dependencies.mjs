@@ -1,4 +1,4 @@
-// Installs Node.js and the dependencies into the unpacked package that contains this file. See docs/manual-cluster.md.
+// Installs Node.js and the dependencies into the unpacked package that contains this file. See docs/install/manual-cluster.md.
 import { chmodSync, existsSync, symlinkSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';

@@ -1,5 +1,5 @@
 # Adds the Secret NAME to `envFrom` of each container in a new pod with the label `env-cli.io/environment: NAME`.
-# The API server does this by itself, so no webhook has to run. See docs/meshes.md for the versions of Kubernetes.
+# The API server does this by itself, so no webhook has to run. See docs/platforms/meshes.md for the versions of Kubernetes.
 apiVersion: admissionregistration.k8s.io/v1beta1
 kind: MutatingAdmissionPolicy
 metadata: { name: env-cli-injection }

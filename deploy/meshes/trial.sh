@@ -1,5 +1,5 @@
 #!/bin/sh
-# Sends a tenth of the requests for the Service shop/payments to the pods of next.yaml, and ends this again. See docs/meshes.md.
+# Sends a tenth of the requests for the Service shop/payments to the pods of next.yaml, and ends this again. See docs/platforms/meshes.md.
 # Both commands can be repeated after a failure or an interruption.
 set -eu
 here=$(dirname "$0")
@@ -47,7 +47,7 @@ check_routes() {
     consul) routed=$([ "$1" = consul ] || consul config list -kind service-splitter) ;;
   esac
   if echo "$routed" | tr ' ' '\n' | grep -Eq "^$service(\$|\\.$namespace(\\.|\$))"; then
-    refuse "$service already has a route in $mesh. Nothing was changed. Remove that route, or follow \"Your own route\" in docs/meshes.md."
+    refuse "$service already has a route in $mesh. Nothing was changed. Remove that route, or follow \"Your own route\" in docs/platforms/meshes.md."
   fi
 }
 

@@ -1,4 +1,4 @@
-# An application with the agent. Replace the task "application" with your own. See docs/nomad.md.
+# An application with the agent. Replace the task "application" with your own. See docs/platforms/nomad.md.
 #   nomad job run -var endpoint=10.0.0.1:7371,10.0.0.2:7371,10.0.0.3:7371 -var image=IMAGE agent.nomad.hcl
 
 variable "endpoint" {

@@ -1,4 +1,4 @@
-# One member. Each member is a job of its own, so that no update stops two of them. See docs/nomad.md.
+# One member. Each member is a job of its own, so that no update stops two of them. See docs/platforms/nomad.md.
 #   nomad job run -var-file=cluster.vars.hcl -var member=1 member.nomad.hcl
 
 variable "member" {

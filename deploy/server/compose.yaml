@@ -1,4 +1,4 @@
-# One server. docs/one-server.md describes all steps. In this folder:
+# One server. docs/guide/one-server.md describes all steps. In this folder:
 #   echo ENV_CLI_HTTP_PUBLIC_URL=https://env.example.com > .env
 #   docker compose up -d                    # your reverse proxy forwards to 127.0.0.1:7391
 #   docker compose --profile caddy up -d    # or with Caddy, which gets a certificate for the URL

@@ -1,4 +1,4 @@
-# An application with the agent as a native sidecar (Kubernetes 1.29 or newer). No value is stored in a Secret. See docs/agent.md.
+# An application with the agent as a native sidecar (Kubernetes 1.29 or newer). No value is stored in a Secret. See docs/programs/agent.md.
 apiVersion: v1
 kind: ServiceAccount
 metadata: { name: api, namespace: payments }

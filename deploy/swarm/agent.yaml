@@ -1,4 +1,4 @@
-# An application with an agent on each node. Replace the service "application" with your own. See docs/swarm.md.
+# An application with an agent on each node. Replace the service "application" with your own. See docs/platforms/swarm.md.
 version: '3.8'
 
 services:

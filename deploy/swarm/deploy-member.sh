@@ -1,5 +1,5 @@
 #!/bin/sh
-# Creates or updates one member: deploy-member.sh ID [options of 'docker stack deploy']. See docs/swarm.md.
+# Creates or updates one member: deploy-member.sh ID [options of 'docker stack deploy']. See docs/platforms/swarm.md.
 set -eu
 : "${IMAGE:?set it to your image of deploy/Containerfile}"
 : "${MEMBERS:?set it to a list such as 1=10.0.0.1:7381,2=10.0.0.2:7381,3=10.0.0.3:7381}"

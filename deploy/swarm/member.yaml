@@ -1,5 +1,5 @@
 # One member. Each member is a stack of its own, because 'docker stack deploy' updates all services of a stack together.
-# deploy-member.sh deploys it. See docs/swarm.md.
+# deploy-member.sh deploys it. See docs/platforms/swarm.md.
 version: '3.8'
 
 services:

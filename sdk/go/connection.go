@@ -30,7 +30,7 @@ var (
 	endpointPattern = regexp.MustCompile(`^` + hostPattern + `:\d{1,5}$`)
 )
 
-// A connection is the content of a line. docs/connections.md describes the format.
+// A connection is the content of a line. docs/programs/connections.md describes the format.
 type connection struct {
 	Endpoints, URLs []string
 	Namespace       string

@@ -9,7 +9,7 @@ import (
 
 // Error is the type of all errors of this package. It contains no secret.
 type Error struct {
-	// Reason is stable, such as "ENVIRONMENT_NOT_FOUND". docs/errors.md lists all reasons.
+	// Reason is stable, such as "ENVIRONMENT_NOT_FOUND". docs/reference/errors.md lists all reasons.
 	Reason  string
 	Message string
 	// Code is the class of a refusal, such as "not_found". Without a response of env-cli, it is empty, or

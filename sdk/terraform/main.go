@@ -1,4 +1,4 @@
-// Command terraform-provider-envcli is the provider for Terraform and OpenTofu. docs/terraform.md is its manual.
+// Command terraform-provider-envcli is the provider for Terraform and OpenTofu. docs/environments/terraform.md is its manual.
 package main
 
 import (

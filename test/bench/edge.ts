@@ -1,4 +1,4 @@
-/** Measures the agent: `npx node -C @env-cli/source test/bench/edge.ts [LINE…]`, after `npm run build`. docs/edge.md has the method. */
+/** Measures the agent: `npx node -C @env-cli/source test/bench/edge.ts [LINE…]`, after `npm run build`. docs/regions/edge.md has the method. */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { loadavg, tmpdir } from 'node:os';

@@ -22,7 +22,7 @@ interface Setting {
 }
 
 const fast: Setting = { responseMs: 50, callsPerSecond: 100_000, mirrors: ['first', 'second', 'third'] };
-/** With the rate in docs/mirrors-rules.md. */
+/** With the rate in docs/mirrors/rules.md. */
 const slow: Setting = { responseMs: 10_000, callsPerSecond: 10_000, mirrors: ['slow'] };
 
 interface Burst {

@@ -57,7 +57,7 @@ export function formatReport(report: BenchReport): string {
   return [
     '',
     `Three members and the clients on one machine: ${machine.cores} cores (${machine.cpu}), ${machine.memoryGib} GiB, kernel ${machine.kernel}, Node ${machine.node}.`,
-    `Medians of ${rounds} round(s) of ${measureMs / 1000} s for each system, in turn. docs/performance.md describes the lines and the method.`,
+    `Medians of ${rounds} round(s) of ${measureMs / 1000} s for each system, in turn. docs/reference/performance.md describes the lines and the method.`,
     ...(against === null ? [] : [`The other build is ${against}.`]),
     ...(third === null ? [] : [`The third build is ${third}.`]),
     ...noises.map(noiseLine),

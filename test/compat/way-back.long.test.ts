@@ -15,11 +15,11 @@ import { previousRelease, serverOf } from './packed-build.ts';
 
 jest.setTimeout(600_000);
 
-const [withNewVersion = '', withOldVersion = ''] = blocksOf('docs/upgrading.md', 'Go back after the raise').map(({ input }) =>
+const [withNewVersion = '', withOldVersion = ''] = blocksOf('docs/guide/upgrading.md', 'Go back after the raise').map(({ input }) =>
   input.trim(),
 );
 
-describeWhere('the way back of one server, by docs/upgrading.md', Seaweed.missing(), () => {
+describeWhere('the way back of one server, by docs/guide/upgrading.md', Seaweed.missing(), () => {
   let bucket: Seaweed;
   beforeAll(async () => void (bucket = await Seaweed.start()));
   afterAll(() => bucket.stop());

@@ -16,9 +16,9 @@ import { EmulatedStore } from '../support/aws-store.ts';
 import { packedFile } from '../support/packed.ts';
 
 const moto = emulatorOrSkip('moto');
-const blocks = [...readFileSync('docs/adopt.md', 'utf8').matchAll(/```(?:sh|text)\n([^`]+)/g)].map(([, lines]) => lines!);
+const blocks = [...readFileSync('docs/mirrors/adopt.md', 'utf8').matchAll(/```(?:sh|text)\n([^`]+)/g)].map(([, lines]) => lines!);
 
-(moto === null ? describe.skip : describe)('docs/adopt.md, with the installed package and the AWS policy of the manual', () => {
+(moto === null ? describe.skip : describe)('docs/mirrors/adopt.md, with the installed package and the AWS policy of the manual', () => {
   let cluster: Cluster;
   let account: EmulatedAccount;
   let installed: GlobalPrefix;

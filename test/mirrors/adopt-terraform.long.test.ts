@@ -21,7 +21,7 @@ const moto = emulatorOrSkip('moto');
 const installed = condaPrograms('opentofu=1.11.5', 'terraform-provider-aws=6.46.0');
 
 const rounds = [1, 2, 3, 4, 5];
-const [ignoreTags] = /^ +ignore_tags .*/m.exec(readFileSync('docs/adopt.md', 'utf8'))!;
+const [ignoreTags] = /^ +ignore_tags .*/m.exec(readFileSync('docs/mirrors/adopt.md', 'utf8'))!;
 
 /** The variables before a round. Each round removes one. */
 const namesIn = (round: number) => ['PASSWORD', 'USER', ...rounds.slice(round - 1).map((each) => `OLD_${each}`)];

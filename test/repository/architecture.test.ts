@@ -7,7 +7,7 @@ const pages = [
   'CONTRIBUTING.md',
   'test/README.md',
   'tools/README.md',
-  ...globSync('docs/{ARCHITECTURE,invariants,raft,simulator}.md'),
+  ...globSync('docs/{ARCHITECTURE,internals/{invariants,raft,simulator}}.md'),
   ...globSync('docs/decisions/*.md'),
 ];
 

@@ -59,7 +59,7 @@ test('a change of the declaration of a program selects the suites of the program
 });
 
 test('a change of a page of the manual names the command for the suites that run pages', () => {
-  expect(chooseSuites(['docs/agent.md', 'CHANGELOG.md'], suites).otherFiles).toEqual(['docs/agent.md']);
+  expect(chooseSuites(['docs/programs/agent.md', 'CHANGELOG.md'], suites).otherFiles).toEqual(['docs/programs/agent.md']);
 });
 
 test('test/costs.json names only suites that exist', () => {

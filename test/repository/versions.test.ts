@@ -69,8 +69,8 @@ function generated(files: Readonly<Record<string, string>>): { status: number | 
 const filesOf = (own: string, next: string): Record<string, string> => ({
   'package.json': '{ "version": "7.10.0" }',
   'package-lock.json': `[{ "name": "env-cli",\r\n "version": "${own}" }, { "name": "other",\r\n "version": "7.9.0" }]`,
-  'docs/kubernetes.md': `Since version 7.9.0, env-cli:${own} on env-cli-7.9.10.1 takes image.tag=${next}.\n`,
-  'docs/installation.md': `| ${'file'.padEnd(own.length + 12)} |\n| ${'-'.repeat(own.length + 12)} |\n| env-cli-${own}.tgz |\n`,
+  'docs/platforms/kubernetes.md': `Since version 7.9.0, env-cli:${own} on env-cli-7.9.10.1 takes image.tag=${next}.\n`,
+  'docs/install/installation.md': `| ${'file'.padEnd(own.length + 12)} |\n| ${'-'.repeat(own.length + 12)} |\n| env-cli-${own}.tgz |\n`,
 });
 
 test('npm run generate writes a new version and aligns tables, and keeps history, addresses and other packages', () => {
@@ -84,7 +84,7 @@ test.each(['7.10', 'v7.10.0', '7.10.0-rc.1'])('npm run generate refuses the vers
 
 test('the changelog and the table of feature levels name the current version', () => {
   expect(/^## (\d\S+)/m.exec(read('CHANGELOG.md'))?.[1]).toBe(version);
-  expect(read('docs/upgrading.md')).toMatch(new RegExp(`^\\| ${featureLevelMax} +\\| \\d+\\.${featureLevelMax}\\.0 `, 'm'));
+  expect(read('docs/guide/upgrading.md')).toMatch(new RegExp(`^\\| ${featureLevelMax} +\\| \\d+\\.${featureLevelMax}\\.0 `, 'm'));
 });
 
 test('a clone gets Node.js 26 on each of the five platforms', () => {

@@ -1,5 +1,5 @@
 /**
- * Runs the conformance suites of all mirror providers, and writes docs/conformance.md. With a file of results from jest as an argument, it runs
+ * Runs the conformance suites of all mirror providers, and writes docs/reference/conformance.md. With a file of results from jest as an argument, it runs
  * nothing. A rule that failed or was skipped is an error.
  */
 import { spawnSync } from 'node:child_process';
@@ -61,7 +61,7 @@ const page = [
   ...rules.map((title) => `| ${title} | ${providers.map((provider) => countOf(provider, title) || '').join(' | ')} |`),
   '',
 ].join('\n');
-writeFileSync('docs/conformance.md', page);
-spawnSync(process.execPath, ['node_modules/prettier/bin/prettier.cjs', '--write', '--log-level', 'warn', 'docs/conformance.md'], {
+writeFileSync('docs/reference/conformance.md', page);
+spawnSync(process.execPath, ['node_modules/prettier/bin/prettier.cjs', '--write', '--log-level', 'warn', 'docs/reference/conformance.md'], {
   stdio: 'inherit',
 });

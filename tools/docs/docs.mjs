@@ -1,6 +1,6 @@
 /**
- * Generates docs/configuration.md, docs/errors.md, docs/metrics.md and docs/cli.md from the tables of the programs,
- * the tables of options in docs/mirrors*.md from the providers, and the dashboards from the metrics.
+ * Generates the pages of docs/reference on options, errors, metrics and commands from the tables of the programs,
+ * the tables of options in docs/mirrors from the providers, and the dashboards from the metrics.
  * Tests check that the pages are current.
  */
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -19,15 +19,15 @@ for (const [name, text] of [
   ['metrics', metricsPage()],
   ['cli', cliPage()],
 ]) {
-  writeFileSync(new URL(`../../docs/${name}.md`, import.meta.url), text);
+  writeFileSync(new URL(`../../docs/reference/${name}.md`, import.meta.url), text);
 }
 
 const dashboards = new URL('../../deploy/chart/files/dashboards/', import.meta.url);
 mkdirSync(dashboards, { recursive: true });
 for (const [name, text] of dashboardFiles()) writeFileSync(new URL(name, dashboards), text);
 
-const docs = new URL('../../docs/', import.meta.url);
-for (const name of readdirSync(docs).filter((each) => /^mirrors.*\.md$/.test(each))) {
+const docs = new URL('../../docs/mirrors/', import.meta.url);
+for (const name of readdirSync(docs)) {
   const file = new URL(name, docs);
   writeFileSync(file, withOptionsTables(readFileSync(file, 'utf8'), targetKinds));
 }

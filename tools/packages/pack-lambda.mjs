@@ -1,4 +1,4 @@
-/** Builds the layer for AWS Lambda and prints its path. docs/serverless.md describes the options. */
+/** Builds the layer for AWS Lambda and prints its path. docs/platforms/serverless.md describes the options. */
 import { spawnSync } from 'node:child_process';
 import { chmodSync, copyFileSync, existsSync, mkdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';

@@ -19,11 +19,11 @@ const places: readonly Place[] = [
   { files: 'sdk/python/pyproject.toml', after: /^version = "/ },
   { files: 'deploy/chart/Chart.yaml', after: /^(?:version|appVersion): / },
   { files: 'deploy/**/*.{yaml,hcl}', after: imageOrPackage },
-  { files: '{README.md,docs/*.md}', after: imageOrPackage },
-  { files: 'docs/installation.md', after: /(?:member|term) \d+, version / },
-  { files: 'docs/kubernetes.md', after: /image\.tag=/, value: nextPatchOf },
-  { files: 'docs/maintenance.md', after: /image\.tag=|another build of / },
-  { files: 'docs/upgrading.md', after: /each release directly to / },
+  { files: '{README.md,docs/!(decisions)/*.md}', after: imageOrPackage },
+  { files: 'docs/install/installation.md', after: /(?:member|term) \d+, version / },
+  { files: 'docs/platforms/kubernetes.md', after: /image\.tag=/, value: nextPatchOf },
+  { files: 'docs/guide/maintenance.md', after: /image\.tag=|another build of / },
+  { files: 'docs/guide/upgrading.md', after: /each release directly to / },
   { files: 'CONTRIBUTING.md', after: /tag such as `v/ },
 ];
 

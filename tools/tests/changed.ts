@@ -22,7 +22,7 @@ export interface Choice {
 /** The quick tier, the changed suites, the suites of the changed subjects, and the suites beside a changed file. */
 export function chooseSuites(changedFiles: readonly string[], allSuites: readonly string[]): Choice {
   const sources = changedFiles.filter((file) => !file.endsWith('.test.ts') && !file.endsWith('.md'));
-  const pages = changedFiles.filter((file) => /^(README|docs\/[^/]+)\.md$/.test(file));
+  const pages = changedFiles.filter((file) => /^(README|docs\/(?!decisions\/).+)\.md$/.test(file));
   const changed = Object.entries(subjects).filter(([, subject]) => sources.some((file) => isInFolders(subject, file)));
   const folders = new Set(sources.map((file) => dirname(file)));
   const related = allSuites.filter(

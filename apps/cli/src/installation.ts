@@ -26,7 +26,7 @@ export function manualHelp(): string {
   const place = existsSync(folder)
     ? `Their links to source code and to files for platforms work only in the repository.\nThe pages are in this folder, and its README.md lists them:\n  ${folder}`
     : `This installation does not contain them.\nThey are in the folder docs of the repository, and of the full package ${fullPackageFile()}.`;
-  return `Messages refer to pages of the manual, such as docs/security.md.\n${place}\n`;
+  return `Messages refer to pages of the manual, such as docs/security/encryption.md.\n${place}\n`;
 }
 
 function fullPackageFile(): string {

@@ -11,12 +11,12 @@ function words(text: string): string {
   return text.replaceAll(/[\s-]+/g, ' ');
 }
 
-test('docs/cli.md is up to date (to generate it, run npm run docs)', () => {
-  const written = readFileSync(new URL('../../../docs/cli.md', import.meta.url), 'utf8');
+test('docs/reference/cli.md is up to date (to generate it, run npm run docs)', () => {
+  const written = readFileSync(new URL('../../../docs/reference/cli.md', import.meta.url), 'utf8');
   expect(words(written)).toBe(words(cliPage()));
 });
 
-test('every verb has a section in docs/cli.md, with examples and all its options', () => {
+test('every verb has a section in docs/reference/cli.md, with examples and all its options', () => {
   const page = cliPage();
   const section = (title: string): string => page.split(`## ${title}\n`)[1]?.split('\n##')[0] ?? '';
   const verbs = commandsOf()

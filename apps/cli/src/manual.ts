@@ -25,7 +25,7 @@ const createProgram = await loadProgram();
 /** An option that is equal in this many verbs is described once. */
 const sharingVerbsMin = 4;
 
-/** Returns the content of docs/cli.md. */
+/** Returns the content of docs/reference/cli.md. */
 export function cliPage(): string {
   const program = createProgram({ io, invocation: null, verb: '', exitCode: exitCodes.ok, color: 'auto' });
   const groups = verbGroupsOf(program);
@@ -44,7 +44,7 @@ export function cliPage(): string {
     '',
     'Data is written to standard output, and messages to standard error.',
     'Secrets are masked without `--reveal`.',
-    'Times are [durations](durations.md), such as `30s` or `1m30s`.',
+    'Times are [durations](glossary.md#durations), such as `30s` or `1m30s`.',
     '`-o json` and `-o yaml` print the whole response, and `-o dotenv` and `-o shell` print only the variables.',
     '',
     '```',
@@ -65,7 +65,7 @@ export function cliPage(): string {
     '',
     '- **Environment variables** have the name of the option in capitals, for example `ENV_CLI_ENDPOINT`.',
     '  The variable of `--no-pager` is `ENV_CLI_PAGER`.',
-    '- **A [connection](connections.md)** in `ENV_CLI_CONNECTION` replaces the addresses, the CA, the token and the context.',
+    '- **A [connection](../programs/connections.md)** in `ENV_CLI_CONNECTION` replaces the addresses, the CA, the token and the context.',
     `- **Contexts** can contain ${contextOptionNames.map(code).join(', ')}.`,
     '  They are stored in `env-cli/contexts.json` below `$XDG_CONFIG_HOME` or `~/.config`.',
     '  Only you may have write access to this file.',
@@ -82,7 +82,7 @@ export function cliPage(): string {
     '',
     '## Options of a target',
     '',
-    'They name the store for `mirror create` and the verbs of `cloud`. [Mirrors](mirrors.md) links to the page of each store.',
+    'They name the store for `mirror create` and the verbs of `cloud`. [Mirrors](../guide/mirrors.md) links to the page of each store.',
     '',
     ...new Set(options.filter(isOfTarget).map(rowOf)),
     '',

@@ -193,7 +193,7 @@ ${endpointLine(settings)}  ${ownCommand()} ${first}
   ${ownCommand()} set payments/prod DB_URL=postgres://db-2.internal/payments
   ${ownCommand()} get payments/prod
 
-For real secrets and for a team, set up a server: docs/one-server.md ('${ownCommand()} help manual' shows where it is).
+For real secrets and for a team, set up a server: docs/guide/one-server.md ('${ownCommand()} help manual' shows where it is).
 Ctrl-C stops the cluster and keeps its data.
 `;
 }

@@ -1,6 +1,6 @@
-# Rules for Prometheus, with or without Kubernetes. docs/observability.md describes each of them.
+# Rules for Prometheus, with or without Kubernetes. docs/operate/observability.md describes each of them.
 # The labels `namespace` and `store` identify a cluster.
-# docs/alerts.md shows how to point `runbook_url` to your copy of that page. Until then, it opens the rule with its `description`
+# docs/operate/alerts.md shows how to point `runbook_url` to your copy of that page. Until then, it opens the rule with its `description`
 # in the API of Prometheus, because the paths of the web pages differ between builds.
 groups:
   - name: env-cli-records
@@ -62,7 +62,7 @@ groups:
             {{ or $labels.store "env-cli" }}: no member that Prometheus reaches knows a leader.
           description: >-
             Run `env-cli cluster status`. If it shows a leader, check the targets of Prometheus. Otherwise start the missing voters, and check their network.
-          runbook: docs/alerts.md#envclinoleader
+          runbook: docs/operate/alerts.md#envclinoleader
           runbook_url: '{{ $externalURL }}/api/v1/rules?type=alert&rule_name%5B%5D=EnvCliNoLeader#envclinoleader'
 
       - alert: EnvCliOneLossLeft
@@ -79,7 +79,7 @@ groups:
             $labels.namespace $labels.store | query | sortByLabel "instance" }} {{ or .Labels.pod .Labels.instance }} does not work.{{ end }}
           description: >-
             Restart no member, and drain no node. `env-cli cluster status` names the missing member. Start it, or replace it.
-          runbook: docs/alerts.md#envclionelossleft
+          runbook: docs/operate/alerts.md#envclionelossleft
           runbook_url: '{{ $externalURL }}/api/v1/rules?type=alert&rule_name%5B%5D=EnvCliOneLossLeft#envclionelossleft'
 
       - alert: EnvCliLocationNeeded
@@ -93,7 +93,7 @@ groups:
             {{ or $labels.store "env-cli" }}: the loss of one {{ $labels.scope }} can stop the cluster.
           description: >-
             `env-cli cluster status` names the location. Start the missing voters, or move a voter to another location.
-          runbook: docs/alerts.md#envclilocationneeded
+          runbook: docs/operate/alerts.md#envclilocationneeded
           runbook_url: '{{ $externalURL }}/api/v1/rules?type=alert&rule_name%5B%5D=EnvCliLocationNeeded#envclilocationneeded'
 
       - alert: EnvCliLeaderChanges
@@ -104,7 +104,7 @@ groups:
             {{ or $labels.store "env-cli" }}: members gained or lost leadership more than 6 times in 15 minutes.
           description: >-
             Run `env-cli doctor`. Look for a slow disk, a lack of processor time or a slow network.
-          runbook: docs/alerts.md#envclileaderchanges
+          runbook: docs/operate/alerts.md#envclileaderchanges
           runbook_url: '{{ $externalURL }}/api/v1/rules?type=alert&rule_name%5B%5D=EnvCliLeaderChanges#envclileaderchanges'
 
       - alert: EnvCliDiskSlow
@@ -116,7 +116,7 @@ groups:
             {{ or $labels.store "env-cli" }}: a sync of the log of {{ or $labels.pod $labels.instance }} takes more than 100 ms on average.
           description: >-
             If `env-cli cluster status` shows this member as the leader, transfer leadership. Then look for other users of its disk, and for a limit on its IOPS.
-          runbook: docs/alerts.md#envclidiskslow
+          runbook: docs/operate/alerts.md#envclidiskslow
           runbook_url: '{{ $externalURL }}/api/v1/rules?type=alert&rule_name%5B%5D=EnvCliDiskSlow#envclidiskslow'
 
       - alert: EnvCliHeavyCaller
@@ -128,7 +128,7 @@ groups:
             {{ or $labels.store "env-cli" }}: one caller takes much of the {{ $labels.resource }} of a member.
           description: >-
             As an administrator, run `env-cli cluster status --callers` to see its name. Fix or block a faulty program, or add capacity for a legitimate one.
-          runbook: docs/alerts.md#envcliheavycaller
+          runbook: docs/operate/alerts.md#envcliheavycaller
           runbook_url: '{{ $externalURL }}/api/v1/rules?type=alert&rule_name%5B%5D=EnvCliHeavyCaller#envcliheavycaller'
 
       - alert: EnvCliCallsFail
@@ -140,7 +140,7 @@ groups:
             {{ or $labels.store "env-cli" }}: more than 5 % of the calls fail because of the cluster.
           description: >-
             The metric env_cli_api_requests_total shows method and status. Run `env-cli doctor`, and read the logs of the members.
-          runbook: docs/alerts.md#envclicallsfail
+          runbook: docs/operate/alerts.md#envclicallsfail
           runbook_url: '{{ $externalURL }}/api/v1/rules?type=alert&rule_name%5B%5D=EnvCliCallsFail#envclicallsfail'
 
       - alert: EnvCliBackupOld
@@ -156,7 +156,7 @@ groups:
             {{ or $labels.store "env-cli" }}: there was no backup for two intervals.
           description: >-
             `env-cli doctor` shows the last failure. On Kubernetes, read the log of the last backup Job. Create backups by hand until the cause is fixed.
-          runbook: docs/alerts.md#envclibackupold
+          runbook: docs/operate/alerts.md#envclibackupold
           runbook_url: '{{ $externalURL }}/api/v1/rules?type=alert&rule_name%5B%5D=EnvCliBackupOld#envclibackupold'
 
       - alert: EnvCliStateFull
@@ -168,7 +168,7 @@ groups:
             {{ or $labels.store "env-cli" }}: the state uses more than 80 % of its quota.
           description: >-
             `env-cli cluster quota` shows the quota. Raise it, or delete environments and compact the history.
-          runbook: docs/alerts.md#envclistatefull
+          runbook: docs/operate/alerts.md#envclistatefull
           runbook_url: '{{ $externalURL }}/api/v1/rules?type=alert&rule_name%5B%5D=EnvCliStateFull#envclistatefull'
 
       - alert: EnvCliAlarmActive
@@ -181,7 +181,7 @@ groups:
             $labels.namespace $labels.store $labels.kind | query | sortByLabel "subject" }} It concerns the {{ .Labels.subject }}.{{ end }}
           description: >-
             `env-cli cluster alarms` shows the cause and the next step.
-          runbook: docs/alerts.md#envclialarmactive
+          runbook: docs/operate/alerts.md#envclialarmactive
           runbook_url: '{{ $externalURL }}/api/v1/rules?type=alert&rule_name%5B%5D=EnvCliAlarmActive#envclialarmactive'
 
       - alert: EnvCliCertificateEnds
@@ -195,7 +195,7 @@ groups:
             $labels.namespace $labels.store $labels.use | query | sortByLabel "instance" }} {{ or .Labels.pod .Labels.instance }} reports it.{{ end }}
           description: >-
             `env-cli doctor` names the certificates and the next step. On Kubernetes, read the status of the Store first.
-          runbook: docs/alerts.md#envclicertificateends
+          runbook: docs/operate/alerts.md#envclicertificateends
           runbook_url: '{{ $externalURL }}/api/v1/rules?type=alert&rule_name%5B%5D=EnvCliCertificateEnds#envclicertificateends'
 
       - alert: EnvCliMirrorFails
@@ -209,7 +209,7 @@ groups:
           description: >-
             `env-cli mirror status {{ reReplaceAll "(.*)/(.*)" "$2 --namespace $1" $labels.mirror }}` shows the reasons.
             Fix them, and run `env-cli mirror retry {{ reReplaceAll "(.*)/(.*)" "$2 --namespace $1" $labels.mirror }}`.
-          runbook: docs/alerts.md#envclimirrorfails
+          runbook: docs/operate/alerts.md#envclimirrorfails
           runbook_url: '{{ $externalURL }}/api/v1/rules?type=alert&rule_name%5B%5D=EnvCliMirrorFails#envclimirrorfails'
 
       - alert: EnvCliMirrorLate
@@ -224,7 +224,7 @@ groups:
             `env-cli mirror status {{ reReplaceAll "(.*)/(.*)" "$2 --namespace $1" $labels.mirror }}`
             shows whether it is paused, cannot reach its target, or waits for a rate limit.
             To end a pause, run `env-cli mirror resume {{ reReplaceAll "(.*)/(.*)" "$2 --namespace $1" $labels.mirror }}`.
-          runbook: docs/alerts.md#envclimirrorlate
+          runbook: docs/operate/alerts.md#envclimirrorlate
           runbook_url: '{{ $externalURL }}/api/v1/rules?type=alert&rule_name%5B%5D=EnvCliMirrorLate#envclimirrorlate'
 
       - alert: EnvCliChannelFails
@@ -238,7 +238,7 @@ groups:
           description: >-
             `env-cli channel list` shows the channel and the reason. Its events wait.
             If its URL has changed, repeat `env-cli channel create NAME` with `--replace`.
-          runbook: docs/alerts.md#envclichannelfails
+          runbook: docs/operate/alerts.md#envclichannelfails
           runbook_url: '{{ $externalURL }}/api/v1/rules?type=alert&rule_name%5B%5D=EnvCliChannelFails#envclichannelfails'
 
       # Only the leader reports costs, so the last value counts during an election.
@@ -255,7 +255,7 @@ groups:
             $labels.namespace $labels.store | query | sortByLabel "mirror" }} The mirror {{ .Labels.mirror }} costs most.{{ end }}
           description: >-
             `env-cli cloud cost` shows the mirrors of a namespace, and `env-cli cloud advise` shows cheaper settings.
-          runbook: docs/alerts.md#envclicostoverbudget
+          runbook: docs/operate/alerts.md#envclicostoverbudget
           runbook_url: '{{ $externalURL }}/api/v1/rules?type=alert&rule_name%5B%5D=EnvCliCostOverBudget#envclicostoverbudget'
 
       - alert: EnvCliRegionSilent
@@ -267,7 +267,7 @@ groups:
             {{ or $labels.store "env-cli" }}: the region {{ $labels.region }} sends no heartbeats.
           description: >-
             `env-cli region status` shows its placements and the next step. No home moves by itself.
-          runbook: docs/alerts.md#envcliregionsilent
+          runbook: docs/operate/alerts.md#envcliregionsilent
           runbook_url: '{{ $externalURL }}/api/v1/rules?type=alert&rule_name%5B%5D=EnvCliRegionSilent#envcliregionsilent'
 
       - alert: EnvCliRegionLags
@@ -281,7 +281,7 @@ groups:
             {{ or $labels.store "env-cli" }}: a copy is more than 30 seconds behind its home {{ $labels.region }}.
           description: >-
             `env-cli region status` shows whether the copy has stopped. Otherwise check the bandwidth to the home, and the load of this leader.
-          runbook: docs/alerts.md#envcliregionlags
+          runbook: docs/operate/alerts.md#envcliregionlags
           runbook_url: '{{ $externalURL }}/api/v1/rules?type=alert&rule_name%5B%5D=EnvCliRegionLags#envcliregionlags'
 
       - alert: EnvCliRegionNoHome
@@ -295,7 +295,7 @@ groups:
             $labels.namespace $labels.store $labels.kind | query | sortByLabel "subject" }} It concerns the {{ .Labels.subject }}.{{ end }}
           description: >-
             `env-cli region status` names the placement and the command that gives it a home.
-          runbook: docs/alerts.md#envcliregionnohome
+          runbook: docs/operate/alerts.md#envcliregionnohome
           runbook_url: '{{ $externalURL }}/api/v1/rules?type=alert&rule_name%5B%5D=EnvCliRegionNoHome#envcliregionnohome'
 
       - alert: EnvCliRegionAlarm
@@ -309,7 +309,7 @@ groups:
             $labels.namespace $labels.store $labels.kind | query | sortByLabel "subject" }} It concerns the {{ .Labels.subject }}.{{ end }}
           description: >-
             `env-cli region status` shows the command that ends the alarm.
-          runbook: docs/alerts.md#envcliregionalarm
+          runbook: docs/operate/alerts.md#envcliregionalarm
           runbook_url: '{{ $externalURL }}/api/v1/rules?type=alert&rule_name%5B%5D=EnvCliRegionAlarm#envcliregionalarm'
 
       - alert: EnvCliRegionConflicts
@@ -321,7 +321,7 @@ groups:
             {{ or $labels.store "env-cli" }}: this region keeps acknowledged writes that their home does not have.
           description: >-
             `env-cli conflicts list` shows them. Take or dismiss each one.
-          runbook: docs/alerts.md#envcliregionconflicts
+          runbook: docs/operate/alerts.md#envcliregionconflicts
           runbook_url: '{{ $externalURL }}/api/v1/rules?type=alert&rule_name%5B%5D=EnvCliRegionConflicts#envcliregionconflicts'
 
       - alert: EnvCliRegionDiffers
@@ -332,7 +332,7 @@ groups:
             {{ or $labels.store "env-cli" }}: a copy differed from its home.
           description: >-
             The region repairs it by itself, and the log of its leader names the placement. Check `env-cli cluster alarms` in both regions for a damaged disk.
-          runbook: docs/alerts.md#envcliregiondiffers
+          runbook: docs/operate/alerts.md#envcliregiondiffers
           runbook_url: '{{ $externalURL }}/api/v1/rules?type=alert&rule_name%5B%5D=EnvCliRegionDiffers#envcliregiondiffers'
 
       - alert: EnvCliOperatorDown
@@ -346,5 +346,5 @@ groups:
             No operator holds the Lease.
           description: >-
             Check the pods and the log of the operator, and its access to the API server. Until then, Secrets get no changes.
-          runbook: docs/alerts.md#envclioperatordown
+          runbook: docs/operate/alerts.md#envclioperatordown
           runbook_url: '{{ $externalURL }}/api/v1/rules?type=alert&rule_name%5B%5D=EnvCliOperatorDown#envclioperatordown'

@@ -10,9 +10,9 @@ import { ServedApi } from './served-api.ts';
 
 const curlMissing = spawnSync('curl', ['--json', '{}', '--version']).status === 0 ? null : 'it needs curl 7.82 or later';
 
-describeWhere('docs/http.md', curlMissing, () => {
+describeWhere('docs/programs/http.md', curlMissing, () => {
   test('each command for the HTTP API prints what the manual shows', async () => {
-    const steps = [...readFileSync('docs/http.md', 'utf8').matchAll(/^\$ (.+)\n([^$`]+)/gm)];
+    const steps = [...readFileSync('docs/programs/http.md', 'utf8').matchAll(/^\$ (.+)\n([^$`]+)/gm)];
     expect(steps).toHaveLength(6);
     const api = closedAtEnd(await ServedApi.start());
     for (const [, command, shown] of steps) {

@@ -29,7 +29,7 @@ export interface Watch {
   error: unknown;
 }
 
-/** The client of `ClientsModule` in docs/nestjs.md, at an HTTPS address. It has no retries, and uses the variable `A`. */
+/** The client of `ClientsModule` in docs/programs/nestjs.md, at an HTTPS address. It has no retries, and uses the variable `A`. */
 export class NestClient {
   readonly #environments: Environments;
   readonly #metadata = new Metadata();

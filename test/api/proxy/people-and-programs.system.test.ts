@@ -32,7 +32,7 @@ test('the commands of the manual create a connection that a program can use', as
   const [user, cwd] = [newUser(), useFolder()];
   writeIn(cwd, 'token', ops.env['ENV_CLI_TOKEN']!);
   let line = '';
-  for (const command of blocksOf('docs/reverse-proxy.md', 'Use the address')[0]!.input.trim().split('\n'))
+  for (const command of blocksOf('docs/operate/reverse-proxy.md', 'Use the address')[0]!.input.trim().split('\n'))
     line = await outputOf(user.spawn(command.replace('https://env.example.com', proxy.url), { cwd }));
   const run = ['run', 'shop/prod', '--', process.execPath, '--print', 'process.env.LEVEL'];
   expect(await outputOf(newUser().spawn(run, { env: { ENV_CLI_CONNECTION: line } }))).toBe('info\n');

@@ -63,14 +63,14 @@ const commands: Readonly<Record<ProxyName, (example: string, site: Site) => stri
       '--global.sendAnonymousUsage=false',
       `--entryPoints.websecure.address=127.0.0.1:${port}`,
       `--providers.file.filename=${file}`,
-      blocksOf('docs/reverse-proxy.md', 'Traefik').at(-1)!.input.trim(),
+      blocksOf('docs/operate/reverse-proxy.md', 'Traefik').at(-1)!.input.trim(),
     ];
   },
 };
 
 /** The configuration of the manual for these HTTP ports on 127.0.0.1: one, or three. */
 export function exampleOf(name: ProxyName, ports: readonly number[]): string {
-  const [forOne, forThree] = blocksOf('docs/reverse-proxy.md', name).map(({ input }) => input);
+  const [forOne, forThree] = blocksOf('docs/operate/reverse-proxy.md', name).map(({ input }) => input);
   if (ports.length === 1) return forOne!.replaceAll(':7391', `:${ports[0]}`);
   const members = forThree!.replaceAll(/10\.0\.0\.(\d):7391/g, (_, id: string) => `127.0.0.1:${ports[Number(id) - 1]}`);
   return forOne!.replace(/^.*:7391[^]*:7391.*\n/m, members);

@@ -28,7 +28,7 @@ describe('the mount for Dokploy', () => {
 
   test('the variables of the page get a password with # and a key with several lines', async () => {
     const { fields } = await pastedOf('shop/prod', { DB_PASSWORD: "it's#1 ", TLS_KEY: 'first\nsecond\n' });
-    const { input } = blocksOf('docs/hosting-platforms.md', 'Dokploy').at(-1)!;
+    const { input } = blocksOf('docs/install/hosting-platforms.md', 'Dokploy').at(-1)!;
     expect(deployed(input.replaceAll(reference, (_all, name: string) => fields[name]!))).toEqual({
       DB_PASSWORD: "it's#1 ",
       TLS_KEY: 'first\nsecond\n',

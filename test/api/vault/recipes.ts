@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 
 /** The first block of code below a heading of the manual, with the address of a member. */
 export function recipeOf(heading: string, origin: string): string {
-  const [, section = ''] = readFileSync('docs/vault-clients.md', 'utf8').split(`\n## ${heading}\n`);
+  const [, section = ''] = readFileSync('docs/programs/vault-clients.md', 'utf8').split(`\n## ${heading}\n`);
   const [, code] = /^```\w+\n(.*?)^```/ms.exec(section) ?? [];
   assert(code !== undefined, `the manual has no recipe for ${heading}`);
   return code.replaceAll('https://env.example.com:7391', origin);

@@ -11,12 +11,12 @@ import { useFolder } from '../../kit/folder.ts';
 import { bundledMember } from '../../support/cluster.ts';
 
 const runMsMax = 300_000;
-const page = readFileSync('docs/edge.md', 'utf8');
+const page = readFileSync('docs/regions/edge.md', 'utf8');
 const blocksOf = (kind: string): string =>
   [...page.matchAll(new RegExp(`\`\`\`${kind}\n([^\`]*)`, 'g'))].map(([, text]) => text).join('');
 
 test(
-  'the commands of docs/edge.md print what the page shows, with free ports',
+  'the commands of docs/regions/edge.md print what the page shows, with free ports',
   async () => {
     const folder = useFolder();
     for (const [name, path] of Object.entries({ 'env-cli': 'dist/lib/env-cli.js', 'env-cli-server': bundledMember }))

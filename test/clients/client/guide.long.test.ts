@@ -10,7 +10,7 @@ import { useFolder, writeIn } from '../../kit/folder.ts';
 import { atEnd } from '../../kit/lifetime.ts';
 import { runProgram } from '../../kit/program.ts';
 
-const pages = ['docs/sdk.md', 'libs/clients/client/README.md'];
+const pages = ['docs/programs/sdk.md', 'libs/clients/client/README.md'];
 /**
  * Inside the repository, so that the examples can import the package like the program of a user.
  * Git must ignore the folder, because other suites copy the working tree at the same time.

@@ -9,7 +9,7 @@ import { runProgram } from '../../kit/program.ts';
 import { cliCommand } from '../../kit/user.ts';
 import { replaced } from '../../support/examples.ts';
 
-const page = readFileSync('docs/nestjs.md', 'utf8');
+const page = readFileSync('docs/programs/nestjs.md', 'utf8');
 const [setup, sdk, grpc, start] = [...page.matchAll(/^```\w+\n(.*?)^```/gms)].map(([, block]) => block!);
 
 /** The packages of the recipes, at the versions of this repository. */
@@ -38,7 +38,7 @@ const main = `
   console.log(await app.get(Payments).apiKey());
   await app.close();`;
 
-/** The tests of docs/nestjs.md. `install` returns a project with the packed SDK and {@link nestPackages}. */
+/** The tests of docs/programs/nestjs.md. `install` returns a project with the packed SDK and {@link nestPackages}. */
 export function nestjsRecipes(install: () => string): void {
   let folder: string;
 

@@ -231,6 +231,6 @@ describe('the ways to load the package', () => {
   );
 });
 
-describe('docs/nestjs.md', () => {
+describe('docs/programs/nestjs.md', () => {
   nestjsRecipes(() => install('nest', nestPackages));
 });

@@ -1,6 +1,6 @@
 import type { Visitor } from './visitor.ts';
 
-/** What docs/console.md shows a newcomer: drop files, compare them, add a missing value, and see it reach the mirror. */
+/** What docs/environments/console.md shows a newcomer: drop files, compare them, add a missing value, and see it reach the mirror. */
 export async function firstVisit(visitor: Visitor, folder: string): Promise<void> {
   await visitor.visit(`/environments/${folder}`);
   await visitor.sees('Drop a .env file');

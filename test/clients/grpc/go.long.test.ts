@@ -14,7 +14,7 @@ import { goTool, pathOf, protoc } from './tools.ts';
 const tools = [protoc(), goTool('protoc-gen-go'), goTool('protoc-gen-go-grpc')].map(pathOf);
 
 (tools.includes(null) ? describe.skip : describe)('code generation for Go', () => {
-  test('the commands of docs/grpc.md give a Go module a client for each service, which works behind each proxy', async () => {
+  test('the commands of docs/reference/grpc.md give a Go module a client for each service, which works behind each proxy', async () => {
     const project = newProject();
     try {
       // These files fix the versions of the libraries.

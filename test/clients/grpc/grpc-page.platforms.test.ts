@@ -120,7 +120,7 @@ class Terminal {
   }
 }
 
-describeWhere('docs/grpc.md', tool === null ? 'it needs grpcurl' : missingOf('jq'), () => {
+describeWhere('docs/reference/grpc.md', tool === null ? 'it needs grpcurl' : missingOf('jq'), () => {
   describe('one member without TLS', () => {
     let terminal: Terminal;
     beforeAll(() => (terminal = new Terminal()).start({ tls: false }));
@@ -177,7 +177,7 @@ describeWhere('docs/grpc.md', tool === null ? 'it needs grpcurl' : missingOf('jq
     ['server.watch_progress_interval', '[every 10 s]'],
     ['server.default_deadline', 'gives up after [10 s]'],
   ])('the page states the default of %s', (option, words) => {
-    const reference = readFileSync('docs/configuration.md', 'utf8').split(`### \`${option}\``)[1]!;
+    const reference = readFileSync('docs/reference/configuration.md', 'utf8').split(`### \`${option}\``)[1]!;
     expect(/^- Default: (.+)$/m.exec(reference)![1]).toBe('`"10s"`');
     expect(page).toContain(words);
   });

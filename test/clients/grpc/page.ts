@@ -4,12 +4,12 @@ import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { promisify } from 'node:util';
 
-export const page: string = readFileSync('docs/grpc.md', 'utf8');
+export const page: string = readFileSync('docs/reference/grpc.md', 'utf8');
 
 /** The first block of shell commands below a heading of the page. */
 export function commandsBelow(heading: string): string {
   const commands = /```sh\n([^`]+)```/.exec(page.split(`# ${heading}\n`)[1] ?? '')?.[1];
-  if (commands === undefined) throw new Error(`docs/grpc.md has no commands below ${heading}`);
+  if (commands === undefined) throw new Error(`docs/reference/grpc.md has no commands below ${heading}`);
   return commands;
 }
 

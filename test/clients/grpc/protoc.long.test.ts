@@ -14,7 +14,7 @@ describeWhere('the generators of protoc and gRPC', tool === null ? 'it needs pro
   beforeAll(() => void (project = newProject()));
   afterAll(() => rmSync(project, { recursive: true }));
 
-  test('the commands of docs/grpc.md compile all messages and services for C++', async () => {
+  test('the commands of docs/reference/grpc.md compile all messages and services for C++', async () => {
     const env = { ...envWith(dirname(tool!)), CPLUS_INCLUDE_PATH: join(tool!, '../../include') };
     expect(await shell(commandsBelow('C++'), project, env)).toBe('');
     expect(globSync('envcli/v1/*.grpc.pb.cc', { cwd: project })).toHaveLength(globSync('proto/envcli/v1/*.proto').length);

@@ -19,7 +19,7 @@ import { grpcurl, pathOf } from './tools.ts';
 jest.setTimeout(300_000);
 
 const tool = pathOf(grpcurl());
-const [whoAmI] = blocksOf('docs/reverse-proxy.md', 'gRPC');
+const [whoAmI] = blocksOf('docs/operate/reverse-proxy.md', 'gRPC');
 
 /** The examples of the manual without their route for gRPC. */
 const withoutRoute: Readonly<Record<ProxyName, RegExp>> = {

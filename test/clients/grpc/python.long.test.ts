@@ -20,7 +20,7 @@ const tool = pathOf(python());
   });
   afterAll(() => rmSync(generated, { recursive: true, force: true }));
 
-  test('the commands of docs/grpc.md give Python modules and type stubs for the whole API', async () => {
+  test('the commands of docs/reference/grpc.md give Python modules and type stubs for the whole API', async () => {
     const names = globSync('proto/envcli/v1/*.proto').map((path) => basename(path, '.proto'));
     const imports = names.map((name) => `from envcli.v1 import ${name}_pb2, ${name}_pb2_grpc`).join('; ');
     const stubs = names.map((name) => `envcli/v1/${name}_pb2.pyi`).join(' ');

@@ -6,7 +6,7 @@ import { readSettingsCorpus, type Setting, withRandomParts } from './settings-co
 const corpus = readSettingsCorpus();
 const isProposed = ({ name, value, valueOf }: Setting): boolean => proposesSecret(name, value, valueOf);
 
-// docs/marks.md states the figures of the unseen part. The test prints no names, so that this part stays unseen.
+// docs/environments/marks.md states the figures of the unseen part. The test prints no names, so that this part stays unseen.
 test.each([
   ['tuning', { secrets: 137, missed: 0, settings: 256, marked: 11 }],
   ['unseen', { secrets: 146, missed: 0, settings: 279, marked: 9 }],

@@ -12,7 +12,7 @@ export const secret = 'hunter2 \'ü\' "$HOME" \\n #\n';
 
 type Variables = Readonly<Record<string, string>>;
 
-/** Runs the recipes of docs/moving.md against a cluster, which is empty at the start of each test. */
+/** Runs the recipes of docs/environments/moving.md against a cluster, which is empty at the start of each test. */
 export class MovingPage {
   readonly folder: string;
   readonly client: Client;
@@ -50,7 +50,7 @@ export class MovingPage {
 
   /** Runs the first example below a heading. */
   async follow(heading: string): Promise<void> {
-    const section = readFileSync('docs/moving.md', 'utf8').split(`# ${heading}\n`)[1]!;
+    const section = readFileSync('docs/environments/moving.md', 'utf8').split(`# ${heading}\n`)[1]!;
     await this.sh(/```sh\n(.*?)```/s.exec(section)![1]!);
   }
 

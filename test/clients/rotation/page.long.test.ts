@@ -19,7 +19,7 @@ import { postgresMissing, PostgresServer } from '../../support/postgres-server.t
 import { blockWith, outputOfBlockWith } from './page.ts';
 import { generatedPassword } from './rotation.ts';
 
-describeWhere('docs/rotation.md', postgresMissing(15), () => {
+describeWhere('docs/security/rotation.md', postgresMissing(15), () => {
   let member: Server;
   let server: PostgresServer;
   beforeAll(() => packedFile('full'), installMsMax);

@@ -1,4 +1,4 @@
-/** `scan --install-hook` with the real Git, Husky and pre-commit, for the developer of docs/team.md. */
+/** `scan --install-hook` with the real Git, Husky and pre-commit, for the developer of docs/guide/team.md. */
 import { dirname, join } from 'node:path';
 
 import { expect, test } from '@jest/globals';
@@ -105,7 +105,7 @@ describeWhere('the hook under pre-commit', interpreter === null ? 'it needs Pyth
       cluster.as('lea').with({ env: { PRE_COMMIT_HOME: join(cluster.folder, 'pre-commit') } }),
       dirname(interpreter!),
     );
-    const shown = blocksOf('docs/scan.md').find(
+    const shown = blocksOf('docs/security/scan.md').find(
       ({ language, input }) => language === 'yaml' && input.startsWith('repos:'),
     )!.input;
     expect(await workspace.shell('grep -v "#" repo/.pre-commit-config.yaml')).toContain(shown);

@@ -14,8 +14,8 @@ await admin.runAll(
   'set shop/prod --secret STRIPE_KEY=otter-of-today',
 );
 
-test('docs/scan.md shows the real output, its next steps work, and its hook refuses a commit', async () => {
-  const [search, hook, , grant, job, ...others] = blocksOf('docs/scan.md');
+test('docs/security/scan.md shows the real output, its next steps work, and its hook refuses a commit', async () => {
+  const [search, hook, , grant, job, ...others] = blocksOf('docs/security/scan.md');
   expect(others).toEqual([]);
   const workspace = new Workspace(admin);
   await workspace.shell(`git init -q; : > .git/config; mkdir src; echo .env > .gitignore; echo DB_PASSWORD=otter-password > .env
@@ -46,8 +46,8 @@ test('docs/scan.md shows the real output, its next steps work, and its hook refu
   await workspace.run(inCi, 7);
 });
 
-test('docs/coding-agents.md limits an agent as it says', async () => {
-  const [token, mask, request, hook, undo] = blocksOf('docs/coding-agents.md');
+test('docs/security/coding-agents.md limits an agent as it says', async () => {
+  const [token, mask, request, hook, undo] = blocksOf('docs/security/coding-agents.md');
   await admin.run('set shop/dev --secret DB_PASSWORD=otter-development');
   await new Workspace(admin).shell(token!.input);
   const agent = new Workspace(new User({ env: { HOME: folder, ENV_CLI_CONNECTION_FILE: join(folder, 'agent.connection') } }));

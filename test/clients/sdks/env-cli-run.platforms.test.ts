@@ -226,7 +226,7 @@ describeWhere('programs that start a command with variables', linuxMissing ?? go
 
   test('the page of env-cli-run has each of its options', async () => {
     const options = (await shell('"$0" --help')).stdout.match(/(?<=^ {2})--[\w-]+/gm)!;
-    expect(readFileSync('docs/env-cli-run.md', 'utf8').match(/(?<=^\| `)--[\w-]+/gm)).toEqual(options);
+    expect(readFileSync('docs/programs/env-cli-run.md', 'utf8').match(/(?<=^\| `)--[\w-]+/gm)).toEqual(options);
   });
 
   test(

@@ -8,7 +8,7 @@ import { text } from 'node:stream/consumers';
 import { TestIssuer } from '../../../libs/security/identity/src/testing/test-issuer.ts';
 import type { Env } from './driver.ts';
 
-/** The values are those of docs/identities.md. */
+/** The values are those of docs/security/identities.md. */
 export const platformClaims = {
   aws: { iss: 'https://aws.example', sub: 'arn:aws:iam::123456789012:role/payments' },
   azure: { iss: 'https://sts.windows.net/TENANT_ID/', oid: 'OBJECT_ID' },

@@ -21,7 +21,7 @@ const tracked = (pattern: string): string[] =>
   execFileSync('git', ['ls-files', pattern], { encoding: 'utf8' }).trim().split('\n');
 
 function blocksOf(page: string, language: string): string[] {
-  const blocks = [...readFileSync(`docs/${page}.md`, 'utf8').matchAll(/^```(\w+)\n(.*?)^```/gms)];
+  const blocks = [...readFileSync(`docs/programs/${page}.md`, 'utf8').matchAll(/^```(\w+)\n(.*?)^```/gms)];
   return blocks.filter((block) => block[1] === language).map((block) => block[2]!);
 }
 
@@ -102,7 +102,7 @@ describeWhere('the pages of the SDKs', sdksMissing, () => {
   }
 
   test(
-    'the examples of docs/python.md work with the installed package',
+    'the examples of docs/programs/python.md work with the installed package',
     async () => {
       const prelude = `export PATH="${dirname(pathOf(pythonTools())!)}:$PATH" PYTHONPATH=packages
       pip() { python -m pip "$@" --no-index --no-deps --no-build-isolation --target packages; }`;
@@ -114,7 +114,7 @@ describeWhere('the pages of the SDKs', sdksMissing, () => {
   );
 
   test(
-    'the examples of docs/go.md work in another module',
+    'the examples of docs/programs/go.md work in another module',
     async () => {
       expect(await outputOf('go', 'main.go', 'go run .', 'export GOPROXY=off; go mod init example')).toBe(
         'info\ntrue\npayments/prod\nlevel: info\nlevel: debug\nstopped: deleted\n',

@@ -75,12 +75,12 @@ const load = (...lines: string[]): Promise<string> =>
 
 describeWhere('the Python SDK', sdksMissing, () => {
   test('the token function of the page logs in', async () => {
-    const { input } = blocksOf('docs/identities.md').find((block) => block.input.includes('import env_cli'))!;
+    const { input } = blocksOf('docs/security/identities.md').find((block) => block.input.includes('import env_cli'))!;
     expect(await resultOf(['python3', '-S', '-c', input], { ...envOf('gcp'), ...pythonEnv })).toBe('0: info\n');
   });
 
   test('a token function whose request has timed out is called again', async () => {
-    const { input } = blocksOf('docs/identities.md').find((block) => block.input.includes('import env_cli'))!;
+    const { input } = blocksOf('docs/security/identities.md').find((block) => block.input.includes('import env_cli'))!;
     platforms.requestsToIgnore = 1;
     expect(await load(input.replace('timeout=5', 'timeout=1'))).toBe('0: info\n');
   });

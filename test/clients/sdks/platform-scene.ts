@@ -14,7 +14,7 @@ interface PlatformScene extends Cluster {
   readonly envOf: (platform: Platform, host?: string) => Env;
 }
 
-/** Starts a member that trusts the four platforms, by the table of docs/identities.md. */
+/** Starts a member that trusts the four platforms, by the table of docs/security/identities.md. */
 export async function platformScene(): Promise<PlatformScene> {
   const cluster = await useCluster({ access: true, http: true });
   const { admin, folder } = cluster;
@@ -23,7 +23,7 @@ export async function platformScene(): Promise<PlatformScene> {
   await admin.run('create payments/prod LOG_LEVEL=info');
   // With its own keys, the member calls no issuer.
   const keys = writeIn(folder, 'keys.json', JSON.stringify(platforms.issuer.keySet));
-  const rows = readFileSync('docs/identities.md', 'utf8').matchAll(/`((\w+) --preset .*?)` +\| `(.*?)` +\| `(.*?)`/g);
+  const rows = readFileSync('docs/security/identities.md', 'utf8').matchAll(/`((\w+) --preset .*?)` +\| `(.*?)` +\| `(.*?)`/g);
   const variables = new Map<string, Env>();
   for (const [, issuer, platform, principal, assignments] of rows) {
     await admin.run(`issuer create ${issuer!.replace('ISSUER_URL', platformClaims.aws.iss)} --keys ${keys}`);

@@ -14,7 +14,7 @@ import { secret, Workspace } from './workspace.ts';
 
 /** The code blocks of a section of the manual. */
 export function examples(heading: string): string[] {
-  const section = readFileSync('docs/terraform.md', 'utf8').split(`\n## ${heading}\n`)[1]!.split('\n## ')[0]!;
+  const section = readFileSync('docs/environments/terraform.md', 'utf8').split(`\n## ${heading}\n`)[1]!.split('\n## ')[0]!;
   return [...section.matchAll(/^```\w+\n([\s\S]*?)^```/gm)].map(([, block]) => block!);
 }
 

@@ -46,7 +46,7 @@ test('each command that doctor can propose parses, and the manual lists each fin
         .replace('${flag}', '')
         .replaceAll(/\$\{[^}]+\}/g, '1'),
     );
-  const manual = readFileSync('docs/doctor.md', 'utf8');
+  const manual = readFileSync('docs/operate/doctor.md', 'utf8');
   expect(ids.filter((id) => !manual.includes(`\`${id}\``))).toEqual([]);
 });
 

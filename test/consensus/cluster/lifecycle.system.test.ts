@@ -57,8 +57,8 @@ function beforeNextWrite(...commands: readonly string[]): void {
 
 afterEach(() => void jest.restoreAllMocks());
 
-test('the commands of docs/lifecycle.md work in their order', async () => {
-  const commands = readFileSync('docs/lifecycle.md', 'utf8').matchAll(/^env-cli ([^#\n]*)/gm);
+test('the commands of docs/environments/lifecycle.md work in their order', async () => {
+  const commands = readFileSync('docs/environments/lifecycle.md', 'utf8').matchAll(/^env-cli ([^#\n]*)/gm);
   let text = '';
   for (const [, command] of commands) text += await output(command!);
   expect(text).toMatch(/DB of shop\/base is now DB_HOST, at revision 4.\nAlso updated: shop\/dev.\n/);

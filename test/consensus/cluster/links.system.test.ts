@@ -14,7 +14,7 @@ import { wordsOf } from '../../kit/user.ts';
 
 const { admin, client, folder: directory } = await useCluster({ needs: 'threads' });
 writeIn(directory, 'stripe-key.txt', 'sk_live_example');
-writeIn(directory, 'schema.yaml', /```yaml\n([^`]*)```/.exec(readFileSync('docs/schemas.md', 'utf8'))![1]!);
+writeIn(directory, 'schema.yaml', /```yaml\n([^`]*)```/.exec(readFileSync('docs/environments/schemas.md', 'utf8'))![1]!);
 const user = admin.with({
   env: { EDITOR: `"${process.execPath}" "${directory}/editor.cjs"` },
   now: () => new Date('2020-01-01'),
@@ -52,7 +52,7 @@ async function createFamily(folder: string): Promise<number> {
 }
 
 // GOLDEN=write updates the pages.
-test.each(['docs/link-rules.md', 'docs/schemas.md'])('%s shows the real output of its commands', async (page) => {
+test.each(['docs/environments/link-rules.md', 'docs/environments/schemas.md'])('%s shows the real output of its commands', async (page) => {
   const parts = readFileSync(page, 'utf8').split(/(?<=```console\n)(.*?)(?=```)/s);
   for (let at = 1; at < parts.length; at += 2) {
     let real = '';

@@ -19,8 +19,8 @@ async function valuesOf(name: string): Promise<Record<string, string>> {
   return Object.fromEntries(environment.variables.map((each) => [each.name, `${each.secret ? '*' : ''}${each.value}`]));
 }
 
-test('docs/promotion.md shows the real output of its commands', async () => {
-  const shown = [...readFileSync('docs/promotion.md', 'utf8').matchAll(/```console\n([^`]*)```/g)]
+test('docs/environments/promotion.md shows the real output of its commands', async () => {
+  const shown = [...readFileSync('docs/environments/promotion.md', 'utf8').matchAll(/```console\n([^`]*)```/g)]
     .map(([, block]) => block)
     .join('');
   let real = '';

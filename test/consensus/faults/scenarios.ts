@@ -15,7 +15,7 @@ import { recoveryMsMax, type Trial } from './trial.ts';
 /** Size in MiB to which the small disk grows. */
 const largeMiB = 1024;
 
-/** The exit code of a member that refuses its data directory. See docs/configuration.md, "Exit codes of env-cli-server". */
+/** The exit code of a member that refuses its data directory. See docs/reference/configuration.md, "Exit codes of env-cli-server". */
 const exitOfRefusedData = 4;
 
 /** Returns whether members are killed before or after a failpoint, or both. An empty list skips the failpoint. */

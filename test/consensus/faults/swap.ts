@@ -9,7 +9,7 @@ import { StrongReads } from './strong-reads.ts';
 import { electionMs, recoveryMsMax } from './trial.ts';
 import { Workload } from './workload.ts';
 
-/** The exit code of a removed member. See docs/configuration.md, "Exit codes of env-cli-server". */
+/** The exit code of a removed member. See docs/reference/configuration.md, "Exit codes of env-cli-server". */
 export const exitOfRemoved = 4;
 
 /** Number of successful reads at each member before the next change. */

@@ -11,7 +11,7 @@ import { environments, Load } from './load.ts';
 import { startMirrorTarget } from './mirror-target.ts';
 import { isFlat, mediansOf, sampleUntil } from './resources.ts';
 
-// `npm run test:year`. docs/performance.md describes the method.
+// `npm run test:year`. docs/reference/performance.md describes the method.
 
 const successShareMin = 0.9999;
 /** Time after an event in which its calls end. */

@@ -5,7 +5,7 @@ import { loadProgram } from '../../../apps/cli/src/program.ts';
 import { optionKeys, optionOf } from '../../../apps/server/src/base/options/table.ts';
 
 const read = (path: string): string => readFileSync(path, 'utf8');
-const rows = read('docs/capabilities.md')
+const rows = read('docs/reference/capabilities.md')
   .match(/^\|.*/gm)!
   .map((line) => line.split(/ *\| */).slice(1, -1));
 const { scripts } = JSON.parse(read('package.json')) as { scripts: Record<string, string> };
@@ -36,13 +36,13 @@ function unknownWords(line: string): string[] {
       ...files,
       ...flags.filter((flag) => flag !== '--config' && !optionKeys.some((key) => flag === `--${optionOf(key).flag}`)),
     ];
-  if (program === 'env-cli-run') return flags.filter((flag) => !read('docs/env-cli-run.md').includes(flag));
+  if (program === 'env-cli-run') return flags.filter((flag) => !read('docs/programs/env-cli-run.md').includes(flag));
   if (program === 'npm')
-    return Object.hasOwn(scripts, words[1]!) ? flags.filter((flag) => !read('docs/performance.md').includes(flag)) : [words[1]!];
+    return Object.hasOwn(scripts, words[1]!) ? flags.filter((flag) => !read('docs/reference/performance.md').includes(flag)) : [words[1]!];
   return ['kubectl', 'helm', 'consul', 'sh', 'otelcol-contrib'].includes(program!) ? files : [program!];
 }
 
-test('each command in docs/capabilities.md exists, with its flags and files', () => {
+test('each command in docs/reference/capabilities.md exists, with its flags and files', () => {
   const commands = rows.flatMap(([, cell]) => [...cell!.matchAll(/`([^`]+)`/g)].map(([, line]) => line!));
   expect(commands.length).toBeGreaterThan(50);
   expect(commands.flatMap((line) => unknownWords(line).map((word) => `${word} in ${line}`))).toEqual([]);

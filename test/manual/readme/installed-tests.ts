@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, globSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
@@ -12,7 +12,7 @@ import { installMsMax, sh, StartedCluster, userEnv } from './installation.ts';
 import { allocatedBytes, excessBytes, fileBytes, packageBytesMax } from './package-size.ts';
 import { commandsOf, sessionOf, writeShopFiles } from './page-session.ts';
 
-const tour = commandsOf(sessionOf('docs/first-steps.md') + sessionOf('docs/installation.md'));
+const tour = commandsOf(sessionOf('docs/guide/first-steps.md') + sessionOf('docs/install/installation.md'));
 
 /** For some commands, a pattern that the output must match and one that it must not match. */
 const shows: readonly (readonly [start: string, shown: RegExp, hidden: RegExp])[] = [
@@ -24,7 +24,7 @@ const shows: readonly (readonly [start: string, shown: RegExp, hidden: RegExp])[
   ['env-cli cluster status', /leader/, /sk_demo_1234/],
 ];
 
-/** docs/installation.md states 28 MB for the data of a new cluster. */
+/** docs/install/installation.md states 28 MB for the data of a new cluster. */
 const dataBytesMax = 32e6;
 
 /** Tests the package that npm has installed into the directory `installed` of a user with the Node.js `node`. */
@@ -49,8 +49,8 @@ export function describeInstalledPackage(source: string, node: string, installed
     });
 
     test('the package has the files of deploy/ that a rotation needs, and each one that the manual takes from it', () => {
-      const pages = readdirSync('docs').filter((name) => name.endsWith('.md'));
-      const manual = pages.map((name) => readFileSync(join('docs', name), 'utf8')).join('');
+      const pages = globSync('docs/!(decisions)/*.md');
+      const manual = pages.map((page) => readFileSync(page, 'utf8')).join('');
       const taken = [...manual.matchAll(/(?<=\/opt\/env-cli\/)deploy\/[\w/.-]+(?=[\s`])/g)].map(([path]) => path);
       const ofRotation = readdirSync('deploy').flatMap((name) => (name.includes('rotate') ? [`deploy/${name}`] : []));
       const paths = [...taken, ...ofRotation];

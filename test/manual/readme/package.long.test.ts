@@ -47,7 +47,7 @@ test('every page that a program names is in the folder that help manual shows', 
     readFileSync(path, 'utf8').replaceAll('\\\n', ''),
   );
   const pages = programs.flatMap((program) => program.match(/(?<![\w/-])docs\/[\w/-]+\.md/g) ?? []);
-  expect(pages).toContain('docs/mirrors-aws.md');
+  expect(pages).toContain('docs/mirrors/aws.md');
   expect([...pages, 'SECURITY.md', 'deploy/member.toml'].filter((page) => !existsSync(join(manual, '..', page)))).toEqual([]);
 });
 
@@ -88,7 +88,7 @@ describe('the slim package with a cluster', () => {
 test('the full package replaces the slim one', async () => {
   slim.install(await packedFile('full'));
   slim.sh('env-cli cluster init prod --machines 10.0.0.1,10.0.0.2,10.0.0.3 --admin alice');
-  expect(existsSync(join(slim.home, 'prod/member-1/package/docs/operating.md'))).toBe(true);
+  expect(existsSync(join(slim.home, 'prod/member-1/package/docs/operate/operating.md'))).toBe(true);
 });
 
 describeOutsideCalls('direct', () => join(full.folder, 'bin/env-cli-server'));

@@ -17,8 +17,8 @@ const stable = (session: string): string => session.replaceAll(varyingOutput, '$
 
 /** The pages of one session continue each other. */
 const sessions = [
-  { pages: ['first-steps', 'installation', 'import', 'consuming', 'inheritance', 'run'] },
-  { pages: ['mirrors'] },
+  { pages: ['guide/first-steps', 'install/installation', 'guide/import', 'guide/consuming', 'guide/inheritance', 'programs/run'] },
+  { pages: ['guide/mirrors'] },
 ];
 
 test.each(sessions)('the manual shows the real output of a new trial cluster: $pages', async ({ pages }) => {

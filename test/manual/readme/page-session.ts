@@ -5,8 +5,8 @@ import { blocksOf } from '../../support/page-blocks.ts';
 
 /** Writes the dotenv files with which a reader of the guide begins. */
 export function writeShopFiles(folder: string): void {
-  writeFileSync(join(folder, '.env'), blocksOf('docs/first-steps.md', 'Import your .env file')[0]!.input);
-  writeFileSync(join(folder, '.env.production'), blocksOf('docs/import.md', 'Add an environment')[0]!.input);
+  writeFileSync(join(folder, '.env'), blocksOf('docs/guide/first-steps.md', 'Import your .env file')[0]!.input);
+  writeFileSync(join(folder, '.env.production'), blocksOf('docs/guide/import.md', 'Add an environment')[0]!.input);
 }
 
 /** All blocks of the type `console` on a page, as one terminal session: commands after `$ `, each followed by its output. */

@@ -1,5 +1,4 @@
 import { globSync, readFileSync } from 'node:fs';
-import { basename } from 'node:path';
 
 import { expect, test } from '@jest/globals';
 
@@ -13,7 +12,7 @@ function rowsOf(markdown: string): string[][] {
 
 // The site takes its navigation from this list.
 test('docs/README.md lists every page of the manual in exactly one group', () => {
-  const listed = rowsOf(read('docs/README.md')).flatMap(([link]) => /\]\(([\w-]+\.md)\)/.exec(link!)?.[1] ?? []);
-  const pages = globSync('docs/*.md').map((path) => basename(path));
+  const listed = rowsOf(read('docs/README.md')).flatMap(([link]) => /\]\((?!decisions)([\w/-]+\.md)\)/.exec(link!)?.[1] ?? []);
+  const pages = globSync(['*.md', '!(decisions)/*.md'], { cwd: 'docs' });
   expect([...listed, 'README.md'].toSorted()).toEqual(pages.toSorted());
 });

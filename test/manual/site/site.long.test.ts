@@ -138,7 +138,7 @@ describeWhere('the site of the manual', chromiumMissing, () => {
       await hostFolder(context, { url, folder }, (problem) => problems.push(problem));
       const page = await context.newPage();
       const tooWide: string[] = [];
-      for (const path of globSync(['*.html', 'docs/*.html', 'proto/**/*.html'], { cwd: folder })) {
+      for (const path of globSync(['*.html', 'docs/*.html', 'docs/!(decisions)/*.html', 'proto/**/*.html'], { cwd: folder })) {
         await page.goto(url + path, { timeout: stepMsMax });
         if ((await page.evaluate<number>('document.documentElement.scrollWidth')) > width) tooWide.push(path);
       }
@@ -157,7 +157,7 @@ describeWhere('the site of the manual', chromiumMissing, () => {
   });
 
   test('the build fails, and names each dead link, each picture from another host and each broken diagram', async () => {
-    const links = ['none.md', 'glossary.md#none', '#none', '../deploy/none.yaml', '../deploy/.env'];
+    const links = ['none.md', 'reference/glossary.md#none', '#none', '../deploy/none.yaml', '../deploy/.env'];
     const pictures = ['images/none.png', 'https://other.test/badge.svg'];
     const parts = [...links.map((href) => `[a](${href})`), ...pictures.map((href) => `![a](${href})`), '```mermaid\nnone\n```'];
     writeFileSync(join(clone, 'deploy/.env'), 'IGNORED=by Git\n');

@@ -22,7 +22,7 @@ type Packages = Readonly<Record<string, { readonly version: string; readonly int
 
 const packagesIn = (path: string): Packages => (JSON.parse(readFileSync(path, 'utf8')) as { packages: Packages }).packages;
 const locked = packagesIn('package-lock.json');
-const page = readFileSync('docs/compose.md', 'utf8');
+const page = readFileSync('docs/platforms/compose.md', 'utf8');
 const [start, firstCommands, openConsole, stop] = [...page.matchAll(/^```sh\n(.*?)\n```/gms)].map(([, block]) => block!);
 const compose = 'docker compose -f deploy/compose.yaml';
 const curl = 'curl --silent --show-error --fail';
@@ -45,7 +45,7 @@ test('the image, the release workflow and the tests on GitHub use the same versi
 });
 
 describeWhere(
-  'docs/compose.md on a real Docker engine',
+  'docs/platforms/compose.md on a real Docker engine',
   rootMissing ?? goMissing ?? missingOf('git', 'curl', 'micromamba'),
   () => {
     let output: string;

@@ -19,7 +19,7 @@ import { withOwnPackage } from './manual-commands.ts';
 
 jest.setTimeout(600_000);
 
-const pagePath = 'docs/first-cluster.md';
+const pagePath = 'docs/guide/first-cluster.md';
 const page = readFileSync(pagePath, 'utf8');
 const commandsOf = (heading: string): string[] =>
   blocksOf(pagePath, heading)
@@ -80,7 +80,7 @@ test('the administrator needs as many commands as the page says, and at most 12'
 
 const installedState = () => Promise.all([processIds(), lab.machine(1).sh('stat -c "%n %z" /etc/env-cli/* /opt/env-cli/*')]);
 
-describeWhere('the cluster of docs/first-cluster.md', labMissing() ?? Seaweed.missing(), () => {
+describeWhere('the cluster of docs/guide/first-cluster.md', labMissing() ?? Seaweed.missing(), () => {
   const trustIssuer = 'NODE_EXTRA_CA_CERTS=issuer/ca.pem BROWSER=true';
 
   beforeAll(async () => {

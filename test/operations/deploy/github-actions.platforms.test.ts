@@ -31,7 +31,7 @@ function programOf(requirement: string): string {
   return join(found.bin, requirement.split('=')[0]!);
 }
 
-const [pageWorkflow, runSteps] = examplesOf('container-recipes.md', 'yaml') as [string, string];
+const [pageWorkflow, runSteps] = examplesOf('programs/container-recipes.md', 'yaml') as [string, string];
 // The job runs offline, with the file that a server offers.
 const exportWorkflow = replaced(pageWorkflow, { 'https://env.example.com/env-cli.tgz': './ci/env-cli-slim-*.tgz' });
 const frame = parse(exportWorkflow);
@@ -138,7 +138,7 @@ describeWhere('the workflows of the manual in act', linuxMissing ?? missingOf('m
     await admin.run(['create', 'payments/prod', ...assignments(plain)]);
     await admin.run(['set', 'payments/prod', '--secret', ...assignments(secrets)]);
     // With its own keys, the member does not call GitHub.
-    const trust = replaced(examplesOf('identities.md', 'sh')[0]!, {
+    const trust = replaced(examplesOf('security/identities.md', 'sh')[0]!, {
       '--preset github': `--preset github --keys ${folder}/keys.json`,
     });
     await admin.runAll(...trust.trim().split('\n'), 'access grant root admin', 'access on --force');

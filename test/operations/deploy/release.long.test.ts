@@ -77,7 +77,7 @@ describeWhere('npm run release in a new clone', goMissing ?? missingOf('git', 'm
   });
 
   test('the file pattern of the manual selects only the full package of a release', () => {
-    const [pattern] = /env-cli-\S+\.tgz/.exec(readFileSync('docs/manual-cluster.md', 'utf8'))!;
+    const [pattern] = /env-cli-\S+\.tgz/.exec(readFileSync('docs/install/manual-cluster.md', 'utf8'))!;
     expect(inRelease(`tar -tzf ${pattern}`)).toContain('package/dist/lib/main.js\n');
   });
 

@@ -21,7 +21,7 @@ import { blocksOf } from '../../support/page-blocks.ts';
 jest.setTimeout(900_000);
 
 const changeMsMax = 90_000;
-const blockOf = (heading: string, at = 0): string => blocksOf('docs/growing.md', heading)[at]!.input;
+const blockOf = (heading: string, at = 0): string => blocksOf('docs/install/growing.md', heading)[at]!.input;
 const commandsOf = (heading: string): string[] => blockOf(heading).replaceAll('\\\n', '').trim().split('\n');
 const [backup = '', init = '', dryRun = ''] = commandsOf('1. Prepare, while the server runs');
 const [grant = ''] = commandsOf('2. Stop the server');

@@ -13,10 +13,10 @@ import { packedFile } from '../../support/packed.ts';
 
 jest.setTimeout(600_000);
 
-const steps = commandsIn(readFileSync('docs/manual-cluster.md', 'utf8').split('## 2.')[0]!);
+const steps = commandsIn(readFileSync('docs/install/manual-cluster.md', 'utf8').split('## 2.')[0]!);
 let lab: Lab;
 
-describeWhere('the installation of docs/manual-cluster.md', labMissing(), () => {
+describeWhere('the installation of docs/install/manual-cluster.md', labMissing(), () => {
   beforeAll(async () => {
     lab = await Lab.start(1);
     const file = await packedFile('full');

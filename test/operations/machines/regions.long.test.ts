@@ -9,7 +9,7 @@ import { describeWhere } from '../../support/capability.ts';
 
 jest.setTimeout(900_000);
 
-const page = readFileSync('docs/regions.md', 'utf8');
+const page = readFileSync('docs/regions/federation.md', 'utf8');
 const section = /^## Set it up\n.*?(?=^#)/ms.exec(page)![0];
 const [steps = [], [write = '', read = ''] = []] = section.split('Then write').map(commandsIn);
 const waitMsMax = 60_000;
@@ -19,7 +19,7 @@ test('a stretched home and one copy need as many commands as the page says, and 
   expect(steps.length).toBeLessThanOrEqual(8);
 });
 
-describeWhere('the regions of docs/regions.md', labMissing(), () => {
+describeWhere('the regions of docs/regions/federation.md', labMissing(), () => {
   let lab: Lab;
 
   const shows = (line: string, text: string) => until(async () => (await lab.run(line)).stdout.includes(text), waitMsMax);

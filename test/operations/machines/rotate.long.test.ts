@@ -9,7 +9,7 @@ import { describeWhere } from '../../support/capability.ts';
 import { postgresMissing, PostgresServer } from '../../support/postgres-server.ts';
 import { jobMsMax } from './key-jobs.ts';
 
-describeWhere('the rotator of docs/rotation.md under systemd', labMissing() ?? postgresMissing(15), () => {
+describeWhere('the rotator of docs/security/rotation.md under systemd', labMissing() ?? postgresMissing(15), () => {
   let lab: Lab;
   let server: PostgresServer;
   beforeAll(async () => {

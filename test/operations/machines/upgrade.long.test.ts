@@ -97,9 +97,9 @@ describeWhere('cluster upgrade', labMissing(), () => {
     );
   });
 
-  test('the commands of docs/upgrading.md restore the earlier version from the backup of the upgrade', async () => {
+  test('the commands of docs/guide/upgrading.md restore the earlier version from the backup of the upgrade', async () => {
     await Promise.all(lab.machines.map((machine) => machine.destroy().then(() => machine.powerOn())));
-    const [commands] = /^for member .*\n.*/m.exec(readFileSync('docs/upgrading.md', 'utf8'))!;
+    const [commands] = /^for member .*\n.*/m.exec(readFileSync('docs/guide/upgrading.md', 'utf8'))!;
     await lab.sh(commands.replace('BACKUP', '$(ls prod/backups/* | tail -1)').replace('HOSTS', '10.0.0.1,10.0.0.2,10.0.0.3'));
     expect(await versions()).toEqual([released, released, released]);
     expect(await lab.sh('env-cli get shop/prod')).toContain('blue');

@@ -24,14 +24,14 @@ interface Family {
   readonly samples: readonly Sample[];
 }
 
-/** A metric of docs/metrics.md, which is generated from the code. */
+/** A metric of docs/reference/metrics.md, which is generated from the code. */
 interface Row {
   readonly name: string;
   readonly type: string;
   readonly labels: readonly string[];
 }
 
-const page = readFileSync('docs/metrics.md', 'utf8');
+const page = readFileSync('docs/reference/metrics.md', 'utf8');
 
 const rows: Row[] = [...page.matchAll(/^\| `(env_cli_\w+)` +\| (\w+)/gm)].map(([, name = '', type = '']) => {
   const notes = page.split(`\n- \`${name}\`\n`)[1]?.split('\n- ')[0] ?? '';
@@ -99,7 +99,7 @@ const runtime = /^env_cli_(process|nodejs)_(?!anonymous)/;
     )![0];
   });
 
-  test('every member exports exactly the metrics of docs/metrics.md, each with HELP and TYPE', () => {
+  test('every member exports exactly the metrics of docs/reference/metrics.md, each with HELP and TYPE', () => {
     const documented = rows.map(({ name, type }) => ({ name: name.replace(/_total$/, ''), type })).toSorted(byName);
     for (const families of byMember.values()) {
       const reported = families.filter(({ name }) => !runtime.test(name)).map(({ name, type }) => ({ name, type }));
@@ -116,7 +116,7 @@ const runtime = /^env_cli_(process|nodejs)_(?!anonymous)/;
     }
   });
 
-  test('metrics have only the labels of docs/metrics.md, and few time series', () => {
+  test('metrics have only the labels of docs/reference/metrics.md, and few time series', () => {
     const labelsOf = new Map(rows.map(({ name, labels }) => [name.replace(/_total$/, ''), labels]));
     for (const families of byMember.values()) {
       for (const { name, samples } of families.filter((family) => !runtime.test(family.name))) {

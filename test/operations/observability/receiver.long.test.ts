@@ -125,7 +125,7 @@ describeWhere(
 
       const { annotations } = await arrival('EnvCliMirrorFails', 'shop/files');
       expect(annotations.summary).toBe('main: the mirror shop/files has a permanent failure or reported drift.');
-      expect(annotations.runbook).toBe('docs/alerts.md#envclimirrorfails');
+      expect(annotations.runbook).toBe('docs/operate/alerts.md#envclimirrorfails');
       expect(await (await fetch(annotations.runbook_url)).text()).toContain('env-cli mirror retry files --namespace shop');
 
       const [status, retry] = commandsIn(annotations.description);
@@ -149,7 +149,7 @@ describeWhere(
 
     test('the command line accepts each command of the runbooks', async () => {
       const lines = new Set(
-        commandsIn(rules + readFileSync('docs/alerts.md', 'utf8')).filter((line) => !/\{\{|[A-Z]{4}/.test(line)),
+        commandsIn(rules + readFileSync('docs/operate/alerts.md', 'utf8')).filter((line) => !/\{\{|[A-Z]{4}/.test(line)),
       );
       expect(lines.size).toBeGreaterThan(7);
       for (const line of lines) {

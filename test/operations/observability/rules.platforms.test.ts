@@ -18,7 +18,7 @@ import { prometheusProgram } from './prometheus.ts';
 
 const rulesFile = resolve('deploy/chart/files/alerts.yaml');
 const rules = readFileSync(rulesFile, 'utf8');
-const page = readFileSync('docs/observability.md', 'utf8');
+const page = readFileSync('docs/operate/observability.md', 'utf8');
 const promtool = prometheusProgram('promtool');
 
 const namesIn = (text: string, pattern: RegExp): string[] => [...new Set(text.match(pattern))];
@@ -67,14 +67,14 @@ function unitTest(inputs: Inputs, expected: Readonly<Record<string, number>>): o
 }
 
 test.each(namesIn(rules, /(?<=alert: EnvCli)\w+/g))('the alert %s has a runbook, and cases with both results', (alert) => {
-  expect(readFileSync('docs/alerts.md', 'utf8')).toContain(`\n## EnvCli${alert}\n`);
+  expect(readFileSync('docs/operate/alerts.md', 'utf8')).toContain(`\n## EnvCli${alert}\n`);
   expect(new Set(alertCases.filter(([name]) => name === alert).map(([, , fires]) => fires)).size).toBe(2);
 });
 
-test('each alert has first steps and a link, which the command of docs/alerts.md turns into that of its section', () => {
-  const [, command] = /^(sed .*) > alerts.yaml$/m.exec(readFileSync('docs/alerts.md', 'utf8'))!;
+test('each alert has first steps and a link, which the command of docs/operate/alerts.md turns into that of its section', () => {
+  const [, command] = /^(sed .*) > alerts.yaml$/m.exec(readFileSync('docs/operate/alerts.md', 'utf8'))!;
   for (const { alert, annotations } of alertsOf(execSync(command!, { encoding: 'utf8' }))) {
-    const runbook = `docs/alerts.md#${alert!.toLowerCase()}`;
+    const runbook = `docs/operate/alerts.md#${alert!.toLowerCase()}`;
     expect(annotations).toEqual({
       summary: expect.any(String),
       description: expect.any(String),
@@ -92,7 +92,7 @@ test('rules use only metrics that exist, and the same failures as traces', () =>
   expect(rules).toContain(`code=~"${failureCodes.map((code) => status[code]).join('|')}"`);
 });
 
-test('docs/observability.md describes all recorded series and all metrics of the operator', () => {
+test('docs/operate/observability.md describes all recorded series and all metrics of the operator', () => {
   expect([...namesIn(rules, /(?<=record: )\S+/g), ...operatorMetrics].filter((name) => !page.includes(`\`${name}\``))).toEqual(
     [],
   );

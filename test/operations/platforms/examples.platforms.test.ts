@@ -27,7 +27,7 @@ test.each([
 });
 
 test.each(['deploy/swarm/member.yaml', 'deploy/nomad/member.nomad.hcl'])('%s sets only options that members have', (path) => {
-  const reference = read('docs/configuration.md');
+  const reference = read('docs/reference/configuration.md');
   expect(
     read(path)
       .match(/ENV_CLI_\w+/g)!

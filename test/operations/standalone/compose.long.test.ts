@@ -13,7 +13,7 @@ import { blocksOf } from '../../support/page-blocks.ts';
 jest.setTimeout(600_000);
 
 // For this name, Caddy uses its own CA and calls no other host.
-const [configure = '', up = '', invite = '', key = ''] = blocksOf('docs/one-server.md', 'Compose and systemd')[0]!
+const [configure = '', up = '', invite = '', key = ''] = blocksOf('docs/guide/one-server.md', 'Compose and systemd')[0]!
   .input.replace('env.example.com', 'localhost')
   .split('\n');
 let shop: Shop;

@@ -38,7 +38,7 @@ describeWhere('a standalone member', process.platform === 'linux' ? null : 'it n
     await alice.run(['login', stdout.trim(), '--yes']);
     expect((await alice.run('access status -o json')).stdout).toContain('"on"');
     expect((await alice.attempt('access remove alice --yes')).exitCode).not.toBe(0);
-    expect((await alice.attempt('member add 2 127.0.0.1:1')).output).toContain('docs/growing.md');
+    expect((await alice.attempt('member add 2 127.0.0.1:1')).output).toContain('docs/install/growing.md');
     const key = (await server.run('key')).stdout.trim();
     for (const secret of [key, secretOf(stdout.trim())]) expect(server.program.output).not.toContain(secret);
   });

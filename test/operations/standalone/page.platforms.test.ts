@@ -15,7 +15,7 @@ import { blocksOf } from '../../support/page-blocks.ts';
 
 jest.setTimeout(300_000);
 
-const page = 'docs/one-server.md';
+const page = 'docs/guide/one-server.md';
 const commandsOf = (heading: string): string[] => blocksOf(page, heading)[0]!.input.trim().split('\n');
 const [[start = ''], onServer, onLaptop] = [
   '1. Start the server',
@@ -82,7 +82,7 @@ describeWhere('the page "One server" behind Caddy', missingOf('micromamba'), () 
     expect((await run('alice', 'env-cli get shop/child TOKEN --reveal')).stdout).toContain('of-the-trial');
 
     // The requests of Coolify and Dokploy.
-    const { stdout: token } = await run('alice', blocksOf('docs/hosting-platforms.md', 'Read from it')[0]!.input);
+    const { stdout: token } = await run('alice', blocksOf('docs/install/hosting-platforms.md', 'Read from it')[0]!.input);
     const http = new HttpClient({ env: {} });
     for (const [path, text] of [
       ['auth/token/lookup-self', 'shop/deploy'],

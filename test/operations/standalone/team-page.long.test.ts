@@ -29,7 +29,7 @@ interface Job {
   readonly steps: readonly { readonly run?: string }[];
 }
 
-const page = 'docs/team.md';
+const page = 'docs/guide/team.md';
 const inputsOf = (heading: string, path = page): string[] => blocksOf(path, heading).map(({ input }) => input.trim());
 const countCommands = (script: string): number => script.match(/\benv-cli /g)?.length ?? 0;
 
@@ -107,7 +107,7 @@ describeWhere('the page "A team and a monorepo", from the installed package behi
   const previews = async (): Promise<string[]> => (await read('bob', 'env-cli list pr/')).match(/^pr\/\S+/gm) ?? [];
 
   async function startServer(): Promise<Program> {
-    const [start] = inputsOf('1. Start the server', 'docs/one-server.md');
+    const [start] = inputsOf('1. Start the server', 'docs/guide/one-server.md');
     const server = spawn('root', `exec ${start}`, { NODE_OPTIONS: clock.nodeFlags().join(' ') });
     await server.waitFor('the member listens');
     return server;
@@ -161,8 +161,8 @@ describeWhere('the page "A team and a monorepo", from the installed package behi
 
   test('the commands of the page serve a team, and the server deletes the environments of a pull request', async () => {
     let server = await startServer();
-    const [onServer] = inputsOf('2. Invite yourself, and save the key', 'docs/one-server.md') as [string];
-    const [onLaptop] = inputsOf('3. Log in, and add the team', 'docs/one-server.md') as [string];
+    const [onServer] = inputsOf('2. Invite yourself, and save the key', 'docs/guide/one-server.md') as [string];
+    const [onLaptop] = inputsOf('3. Log in, and add the team', 'docs/guide/one-server.md') as [string];
     const forBob = await read('alice', replaced(onLaptop, { LINK: linkIn(await read('root', onServer)) }));
     await run('bob', `env-cli login ${linkIn(forBob)}`);
 

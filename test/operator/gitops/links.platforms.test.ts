@@ -150,7 +150,7 @@ test('a plan stays valid after an inherited change, but not after another one', 
 });
 
 test('the examples of links and schemas in the manual apply', async () => {
-  const examples = readFileSync('docs/gitops.md', 'utf8')
+  const examples = readFileSync('docs/environments/gitops.md', 'utf8')
     .match(/(?<=### (?:Links|Schema)\n\n```yaml\n).*?(?=```\n)/gs)!
     .join('---\n');
   expect(await cli('apply -f -', examples)).toMatchObject(ends(0, 'Applied 1 schema, and the environments'));

@@ -91,7 +91,7 @@ describeKubernetes('the values of the chart', {}, () => {
   ])('the Store gets %s', async (_what, values, expected) => expect(await storeOf(values)).toMatchObject(expected));
 
   test('the recipes for a cloud identity give the members an annotated account, whose change restarts them', async () => {
-    const [section] = /## Cloud identity.*?\n## /s.exec(readFileSync('docs/kubernetes-store.md', 'utf8'))!;
+    const [section] = /## Cloud identity.*?\n## /s.exec(readFileSync('docs/platforms/kubernetes-store.md', 'utf8'))!;
     const podAnnotations = new Set<string>();
     for (const [, text] of section.matchAll(/```yaml\n(.*?)```/gs)) {
       const values = parse(text!) as { store: { serviceAccount: { annotations?: object }; podLabels?: object } };
@@ -184,7 +184,7 @@ describeKubernetes('the values of the chart', {}, () => {
     ['store.restoreFrom', { store: { restoreFrom: { file: 'latest', memberClaim: 'a' } } }],
     ['store.restoreFrom', { store: { restoreFrom: { file: 'latest', url } } }],
     ['url', { store: { backup: { url: 's3://key:secret@acme/prod' } } }],
-    ['runbookUrl', { observability: { prometheusRule: { runbookUrl: 'docs/alerts.md' } } }],
+    ['runbookUrl', { observability: { prometheusRule: { runbookUrl: 'docs/operate/alerts.md' } } }],
   ])('Helm refuses a wrong %s and names it', async (key, values) => await expect(renderChart(values)).rejects.toThrow(key));
 
   test('monitors and alerts fit the schemas of the Prometheus Operator, and alerts and dashboards equal their files', async () => {
@@ -200,7 +200,7 @@ describeKubernetes('the values of the chart', {}, () => {
   });
 
   test('runbookUrl makes each alert link to its section of that page', async () => {
-    const runbookUrl = 'https://git.example.com/env-cli/docs/alerts.md';
+    const runbookUrl = 'https://git.example.com/env-cli/docs/operate/alerts.md';
     const [rule] = ofKind(
       await renderChart({ observability: { prometheusRule: { runbookUrl } } }, withPrometheus),
       'PrometheusRule',
@@ -314,7 +314,7 @@ describeKubernetes('the values of the chart', {}, () => {
   });
 
   test('each notifier gets one pod with a volume, reads its URL from a Secret, and can reach the API', async () => {
-    const example = parse(/```yaml\n([^`]+)/.exec(readFileSync('docs/notifications.md', 'utf8'))![1]!) as { notifiers: object[] };
+    const example = parse(/```yaml\n([^`]+)/.exec(readFileSync('docs/environments/notifications.md', 'utf8'))![1]!) as { notifiers: object[] };
     const env = [{ name: 'HTTPS_PROXY', value: 'http://proxy:3128' }];
     const own = { name: 'own', format: 'webhook', secretName: 'a', tlsSecretName: 'b', env };
     const objects = await renderChart({ notifiers: [...example.notifiers, own], console: { host: 'env.example.com' } });

@@ -4,11 +4,11 @@ import { expect, test } from '@jest/globals';
 
 const { version } = JSON.parse(readFileSync('package.json', 'utf8')) as { readonly version: string };
 const files = [
-  'docs/kubernetes.md',
-  'docs/kubernetes-store.md',
-  'docs/kubernetes-environments.md',
-  'docs/agent.md',
-  'docs/container-recipes.md',
+  'docs/platforms/kubernetes.md',
+  'docs/platforms/kubernetes-store.md',
+  'docs/platforms/kubernetes-environments.md',
+  'docs/programs/agent.md',
+  'docs/programs/container-recipes.md',
   'deploy/sidecar/deployment.yaml',
   'deploy/chart/templates/NOTES.txt',
 ];

@@ -11,8 +11,8 @@ import { secret, singleSpaced, usePaymentsTeam } from './payments-team.ts';
 
 const { root, dev, lea, leo, robot, folder, processes, submit, valueOf } = await usePaymentsTeam({ members: isFullRun ? 3 : 1 });
 
-test('the commands of docs/approvals.md work in their order, and print what the page shows', async () => {
-  const blocks = blocksOf('docs/approvals.md').filter((block) => block.output !== '');
+test('the commands of docs/environments/approvals.md work in their order, and print what the page shows', async () => {
+  const blocks = blocksOf('docs/environments/approvals.md').filter((block) => block.output !== '');
   const terminal = { stdin: 'y\n', stdinIsTerminal: true, stderrIsTerminal: true, env: { NO_COLOR: '1' } };
   const outputs: string[] = [];
   for (const [at, user] of [root, dev, lea, dev, dev].entries())

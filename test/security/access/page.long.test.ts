@@ -11,8 +11,8 @@ import { writeIn } from '../../kit/folder.ts';
 import { cliCommand } from '../../kit/user.ts';
 import { blocksOf, sectionOf } from '../../support/page-blocks.ts';
 
-const switchOn = sectionOf('docs/access.md', 'Switch it on');
-const page = switchOn + readFileSync('docs/access.md', 'utf8').replace(switchOn, '');
+const switchOn = sectionOf('docs/guide/access.md', 'Switch it on');
+const page = switchOn + readFileSync('docs/guide/access.md', 'utf8').replace(switchOn, '');
 /** The commands that switch access control on, and then the others in their order. */
 const commands = [...page.matchAll(/^ *```sh\n([\s\S]*?)^ *```/gm)].flatMap(([, block]) =>
   block!
@@ -39,7 +39,7 @@ function output(command: string, user?: string): string {
 
 const clientOf = (token: string): Promise<Client> => as('alice').client({ credentials: async () => token });
 
-test('all commands of docs/access.md work in their order', () => {
+test('all commands of docs/guide/access.md work in their order', () => {
   expect(commands.length).toBeGreaterThan(10);
   const failed = commands.flatMap((command) => {
     const { status, stderr } = shell(command);
@@ -48,9 +48,9 @@ test('all commands of docs/access.md work in their order', () => {
   expect(failed).toEqual([]);
 }, 300_000);
 
-test('the commands of docs/first-cluster.md copy secrets and links from a trial to a cluster with TLS', async () => {
+test('the commands of docs/guide/first-cluster.md copy secrets and links from a trial to a cluster with TLS', async () => {
   const trial = await useCluster({ needs: 'keys' });
-  const { input } = blocksOf('docs/first-cluster.md', 'Copy the environments of the trial')[0]!;
+  const { input } = blocksOf('docs/guide/first-cluster.md', 'Copy the environments of the trial')[0]!;
   const script = `set -e
     unset ENV_CLI_ENDPOINT ENV_CLI_CA ENV_CLI_CERT ENV_CLI_KEY
     export XDG_CONFIG_HOME="$PWD/contexts"

@@ -44,8 +44,8 @@ test('the refusal of an emergency has the command that lists the person, and pro
   expect((await dev.attempt(emergency)).exitCode).toBe(1);
 });
 
-test('the pipeline of docs/gitops.md applies its files after one approval, and ends at once without a change', async () => {
-  const section = readFileSync('docs/gitops.md', 'utf8').split('\n## Protected environments\n')[1]!;
+test('the pipeline of docs/environments/gitops.md applies its files after one approval, and ends at once without a change', async () => {
+  const section = readFileSync('docs/environments/gitops.md', 'utf8').split('\n## Protected environments\n')[1]!;
   const [setUp, job] = [...section.matchAll(/^```sh\n([^`]*)^```/gm)].map(([, block]) => block!);
   const spec = { variables: [{ name: 'LOG_LEVEL', value: 'info' }] };
   const metadata = { name: 'payments', namespace: 'shop' };

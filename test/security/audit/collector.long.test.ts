@@ -17,7 +17,7 @@ import { signals } from '../../../apps/server/src/base/otlp/signals.ts';
 
 /** The first build of the Collector takes several minutes. */
 const program = await buildCollector();
-const page = readFileSync('docs/audit.md', 'utf8');
+const page = readFileSync('docs/security/audit.md', 'utf8');
 const endpointOfPage = 'https://logs.example.com:4318';
 
 let folder: string;
@@ -112,7 +112,7 @@ beforeEach(async () => {
 });
 
 describe('a real OpenTelemetry Collector', () => {
-  test('receives all records of a member with the configuration of docs/audit.md, although both were away', async () => {
+  test('receives all records of a member with the configuration of docs/security/audit.md, although both were away', async () => {
     const headersFile = join(folder, 'headers');
     writeFileSync(headersFile, 'X-API-Key: a-key-for-tests\n', { mode: 0o600 });
     const options = exampleOf('toml', { [endpointOfPage]: receiverAddress, '/etc/env-cli/otlp-headers': headersFile });
@@ -146,7 +146,7 @@ describe('a real OpenTelemetry Collector', () => {
     expect(cluster.processes.member(1).log).not.toContain('a-key-for-tests');
   }, 180_000);
 
-  test('reads the files of a member with the configuration of docs/audit.md', async () => {
+  test('reads the files of a member with the configuration of docs/security/audit.md', async () => {
     await startMemberWith([]);
     await revealSecret('a');
     await causeRefusal();

@@ -23,7 +23,7 @@ async function loggedIn(line: string): Promise<ReturnType<typeof machine>> {
 }
 
 test('with the commands of the manual, a colleague needs one command before the first run', async () => {
-  const [logIn, inviteBob] = blocksOf('docs/people.md', 'Invite a person')[1]!.input.trim().split('\n');
+  const [logIn, inviteBob] = blocksOf('docs/operate/people.md', 'Invite a person')[1]!.input.trim().split('\n');
   const [alice, bob] = [machine(), newMachine()];
   const { stdout: first } = (await inviteAtMember(cluster, 'alice', '--admin')).expecting(0, 'invite');
   const { stderr } = await alice.run(logIn!.replace('LINK', first.trim()), { ...terminal, stdin: 'y\n' });

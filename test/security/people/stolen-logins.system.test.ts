@@ -1,4 +1,4 @@
-// What a stolen login has made ends with it (docs/people.md#if-a-login-is-stolen).
+// What a stolen login has made ends with it (docs/operate/people.md#if-a-login-is-stolen).
 
 import { expect, test } from '@jest/globals';
 

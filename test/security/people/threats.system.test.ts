@@ -1,4 +1,4 @@
-// One test for each row of "Threats to people" in docs/security.md, and for the rights of a login.
+// One test for each row of "Threats to people" in docs/security/encryption.md, and for the rights of a login.
 
 import { randomBytes } from 'node:crypto';
 import { globSync, readFileSync, statSync } from 'node:fs';

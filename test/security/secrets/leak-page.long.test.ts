@@ -16,10 +16,10 @@ import { packedFile } from '../../support/packed.ts';
 import { blocksOf, comparable } from '../../support/page-blocks.ts';
 import { postgresMissing, PostgresServer } from '../../support/postgres-server.ts';
 
-const blocks = blocksOf('docs/leak.md');
+const blocks = blocksOf('docs/security/leak.md');
 const asBob = '--cert certs/user-bob.pem --key certs/user-bob-key.pem';
 
-describeWhere('docs/leak.md', postgresMissing(15), () => {
+describeWhere('docs/security/leak.md', postgresMissing(15), () => {
   let cluster: Cluster;
   let server: PostgresServer;
   let user: GlobalPrefix;

@@ -17,7 +17,7 @@ import { OidcIssuer } from '../../support/oidc-issuer.ts';
 const { folder, addresses, pem, as } = await useCluster({ tls: true, admin: 'alice', flags: ['--level-raise-after=0s'] });
 const caFile = pem('ca');
 const tokensFile = join(folder, 'env-cli', 'tokens.json');
-/** The flags of docs/identities.md. */
+/** The flags of docs/security/identities.md. */
 const documented =
   '--client-id env-cli --subject {email} --groups-claim groups --scope offline_access --scope email --scope groups';
 const bob = 'corp:bob@example.com\n';

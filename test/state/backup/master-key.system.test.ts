@@ -34,7 +34,7 @@ const path = (name: string): string => join(folder, name);
 const keyFlag = (name: string): string => `--master-key-file=${path(name)}`;
 const verify = (name: string, ...flags: readonly string[]) => admin.attempt(['backup', 'verify', path(name), ...flags]);
 
-// The rotation of docs/security.md.
+// The rotation of docs/security/encryption.md.
 beforeAll(async () => {
   await cluster.startStopped();
   await client.environments.create('base', { variables: { KEY: { value: 'hush', secret: true } } });

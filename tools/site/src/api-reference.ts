@@ -37,8 +37,8 @@ function overview(files: readonly DescFile[]): string {
   return [
     '# API reference',
     `These pages describe the services, methods and messages of the API. They are generated from the comments in \`${apiFolder}\`.`,
-    'You can call the methods with [gRPC](/docs/grpc.md) or [HTTP](/docs/http.md). ' +
-      'The [access matrix](/docs/access-matrix.md) lists the rights that they need, and [Errors](/docs/errors.md) explains why a call can fail.',
+    'You can call the methods with [gRPC](/docs/reference/grpc.md) or [HTTP](/docs/programs/http.md). ' +
+      'The [access matrix](/docs/reference/access-matrix.md) lists the rights that they need, and [Errors](/docs/reference/errors.md) explains why a call can fail.',
     table(['page', 'content', 'services'], rows),
   ].join('\n\n');
 }

@@ -14,8 +14,7 @@ const background =
   /\/(decisions|proto|test|libs|tools)\/|\/(CHANGELOG|CONTRIBUTING|ARCHITECTURE|invariants|cli|configuration|errors|metrics|conformance|access-matrix)\.html/;
 
 /** The guide has the common case of each subject, and links to the others. */
-const guide =
-  /\/docs\/(first-steps|import|consuming|containers|inheritance|mirrors|adopt|one-server|first-cluster|access|backup|maintenance|upgrading)\.html/;
+const guide = /\/docs\/(guide\/|mirrors\/adopt\.html)/;
 
 /** Verbs of two words whose noun is one word. */
 const compounds = /\b(?:back up|fail over|log in|log out|roll back|roll out|set[ -]up)\b/gi;

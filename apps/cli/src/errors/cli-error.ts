@@ -10,7 +10,7 @@ export const exitCodes = {
   secretFound: 7,
 } as const;
 
-/** The text for 'env-cli help exit-codes' and docs/cli.md. */
+/** The text for 'env-cli help exit-codes' and docs/reference/cli.md. */
 export const exitCodeMeanings: Readonly<Record<keyof typeof exitCodes, string>> = {
   ok: 'Success.',
   refused:

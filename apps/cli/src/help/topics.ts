@@ -13,7 +13,7 @@ export interface Topic {
 
 export const topics: Readonly<Record<string, Topic>> = {
   'exit-codes': { title: 'Meaning of the exit codes', text: exitCodesHelp },
-  manual: { title: 'Location of pages such as docs/security.md', text: manualHelp },
+  manual: { title: 'Location of pages such as docs/security/encryption.md', text: manualHelp },
   options: { title: 'Connection, namespace and other options of every verb', text: optionsHelp },
   roles: { title: 'Roles for access control, and their rights', text: rolesHelp },
   times: { title: 'Dates and times in options and files', text: timesHelp },

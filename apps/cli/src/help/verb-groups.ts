@@ -6,7 +6,7 @@ export interface VerbGroup {
   readonly verbs: readonly Command[];
 }
 
-/** The order of the help and of docs/cli.md. Each verb of the top level is in one group. */
+/** The order of the help and of docs/reference/cli.md. Each verb of the top level is in one group. */
 const namesByTitle: Readonly<Record<string, readonly string[]>> = {
   Read: ['list', 'get', 'history', 'diff', 'compare', 'explain', 'uses', 'instances', 'check', 'watch'],
   Change: [

@@ -22,7 +22,7 @@ const isColor = (text: string): text is Color => (colorChoices as readonly strin
 /** The cluster checks the value itself. */
 const nonEmptyProblem = (value: string): string | null => (value === '' ? 'the value is empty' : null);
 
-/** The options of every verb. The help and docs/cli.md are generated from this table. */
+/** The options of every verb. The help and docs/reference/cli.md are generated from this table. */
 export const globalOptions = {
   endpoint: {
     flags: '-e, --endpoint <addresses>',

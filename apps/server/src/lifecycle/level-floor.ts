@@ -14,7 +14,7 @@ const checkIntervalMs = 50;
 const backupRetryMs = 5_000;
 const attemptMs = 10_000;
 
-const waitsForLeader = `the member waits for a leader that raises the feature level to ${featureLevelMin} (docs/upgrading.md)`;
+const waitsForLeader = `the member waits for a leader that raises the feature level to ${featureLevelMin} (docs/guide/upgrading.md)`;
 
 /**
  * Resolves when the state has reached the floor, so that no later part of the member sees a lower level. A leader raises the level

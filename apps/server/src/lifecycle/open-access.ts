@@ -18,8 +18,8 @@ export function refuseAnonymousCallers(options: OptionValues): void {
   if (options['server.insecure'] || options['server.standalone'] || tlsPathsOf(options) !== null) return;
   const lines = [
     'this member has no TLS, so it cannot identify its callers. Every user of this machine, and anyone behind a proxy, could read and change all secrets.',
-    '  For one server with logins, use --standalone --http-public-url https://HOST (docs/one-server.md).',
-    '  For a cluster, add --tls-ca, --tls-cert and --tls-key (docs/security.md).',
+    '  For one server with logins, use --standalone --http-public-url https://HOST (docs/guide/one-server.md).',
+    '  For a cluster, add --tls-ca, --tls-cert and --tls-key (docs/security/encryption.md).',
     '  To serve callers without an identity, add --insecure. With --http-local-only, HTTP still refuses what a proxy passes on.',
   ];
   throw new StartRefused('options', lines.join('\n'));
@@ -31,7 +31,7 @@ export function refuseOpenBootstrap(options: OptionValues): void {
   if (hasChosen || tlsPathsOf(options) === null || !wouldBootstrap(options)) return;
   const lines = [
     'this new cluster has no first administrator, so every certificate could read and change all secrets, whatever its role.',
-    '  On all members, add --first-admin NAME, with the user name in your certificate (docs/access.md).',
+    '  On all members, add --first-admin NAME, with the user name in your certificate (docs/guide/access.md).',
     '  To give every certificate all rights, add --access-off.',
   ];
   throw new StartRefused('options', lines.join('\n'));

@@ -60,7 +60,7 @@ async function waitForOldContainer(dataDir: string, signal: AbortSignal, log: Lo
 /** The socket is the only way to the first administrator. */
 function refuseWithoutSocket(dataDir: string): void {
   if (process.platform === 'win32')
-    throw new StartRefused('options', '--standalone does not run on Windows. Use WSL, or Compose (docs/one-server.md)');
+    throw new StartRefused('options', '--standalone does not run on Windows. Use WSL, or Compose (docs/guide/one-server.md)');
   if (!isSocketPathShort(emergencySocketOf(dataDir)))
     throw new StartRefused('options', `${dataDir}: this path is too long for the socket of 'invite'. Use a shorter --data-dir`);
 }

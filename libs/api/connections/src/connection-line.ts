@@ -4,7 +4,7 @@ import { decodeUtf8, encodeUtf8, hexOf, sha256 } from '@env-cli/support';
 declare function atob(base64: string): string;
 declare function btoa(bytes: string): string;
 
-/** All that a program needs to reach a cluster. docs/connections.md describes its line, and sdk/connection-vectors.json has examples. */
+/** All that a program needs to reach a cluster. docs/programs/connections.md describes its line, and sdk/connection-vectors.json has examples. */
 export interface Connection {
   /** Addresses of the gRPC API, as `host:port`. */
   readonly endpoints: readonly string[];

@@ -2,7 +2,7 @@ import { shellWord } from '@env-cli/support';
 
 import { decodeCertificates, encodeCertificates } from './connection-line.ts';
 
-/** A URL that gives one login (docs/people.md). Its secret is in the fragment, which browsers send to no server. */
+/** A URL that gives one login (docs/operate/people.md). Its secret is in the fragment, which browsers send to no server. */
 export interface LoginLink {
   /** `https://HOST` of the console, or the gRPC addresses of a cluster without one. */
   readonly endpoint: string;

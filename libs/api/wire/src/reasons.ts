@@ -758,25 +758,25 @@ export const clusterReasons = {
     code: 'FAILED_PRECONDITION',
     remedy: 'never',
     meaning: 'The cluster or the member has no keys for secrets.',
-    next: 'Start the members with --master-key-file or --master-key-command (docs/security.md).',
+    next: 'Start the members with --master-key-file or --master-key-command (docs/security/encryption.md).',
   },
   SECRETS_LOCKED: {
     code: 'FAILED_PRECONDITION',
     remedy: 'never',
     meaning: 'The member has no master key, so it can neither read nor write secrets.',
-    next: 'Start the member with --master-key-file or --master-key-command (docs/security.md), or use another member.',
+    next: 'Start the member with --master-key-file or --master-key-command (docs/security/encryption.md), or use another member.',
   },
   PERSONAL_VALUES_REFUSED: {
     code: 'FAILED_PRECONDITION',
     remedy: 'never',
     meaning: 'The caller is no person, the environment is protected, or the personal values exceed a limit.',
-    next: 'See docs/personal-values.md.',
+    next: 'See docs/guide/personal-values.md.',
   },
   SERVER_SECRETS_NEED_KEY: {
     code: 'FAILED_PRECONDITION',
     remedy: 'never',
     meaning: 'The member has no master key. Server secrets are never stored without encryption.',
-    next: 'Start the members with --master-key-file or --master-key-command (docs/security.md).',
+    next: 'Start the members with --master-key-file or --master-key-command (docs/security/encryption.md).',
   },
   SERVER_SECRET_NOT_FOUND: {
     code: 'NOT_FOUND',
@@ -794,7 +794,7 @@ export const clusterReasons = {
     code: 'UNAVAILABLE',
     remedy: 'elsewhere',
     meaning: 'The member cannot write its audit log, so it reveals no secrets.',
-    next: 'Use another member, and check the disk of this one (docs/audit.md).',
+    next: 'Use another member, and check the disk of this one (docs/security/audit.md).',
   },
   REVOCATION_LAG: {
     code: 'UNAVAILABLE',
@@ -1011,7 +1011,7 @@ export const clusterReasons = {
     code: 'FAILED_PRECONDITION',
     remedy: 'never',
     meaning: 'The options of the member allow no logins of people, or no passkeys.',
-    next: 'Change the option that the message names (docs/people.md).',
+    next: 'Change the option that the message names (docs/operate/people.md).',
   },
   TOKEN_EXPIRED: {
     code: 'UNAUTHENTICATED',
@@ -1164,7 +1164,7 @@ export const clientReasons = {
     remedy: 'never',
     meaning:
       'A member rejected the client certificate, or the client rejected the certificate of a member. The message states the cause for each address.',
-    next: 'For the certificates of members and clients, see docs/security.md.',
+    next: 'For the certificates of members and clients, see docs/security/encryption.md.',
   },
   CANCELLED: {
     code: 'CANCELLED',
@@ -1204,12 +1204,12 @@ export const httpReasons = {
   REQUEST_REFUSED: {
     code: 'PERMISSION_DENIED',
     meaning: 'The request can come from another site or from a program that was tricked into it.',
-    next: 'Compare its headers with the guards in docs/http.md.',
+    next: 'Compare its headers with the guards in docs/programs/http.md.',
   },
   PROXY_MISCONFIGURED: {
     code: 'FAILED_PRECONDITION',
     meaning: 'The member cannot tell that the request was encrypted on its way, or a proxy does not pass WebSockets or gRPC.',
-    next: 'Correct the proxy or the member as the message says (docs/reverse-proxy.md).',
+    next: 'Correct the proxy or the member as the message says (docs/operate/reverse-proxy.md).',
   },
   REQUEST_UNSUPPORTED: {
     code: 'UNIMPLEMENTED',
@@ -1229,7 +1229,7 @@ export const httpReasons = {
   PATH_NOT_FOUND: {
     code: 'NOT_FOUND',
     meaning: 'Nothing is served at the path.',
-    next: 'Compare the path with docs/http.md.',
+    next: 'Compare the path with docs/programs/http.md.',
   },
   VARIABLE_NOT_FOUND: {
     code: 'NOT_FOUND',

@@ -1,4 +1,4 @@
-/** The formats of sealed values and of public keys. docs/gitops.md specifies them for other clients. */
+/** The formats of sealed values and of public keys. docs/environments/gitops.md specifies them for other clients. */
 import { isUtf8 } from 'node:buffer';
 import { createHash } from 'node:crypto';
 

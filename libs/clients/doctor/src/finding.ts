@@ -3,7 +3,7 @@ import { shellWord } from '@env-cli/support';
 import type { Facts, Gap } from './facts.ts';
 
 export interface Finding {
-  /** Scripts and `--ignore` depend on it. docs/doctor.md lists all. */
+  /** Scripts and `--ignore` depend on it. docs/operate/doctor.md lists all. */
   readonly id: string;
   readonly state: 'problem' | 'warning' | 'not-checked' | 'ignored';
   readonly message: string;

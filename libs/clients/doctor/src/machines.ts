@@ -71,7 +71,7 @@ export function* keys(facts: Facts): Check {
   if (gap?.reason === 'NOTHING_SEALED')
     return yield warning(
       'secrets-plain',
-      'Secrets are stored without encryption. See "Add keys to an existing cluster" in docs/security.md.',
+      'Secrets are stored without encryption. See "Add keys to an existing cluster" in docs/security/encryption.md.',
       'env-cli cluster keys --help',
     );
   const statuses = yield* seenStatuses(facts);

@@ -12,6 +12,6 @@ export function lostMajorityOf(reports: readonly MemberReport[]): { readonly mes
   if (voters.length === 0 || running > voters.length / 2) return null;
   const message =
     `Only ${running} of ${formatCount(voters.length, 'voter')} can be reached. If the others still have their disks, start them and check the network. ` +
-    'If they are lost, rebuild the cluster from the remaining data: see "A lost majority" in docs/operating.md.';
+    'If they are lost, rebuild the cluster from the remaining data: see "A lost majority" in docs/operate/operating.md.';
   return { message, command: planRecovery };
 }

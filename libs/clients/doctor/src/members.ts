@@ -23,7 +23,7 @@ export function* quorum(facts: Facts): Check {
   const step =
     reports.length > 0
       ? 'A majority of the voters runs. If this lasts, check their logs and the port between them.'
-      : 'Start a majority of the voters. If they are lost, see "A lost majority" in docs/operating.md.';
+      : 'Start a majority of the voters. If they are lost, see "A lost majority" in docs/operate/operating.md.';
   return yield problem('no-leader', `No leader responds. ${step}`, showStatus);
 }
 

@@ -39,7 +39,7 @@ export function leaveRole(member: MemberState, leader: MemberId | null): void {
 }
 
 function endLeadership(member: MemberState, leaderState: LeaderState): void {
-  // The entries are in this log and possibly in others. The next leader decides (bug 21 in docs/raft.md).
+  // The entries are in this log and possibly in others. The next leader decides (bug 21 in docs/internals/raft.md).
   const lost = leaderState.proposals.idsAfter(member.log.commitIndex);
   if (lost.length > 0) member.out.push({ kind: 'proposals-lost', ids: lost });
   if (leaderState.transfer !== null)

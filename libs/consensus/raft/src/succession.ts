@@ -8,7 +8,7 @@ export interface Contender {
 }
 
 /**
- * The choice of a successor for a leader whose process has stopped (docs/raft.md, "A stopped leader").
+ * The choice of a successor for a leader whose process has stopped (docs/internals/raft.md, "A stopped leader").
  *
  * All followers campaign at nearly the same time, and would split the vote. Each one therefore grants pre-votes only to the best
  * contender that it knows.

@@ -11,7 +11,7 @@ interface PendingWrite {
 /**
  * Tracks which entries of the log are durable while writes are in flight.
  *
- * This prevents the ABA race (bug 19 in docs/raft.md): a write covers an entry only until a later write, durable or not,
+ * This prevents the ABA race (bug 19 in docs/internals/raft.md): a write covers an entry only until a later write, durable or not,
  * overwrites the entry. A late acknowledgement therefore does not count for the new entries, even if a new entry has the index
  * and the term of an old one.
  */

@@ -2,7 +2,7 @@ import type { Term } from '@env-cli/raft';
 
 import type { Clock } from './ports.ts';
 
-/** Adds the leader's time to entries (docs/invariants.md, "Time"). */
+/** Adds the leader's time to entries (docs/internals/invariants.md, "Time"). */
 export class EntryClock {
   readonly #clock: Clock;
   #term: Term | null = null;

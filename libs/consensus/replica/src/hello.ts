@@ -131,7 +131,7 @@ export function refuseFeatureLevel(featureLevel: number, hello: Pick<Hello, 'mem
   if (hello.featureLevel < featureLevelMin) {
     const message =
       `member ${hello.memberId} supports feature level ${hello.featureLevel}, but this version needs level ${featureLevelMin} on all members, so the cluster cannot roll to it.` +
-      ' Make a backup, stop all members, and start all of them with the newer version (docs/upgrading.md).';
+      ' Make a backup, stop all members, and start all of them with the newer version (docs/guide/upgrading.md).';
     return { code: 'feature-level', message };
   }
   if (hello.featureLevel >= featureLevel) return null;

@@ -35,7 +35,7 @@ export interface LogContents {
  * Writes and resets are executed and acknowledged in the order of the calls. So are reads, and each read sees all writes
  * requested before it. A callback never runs before the call returns. A failed write or sync is neither retried nor acknowledged.
  * The store then calls `onFailure`, which was given when it was opened, once and acknowledges nothing afterwards
- * (docs/invariants.md, "The log").
+ * (docs/internals/invariants.md, "The log").
  */
 export interface LogStore {
   /** The content when the log was opened. */

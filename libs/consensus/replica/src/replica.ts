@@ -104,7 +104,7 @@ interface Proposed {
  * order.
  *
  * Events are queued until the next `turn`. Commands that arrive during a log sync are therefore written together afterwards.
- * After a pause of the process, received messages are processed before time advances (docs/raft.md, "Rules for Node.js").
+ * After a pause of the process, received messages are processed before time advances (docs/internals/raft.md, "Rules for Node.js").
  */
 export class Replica {
   readonly #ports: ReplicaPorts;

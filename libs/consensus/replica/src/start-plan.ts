@@ -20,7 +20,7 @@ export type StartPlan =
   | { readonly kind: 'refused'; readonly lacks: 'state' | 'log'; readonly problem: string };
 
 /**
- * Compares the log with the state (docs/invariants.md, "The log").
+ * Compares the log with the state (docs/internals/invariants.md, "The log").
  *
  * A crash between the installation of a snapshot and the reset of the log leaves a state that is newer than its log. It can also
  * leave a log with another term at the applied index: the log then still holds the entries that the snapshot replaced.

@@ -29,7 +29,7 @@ const usage = `Runs simulated clusters with faults, one per seed, and checks all
   npm run simulate -- --requests …                     adds protections, change requests and temporary values to --regions
   npm run simulate -- --links …                        does the same for links and schemas, with the flags of --regions
 
-docs/simulator.md describes the checks, the trace and the page.
+docs/internals/simulator.md describes the checks, the trace and the page.
 `;
 
 const folder = '.data/simulation';

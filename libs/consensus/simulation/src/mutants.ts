@@ -3,7 +3,7 @@ import type { SourceEdit } from './source-edit.ts';
 /** A known bug that is planted into the sources, so that a test shows that the simulator finds it. */
 export interface Mutant {
   readonly name: string;
-  /** The number of the known bug in docs/raft.md, or null. */
+  /** The number of the known bug in docs/internals/raft.md, or null. */
   readonly bug: number | null;
   readonly edits: readonly SourceEdit[];
 }

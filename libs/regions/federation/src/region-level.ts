@@ -6,7 +6,7 @@ import { RegionError } from './region-error.ts';
 export class RegionTooOld extends RegionError {
   constructor(name: string, level: number) {
     const problem = `the region ${name} has feature level ${level}, but this version works only with regions from level ${featureLevelMin} on`;
-    super('not-ready', `${problem}. Upgrade that region (docs/upgrading.md)`, { namesNextStep: true });
+    super('not-ready', `${problem}. Upgrade that region (docs/guide/upgrading.md)`, { namesNextStep: true });
   }
 }
 

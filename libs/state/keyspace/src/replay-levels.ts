@@ -54,5 +54,5 @@ export const sharedPlacesLevel = 7;
 /** From this level on, a mirror whose names start with `/` shares its place with others, and its names need no environment. */
 export const leadingSlashLevel = 8;
 
-/** From this level on, a cluster can have people of its own (docs/people.md). */
+/** From this level on, a cluster can have people of its own (docs/operate/people.md). */
 export const peopleLevel = 8;

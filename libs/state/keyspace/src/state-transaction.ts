@@ -130,7 +130,7 @@ export class StateTransaction {
 
   /**
    * Marks an entry as applied and adds it to the hash chain. The index is an argument and not shared state, so that it cannot be
-   * stored without the changes of the entry (bug 24 in docs/raft.md).
+   * stored without the changes of the entry (bug 24 in docs/internals/raft.md).
    */
   endEntry(index: number, term: number): void {
     const { progress } = this;

@@ -68,7 +68,7 @@ interface PendingRead {
 
 /**
  * The log on disk. It consists of preallocated segments with batches, and each batch is made durable by one fdatasync
- * (docs/invariants.md, "The log").
+ * (docs/internals/invariants.md, "The log").
  *
  * Requests that arrive during a sync are written together afterwards, with one write and one sync. Batches are only appended. A
  * batch that replaces entries follows the entries that it replaces.

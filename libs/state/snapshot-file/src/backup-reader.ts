@@ -146,7 +146,7 @@ export class BackupReader {
     }
     if (broken.length > 0) {
       const what = `the rows of ${broken.join(', ')} do not match the state hashes of member ${this.mark.memberId}`;
-      const next = `${takeAnother} Check the disk of that member: docs/operating.md, "Alarms".`;
+      const next = `${takeAnother} Check the disk of that member: docs/operate/operating.md, "Alarms".`;
       throw new BackupRefused('backup-state-differs', this.path, what, next);
     }
     return {

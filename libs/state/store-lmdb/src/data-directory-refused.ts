@@ -58,7 +58,7 @@ export class DataDirectoryRefused extends Error {
 
 /** Advice for a member with a damaged or missing state and an intact log, which contains all its votes. */
 export const repairBySnapshot =
-  "Run 'env-cli-server repair' with the configuration of this member. It fetches the state from another member and keeps the log with its votes. In a cluster with one member, restore a backup instead (docs/backup.md).";
+  "Run 'env-cli-server repair' with the configuration of this member. It fetches the state from another member and keeps the log with its votes. In a cluster with one member, restore a backup instead (docs/guide/backup.md).";
 
 /** Advice for a member that lost its disk. It must not return with its old id, because its votes are lost. */
 export const repairByReplacement =

@@ -21,8 +21,8 @@ from ._writer import Writer
 class Client:
     """Calls the members of one cluster, or reads from an agent. It is safe for threads and forks, and needs no `close`.
 
-    Absent options come from the variables in docs/http-sdks.md. `timeout` limits a call with all attempts, in seconds.
-    `connection` is a line of docs/connections.md, and can also be the first argument.
+    Absent options come from the variables in docs/programs/http-sdks.md. `timeout` limits a call with all attempts, in seconds.
+    `connection` is a line of docs/programs/connections.md, and can also be the first argument.
     A function in `token` is called for each request, also from the threads of `live`.
     `headers` are for a gateway in front of the https:// addresses of members.
     `random_start` begins at a random address in place of the first one, so that many processes spread over the members.

@@ -4,7 +4,7 @@ from collections.abc import Mapping
 class EnvCliError(Exception):
     """The error of this package. It contains no secret.
 
-    `reason` is stable, such as `ENVIRONMENT_NOT_FOUND`; docs/errors.md lists all reasons.
+    `reason` is stable, such as `ENVIRONMENT_NOT_FOUND`; docs/reference/errors.md lists all reasons.
     `status` is the HTTP status, or 0 without a response.
     """
 

@@ -24,7 +24,7 @@ export class Run extends Program {
   }
 }
 
-/** The example with three members of a server program, set up as in docs/java.md. It registers the hooks of its suite. */
+/** The example with three members of a server program, set up as in docs/programs/java.md. It registers the hooks of its suite. */
 export class Example {
   cluster!: SdkCluster;
   readonly #runs: Run[] = [];

@@ -9,7 +9,7 @@ import { page } from './build.ts';
 import { type Example, testMsMax } from './example.ts';
 import { startLosingRelay } from './losing-relay.ts';
 
-/** The promises of docs/java.md, for members of each version. */
+/** The promises of docs/programs/java.md, for members of each version. */
 export function testJourney(example: Example): void {
   test(
     'the Java example writes a variable, and reads it with the value of a secret',

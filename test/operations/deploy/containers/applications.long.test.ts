@@ -63,7 +63,7 @@ async function importInterpreters(): Promise<void> {
 const inTrial = (script: string): Promise<string> =>
   engine.sh(`PATH="$PROGRAMS:$PATH"\n${script}`, { PROGRAMS: resolve('node_modules/.bin'), ENV_CLI_TIMEOUT: '3m' });
 
-describeWhere('applications in Node.js and Python, by docs/containers.md', shopMissing, () => {
+describeWhere('applications in Node.js and Python, by docs/guide/containers.md', shopMissing, () => {
   beforeAll(async () => {
     engine = stoppedAtEnd(await DockerEngine.start(dockerOrSkip()!, 'bridges'));
     for (const [name, text] of Object.entries(files)) {
@@ -97,7 +97,7 @@ describeWhere('applications in Node.js and Python, by docs/containers.md', shopM
 
   test('an application goes from its .env file through the trial to a container', async () => {
     const steps = ['Import your .env file', 'Run your application']
-      .flatMap((heading) => blocksOf('docs/first-steps.md', heading))
+      .flatMap((heading) => blocksOf('docs/guide/first-steps.md', heading))
       .flatMap(({ language, input }) => (language === 'ini' ? [] : input))
       .join('');
     const endpoint = 'export ENV_CLI_ENDPOINT=127.0.0.1:7471';

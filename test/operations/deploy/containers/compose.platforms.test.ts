@@ -23,7 +23,7 @@ const runImage = (image: string, command: string): Promise<string> =>
   );
 
 // The tests continue with the state of the previous ones. trial-cluster.long.test.ts runs the example without changes.
-describeWhere('the Dockerfile and Compose of docs/container-recipes.md on a real Docker engine', shopMissing, () => {
+describeWhere('the Dockerfile and Compose of docs/programs/container-recipes.md on a real Docker engine', shopMissing, () => {
   beforeAll(async () => {
     shop = await Shop.start(
       replaced(file, {

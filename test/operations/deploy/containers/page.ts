@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 
 import { blocksOf } from '../../../support/page-blocks.ts';
 
-const [guide, recipes] = ['docs/containers.md', 'docs/container-recipes.md'] as const;
+const [guide, recipes] = ['docs/guide/containers.md', 'docs/programs/container-recipes.md'] as const;
 const pages = readFileSync(guide, 'utf8') + readFileSync(recipes, 'utf8');
 
 /** The code blocks of a section of either page. Throws unless it has one for each name, so that no example stays untested. */

@@ -18,7 +18,7 @@ export const composeExamples: Record<'prepare' | 'dockerfile' | 'file' | 'start'
   'start',
 ]);
 
-/** A Docker engine with Compose, and the folder `~/shop` with the Dockerfile of docs/container-recipes.md. */
+/** A Docker engine with Compose, and the folder `~/shop` with the Dockerfile of docs/programs/container-recipes.md. */
 export class Shop {
   readonly engine: DockerEngine;
 

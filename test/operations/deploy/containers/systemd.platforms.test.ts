@@ -25,7 +25,7 @@ const becomes = (name: string): Promise<boolean> =>
   eventually(`${name} as the main process`, async () => (await sh(`cat ${mainProcess}/comm`)) === `${name}\n`);
 
 // One machine runs both the member and the program. The tests continue with the state of the previous ones.
-describeWhere('docs/container-recipes.md with the real systemd', labMissing() ?? goMissing ?? missingOf('systemd-creds'), () => {
+describeWhere('docs/programs/container-recipes.md with the real systemd', labMissing() ?? goMissing ?? missingOf('systemd-creds'), () => {
   beforeAll(async () => {
     lab = await Lab.start(1);
     copyFileSync(await buildEnvCliRun(), lab.path('env-cli-run'));

@@ -14,7 +14,7 @@ let shop: Shop;
 const inClone = (script: string): Promise<string> => shop.sh(`${commandOf('alias env-cli="docker')}\n${script}`, 'sources');
 
 // The tests continue with the state of the previous ones.
-describeWhere('docs/container-recipes.md with the real image and the trial cluster of Compose', shopMissing, () => {
+describeWhere('docs/programs/container-recipes.md with the real image and the trial cluster of Compose', shopMissing, () => {
   beforeAll(async () => {
     shop = await Shop.start(file);
     await prepareBuild(shop.engine);

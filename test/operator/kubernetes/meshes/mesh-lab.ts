@@ -14,7 +14,7 @@ import { propagationSeconds } from './traffic.ts';
 /** Replacements in the files of deploy/meshes, by their names. */
 export type Edits = Readonly<Record<string, Readonly<Record<string, string>>>>;
 
-/** A control plane with the operator and the types of routes, a server of Consul, and a shell for the commands of docs/meshes.md. */
+/** A control plane with the operator and the types of routes, a server of Consul, and a shell for the commands of docs/platforms/meshes.md. */
 export class MeshLab extends DeliverySetup {
   /** The pods that start with this value of LOG_LEVEL never get ready. */
   failingLevel: string | null = null;

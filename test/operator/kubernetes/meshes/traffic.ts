@@ -29,7 +29,7 @@ export interface Moment {
   readonly isPromoted: boolean;
 }
 
-/** The longest time until a caller learns of a change, as docs/meshes.md assumes it. */
+/** The longest time until a caller learns of a change, as docs/platforms/meshes.md assumes it. */
 export const propagationSeconds = 30;
 export const withoutRoute: readonly Backend[] = [{ service: 'payments', percent: 100 }];
 

@@ -14,14 +14,14 @@ import { endpointsOf, type Verdict, verdictOf, withoutRoute } from './traffic.ts
 
 jest.setTimeout(600_000);
 
-const sections = readFileSync('docs/meshes.md', 'utf8').split(/^#+ /m);
+const sections = readFileSync('docs/platforms/meshes.md', 'utf8').split(/^#+ /m);
 const commandsOf = (title: string): readonly string[] => commandsIn(sections.find((text) => text.startsWith(`${title}\n`))!);
 const start = (mesh: string): string => commandsOf('Start').find((command) => command.endsWith(mesh))!;
 const [end] = commandsOf('End') as [string];
 const consulBin = hashicorpOrSkip('consul');
 const missing = consulBin === null || kubernetesOrSkip() === null ? 'Kubernetes or Consul is not installed' : null;
 
-describeWhere('the trial of docs/meshes.md', missing, () => {
+describeWhere('the trial of docs/platforms/meshes.md', missing, () => {
   const lab = new MeshLab();
   let firstRevision: number;
 

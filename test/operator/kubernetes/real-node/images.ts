@@ -7,7 +7,7 @@ import { version } from '../../../manual/readme/installation.ts';
 
 export const sandboxImage = 'registry.example.com/sandbox:1';
 export const upgradeTag: string = nextPatchOf(version);
-/** The tags of docs/kubernetes.md. */
+/** The tags of docs/platforms/kubernetes.md. */
 export const productImages: readonly string[] = [version, upgradeTag].map(
   (tag) => `registry.example.com/env-cli/operator:${tag}`,
 );

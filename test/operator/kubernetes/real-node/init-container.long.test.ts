@@ -14,7 +14,7 @@ const waitMsMax = 600_000;
 jest.setTimeout(3 * waitMsMax);
 
 const { prepare, upgrade, manifest, start } = examplesOf('Kubernetes', ['prepare', 'upgrade', 'manifest', 'start']);
-const install = /^helm install .*\n(?:kubectl wait .*\n)+/m.exec(readFileSync('docs/kubernetes.md', 'utf8'))![0];
+const install = /^helm install .*\n(?:kubectl wait .*\n)+/m.exec(readFileSync('docs/platforms/kubernetes.md', 'utf8'))![0];
 const smallStore = `--set controller.replicaCount=1,store.replicationFactor=1,store.backup.enabled=false \
   --set 'store.tls.hosts={balancer.example}' --set-json 'store.options={"security.first_admin":"env-cli-operator"}'`;
 let node: RealNode;
@@ -27,7 +27,7 @@ const shown = (text: string, look: () => Promise<string>): Promise<boolean> =>
 const logs = (): Promise<string> => eventually('the logs', () => node.run('kubectl logs -n shop -l app=web -c web'));
 
 // The tests continue with the state of the previous ones.
-describeWhere('docs/container-recipes.md on a real kubelet', isolationMissing() ?? goMissing, () => {
+describeWhere('docs/programs/container-recipes.md on a real kubelet', isolationMissing() ?? goMissing, () => {
   beforeAll(async () => {
     node = await RealNode.start();
     await node.addVolumes('disk', 2, '20Gi');

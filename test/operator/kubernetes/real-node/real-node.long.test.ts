@@ -14,8 +14,8 @@ import { RealNode } from './real-node.ts';
 const waitMsMax = 600_000;
 jest.setTimeout(3 * waitMsMax);
 
-const mainPage = 'docs/kubernetes.md';
-const storePage = 'docs/kubernetes-store.md';
+const mainPage = 'docs/platforms/kubernetes.md';
+const storePage = 'docs/platforms/kubernetes-store.md';
 const stripeKey = 'kubectl exec service/main-api -- env-cli get shop/payments STRIPE_KEY --reveal';
 const smallStore = 'members: 1, storage: { size: 200Mi, storageClassName: small }, backup: { enabled: false }';
 /** Writes 240 MB, which is more than the small volume holds. */
@@ -145,8 +145,8 @@ describeWhere('the manual on a real kubelet', isolationMissing() ?? goMissing, (
   test('the sidecar delivers a variable and its change with the token of a service account', async () => {
     const connected = '. ~/alice.sh; export ENV_CLI_ENDPOINT=localhost:7372; cd ~/env-cli-certs';
     await node.start('kubectl port-forward service/main-api 7372:7371').waitFor('Forwarding from');
-    await node.run(`${connected}; ln -s /src/deploy .\n${block('docs/identities.md', 'A Kubernetes workload', 2)}`);
-    const following = node.start(`${connected}\n${block('docs/agent.md', 'A sidecar on Kubernetes')}`);
+    await node.run(`${connected}; ln -s /src/deploy .\n${block('docs/security/identities.md', 'A Kubernetes workload', 2)}`);
+    const following = node.start(`${connected}\n${block('docs/programs/agent.md', 'A sidecar on Kubernetes')}`);
     const logged = async (line: string): Promise<void> => {
       await eventually(line, () => following.output.includes(line) || !following.isRunning, waitMsMax);
       expect(following.output).toContain(line);

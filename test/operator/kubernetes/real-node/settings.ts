@@ -20,7 +20,7 @@ export function nodeFiles(debian: string): Record<string, string> {
       kind: 'Config',
       clusters: [{ name: 'node', cluster: { server: `https://${nodeAddress}:6443`, 'certificate-authority': apiCertificate } }],
       users: [{ name: 'node', user: { token } }],
-      // docs/kubernetes-store.md assumes this namespace.
+      // docs/platforms/kubernetes-store.md assumes this namespace.
       contexts: [{ name: 'node', context: { cluster: 'node', user: 'node', namespace: 'env-cli' } }],
       'current-context': 'node',
     }),

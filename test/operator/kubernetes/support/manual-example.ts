@@ -6,7 +6,7 @@ import { envCli } from './release.ts';
 import type { TestCluster } from './test-cluster.ts';
 
 export const secret = 'a-secret-that-no-log-contains';
-export const manual: string = readFileSync('docs/kubernetes.md', 'utf8');
+export const manual: string = readFileSync('docs/platforms/kubernetes.md', 'utf8');
 
 /** Applies the Environment and the Deployment of the manual, and waits until the pod has printed its variable. */
 export async function deliverExample(cluster: TestCluster): Promise<void> {

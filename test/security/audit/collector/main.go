@@ -1,4 +1,4 @@
-// An OpenTelemetry Collector with the components that docs/audit.md names, and an exporter that writes files.
+// An OpenTelemetry Collector with the components that docs/security/audit.md names, and an exporter that writes files.
 package main
 
 import (

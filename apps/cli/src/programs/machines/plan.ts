@@ -202,6 +202,6 @@ export function planLines({ members, omitted }: Pick<Plan, 'members' | 'omitted'
 export function omissionWarnings({ omitted }: Plan): string[] {
   return omitted.map(
     (id) =>
-      `Warning: member ${id} is not in the folder, and was not changed. Add it as in docs/maintenance.md, and repeat the command.`,
+      `Warning: member ${id} is not in the folder, and was not changed. Add it as in docs/guide/maintenance.md, and repeat the command.`,
   );
 }

@@ -10,7 +10,7 @@ const commandMsMax = 60_000;
 const outputBytesMax = 1024 * 1024;
 const messageCharactersMax = 500;
 
-/** Runs a program for each step, with one line of JSON on its standard input. docs/rotation.md defines the steps. */
+/** Runs a program for each step, with one line of JSON on its standard input. docs/security/rotation.md defines the steps. */
 export class CommandTarget implements Target {
   readonly #options: CommandOptions;
   readonly #env: Io['env'];

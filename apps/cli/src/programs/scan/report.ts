@@ -52,7 +52,7 @@ function nextStepsOf(findings: readonly Finding[]): string[] {
   const [present, earlier] = [true, false].map((wanted) => findings.find(({ inUse }) => inUse === wanted));
   const steps: string[] = [];
   if (present !== undefined)
-    steps.push('Remove each value. If it has left this machine, also replace the secret: see docs/leak.md.');
+    steps.push('Remove each value. If it has left this machine, also replace the secret: see docs/security/leak.md.');
   const shared = findings.find(({ inUse, personal }) => inUse && !personal);
   if (shared !== undefined)
     steps.push(

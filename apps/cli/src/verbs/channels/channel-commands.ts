@@ -28,7 +28,7 @@ export function addChannelVerbs(program: Command, state: ProgramState): void {
     ],
     `The command asks for the URL, or reads it from standard input. It needs the role admin.
 Kinds of events: changes, requests, protections, expiries, rotations, tokens, mirrors, backups, alarms.
-Messages contain names, principals and reasons, but no values. See docs/notifications.md.`,
+Messages contain names, principals and reasons, but no values. See docs/environments/notifications.md.`,
   );
   setAction<CreateFlags>(create, state, async (invocation, { one }, flags) =>
     (await import('./channel.ts')).create(invocation, one(0), flags),

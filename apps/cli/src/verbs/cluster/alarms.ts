@@ -34,5 +34,5 @@ export async function alarms(invocation: Invocation, clear: readonly AlarmArgume
 }
 
 export function formatAlarm({ kind, memberId, index }: Alarm): string {
-  return `${kind}${memberId === 0 ? '' : ` of member ${memberId}`}${index === 0 ? '' : `, raised at log index ${index}`}; see docs/operating.md`;
+  return `${kind}${memberId === 0 ? '' : ` of member ${memberId}`}${index === 0 ? '' : `, raised at log index ${index}`}; see docs/operate/operating.md`;
 }

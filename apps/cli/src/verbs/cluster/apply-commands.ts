@@ -16,7 +16,7 @@ export function addApplyVerb(cluster: Command, state: ProgramState): void {
   addExamples(
     addJobOptions(apply),
     ['env-cli cluster apply prod --dry-run', 'env-cli cluster apply prod --ssh-user alice'],
-    'Members restart one at a time. After an interruption, run the same command again. See docs/maintenance.md.',
+    'Members restart one at a time. After an interruption, run the same command again. See docs/guide/maintenance.md.',
   );
   setAction<JobFlags>(apply, state, async (invocation, { one }, flags) => {
     await (await import('../../programs/machines/index.ts')).apply(invocation, one(0), flags);
@@ -32,7 +32,7 @@ export function addFetchVerb(cluster: Command, state: ProgramState): void {
   addExamples(
     addConnectionOptions(fetch),
     ['env-cli cluster fetch prod --machines 10.0.0.1,10.0.0.2,10.0.0.3', 'env-cli cluster fetch prod --dry-run'],
-    'It changes no machine, and keeps a copy of each file that it replaces. See docs/maintenance.md.',
+    'It changes no machine, and keeps a copy of each file that it replaces. See docs/guide/maintenance.md.',
   );
   setAction<FetchFlags>(fetch, state, async (invocation, { one }, flags) => {
     await (await import('../../programs/machines/index.ts')).fetchFolder(invocation, one(0), flags);
@@ -49,7 +49,7 @@ export function addUpgradeVerb(cluster: Command, state: ProgramState): void {
   addExamples(
     addJobOptions(upgrade),
     ['env-cli cluster upgrade prod', 'env-cli cluster upgrade prod --rollback'],
-    'Members restart one at a time. After an interruption, run the same command again. See docs/upgrading.md.',
+    'Members restart one at a time. After an interruption, run the same command again. See docs/guide/upgrading.md.',
   );
   setAction<UpgradeFlags>(upgrade, state, async (invocation, { one }, flags) => {
     await (await import('../../programs/machines/index.ts')).upgrade(invocation, one(0), flags);

@@ -70,7 +70,7 @@ function addInitVerb(cluster: Command, state: ProgramState): void {
       'env-cli cluster init eu --machines a,b,c --admin alice --region eu --locations fra,ams,par',
       'env-cli cluster init us --machines d,e,f --admin alice --region us --federation eu',
     ],
-    "'env-cli cluster apply' then installs the members. See docs/first-cluster.md, docs/regions.md and docs/growing.md.",
+    "'env-cli cluster apply' then installs the members. See docs/guide/first-cluster.md, docs/regions/federation.md and docs/install/growing.md.",
   );
   setAction<InitFlags>(init, state, async (invocation, { one }, flags) => {
     await (await import('../../programs/machines/index.ts')).init(invocation, one(0), flags);

@@ -60,7 +60,7 @@ export async function rotateDataKey(invocation: Invocation): Promise<void> {
     invocation.io,
     `Data key ${response.dataKeyId} will encrypt new secrets in a moment. Existing secrets are encrypted again in the background.\n` +
       'Earlier keys still decrypt older backups, the history until it is compacted, and conflicts between regions until they are settled. ' +
-      'After a leak, see "If a key leaked" in docs/security.md.\n' +
+      'After a leak, see "If a key leaked" in docs/security/encryption.md.\n' +
       'If you seal values, take a new backup: a cluster that is restored from an older backup cannot open values for the new key.',
   );
 }

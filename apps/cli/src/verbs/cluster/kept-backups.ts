@@ -11,7 +11,7 @@ export function formatKeptBackups(statuses: readonly Pick<ClusterStatus, 'member
     .flatMap(({ kept: { location, featureLevel, untilTime, command }, memberId }) => {
       const day = untilTime.toISOString().slice(0, 10);
       const where = oneLine(`Member ${memberId} keeps a backup of feature level ${featureLevel} until ${day}: ${location}`);
-      const way = 'It is the way back to the earlier version, which loses all later changes (docs/upgrading.md).';
+      const way = 'It is the way back to the earlier version, which loses all later changes (docs/guide/upgrading.md).';
       if (command === '') return [where, way];
       return [where, `${way} Stop the server, run this command there, and then install that version:`, `  ${oneLine(command)}`];
     });

@@ -94,7 +94,7 @@ function addRenewVerb(cluster: Command, state: ProgramState): void {
   addExamples(
     addJobOptions(addValidityOption(renew)),
     ['env-cli cluster renew prod', 'env-cli cluster renew prod --new-ca', 'env-cli cluster renew prod --retire-old-ca'],
-    'It also works after the certificates have expired. See docs/security.md.',
+    'It also works after the certificates have expired. See docs/security/encryption.md.',
   );
   setAction<RenewFlags>(renew, state, async (invocation, { one }, flags) => {
     await (await import('../../programs/machines/index.ts')).renew(invocation, one(0), flags);

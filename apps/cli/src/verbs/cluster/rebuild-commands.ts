@@ -21,7 +21,7 @@ export function addAddVerb(cluster: Command, state: ProgramState): void {
   addExamples(
     addJobOptions(add, 'accept that the new members lack files that were changed on a machine'),
     ['env-cli cluster add prod --machines 10.0.0.4,10.0.0.5'],
-    'Keep the number of voters odd. After an interruption, run the command again. See docs/maintenance.md.',
+    'Keep the number of voters odd. After an interruption, run the command again. See docs/guide/maintenance.md.',
   );
   setAction<AddFlags>(add, state, async (invocation, { one }, flags) => {
     await (await import('../../programs/machines/index.ts')).add(invocation, one(0), flags);

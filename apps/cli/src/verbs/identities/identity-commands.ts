@@ -51,7 +51,7 @@ function addLoginVerbs(program: Command, state: ProgramState): void {
   addExamples(
     login,
     ['env-cli login -', 'env-cli login https://env.example.com', 'env-cli login', 'env-cli login --issuer corp --device'],
-    'With an argument, it also creates a context. See docs/people.md.',
+    'With an argument, it also creates a context. See docs/operate/people.md.',
   );
   setAction<LoginFlags>(login, state, async (invocation, { optional }, flags) => {
     await (await import('./login.ts')).login(invocation, optional(0), flags);
@@ -108,7 +108,7 @@ function addInvitationVerbs(program: Command, state: ProgramState): void {
       'env-cli invite --endpoint env.example.com:7371 --namespace shop',
       'env-cli invite -o connection',
     ],
-    'A login link is a secret, and works once. See docs/people.md.\nWithout a name, one invitation serves all people of an issuer. It contains no secret and gives no rights.',
+    'A login link is a secret, and works once. See docs/operate/people.md.\nWithout a name, one invitation serves all people of an issuer. It contains no secret and gives no rights.',
   );
   setAction<InviteFlags & InvitePersonFlags>(invite, state, async (invocation, { optional }, flags) => {
     const name = optional(0);
@@ -141,7 +141,7 @@ function addInvitationVerbs(program: Command, state: ProgramState): void {
       'env-cli join prod invitation.json --device',
       'env-cli join prod invitation.json --new-ca',
     ],
-    'The cluster receives a token of your login, so accept only an invitation of your administrator.\nExisting contexts and logins stay as they are. See docs/identities.md.',
+    'The cluster receives a token of your login, so accept only an invitation of your administrator.\nExisting contexts and logins stay as they are. See docs/security/identities.md.',
   );
   setAction<JoinFlags>(join, state, async (invocation, { one }, flags) => {
     await (await import('./join.ts')).join(invocation, { name: one(0), file: one(1) }, flags);
@@ -174,7 +174,7 @@ function addTokenVerbs(token: Command, state: ProgramState): void {
     ],
     `With --write, a program can also create and delete these environments, and read their names, plain values and history.
 Add --read if it loads them, or sets templates or variables that load code.
-A connection is one line with the token, the addresses and the CA. See docs/connections.md.`,
+A connection is one line with the token, the addresses and the CA. See docs/programs/connections.md.`,
   );
   setAction<NewTokenFlags>(create, state, async (invocation, { one }, flags) => {
     await (await import('./new-token.ts')).createToken(invocation, one(0), flags);

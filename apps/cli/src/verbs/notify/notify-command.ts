@@ -28,7 +28,7 @@ export function addNotifyVerb(program: Command, state: ProgramState): void {
       'env-cli notify --format webhook --url-file hook.txt --secret-file secret.txt --state notify.json',
     ],
     `The scope is an environment, or a folder that ends with /. It defaults to the namespace.
-Messages contain names, principals and reasons, but no values. See docs/notifications.md.`,
+Messages contain names, principals and reasons, but no values. See docs/environments/notifications.md.`,
   );
   setAction<NotifyFlags>(notify, state, async (invocation, { optional }, flags) => {
     await (await import('../../programs/notifier/index.ts')).notify(invocation, namesOfScope(optional(0) ?? ''), flags);

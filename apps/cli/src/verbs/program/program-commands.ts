@@ -128,7 +128,7 @@ function addCertsVerb(program: Command, state: ProgramState): void {
     `Copy new certificates to the machines. The systemd unit gives a member copies of its files
 at each start, so use 'env-cli cluster renew FOLDER' for such members. A member that reads
 the files directly loads them by itself. For a folder of 'cluster init', use 'env-cli cluster renew'.
-See docs/security.md.`,
+See docs/security/encryption.md.`,
   );
   setAction<CertsFlags>(create, state, async (invocation, { one }, flags) =>
     (await import('./certs.ts')).create(invocation, one(0), flags),
@@ -201,7 +201,7 @@ function addStartVerb(program: Command, state: ProgramState): void {
       'env-cli start --regions eu,us,ap --delay 100ms',
     ],
     `Ctrl-C stops the cluster and keeps its data. In production, each machine runs one member with the program
-env-cli-server. See docs/one-server.md, or docs/first-cluster.md for three machines.`,
+env-cli-server. See docs/guide/one-server.md, or docs/guide/first-cluster.md for three machines.`,
   );
   setAction<StartFlags>(start, state, async (_at, _operands, flags) => (await import('./start.ts')).start(flags));
 }

@@ -11,7 +11,7 @@ export function addRedactVerb(program: Command, state: ProgramState): void {
   addExamples(
     addRequiredYesOption(addOutputOption(addDryRunOption(redact))),
     ['env-cli redact payments/prod STRIPE_KEY'],
-    'Replace the value first. It needs the right administer, cannot be undone, and erases no bytes. See docs/leak.md.',
+    'Replace the value first. It needs the right administer, cannot be undone, and erases no bytes. See docs/security/leak.md.',
   );
   setAction<ConfirmFlags>(redact, state, async (invocation, { one, many }, flags) =>
     (await import('./redact.ts')).redact(invocation, one(0), many(1), flags),

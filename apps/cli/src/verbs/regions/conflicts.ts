@@ -62,7 +62,7 @@ export async function list(invocation: Invocation, prefix: string | undefined): 
           `This region has no conflicts${prefix === undefined ? '' : ` under ${prefix}`} in the namespace ${settings.namespace}.`,
         );
       await printOtherRegions(invocation, page);
-      await printMessage(io, 'After a forced move, the list can lack deletions that were compacted (docs/regions-runbook.md).');
+      await printMessage(io, 'After a forced move, the list can lack deletions that were compacted (docs/regions/runbook.md).');
     }
     return undefined;
   });

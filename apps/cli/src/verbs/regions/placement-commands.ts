@@ -49,7 +49,7 @@ export function addPlacementVerbs(program: Command, state: ProgramState): void {
   addExamples(
     move,
     ['env-cli placement move payments/ --to us', "env-cli placement move payments/ --to us --force --reason 'eu is lost'"],
-    'Before a forced move, cut the old home off from its clients. See docs/regions-runbook.md.',
+    'Before a forced move, cut the old home off from its clients. See docs/regions/runbook.md.',
   );
   setAction<MoveFlags>(move, state, async (invocation, { one }, flags) =>
     (await import('./placements.ts')).move(invocation, one(0), flags),

@@ -268,7 +268,7 @@ function unlessDenied(error: unknown): null {
 
 function proposeForce(error: unknown): never {
   if (!(error instanceof EnvCliError) || error.reason !== 'REGION_UNREACHED') throw error;
-  const next = 'If the home is lost, add --force --reason TEXT (docs/regions-runbook.md).';
+  const next = 'If the home is lost, add --force --reason TEXT (docs/regions/runbook.md).';
   throw new CliError(exitCodes.unavailable, `${oneLine(error.message).replace(/\.$/, '')}. ${next}`);
 }
 

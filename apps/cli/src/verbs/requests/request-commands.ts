@@ -112,7 +112,7 @@ function addProtectVerbs(program: Command, state: ProgramState): void {
     ],
     `It needs the right administer. A second call for a scope raises an alarm.
 With --approvers or --self-approval, it replaces the whole protection. Otherwise it changes only the given options.
-The sources of a protected environment need as many approvals. See docs/approvals.md.`,
+The sources of a protected environment need as many approvals. See docs/environments/approvals.md.`,
   );
   setAction<ProtectFlags>(protect, state, async (invocation, { many }, flags) =>
     (await import('./protect.ts')).protect(invocation, many(0), flags),

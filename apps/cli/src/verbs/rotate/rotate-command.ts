@@ -30,7 +30,7 @@ export function addRotateVerb(program: Command, state: ProgramState): void {
       'env-cli rotate -f rotation.yaml --now',
     ],
     `A run executes the steps that are possible, and exits. Run it every few minutes.
-The exit code is 1 if the rotation has stopped or is stuck. See docs/rotation.md.`,
+The exit code is 1 if the rotation has stopped or is stuck. See docs/security/rotation.md.`,
   );
   setAction<RotateFlags>(rotate, state, async (invocation, _operands, flags) => {
     await (await import('../../programs/rotator/index.ts')).rotate(invocation, flags);

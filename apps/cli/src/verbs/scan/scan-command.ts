@@ -37,7 +37,7 @@ export function addScanVerb(program: Command, state: ProgramState): void {
   addExamples(
     addOutputOption(scan, 'text', 'sarif'),
     ['env-cli scan shop/ .', 'env-cli scan shop/prod,shop/dev --staged', 'env-cli scan shop/ --history -o sarif'],
-    'It needs the right reveal. Only the hook can omit the environments. Without a path, or with -, it reads standard input. A finding has the exit code 7. See docs/scan.md.',
+    'It needs the right reveal. Only the hook can omit the environments. Without a path, or with -, it reads standard input. A finding has the exit code 7. See docs/security/scan.md.',
   );
   setAction<ScanFlags>(scan, state, async (invocation, { optional, many }, flags) =>
     (await import('../../programs/scan/index.ts')).scan(invocation, optional(0), many(1), flags),

@@ -1,7 +1,7 @@
 /** Description of a metric. A histogram has the series `…_bucket`, `…_sum` and `…_count`. */
 export interface MetricEntry {
   readonly type: 'counter' | 'gauge' | 'histogram';
-  /** One sentence for /metrics and docs/metrics.md. */
+  /** One sentence for /metrics and docs/reference/metrics.md. */
   readonly help: string;
   /** Further sentences for the documentation. */
   readonly details?: string;
@@ -24,7 +24,7 @@ const calls = {
 };
 
 /**
- * All metrics of a member by their name without the prefix. HELP and TYPE in /metrics and docs/metrics.md come from this table.
+ * All metrics of a member by their name without the prefix. HELP and TYPE in /metrics and docs/reference/metrics.md come from this table.
  * prom-client adds metrics of the process (`process_…`, `nodejs_…`).
  */
 export const metricCatalogue: Readonly<Record<string, MetricEntry>> = {
@@ -244,10 +244,10 @@ export const metricCatalogue: Readonly<Record<string, MetricEntry>> = {
     },
   ),
 
-  alarms: gauge('Active alarms of the cluster by kind.', { labels: { kind: 'kinds of [alarms](operating.md#alarms)' } }),
+  alarms: gauge('Active alarms of the cluster by kind.', { labels: { kind: 'kinds of [alarms](../operate/operating.md#alarms)' } }),
   alarm_subjects: gauge('1 for each member, mirror or region that an active alarm concerns.', {
     labels: {
-      kind: 'kinds of the alarms of [a cluster](operating.md#alarms) and of [a federation](regions.md#alarms)',
+      kind: 'kinds of the alarms of [a cluster](../operate/operating.md#alarms) and of [a federation](../regions/federation.md#alarms)',
       subject: '`member ID`, `mirror NAMESPACE/NAME` or `region NAME`',
     },
   }),
@@ -274,7 +274,7 @@ export const metricCatalogue: Readonly<Record<string, MetricEntry>> = {
     details: 'A shared environment counts once. The count ends at 1,000 conflicts or 16 MiB.',
   }),
   region_alarms: gauge('Problems of the federation by kind, without those of the copies in other regions.', {
-    labels: { kind: 'kinds of [alarms](regions.md#alarms)' },
+    labels: { kind: 'kinds of [alarms](../regions/federation.md#alarms)' },
   }),
   region_differences_total: counter('Differences that a comparison of a copy with its home found. A fill repairs them.'),
 

@@ -1,6 +1,6 @@
 import { metricCatalogue, metricPrefix } from './catalogue.ts';
 
-/** The content of docs/metrics.md. */
+/** The content of docs/reference/metrics.md. */
 export function metricsPage(): string {
   const entries = Object.entries(metricCatalogue);
   const notes = entries.flatMap(([name, { details, labels = {} }]) => {
@@ -14,7 +14,7 @@ export function metricsPage(): string {
     '<!-- Generated from apps/server/src/base/observability by `npm run docs`. Changes here are overwritten. -->',
     '',
     'Every member serves `/metrics` in the text format of Prometheus on its [metrics port](configuration.md#observability).',
-    '[observability.md](observability.md) describes alerts, dashboards, traces and the metrics of the operator.',
+    '[Observability](../operate/observability.md) describes alerts, dashboards, traces and the metrics of the operator.',
     '',
     '- All units are seconds, bytes and US dollars.',
     '- Counters start at 0 with the process.',

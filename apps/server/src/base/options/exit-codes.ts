@@ -1,4 +1,4 @@
-/** Exit codes of `env-cli-server`. docs/configuration.md is generated from this table. */
+/** Exit codes of `env-cli-server`. docs/reference/configuration.md is generated from this table. */
 export const exitCodes = {
   stopped: { code: 0, text: 'The member stopped gracefully after SIGTERM or SIGINT.' },
   failed: {

@@ -29,27 +29,27 @@ export function helpText(): string {
     '  --help            Prints this help, then exits.',
     '',
     '  restore --from FILE   Creates the data directory of one member of a new cluster from a backup, then exits. Restore all members from',
-    '                        the same file and with the same --members, then start them. See docs/backup.md.',
+    '                        the same file and with the same --members, then start them. See docs/guide/backup.md.',
     '                        FILE can also be the URL of an object. A directory or the URL of a prefix selects its newest backup.',
     '                        For a test, add --drill: the cluster calls no mirror target, channel, region, backup directory or audit receiver.',
     '                        With --standalone, --key FILE names the saved master key, and --key - reads it from the standard input.',
     '                        --replace restores into a data directory that has a state, and keeps that state in a folder inside it.',
     '                        --from-data-dir DIR restores the state of a stopped standalone member instead of a backup.',
     '  repair                Replaces a damaged or lost state with the state of another member, then exits. Log, vote and member id stay.',
-    '                        Use the configuration of the member. See docs/operating.md.',
+    '                        Use the configuration of the member. See docs/operate/operating.md.',
     '  recover --from-data-dir DIR --to FILE',
     '                        Creates a backup from the data directory of one member after the cluster lost its majority, then exits.',
-    '                        See docs/operating.md.',
+    '                        See docs/operate/operating.md.',
     '  invite NAME [--admin] [--reset] [--claim] [--allow-certificate]',
     '                        The running member prints a login link: for the first administrator, or for one who is locked out.',
-    '                        See docs/people.md.',
-    '  key                   A running standalone member prints its master key. A restore needs it. See docs/one-server.md.',
+    '                        See docs/operate/people.md.',
+    '  key                   A running standalone member prints its master key. A restore needs it. See docs/guide/one-server.md.',
     '  access grant NAME admin --for 1h',
     '                        Emergency access: the running member makes the owner of a client certificate an administrator for a limited time.',
     '',
     ...rows,
     '',
-    "'env-cli help manual' shows where pages such as docs/operating.md are.",
+    "'env-cli help manual' shows where pages such as docs/operate/operating.md are.",
     '',
   ].join('\n');
 }
@@ -76,7 +76,7 @@ function shownValue(key: OptionKey, values: OptionValues): unknown {
   return key.endsWith('_file') ? shownFile(value) : value;
 }
 
-/** The content of docs/configuration.md. */
+/** The content of docs/reference/configuration.md. */
 export function configurationPage(): string {
   const lines = [
     '# Configuration of a member',
@@ -85,7 +85,7 @@ export function configurationPage(): string {
     '',
     'You can set an option with a flag, an environment variable or a key in a TOML file.',
     'If an option is set in several places, the flag has precedence over the variable, and the variable over the file.',
-    '[durations.md](durations.md) describes the forms of a duration.',
+    'The [glossary](glossary.md#durations) describes the forms of a duration.',
     '',
     '- `--config FILE` or `ENV_CLI_CONFIG` names the configuration file.',
     '- `--print-config` prints the effective values and their origins, and `--check-config` checks the options without starting the member.',
@@ -128,5 +128,5 @@ function capital(text: string): string {
 
 /** The sentences of an option text, with links to the pages that it names. */
 function sentencesOf(text: string): readonly string[] {
-  return text.replaceAll(/docs\/([a-z-]+\.md)/g, '[$1]($1)').split(/(?<=\.) (?=[A-Z0-9`])/);
+  return text.replaceAll(/docs\/([a-z/-]+\.md(?:#[a-z-]+)?)/g, '[$1](../$1)').split(/(?<=\.) (?=[A-Z0-9`])/);
 }

@@ -131,7 +131,7 @@ function readFileInto(file: TomlFile, set: (key: OptionKey, written: unknown, or
     }
     throw new StartRefused(
       'options',
-      `${file.name}, line ${file.lineOf(key)}: there is no option ${key}${hint(key, optionKeys)} docs/configuration.md lists all options`,
+      `${file.name}, line ${file.lineOf(key)}: there is no option ${key}${hint(key, optionKeys)} docs/reference/configuration.md lists all options`,
     );
   }
 }

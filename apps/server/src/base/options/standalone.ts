@@ -89,7 +89,7 @@ export function checkStandalone(options: OptionValues): void {
   if (!url.startsWith('https:'))
     throw new StartRefused(
       'options',
-      '--standalone needs the HTTPS address of its reverse proxy. Add --http-public-url https://HOST (docs/one-server.md)',
+      '--standalone needs the HTTPS address of its reverse proxy. Add --http-public-url https://HOST (docs/guide/one-server.md)',
     );
   if (isHttpOnly(options) && !options['http.plain_from_proxy'])
     throw new StartRefused(

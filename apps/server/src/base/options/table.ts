@@ -55,7 +55,7 @@ const loopback = (port: number): Address => ({ host: '127.0.0.1', port });
 
 /**
  * All options of a member. The key is the place in a TOML file. `ENV_CLI_` and the key in capitals is the environment variable. Flags,
- * help, `--print-config` and docs/configuration.md are generated from this table.
+ * help, `--print-config` and docs/reference/configuration.md are generated from this table.
  */
 export const optionTable = {
   'server.member_id': option(
@@ -74,7 +74,7 @@ export const optionTable = {
     'standalone',
     flag,
     false,
-    'Runs one server behind a reverse proxy, with access control, encryption and backups (docs/one-server.md). It needs only `http.public_url`. It changes the defaults of other options, which `--print-config` shows. Certificates add the ports for gRPC and for peers. The HTTP port uses them only with `--http-plain-from-proxy=false`. If it is open to other machines, a member with certificates requires a value for that option.',
+    'Runs one server behind a reverse proxy, with access control, encryption and backups (docs/guide/one-server.md). It needs only `http.public_url`. It changes the defaults of other options, which `--print-config` shows. Certificates add the ports for gRPC and for peers. The HTTP port uses them only with `--http-plain-from-proxy=false`. If it is open to other machines, a member with certificates requires a value for that option.',
   ),
   'server.start_empty': option(
     'start-empty',
@@ -154,32 +154,32 @@ export const optionTable = {
     'reconnect-time',
     duration(0, 3_600_000),
     120_000,
-    'Time that clients need to reconnect. Lists of instances are incomplete for this time after a member restarts or is removed (docs/instances.md).',
+    'Time that clients need to reconnect. Lists of instances are incomplete for this time after a member restarts or is removed (docs/environments/instances.md).',
   ),
   'server.level_raise_after': option(
     'level-raise-after',
     duration(0, 365 * 86_400_000),
     600_000,
-    'Delay before the leader raises the feature level (docs/upgrading.md). During this time all members must be connected and support the higher level. After a raise, no member can return to an earlier version. The value must be the same on all members.',
+    'Delay before the leader raises the feature level (docs/guide/upgrading.md). During this time all members must be connected and support the higher level. After a raise, no member can return to an earlier version. The value must be the same on all members.',
   ),
   // The variables of this section must stay outside the prefixes of version 0.8.0, because the operator also sets them for its members.
   'bootstrap.access_off': option(
     'access-off',
     flag,
     false,
-    'Allows a new cluster with TLS to start without `security.first_admin`. Every certificate then has all rights until you switch access control on (docs/access.md). It has no effect on an existing or restored cluster, or together with `security.first_admin`.',
+    'Allows a new cluster with TLS to start without `security.first_admin`. Every certificate then has all rights until you switch access control on (docs/guide/access.md). It has no effect on an existing or restored cluster, or together with `security.first_admin`.',
   ),
   'http.listen': option(
     'http-listen',
     optionalAddress,
     null,
-    'Address of the HTTP API and the console (docs/http.md). It has the TLS settings of the API, unless `http.plain_from_proxy` is set. If the option is empty, the member opens no such port.',
+    'Address of the HTTP API and the console (docs/programs/http.md). It has the TLS settings of the API, unless `http.plain_from_proxy` is set. If the option is empty, the member opens no such port.',
   ),
   'http.public_url': option(
     'http-public-url',
     optionalBaseUrl('https://env.example.com'),
     '',
-    'Address at which clients and browsers reach the HTTP port, without a path. With TLS at the member or at its proxy, it turns on the login (docs/console-login.md).',
+    'Address at which clients and browsers reach the HTTP port, without a path. With TLS at the member or at its proxy, it turns on the login (docs/security/console-login.md).',
   ),
   'http.trusted_proxies': option(
     'http-trusted-proxies',
@@ -191,13 +191,13 @@ export const optionTable = {
     'http-plain-from-proxy',
     flag,
     false,
-    'The HTTP port has no TLS, because a proxy ends it (docs/reverse-proxy.md). The member then serves only requests that come from `http.trusted_proxies` with `X-Forwarded-Proto: https`, and each caller needs a token. `security.client_certificates` does not apply to this port.',
+    'The HTTP port has no TLS, because a proxy ends it (docs/operate/reverse-proxy.md). The member then serves only requests that come from `http.trusted_proxies` with `X-Forwarded-Proto: https`, and each caller needs a token. `security.client_certificates` does not apply to this port.',
   ),
   'http.local_only': option(
     'http-local-only',
     flag,
     false,
-    'With `server.insecure`, the HTTP port without TLS refuses requests that have the headers of a reverse proxy (docs/http.md). The trial sets this option.',
+    'With `server.insecure`, the HTTP port without TLS refuses requests that have the headers of a reverse proxy (docs/programs/http.md). The trial sets this option.',
   ),
   'http.client_secret_file': option(
     'http-client-secret-file',
@@ -342,13 +342,13 @@ export const optionTable = {
     'history-keep-time',
     duration(0, 3_650 * 86_400_000),
     0,
-    'Age at which the leader deletes changes from the history (docs/operating.md). Use the same value on all members. 0s keeps the whole history.',
+    'Age at which the leader deletes changes from the history (docs/operate/operating.md). Use the same value on all members. 0s keeps the whole history.',
   ),
   'location.region': option(
     'location-region',
     locationName,
     '',
-    'The region in which this member runs. The members of one cluster can run in several regions: see docs/stretched-cluster.md.',
+    'The region in which this member runs. The members of one cluster can run in several regions: see docs/regions/stretched-cluster.md.',
   ),
   'location.zone': option('location-zone', locationName, '', 'The zone in which this member runs, within its region.'),
   'location.leader_preference': option(
@@ -374,7 +374,7 @@ export const optionTable = {
     'backup-url',
     optionalStoreUrl,
     '',
-    'Object store for scheduled backups, instead of backup.directory or in addition to it (docs/backup.md). The leader uses the credentials in the variables ENV_CLI_BUCKET_*, or else those of the machine, but never a stored key. The cluster needs a master key.',
+    'Object store for scheduled backups, instead of backup.directory or in addition to it (docs/guide/backup.md). The leader uses the credentials in the variables ENV_CLI_BUCKET_*, or else those of the machine, but never a stored key. The cluster needs a master key.',
   ),
   'backup.s3_encryption': option(
     'backup-s3-encryption',
@@ -428,19 +428,19 @@ export const optionTable = {
     'master-key-file',
     optionalPath,
     '',
-    'File with the master key, which encrypts the data keys (docs/security.md). It contains 32 bytes, or one key per line in base64 with the newest key last. It needs mode 0600 and must be the same on all members.',
+    'File with the master key, which encrypts the data keys (docs/security/encryption.md). It contains 32 bytes, or one key per line in base64 with the newest key last. It needs mode 0600 and must be the same on all members.',
   ),
   'security.master_key_command': option(
     'master-key-command',
     optionalPath,
     '',
-    'Program that encrypts and decrypts the data keys, instead of a master key file (docs/security.md).',
+    'Program that encrypts and decrypts the data keys, instead of a master key file (docs/security/encryption.md).',
   ),
   'security.master_key_kms': option(
     'master-key-kms',
     names,
     [],
-    'Keys in key services that hold the master key, such as aws:arn:aws:kms:eu-west-1:111122223333:key/ID or vault:transit/KEY (docs/security.md). A new cluster needs all of them once, and each start needs one of them.',
+    'Keys in key services that hold the master key, such as aws:arn:aws:kms:eu-west-1:111122223333:key/ID or vault:transit/KEY (docs/security/encryption.md). A new cluster needs all of them once, and each start needs one of them.',
   ),
   'security.recovery_key_file': option(
     'recovery-key-file',
@@ -464,7 +464,7 @@ export const optionTable = {
     'client-certificates',
     oneOf('required', 'optional'),
     'required',
-    'Whether clients need a certificate of a trusted CA to connect. With `optional`, clients without one need an access token (docs/identities.md). Members always need a certificate.',
+    'Whether clients need a certificate of a trusted CA to connect. With `optional`, clients without one need an access token (docs/security/identities.md). Members always need a certificate.',
   ),
   'security.client_ca_file': option(
     'client-ca',
@@ -476,7 +476,7 @@ export const optionTable = {
     'spiffe-bundles',
     trustDomains,
     new Map<string, string>(),
-    'SPIFFE trust domains whose workloads can connect, each with the file (PEM) of its CAs (docs/identities.md). The member reloads a changed file within a second.',
+    'SPIFFE trust domains whose workloads can connect, each with the file (PEM) of its CAs (docs/security/identities.md). The member reloads a changed file within a second.',
   ),
   'security.tls_cert_file': option(
     'tls-cert',
@@ -501,7 +501,7 @@ export const optionTable = {
     'revocation-lag-max',
     duration(0, 365 * 86_400_000),
     0,
-    'Time without contact to the leader after which the member reveals no secrets, because it may not know revoked rights (docs/access.md). 0s: the member always reveals them.',
+    'Time without contact to the leader after which the member reveals no secrets, because it may not know revoked rights (docs/guide/access.md). 0s: the member always reveals them.',
   ),
   'security.data_key_age_max': option(
     'data-key-age-max',
@@ -513,13 +513,13 @@ export const optionTable = {
     'cipher',
     oneOf('auto', ...cipherNames),
     'auto',
-    'Cipher of new data keys (docs/security.md). With `auto`, a cluster keeps its cipher, and a new cluster uses `chacha20-poly1305`, which is faster. Set the same value on all members.',
+    'Cipher of new data keys (docs/security/encryption.md). With `auto`, a cluster keeps its cipher, and a new cluster uses `chacha20-poly1305`, which is faster. Set the same value on all members.',
   ),
   'audit.keep_time': option(
     'audit-keep-time',
     duration(3_600_000, 3_650 * 86_400_000),
     90 * 86_400_000,
-    'Time after which the member deletes records of its audit log (docs/audit.md).',
+    'Time after which the member deletes records of its audit log (docs/security/audit.md).',
   ),
   'audit.keep_size': option(
     'audit-keep-size',
@@ -537,7 +537,7 @@ export const optionTable = {
     'audit-otlp-endpoint',
     optionalBaseUrl('https://logs.example.com:4318'),
     '',
-    'Receiver of OTLP over HTTP, such as an OpenTelemetry Collector. The member sends the records of its audit log to it (docs/audit.md). The member adds the path /v1/logs. If the option is empty, records are not sent.',
+    'Receiver of OTLP over HTTP, such as an OpenTelemetry Collector. The member sends the records of its audit log to it (docs/security/audit.md). The member adds the path /v1/logs. If the option is empty, records are not sent.',
   ),
   'audit.otlp_headers_file': option(
     'audit-otlp-headers-file',
@@ -598,7 +598,7 @@ export const optionTable = {
     'cloud-budget-usd',
     optionalInteger(0, 1_000_000_000),
     null,
-    'Monthly cost of all mirrors in US dollars above which the alert `EnvCliCostOverBudget` fires (docs/alerts.md). Deliveries continue.',
+    'Monthly cost of all mirrors in US dollars above which the alert `EnvCliCostOverBudget` fires (docs/operate/alerts.md). Deliveries continue.',
   ),
   'cloud.providers.aws.region': option(
     'aws-region',
@@ -694,7 +694,7 @@ export const optionTable = {
     'autoscaling',
     flag,
     false,
-    'Whether this member recommends a number of readers while it is the leader (docs/operating.md). It starts and stops no members. On Kubernetes, set `autoscaling` in the Store instead.',
+    'Whether this member recommends a number of readers while it is the leader (docs/operate/operating.md). It starts and stops no members. On Kubernetes, set `autoscaling` in the Store instead.',
   ),
   'autoscaling.min_replicas': option('autoscaling-min-replicas', integer(1, 10), 2, 'Lowest recommended number of readers.'),
   'autoscaling.max_replicas': option('autoscaling-max-replicas', integer(1, 10), 10, 'Highest recommended number of readers.'),
@@ -734,7 +734,7 @@ export const optionTable = {
     'tracing-endpoint',
     optionalBaseUrl('https://logs.example.com:4318'),
     '',
-    'Receiver of traces (docs/observability.md). A path that ends in /api/traces selects the Thrift format of Jaeger, and any other path OTLP over HTTP. Without a path, the member adds /v1/traces. If the option is empty, tracing is off.',
+    'Receiver of traces (docs/operate/observability.md). A path that ends in /api/traces selects the Thrift format of Jaeger, and any other path OTLP over HTTP. Without a path, the member adds /v1/traces. If the option is empty, tracing is off.',
   ),
   'observability.tracing_sample_one_in': option(
     'tracing-sample-one-in',

@@ -15,7 +15,7 @@ test.each([
   ['configuration', configurationPage],
   ['errors', errorsPage],
   ['metrics', metricsPage],
-])('docs/%s.md matches the code (npm run docs updates it)', (name, page) => {
-  const written = readFileSync(new URL(`../../../../../docs/${name}.md`, import.meta.url), 'utf8');
+])('docs/reference/%s.md matches the code (npm run docs updates it)', (name, page) => {
+  const written = readFileSync(new URL(`../../../../../docs/reference/${name}.md`, import.meta.url), 'utf8');
   expect(words(written)).toBe(words(page()));
 });

@@ -22,7 +22,7 @@ The status shows whether a write was executed:
 - \`DEADLINE_EXCEEDED\` without details: the client or the server ended the call. The outcome of a write is unknown.
 `;
 
-/** Returns docs/errors.md. */
+/** Returns docs/reference/errors.md. */
 export function errorsPage(): string {
   return [
     introduction,
@@ -49,5 +49,5 @@ function sectionsOf(reasons: Reasons): string[] {
 
 /** Turns the pages that a sentence names into links. */
 function linked(text: string): string {
-  return text.replaceAll(/docs\/([a-z-]+\.md)/g, '[$1]($1)');
+  return text.replaceAll(/docs\/([a-z/-]+\.md(?:#[a-z-]+)?)/g, '[$1](../$1)');
 }

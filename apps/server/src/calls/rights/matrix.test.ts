@@ -50,7 +50,7 @@ async function cellOf(method: DescMethod, request: Request, role: Role): Promise
   return allowed.join() === inScope.join() ? 'scope' : `only ${allowed.join(' and ')}`;
 }
 
-const page = new URL('../../../../../docs/access-matrix.md', import.meta.url);
+const page = new URL('../../../../../docs/reference/access-matrix.md', import.meta.url);
 const head = `# Rights of each role
 
 The table shows what each role allows while access control is on.
@@ -65,7 +65,7 @@ A test compares it with a member: \`MATRIX=write npm test -- apps/server/src/cal
 \`Environments.CompareSecrets\` compares values only with the right \`reveal\`. Otherwise it only checks that sealed values open.
 The grant of \`maintainer\` names the target of the mirror. Calls of \`Clouds\` also need \`reveal\` for each mirror whose target overlaps their place.
 \`Access.CreateToken\` also needs all rights of the service. The calls of \`People\` for passkeys need the login of a person, and \`End\` finds only the caller's own credentials without \`admin\`.
-A write also needs \`reveal\` if it could make a secret readable ([access.md](access.md#what-an-editor-can-do)).
+A write also needs \`reveal\` if it could make a secret readable ([Access control](../guide/access.md#what-an-editor-can-do)).
 \`operator\`, \`backup\`, \`auditor\` and \`admin\` apply to the whole cluster.
 Calls in a \`Pipeline\` and in a \`Watch\` need the same rights as \`Get\`, \`BatchGet\`, \`List\` and \`Write\`. \`Cluster.Backup\` needs the role \`backup\` or \`admin\`.
 

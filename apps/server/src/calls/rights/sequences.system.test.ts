@@ -16,7 +16,7 @@ import { Refused } from '../errors/refusal.ts';
 const requested = env['ACCESS_SEQUENCES'];
 const runs = requested === undefined ? { numRuns: 60, seed: 25 } : { numRuns: Number(requested) };
 
-/** The table of roles in docs/access.md. It is not imported, so that a change of the code does not change the expectation. */
+/** The table of roles in docs/guide/access.md. It is not imported, so that a change of the code does not change the expectation. */
 const documented: Readonly<Partial<Record<Role, readonly string[]>>> = {
   viewer: ['read'],
   consumer: ['read', 'reveal'],

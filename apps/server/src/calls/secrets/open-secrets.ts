@@ -48,7 +48,7 @@ export async function openSecrets(
     if ((await readAtStart(member, readHeldKeyring)) !== null) {
       throw new StartRefused(
         'keys',
-        'this cluster encrypts secrets, and this member has no master key. Set --master-key-file, --master-key-command or --master-key-kms as on the other members (docs/security.md)',
+        'this cluster encrypts secrets, and this member has no master key. Set --master-key-file, --master-key-command or --master-key-kms as on the other members (docs/security/encryption.md)',
       );
     }
     const plain = options['security.plain_secrets'];

@@ -31,7 +31,7 @@ export function wrongMasterKey({ masterKey, holders }: HeldKeyring, { masterKeys
     const names = holders.map(({ name }) => name).join(', ');
     return new MasterKeyProblem(
       `the cluster needs the master key ${hexOf(masterKey)}, which ${names} must hold, and this member received another key. ` +
-        'Set security.master_key_kms as on the other members (docs/security.md). Without the master key, no secret can be read',
+        'Set security.master_key_kms as on the other members (docs/security/encryption.md). Without the master key, no secret can be read',
     );
   }
   const expected = masterKey.length === 0 ? 'a command' : `the master key ${hexOf(masterKey)}`;
@@ -41,6 +41,6 @@ export function wrongMasterKey({ masterKey, holders }: HeldKeyring, { masterKeys
     .join(', ');
   return new MasterKeyProblem(
     `${masterKeys.where} is the wrong master key for this cluster. The keys of the cluster are wrapped with ${expected}, and this member has ${available}. ` +
-      'Copy the master key from a running member (docs/security.md). Without it, no secret can be read',
+      'Copy the master key from a running member (docs/security/encryption.md). Without it, no secret can be read',
   );
 }

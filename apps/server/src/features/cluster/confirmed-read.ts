@@ -9,7 +9,7 @@ const leaderWaitShare = 0.5;
 /** The message of a change that no leader accepted. */
 export const noLeaderMessage =
   "there is no leader, so nothing was proposed. Start members until a majority runs: 'env-cli cluster status' shows them. " +
-  'If their disks are lost, no member can be replaced: see "A lost majority" in docs/operating.md.';
+  'If their disks are lost, no member can be replaced: see "A lost majority" in docs/operate/operating.md.';
 
 /**
  * Reads a state that the leader has confirmed. Every change of the cluster starts with this step. If it fails, nothing was

@@ -78,7 +78,7 @@ export class Membership {
    */
   async change(context: CallContext, { add, remove, force }: MembersChange): Promise<string | null> {
     if (add.length > 0 && this.options['server.standalone']) {
-      const problem = 'a standalone member runs alone. docs/growing.md describes the move to three machines';
+      const problem = 'a standalone member runs alone. docs/install/growing.md describes the move to three machines';
       throw new Refused({ code: 'member-role', problem });
     }
     if (add.length > 0 && !this.options['distributed.enabled']) {

@@ -32,7 +32,7 @@ export function regionNameCheck(member: Member, configured: string, onRefused: (
     throw new StartRefused(
       'options',
       `this cluster is the region ${name} of a federation, but distributed.region is ${configured || 'not set'}. ` +
-        `Set --region ${name} with --region-ca, --region-cert and --region-key (docs/regions.md)`,
+        `Set --region ${name} with --region-ca, --region-cert and --region-key (docs/regions/federation.md)`,
     );
   };
   return {

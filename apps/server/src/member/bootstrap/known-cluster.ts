@@ -57,7 +57,7 @@ export class KnownCluster {
     const what = `it is empty, and server.cluster_id says that this member belongs to cluster ${this.name}`;
     const next =
       `The disk is lost, or --data-dir names a different directory than before. In that case, correct --data-dir. If other members still run: ${repairByReplacement} ` +
-      'If the data directories of all members are lost, restore a backup (docs/backup.md). Remove server.cluster_id only to bootstrap a new, empty cluster.';
+      'If the data directories of all members are lost, restore a backup (docs/guide/backup.md). Remove server.cluster_id only to bootstrap a new, empty cluster.';
     throw new MemberRefused('directory-wiped', `${path}: ${what}. ${next}`);
   }
 

@@ -9,7 +9,7 @@ const loopClock: LoopClock = { nowMs: () => performance.now(), idleMs: () => per
 
 /**
  * Milliseconds after a turn within which the next one can be prompt. After a pause of the process, a turn must see all events that
- * arrived meanwhile (docs/raft.md, "Rules for Node.js").
+ * arrived meanwhile (docs/internals/raft.md, "Rules for Node.js").
  */
 export const promptMsMax = 10;
 

@@ -51,7 +51,7 @@ export interface RepairResult {
 
 const lostVotesRemedy = (memberId: number): string =>
   `The votes of member ${memberId} are lost with its log, so it must not return with the same id. Start a new member with an empty directory, and replace the lost one with it ` +
-  `('env-cli member replace ${memberId} NEW-ID PEER-ADDRESS'; docs/operating.md, "Members")`;
+  `('env-cli member replace ${memberId} NEW-ID PEER-ADDRESS'; docs/operate/operating.md, "Members")`;
 
 /**
  * Replaces a wrong or lost state by the state of another member (docs/decisions/0011-state-hashes-and-repair.md). The log, with term and vote, is

@@ -84,7 +84,7 @@ export class RepairPeers {
       .map(([otherId, address]) => ({ memberId: otherId, address }))
       .filter((other) => other.memberId !== memberId);
     if (this.#members.length === 0) {
-      const next = 'To restore a backup, see docs/backup.md. If there are other members, name them with --members';
+      const next = 'To restore a backup, see docs/guide/backup.md. If there are other members, name them with --members';
       throw new RepairRefused(
         `${dataDir}: member ${memberId} is the only member of its cluster, so no other member has its state. ${next}`,
       );

@@ -40,7 +40,7 @@ export const missedGrpcRoute: Route = {
   serve: () => {
     throw refusal(
       'PROXY_MISCONFIGURED',
-      'the proxy passes gRPC as HTTP/1.1. Add the route that passes it as HTTP/2 (docs/reverse-proxy.md), or give env-cli this address with https://',
+      'the proxy passes gRPC as HTTP/1.1. Add the route that passes it as HTTP/2 (docs/operate/reverse-proxy.md), or give env-cli this address with https://',
     );
   },
   respondToFailure: (exchange, failure) => exchange.respond(200, headersOf(failure), ''),

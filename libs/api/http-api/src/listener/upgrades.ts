@@ -33,7 +33,7 @@ export const missedUpgradeRoute: Route = {
     throw canUpgrade
       ? refusal(
           'PROXY_MISCONFIGURED',
-          'the proxy does not pass WebSockets. Let it use HTTP/1.1, and pass the headers Upgrade and Connection (docs/reverse-proxy.md)',
+          'the proxy does not pass WebSockets. Let it use HTTP/1.1, and pass the headers Upgrade and Connection (docs/operate/reverse-proxy.md)',
           426,
         )
       : refusal('REQUEST_UNSUPPORTED', 'this member cannot accept WebSockets. Run it with Node.js 22.21, 24.9 or newer');

@@ -3,7 +3,7 @@ import type { WebSocketResponse } from '@env-cli/http/web-socket';
 import type { ConnectFailure } from './connect-failure.ts';
 
 const messageLengthMax = 400;
-const page = 'docs/reverse-proxy.md';
+const page = 'docs/operate/reverse-proxy.md';
 
 const lasting = (why: string): ConnectFailure => ({ problem: 'proxy', why, isLasting: true });
 

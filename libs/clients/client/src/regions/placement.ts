@@ -89,7 +89,7 @@ export interface RegionStatus {
 
 /** A state that needs an operator. It ends with its cause. */
 export interface RegionAlarm {
-  /** For example `region-silent`. docs/regions.md lists all kinds. */
+  /** For example `region-silent`. docs/regions/federation.md lists all kinds. */
   readonly kind: string;
   readonly region: string;
   readonly problem: string;

@@ -7,7 +7,7 @@ import { CredentialsFailure, unansweredCall } from '@env-cli/provider-common';
 /** The class and explanation of errors, by name. The SDK and the HTTP status classify all other errors. */
 const failuresByName: Readonly<Record<string, readonly [FailureClass, string]>> = {
   TooManyUpdates: ['unavailable', 'another program changes it at the same time'],
-  CredentialsProviderError: ['unavailable', 'there are no credentials: see docs/mirrors-aws.md, Credentials'],
+  CredentialsProviderError: ['unavailable', 'there are no credentials: see docs/mirrors/aws.md, Credentials'],
   TokenProviderError: ['unavailable', 'the SSO token is missing or has expired: log in again on this member'],
   ParameterAlreadyExists: ['conflict', 'another program created it'],
   ParameterNotFound: ['conflict', 'it no longer exists'],
@@ -18,8 +18,8 @@ const failuresByName: Readonly<Record<string, readonly [FailureClass, string]>> 
   PreconditionFailedException: ['conflict', 'another program changed it'],
   ResourceConflictException: ['conflict', 'another change of it is not complete'],
   InvalidRequestException: ['conflict', 'its current state does not allow the call'],
-  AccessDeniedException: ['refused', 'the credentials have no permission: see docs/mirrors-aws.md, Permissions'],
-  AccessDenied: ['refused', 'the credentials have no permission: see docs/mirrors-aws.md, Permissions'],
+  AccessDeniedException: ['refused', 'the credentials have no permission: see docs/mirrors/aws.md, Permissions'],
+  AccessDenied: ['refused', 'the credentials have no permission: see docs/mirrors/aws.md, Permissions'],
   ParameterLimitExceeded: ['refused', 'the account cannot have more parameters: raise its quota, or use the layout blob'],
   ParameterMaxVersionLimitExceeded: ['refused', 'its oldest version has a label and blocks new versions: move the label'],
   HierarchyLevelLimitExceededException: ['refused', 'its name has too many levels'],
@@ -32,9 +32,9 @@ const failuresByName: Readonly<Record<string, readonly [FailureClass, string]>> 
   // The SDK classifies this name as throttling. Secrets Manager uses it for quotas that do not recover.
   LimitExceededException: ['refused', 'a quota of the account is exhausted: raise it, or use the layout blob'],
   CodeStorageExceededException: ['refused', 'the account cannot store more versions of functions: delete old ones'],
-  DecryptionFailure: ['refused', 'the KMS key cannot be used: see docs/mirrors-aws.md, Permissions'],
-  EncryptionFailure: ['refused', 'the KMS key cannot be used: see docs/mirrors-aws.md, Permissions'],
-  InvalidKeyId: ['refused', 'the KMS key cannot be used: see docs/mirrors-aws.md, Permissions'],
+  DecryptionFailure: ['refused', 'the KMS key cannot be used: see docs/mirrors/aws.md, Permissions'],
+  EncryptionFailure: ['refused', 'the KMS key cannot be used: see docs/mirrors/aws.md, Permissions'],
+  InvalidKeyId: ['refused', 'the KMS key cannot be used: see docs/mirrors/aws.md, Permissions'],
   ValidationException: ['refused', 'AWS does not accept the name or the value'],
   InvalidParameterValueException: ['refused', 'AWS does not accept the name or the value'],
   InvalidParameterException: ['refused', 'AWS does not accept the name or the value'],

@@ -7,7 +7,7 @@ import { emulatorOrSkip, RunningEmulator } from '../../../../../test/support/aws
 import { storeUnderTest } from './testing/store-under-test.ts';
 import { FaultyProxy } from './testing/faulty-proxy.ts';
 
-const manual = readFileSync(new URL('../../../../../docs/mirrors-aws.md', import.meta.url), 'utf8');
+const manual = readFileSync(new URL('../../../../../docs/mirrors/aws.md', import.meta.url), 'utf8');
 
 describe.each([
   ['aws-ssm', 'ssm', 'moto'],

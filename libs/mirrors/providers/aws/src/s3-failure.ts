@@ -3,11 +3,11 @@ import { bucketError } from '@env-cli/provider-common';
 
 import { denyingPolicy, isCredentialError, nameOfError, targetErrorOf } from './failure.ts';
 
-const seePermissions = 'See docs/backup.md, Permissions';
+const seePermissions = 'See docs/guide/backup.md, Permissions';
 
 const causesByName: Readonly<Record<string, string>> = {
   NoSuchUpload: 'the store has discarded the upload. Check the rule of the bucket for incomplete uploads',
-  InvalidAccessKeyId: 'the store does not know the access key. See docs/backup.md, Credentials',
+  InvalidAccessKeyId: 'the store does not know the access key. See docs/guide/backup.md, Credentials',
   InvalidObjectState: 'the object is archived. Restore it with the tools of the store first',
 };
 

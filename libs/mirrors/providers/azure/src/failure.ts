@@ -7,9 +7,9 @@ import { notFromAzure, permissionHeader, reasonHeader } from './pipeline.ts';
 
 type Row = readonly [FailureClass, string];
 
-const permission = 'the identity has no permission: see docs/mirrors-azure.md, Permissions';
+const permission = 'the identity has no permission: see docs/mirrors/azure.md, Permissions';
 
-const workloadPermission = 'the identity has no permission: see docs/mirrors-azure-workloads.md, Permissions';
+const workloadPermission = 'the identity has no permission: see docs/mirrors/azure-workloads.md, Permissions';
 
 const proxyPage: Row = ['connection-lost', 'the response is not from Azure: a proxy may block the call'];
 
@@ -136,7 +136,7 @@ function credentialFailure(error: unknown, doing: string): TargetError {
     return failed('the service that issues tokens cannot be reached: check the tenant, the network, HTTPS_PROXY and NO_PROXY');
   const codes = [/^[a-z]+(?:_[a-z]+)+(?=:)/, /AADSTS\d{1,9}/].flatMap((pattern) => pattern.exec(message)?.[0] ?? []);
   const what = codes.length === 0 ? 'there are no credentials' : `Microsoft Entra issues no token (${codes.join(' ')})`;
-  return new CredentialsFailure('unavailable', `${doing}: ${what}: see docs/mirrors-azure.md, Credentials`);
+  return new CredentialsFailure('unavailable', `${doing}: ${what}: see docs/mirrors/azure.md, Credentials`);
 }
 
 interface Parts {

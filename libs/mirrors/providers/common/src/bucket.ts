@@ -66,8 +66,8 @@ export interface UploadPart {
 export const objectPartBytes = 8 * 2 ** 20;
 
 const adviceByStatus: Readonly<Record<number, string>> = {
-  401: 'the store does not accept the credentials. See docs/backup.md, Object stores',
-  403: 'the credentials are wrong or lack this permission. See docs/backup.md, Permissions',
+  401: 'the store does not accept the credentials. See docs/guide/backup.md, Object stores',
+  403: 'the credentials are wrong or lack this permission. See docs/guide/backup.md, Permissions',
   404: 'the bucket or the object does not exist. Check the URL, or create the bucket',
 };
 

@@ -55,7 +55,7 @@ export class EngineApi {
       new TargetError(failure, `${doing}: ${problem} (HTTP ${status})`, retryAfterMsOf(headers['retry-after']));
     if (status === 429) throw failed('throttled', 'the engine requests fewer calls');
     if (status === 401 || status === 403) {
-      const error = failed('refused', 'the member has no permission for it: see the permissions in docs/mirrors-docker.md');
+      const error = failed('refused', 'the member has no permission for it: see the permissions in docs/mirrors/docker.md');
       const route = sent.path.split('?')[0]!.replace(/^(\/\w+\/)(?!create$)[^/]+/, '$1*');
       throw new TargetDenial(error, `${sent.method} ${route}`);
     }

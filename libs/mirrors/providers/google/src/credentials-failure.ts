@@ -5,7 +5,7 @@ import { shownPath } from '@env-cli/support';
 
 import type { GoogleSettings } from './google-settings.ts';
 
-const documentation = 'see docs/mirrors-google.md, Credentials';
+const documentation = 'see docs/mirrors/google.md, Credentials';
 
 /** The parts of an error of the SDK that this module reads. `config` describes the request that failed. */
 interface SdkFailure {

@@ -11,7 +11,7 @@ const permissionDenied = 7;
 export const failedPrecondition = 9;
 export const unauthenticated = 16;
 
-const documentation = 'see docs/mirrors-google.md';
+const documentation = 'see docs/mirrors/google.md';
 
 /** The name, class and explanation of each gRPC code. */
 const failuresByCode: Readonly<Record<number, readonly [string, FailureClass, string]>> = {

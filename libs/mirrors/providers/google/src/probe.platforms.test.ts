@@ -12,7 +12,7 @@ import { FakeSecretManager } from './testing/fake-secret-manager.ts';
 import { type GoogleTestPlace, parametersUnderTest, secretsUnderTest } from './testing/google-stores.ts';
 import { workloadsUnderTest } from './testing/google-workloads.ts';
 
-const manual = readFileSync(new URL('../../../../../docs/mirrors-google.md', import.meta.url), 'utf8');
+const manual = readFileSync(new URL('../../../../../docs/mirrors/google.md', import.meta.url), 'utf8');
 const documented = manual.match(/\w+manager\.\w+\.\w+/g);
 
 test.each([

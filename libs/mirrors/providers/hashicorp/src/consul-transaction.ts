@@ -87,7 +87,7 @@ export function bytesOf(operations: readonly Operation[]): number {
 
 export function refusedBy(doing: string, permission: 'key:read' | 'key:write'): TargetError {
   return new TargetDenial(
-    new TargetError('refused', `${doing}: the token has no permission: see docs/mirrors-hashicorp.md`),
+    new TargetError('refused', `${doing}: the token has no permission: see docs/mirrors/hashicorp.md`),
     permission,
   );
 }

@@ -86,7 +86,7 @@ function apiOf(
     env,
     stored: storedServerOf(program, optionValues['server']!, stored),
     tokenHeader: program === 'consul' ? 'x-consul-token' : 'x-nomad-token',
-    help: 'docs/mirrors-hashicorp.md',
+    help: 'docs/mirrors/hashicorp.md',
     indexHeader: program === 'consul' ? 'x-consul-index' : 'x-nomad-index',
   });
 }

@@ -33,7 +33,7 @@ export function vaultKey(path: string, { hashicorp }: HashicorpProviderSettings)
     tokenHeader: 'x-vault-token',
     indexHeader: 'cache-control',
     headers: namespace === '' ? {} : { 'x-vault-namespace': namespace },
-    help: 'docs/security.md',
+    help: 'docs/security/encryption.md',
   });
   /** Null: the key did not encrypt the content. */
   const call = async (

@@ -160,8 +160,8 @@ async function callWith(access: ClusterAccess): Promise<number | string> {
     expect(await secrets()).toMatchObject({ items: [] });
   });
 
-  test('the Role in docs/mirrors-kubernetes.md is sufficient for all operations of a mirror', async () => {
-    const page = readFileSync(new URL('../../../../../docs/mirrors-kubernetes.md', import.meta.url), 'utf8');
+  test('the Role in docs/mirrors/kubernetes.md is sufficient for all operations of a mirror', async () => {
+    const page = readFileSync(new URL('../../../../../docs/mirrors/kubernetes.md', import.meta.url), 'utf8');
     const [, manifest = ''] = /```yaml\n(apiVersion: rbac[\s\S]*?)```/.exec(page) ?? [];
     const [role, binding] = parseAllDocuments(manifest).map(
       (document) => document.toJS() as { metadata: object; subjects: object[] },

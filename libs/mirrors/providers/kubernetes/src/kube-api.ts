@@ -46,7 +46,7 @@ export class KubeApi {
       throw failed('unavailable', `the API server does not accept the credentials of the member${renewal}`);
     }
     if (status === 403)
-      throw withPermission(failed('unavailable', 'the permission is missing: see the Role in docs/mirrors-kubernetes.md'), text);
+      throw withPermission(failed('unavailable', 'the permission is missing: see the Role in docs/mirrors/kubernetes.md'), text);
     if (status >= 500 || status === 410) throw failed('unavailable', 'the API server has a temporary fault');
     const body = parsed(text);
     if (body === null) throw failed('connection-lost', 'the response is not from an API server of Kubernetes');

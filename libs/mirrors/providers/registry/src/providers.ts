@@ -11,7 +11,7 @@ import type { MirrorTarget } from '@env-cli/wire';
 /** One provider for each kind of target in the API, by the name of its field. */
 export type MirrorProviders = Readonly<Record<Exclude<MirrorTarget['provider']['case'], 'generic' | undefined>, MirrorProvider>>;
 
-/** The kinds of targets that have their own message in the API. New kinds have none: see docs/add-a-target.md. */
+/** The kinds of targets that have their own message in the API. New kinds have none: see docs/internals/add-a-target.md. */
 export const mirrorProviders = {
   file,
   awsSsm,

@@ -51,6 +51,6 @@ function requireSurvival({ local: { ports } }: Operation, { prefix }: Scope): vo
   throw RegionError.withNextStep(
     'not-ready',
     `the region ${ports.describe().name} cannot provide automatic failover for ${prefix}: ${risk.problem}. ` +
-      'It needs running voters in three sites (docs/stretched-cluster.md). Check `env-cli cluster status` there',
+      'It needs running voters in three sites (docs/regions/stretched-cluster.md). Check `env-cli cluster status` there',
   );
 }

@@ -179,7 +179,7 @@ function tasksOf(job: Job, { missing, isConfirmed }: FoundMembers): string[] {
     ),
     ...(folder.has('certs/federation-ca.pem') && !folder.has('certs/federation-ca-key.pem')
       ? [
-          'Only the folder of the first region has the key of the CA of the regions. If that key is lost, see "Replace the CA" in docs/security.md.',
+          'Only the folder of the first region has the key of the CA of the regions. If that key is lost, see "Replace the CA" in docs/security/encryption.md.',
         ]
       : []),
     ...(hasKey

@@ -71,7 +71,7 @@ export function regionIn(folder: ClusterFolder): string {
   const name = folder.configurationOf(folder.members[0]!).options.get('distributed.region');
   if (typeof name === 'string' && name !== '') return name;
   throw refusedError(
-    `the cluster of ${folder.path} is not a region. Nothing was changed. Follow "Configure members on machines" in docs/regions.md first`,
+    `the cluster of ${folder.path} is not a region. Nothing was changed. Follow "Configure members on machines" in docs/regions/federation.md first`,
   );
 }
 

@@ -21,7 +21,7 @@ sync -f .`;
 /** Stops a removed member for good, and deletes its keys. Returns a sentence about the result, also after a failure. */
 export async function retireMachine(job: Job, { id, host }: FolderMember, inherited: readonly string[]): Promise<string> {
   const failed = (reason: string): string =>
-    `${host} may still have the keys of member ${id} (${reason}).\nErase its disk. If you cannot, replace the master key and the CA: see docs/security.md.`;
+    `${host} may still have the keys of member ${id} (${reason}).\nErase its disk. If you cannot, replace the master key and the CA: see docs/security/encryption.md.`;
   try {
     const machine = await job.machine(host);
     const { configuration, record } = await machine.inspect();

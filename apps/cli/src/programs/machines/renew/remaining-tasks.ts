@@ -68,5 +68,5 @@ function regionTasks(folder: ClusterFolder, renewal: Renewal): readonly string[]
     ];
   const { certificate } = authorityIn(renewal.federation, 'federation-ca');
   if (!endsFirst(certificate, renewal)) return [];
-  return [`Warning: the CA of the regions ends on ${endDayOf(certificate)}. See "Replace the CA" in docs/security.md.`];
+  return [`Warning: the CA of the regions ends on ${endDayOf(certificate)}. See "Replace the CA" in docs/security/encryption.md.`];
 }

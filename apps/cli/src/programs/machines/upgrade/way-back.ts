@@ -81,7 +81,7 @@ function noWayBack(folder: ClusterFolder, reason: string, version: string): CliE
   const name = folder.list(directory).findLast((each) => each.startsWith(namePrefix));
   const backup = name === undefined ? 'a backup from before the upgrade' : folder.pathOf(`${directory}/${name}`);
   return refusedError(
-    `${reason}, which version ${version} cannot read. The only way back is to restore ${backup} on empty machines, which loses all later writes. See docs/upgrading.md`,
+    `${reason}, which version ${version} cannot read. The only way back is to restore ${backup} on empty machines, which loses all later writes. See docs/guide/upgrading.md`,
   );
 }
 

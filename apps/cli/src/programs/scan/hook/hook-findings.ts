@@ -16,7 +16,7 @@ export function searchProof(scanner: Scanner, name: string): void {
 /** The one line that says what a hook cannot cover. */
 export function describeHookLimits({ withheld }: Coverage): string {
   const named = withheld.length === 0 ? '' : `${summarizeNames(withheld.toSorted())}, nor those of `;
-  return `with your rights, the hook does not know the secrets of ${named}environments that you cannot list. Scan for them in CI: see docs/scan.md.`;
+  return `with your rights, the hook does not know the secrets of ${named}environments that you cannot list. Scan for them in CI: see docs/security/scan.md.`;
 }
 
 /** Leaves out what the last commit has in the same file. Otherwise an old key for tests would stop each change of its file. */

@@ -36,7 +36,7 @@ export function configWithHook(path: string, text: string, command: string): str
   const rest = otherText(path, text, command);
   const list = /^(repos:[ \t]*(?:#.*)?(\r?\n))(?:[ \t]*(?:#.*)?\r?\n)*( *)-\s/m.exec(rest);
   if (list === null)
-    throw refusedError(`${path} has no line "repos:" with a list below it. Add the entry of docs/scan.md by hand.`);
+    throw refusedError(`${path} has no line "repos:" with a list below it. Add the entry of docs/security/scan.md by hand.`);
   const [, heading, lineBreak, indent] = list;
   // Without `stages`, whose names have changed, the entry works with each version.
   const lines = [

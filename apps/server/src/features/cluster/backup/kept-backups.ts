@@ -162,7 +162,7 @@ export class KeptBackups {
     for (const { location: file, untilMs, command } of this.all().filter(({ location }) => locations.includes(location)))
       log.info(
         { file, until: formatTime(new Date(untilMs)), ...(command && { command }) },
-        `a backup of feature level ${level} is kept as the way back to the earlier version (docs/upgrading.md)`,
+        `a backup of feature level ${level} is kept as the way back to the earlier version (docs/guide/upgrading.md)`,
       );
     return null;
   }

@@ -19,5 +19,5 @@ export function uploadObstacle(
     return `${prefix} must stay in ${settings.stay.join(' or ')}. If the object store is there, state that in backup.jurisdictions`;
   }
   if (readHeldKeyring(tables) !== null) return null;
-  return 'the cluster does not encrypt its secrets yet. All members need a master key: see docs/security.md';
+  return 'the cluster does not encrypt its secrets yet. All members need a master key: see docs/security/encryption.md';
 }

@@ -84,7 +84,7 @@ export function singleDiskWarnings(saveKey: string | null, areBackupsLocal: bool
   }
   if (areBackupsLocal) {
     const description =
-      'The backups are only on the server. Restart it with --backup-url for a bucket, or copy their folder elsewhere regularly and restart it with --backups-copied (docs/one-server.md).';
+      'The backups are only on the server. Restart it with --backup-url for a bucket, or copy their folder elsewhere regularly and restart it with --backups-copied (docs/guide/one-server.md).';
     warnings.push({ kind: 'backups-local', description, command: 'env-cli doctor' });
   }
   return warnings;

@@ -1,6 +1,6 @@
 import { shellWord } from '@env-cli/support';
 
-/** Programs depend on these codes. docs/warnings.md describes them. */
+/** Programs depend on these codes. docs/environments/warnings.md describes them. */
 export const warningCodes = [
   'SECRET_BECOMES_PLAIN',
   'PLACEHOLDER_REPLACES_SECRET',

@@ -24,7 +24,7 @@ export function requireRegion(region: MemberRegion | null): MemberRegion {
   if (region !== null) return region;
   throw RegionError.withNextStep(
     'not-ready',
-    'this cluster is not a region. Set `distributed.region` and its certificate on all members (docs/regions.md)',
+    'this cluster is not a region. Set `distributed.region` and its certificate on all members (docs/regions/federation.md)',
   );
 }
 

@@ -118,7 +118,7 @@ function* ofSilence(
   yield {
     kind: 'region-silent',
     problem: `${name} ${since}${error === null ? '' : `: ${error.message}`}`,
-    next: `${doubt}Check the members of ${name} and the network. If it ${ifLost} (docs/regions-runbook.md)`,
+    next: `${doubt}Check the members of ${name} and the network. If it ${ifLost} (docs/regions/runbook.md)`,
   };
 }
 
@@ -191,7 +191,7 @@ const stops: Readonly<Record<CopyProblem, (region: string) => readonly [cause: s
   ],
   'no-master-key': (region) => [
     'it cannot encrypt values',
-    `Start the members of ${region} with --master-key-file (docs/security.md), and check \`env-cli cluster keys\` there`,
+    `Start the members of ${region} with --master-key-file (docs/security/encryption.md), and check \`env-cli cluster keys\` there`,
   ],
   level: (region) => [
     'the next change needs a higher feature level',

@@ -90,7 +90,7 @@ export class MirrorTargets {
         this.#world.scheduler.count(`verdict ${verdict}`);
         if (!isSettled(verdict)) continue;
         const [write, isHome] = [history.at(name), isHomeOf(cluster, name)];
-        // mirrors-regions.md: after a move, "`env-cli mirror wait` does not wait for the scan" that withdraws further objects.
+        // docs/regions/mirrors.md: after a move, "`env-cli mirror wait` does not wait for the scan" that withdraws further objects.
         const isKept = objects.has(name) && mirror.definition.regions !== 'follow-home';
         const isOwed = verdict === 'delivered' || isKept || (isHome && write !== null);
         if (isOwed && (objects.get(name) !== write || (isHome && lacksParentValue(cluster, name))))

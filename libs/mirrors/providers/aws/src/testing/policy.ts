@@ -24,7 +24,7 @@ export interface Permission {
 
 /** The code blocks in one language on the pages about AWS. */
 export function manualBlocks(language: 'json' | 'sh'): string[] {
-  return ['mirrors-aws.md', 'mirrors-aws-workloads.md'].flatMap((page) => {
+  return ['mirrors/aws.md', 'mirrors/aws-workloads.md'].flatMap((page) => {
     const text = readFileSync(new URL(`../../../../../../docs/${page}`, import.meta.url), 'utf8');
     return [...text.matchAll(/^```(\w+)\n(.*?)^```/gms)].filter((block) => block[1] === language).map((block) => block[2]!);
   });

@@ -122,7 +122,7 @@ export class FunctionsPlatform implements WorkloadPlatform<App> {
     const affected = written.filter((each) => each.includes('.') || /[$\\]/.test(variables.get(each) ?? ''));
     if (affected.length === 0 || (await this.#site(name, calls))?.properties?.reserved !== true) return '';
     const more = affected.length > warnedMax ? ` and ${affected.length - warnedMax} more` : '';
-    const next = 'see docs/mirrors-azure-workloads.md, App Service';
+    const next = 'see docs/mirrors/azure-workloads.md, App Service';
     return `App Service on Linux can change the name or the value of ${affected.slice(0, warnedMax).join(', ')}${more}: ${next}`;
   }
 

@@ -48,7 +48,7 @@ describe('mirrors to App Service apps (our own fake)', () => {
     [
       'Linux',
       true,
-      ' (App Service on Linux can change the name or the value of BACKSLASH, DOLLAR, LOG.LEVEL: see docs/mirrors-azure-workloads.md, App Service)',
+      ' (App Service on Linux can change the name or the value of BACKSLASH, DOLLAR, LOG.LEVEL: see docs/mirrors/azure-workloads.md, App Service)',
     ],
     ['Windows', false, ' (health not checked: Azure reports the start of an app only on Linux)'],
   ])('the status of an app on %s names the variables that can reach the program changed', async (_system, isLinux, warning) => {
@@ -208,7 +208,7 @@ describe('mirrors to App Service apps (our own fake)', () => {
   });
 
   test.each([
-    ['a missing permission', azureError(403, 'AuthorizationFailed', secret), 'see docs/mirrors-azure-workloads.md, Permissions'],
+    ['a missing permission', azureError(403, 'AuthorizationFailed', secret), 'see docs/mirrors/azure-workloads.md, Permissions'],
     ['a missing resource group', azureError(404, 'ResourceGroupNotFound', secret), 'the resource group does not exist'],
     ['a lock', azureError(409, 'ScopeLocked', secret), 'a lock at Azure protects it'],
   ])('%s ends the delivery with a solution', async (_why, response, problem) => {

@@ -16,7 +16,7 @@ final class Failure extends Exception {
   private static final long serialVersionUID = 1;
 
   final Status.Code code;
-  /** A reason of docs/errors.md. Empty if the error does not come from a member, such as a broken connection. */
+  /** A reason of docs/reference/errors.md. Empty if the error does not come from a member, such as a broken connection. */
   final String reason;
   /** The pause that the member asks for before another attempt, or zero. */
   final Duration retryDelay;

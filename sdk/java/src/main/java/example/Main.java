@@ -6,7 +6,7 @@ import envcli.v1.VariableUpdate;
 import envcli.v1.WriteRequest;
 import envcli.v1.WriteResponse;
 
-/** Reads, writes or follows an environment. docs/java.md has the commands. */
+/** Reads, writes or follows an environment. docs/programs/java.md has the commands. */
 public final class Main {
   private static final String USAGE = "the commands are: get ENVIRONMENT, set ENVIRONMENT NAME VALUE, follow ENVIRONMENT";
   private static final int EXIT_FAILED = 1;
