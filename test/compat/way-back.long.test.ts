@@ -15,8 +15,8 @@ import { previousRelease, serverOf } from './packed-build.ts';
 
 jest.setTimeout(600_000);
 
-const [withNewVersion = '', withOldVersion = ''] = blocksOf('docs/guide/upgrading.md', 'Go back after the raise').map(({ input }) =>
-  input.trim(),
+const [withNewVersion = '', withOldVersion = ''] = blocksOf('docs/guide/upgrading.md', 'Go back after the raise').map(
+  ({ input }) => input.trim(),
 );
 
 describeWhere('the way back of one server, by docs/guide/upgrading.md', Seaweed.missing(), () => {

@@ -4,7 +4,7 @@ import { expect, test } from '@jest/globals';
 
 const page = (name: string): string => readFileSync(`docs/${name}.md`, 'utf8');
 
-test.each(['mirrors-google', 'mirrors-google-workloads'])('%s grants each role that it creates at Google Cloud', (name) => {
+test.each(['mirrors/google', 'mirrors/google-workloads'])('%s grants each role that it creates at Google Cloud', (name) => {
   const text = page(name);
   const roles = text.match(/(?<=gcloud iam roles create )\w+/g)!;
   expect(roles.filter((role) => !text.includes(`--role projects/$PROJECT/roles/${role} `))).toEqual([]);

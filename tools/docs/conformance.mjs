@@ -62,6 +62,10 @@ const page = [
   '',
 ].join('\n');
 writeFileSync('docs/reference/conformance.md', page);
-spawnSync(process.execPath, ['node_modules/prettier/bin/prettier.cjs', '--write', '--log-level', 'warn', 'docs/reference/conformance.md'], {
-  stdio: 'inherit',
-});
+spawnSync(
+  process.execPath,
+  ['node_modules/prettier/bin/prettier.cjs', '--write', '--log-level', 'warn', 'docs/reference/conformance.md'],
+  {
+    stdio: 'inherit',
+  },
+);

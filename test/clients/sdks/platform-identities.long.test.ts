@@ -41,7 +41,10 @@ test("the function of the page logs in and reads in Google's Functions Framework
   symlinkSync(resolve('node_modules/@env-cli'), join(project, 'node_modules/@env-cli'));
   symlinkSync(join(modules, '@google-cloud'), join(project, 'node_modules/@google-cloud'));
   const source = join(project, 'function.mjs');
-  writeFileSync(source, blocksOf('docs/platforms/serverless.md').find(({ input }) => input.includes('functions-framework'))!.input);
+  writeFileSync(
+    source,
+    blocksOf('docs/platforms/serverless.md').find(({ input }) => input.includes('functions-framework'))!.input,
+  );
   const [port] = await freePorts(1);
   const flags = ['--target=level', `--source=${source}`, `--port=${port}`];
   const framework = new User({ env: envOf('gcp') }).start([

@@ -52,16 +52,19 @@ async function createFamily(folder: string): Promise<number> {
 }
 
 // GOLDEN=write updates the pages.
-test.each(['docs/environments/link-rules.md', 'docs/environments/schemas.md'])('%s shows the real output of its commands', async (page) => {
-  const parts = readFileSync(page, 'utf8').split(/(?<=```console\n)(.*?)(?=```)/s);
-  for (let at = 1; at < parts.length; at += 2) {
-    let real = '';
-    for (const [line, command] of parts[at]!.matchAll(/^\$ env-cli (.+)\n/gm)) real += line + (await cli(command!)).output;
-    parts[at] = real.replace(/[\d-]{10} [\d:]{8}Z/g, '2027-01-04 09:30:00Z');
-  }
-  if (process.env['GOLDEN'] === 'write') writeFileSync(page, parts.join(''));
-  expect(parts.join('')).toBe(readFileSync(page, 'utf8'));
-});
+test.each(['docs/environments/link-rules.md', 'docs/environments/schemas.md'])(
+  '%s shows the real output of its commands',
+  async (page) => {
+    const parts = readFileSync(page, 'utf8').split(/(?<=```console\n)(.*?)(?=```)/s);
+    for (let at = 1; at < parts.length; at += 2) {
+      let real = '';
+      for (const [line, command] of parts[at]!.matchAll(/^\$ env-cli (.+)\n/gm)) real += line + (await cli(command!)).output;
+      parts[at] = real.replace(/[\d-]{10} [\d:]{8}Z/g, '2027-01-04 09:30:00Z');
+    }
+    if (process.env['GOLDEN'] === 'write') writeFileSync(page, parts.join(''));
+    expect(parts.join('')).toBe(readFileSync(page, 'utf8'));
+  },
+);
 
 test('an import of an export keeps all links, and names the variables that it overrides', async () => {
   await createFamily('import');

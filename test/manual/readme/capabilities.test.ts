@@ -38,7 +38,9 @@ function unknownWords(line: string): string[] {
     ];
   if (program === 'env-cli-run') return flags.filter((flag) => !read('docs/programs/env-cli-run.md').includes(flag));
   if (program === 'npm')
-    return Object.hasOwn(scripts, words[1]!) ? flags.filter((flag) => !read('docs/reference/performance.md').includes(flag)) : [words[1]!];
+    return Object.hasOwn(scripts, words[1]!)
+      ? flags.filter((flag) => !read('docs/reference/performance.md').includes(flag))
+      : [words[1]!];
   return ['kubectl', 'helm', 'consul', 'sh', 'otelcol-contrib'].includes(program!) ? files : [program!];
 }
 

@@ -17,7 +17,9 @@ const stable = (session: string): string => session.replaceAll(varyingOutput, '$
 
 /** The pages of one session continue each other. */
 const sessions = [
-  { pages: ['guide/first-steps', 'install/installation', 'guide/import', 'guide/consuming', 'guide/inheritance', 'programs/run'] },
+  {
+    pages: ['guide/first-steps', 'install/installation', 'guide/import', 'guide/consuming', 'guide/inheritance', 'programs/run'],
+  },
   { pages: ['guide/mirrors'] },
 ];
 

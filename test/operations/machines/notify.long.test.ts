@@ -8,7 +8,9 @@ import { fakeSlack, Receiver, urlSecret } from '../../clients/notify/receivers.t
 import { describeWhere } from '../../support/capability.ts';
 import { jobMsMax } from './key-jobs.ts';
 
-const blocks = [...readFileSync('docs/environments/notifications.md', 'utf8').matchAll(/```sh\n([^`]+)/g)].map(([, lines]) => lines!);
+const blocks = [...readFileSync('docs/environments/notifications.md', 'utf8').matchAll(/```sh\n([^`]+)/g)].map(
+  ([, lines]) => lines!,
+);
 const blockWith = (words: string): string => `set -e\n${blocks.find((block) => block.includes(words))!}`;
 
 describeWhere('the notifier of docs/environments/notifications.md under systemd', labMissing(), () => {

@@ -314,7 +314,9 @@ describeKubernetes('the values of the chart', {}, () => {
   });
 
   test('each notifier gets one pod with a volume, reads its URL from a Secret, and can reach the API', async () => {
-    const example = parse(/```yaml\n([^`]+)/.exec(readFileSync('docs/environments/notifications.md', 'utf8'))![1]!) as { notifiers: object[] };
+    const example = parse(/```yaml\n([^`]+)/.exec(readFileSync('docs/environments/notifications.md', 'utf8'))![1]!) as {
+      notifiers: object[];
+    };
     const env = [{ name: 'HTTPS_PROXY', value: 'http://proxy:3128' }];
     const own = { name: 'own', format: 'webhook', secretName: 'a', tlsSecretName: 'b', env };
     const objects = await renderChart({ notifiers: [...example.notifiers, own], console: { host: 'env.example.com' } });

@@ -16,7 +16,7 @@ import { S3PolicyProxy } from './s3-policy-proxy.ts';
 const waitMs = 90_000;
 jest.setTimeout(3 * waitMs);
 
-const page = 'docs/operate/object-stores.md';
+const page = 'docs/operate/stored-backups.md';
 const [policy, lifecycle] = ['Permissions', 'Versioning and Object Lock'].map((heading) =>
   JSON.parse(blocksOf(page, heading)[0]!.input),
 );

@@ -14,7 +14,7 @@ export interface Proxy {
 }
 
 /**
- * The proxy for a URL, by the rules in docs/operate/proxies.md. Null: the server is reached directly.
+ * The proxy for a URL, by the rules in docs/operate/operating.md#outgoing-proxy. Null: the server is reached directly.
  *
  * Throws {@link HttpError} (`proxy`) if the variable that applies is not valid, because a call must not bypass a proxy silently.
  */

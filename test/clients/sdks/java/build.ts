@@ -7,7 +7,9 @@ import { cachedTool, cachedToolAsync } from '../../../support/tool-cache.ts';
 
 export const javaPrograms = ['mvn', 'javac'] as const;
 
-const blocks = [...readFileSync('docs/programs/java.md', 'utf8').matchAll(/```sh\n(.*?)```/gs)].map(([, block]) => block!.trimEnd());
+const blocks = [...readFileSync('docs/programs/java.md', 'utf8').matchAll(/```sh\n(.*?)```/gs)].map(([, block]) =>
+  block!.trimEnd(),
+);
 const [build = '', setUp = '', variables = '', runs = ''] = blocks;
 const [get = '', set = '', follow = ''] = runs.split('\n');
 /** The commands of docs/programs/java.md. */

@@ -40,7 +40,9 @@ export async function switchOn(invocation: Invocation, force: boolean): Promise<
     const { mode, admins } = await administratorsOf(client);
     const { principal, loginId, grants } = await client.access.whoAmI();
     if (principal === null)
-      throw refusedError('access control needs TLS, because only certificates prove who a client is. See docs/security/encryption.md.');
+      throw refusedError(
+        'access control needs TLS, because only certificates prove who a client is. See docs/security/encryption.md.',
+      );
     // A login or a token has only its grants in every mode, and does not see those of the administrators.
     if ((loginId !== undefined || principal.includes(':')) && !grants.some(({ role }) => role === 'admin'))
       throw refusedError(`${oneLine(principal)} is no administrator. Ask an administrator to switch access control on.`);

@@ -23,7 +23,8 @@ export async function list(invocation: Invocation): Promise<void> {
   const rows = response.regions.map(({ name, jurisdictions, addresses }) =>
     [name, jurisdictions.join(','), addresses.join(' '), name === response.region ? 'this region' : ''].map(cell),
   );
-  if (rows.length === 0) await printMessage(invocation.io, 'This cluster belongs to no federation. See docs/regions/federation.md.');
+  if (rows.length === 0)
+    await printMessage(invocation.io, 'This cluster belongs to no federation. See docs/regions/federation.md.');
   else await printData(invocation.io, formatTable(columns, rows, invocation));
 }
 

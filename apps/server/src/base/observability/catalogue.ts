@@ -244,7 +244,9 @@ export const metricCatalogue: Readonly<Record<string, MetricEntry>> = {
     },
   ),
 
-  alarms: gauge('Active alarms of the cluster by kind.', { labels: { kind: 'kinds of [alarms](../operate/operating.md#alarms)' } }),
+  alarms: gauge('Active alarms of the cluster by kind.', {
+    labels: { kind: 'kinds of [alarms](../operate/operating.md#alarms)' },
+  }),
   alarm_subjects: gauge('1 for each member, mirror or region that an active alarm concerns.', {
     labels: {
       kind: 'kinds of the alarms of [a cluster](../operate/operating.md#alarms) and of [a federation](../regions/federation.md#alarms)',

@@ -90,7 +90,7 @@ export function configurationPage(): string {
     '- `--config FILE` or `ENV_CLI_CONFIG` names the configuration file.',
     '- `--print-config` prints the effective values and their origins, and `--check-config` checks the options without starting the member.',
     '- The member does not start with an unknown key or an invalid value. The message names the line.',
-    '- [member.toml](../deploy/member.toml) and [cloud-member.toml](../deploy/cloud-member.toml) are examples.',
+    '- [member.toml](../../deploy/member.toml) and [cloud-member.toml](../../deploy/cloud-member.toml) are examples.',
     '',
   ];
   let table = '';

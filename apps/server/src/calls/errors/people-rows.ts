@@ -18,7 +18,8 @@ const problemsOfLogins = {
 
 const problemsOfOptions = {
   off: "this member accepts no people of the cluster's own. Use your issuer or certificate, or set security.people",
-  'no-tls': 'a login needs encryption. Give the members TLS (docs/security/encryption.md), or a reverse proxy (docs/operate/reverse-proxy.md)',
+  'no-tls':
+    'a login needs encryption. Give the members TLS (docs/security/encryption.md), or a reverse proxy (docs/operate/reverse-proxy.md)',
   'certificates-required':
     'the members accept only clients with a certificate, so a login cannot connect. Set security.client_certificates to "optional"',
   'no-host-name': 'passkeys need a host name. Set http.public_url to https://HOST',

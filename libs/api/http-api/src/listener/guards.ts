@@ -51,7 +51,8 @@ export function isFromOutside(headers: IncomingHttpHeaders): boolean {
   return (client ?? realClient) !== undefined || (scheme !== undefined && encryptedSchemes.test(String(scheme)));
 }
 
-const withoutTls = 'the member has no TLS, and trusts no proxy to end it. Set http.plain_from_proxy (docs/operate/reverse-proxy.md)';
+const withoutTls =
+  'the member has no TLS, and trusts no proxy to end it. Set http.plain_from_proxy (docs/operate/reverse-proxy.md)';
 
 function untrusted(host: string): string {
   return `the member does not trust ${host.replace(/^::ffff:(?=\d+\.)/, '')} as a proxy. If this is your proxy, add it to http.trusted_proxies`;

@@ -153,8 +153,7 @@ test('the providers of workloads are known by their options', () => {
 test('the options of each provider are on one page, and the tables are current (npm run docs writes them)', () => {
   const docs = new URL('../../../../../docs/mirrors/', import.meta.url);
   const providers = targetKinds;
-  const pages = readdirSync(docs)
-    .map((name) => readFileSync(new URL(name, docs), 'utf8'));
+  const pages = readdirSync(docs).map((name) => readFileSync(new URL(name, docs), 'utf8'));
   for (const page of pages) expect(words(page)).toBe(words(withOptionsTables(page, providers)));
   expect(pages.flatMap(providersIn).toSorted()).toEqual(providers.map(({ name }) => name).toSorted());
 });

@@ -68,5 +68,7 @@ function regionTasks(folder: ClusterFolder, renewal: Renewal): readonly string[]
     ];
   const { certificate } = authorityIn(renewal.federation, 'federation-ca');
   if (!endsFirst(certificate, renewal)) return [];
-  return [`Warning: the CA of the regions ends on ${endDayOf(certificate)}. See "Replace the CA" in docs/security/encryption.md.`];
+  return [
+    `Warning: the CA of the regions ends on ${endDayOf(certificate)}. See "Replace the CA" in docs/security/encryption.md.`,
+  ];
 }
