@@ -40,26 +40,35 @@ if (results.length === 0 || bad.length > 0) {
 
 const providers = [...new Set(results.map(({ provider }) => provider))].toSorted((a, b) => (a < b ? -1 : 1));
 const rules = [...new Set(results.map(({ title }) => title))];
-const countOf = (provider, title) => results.filter((each) => each.provider === provider && each.title === title).length;
+const providersOf = (title) => providers.filter((name) => results.some((each) => each.provider === name && each.title === title));
 const serversOf = (provider) => [...new Set(results.filter((each) => each.provider === provider).map(({ against }) => against))];
+
+/** Names a set of providers, by its exceptions if those are fewer. */
+function namesOf(chosen) {
+  const others = providers.filter((provider) => !chosen.includes(provider));
+  const listOf = (names) => names.map((name) => `\`${name}\``).join(', ');
+  if (others.length === 0) return 'For all providers';
+  return others.length < chosen.length ? `For all providers except ${listOf(others)}` : `For ${listOf(chosen)}`;
+}
 
 const page = [
   '# Conformance of the mirror providers',
   '',
   '`npm run conformance` runs these tests and writes this page.',
-  'A number is the count of passed runs of a rule, one for each layout or kind of object.',
-  'Without a number, the rule does not apply to the provider.',
+  'Each rule passes with each layout or kind of object to which it applies.',
   '',
   '| provider | tested against |',
   '| --- | --- |',
   ...providers.map((provider) => `| \`${provider}\` | ${serversOf(provider).join(', ')} |`),
   '',
-  ...providers.map((provider, index) => `${index + 1}. \`${provider}\``),
+  '## Rules',
   '',
-  `| rule | ${providers.map((_provider, index) => index + 1).join(' | ')} |`,
-  `| --- | ${providers.map(() => '---').join(' | ')} |`,
-  ...rules.map((title) => `| ${title} | ${providers.map((provider) => countOf(provider, title) || '').join(' | ')} |`),
-  '',
+  ...[...Map.groupBy(rules, (title) => namesOf(providersOf(title)))].flatMap(([names, titles]) => [
+    `${names}:`,
+    '',
+    ...titles.map((title) => `- ${title}`),
+    '',
+  ]),
 ].join('\n');
 writeFileSync('docs/reference/conformance.md', page);
 spawnSync(

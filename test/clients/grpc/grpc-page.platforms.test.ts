@@ -178,7 +178,7 @@ describeWhere('docs/reference/grpc.md', tool === null ? 'it needs grpcurl' : mis
     ['server.default_deadline', 'gives up after [10 s]'],
   ])('the page states the default of %s', (option, words) => {
     const reference = readFileSync('docs/reference/configuration.md', 'utf8').split(`### \`${option}\``)[1]!;
-    expect(/^- Default: (.+)$/m.exec(reference)![1]).toBe('`"10s"`');
+    expect(/^Default: (.+)$/m.exec(reference)![1]).toBe('`"10s"`');
     expect(page).toContain(words);
   });
 });

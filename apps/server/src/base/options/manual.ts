@@ -102,12 +102,10 @@ export function configurationPage(): string {
     lines.push(
       `### \`${key}\``,
       '',
-      ...sentencesOf(text),
+      `\`--${flag}\`, \`${variableOf(key)}\`: ${kind.allowed}.`,
+      `Default: \`${kind.show(value)}\``,
       '',
-      `- Flag: \`--${flag}\``,
-      `- Variable: \`${variableOf(key)}\``,
-      `- Value: ${kind.allowed}`,
-      `- Default: \`${kind.show(value)}\``,
+      ...sentencesOf(text),
       '',
     );
   }

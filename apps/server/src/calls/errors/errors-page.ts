@@ -27,6 +27,7 @@ export function errorsPage(): string {
   return [
     introduction,
     '## Reasons that the cluster returns\n',
+    'Each entry has the gRPC status, the meaning and the next step.\n',
     ...sectionsOf(clusterReasons),
     '## Reasons of the HTTP API\n',
     ...sectionsOf(httpReasons),
@@ -41,10 +42,7 @@ type Reasons = Readonly<Record<string, { readonly code: string; readonly meaning
 function sectionsOf(reasons: Reasons): string[] {
   return Object.entries(reasons)
     .toSorted(([a], [b]) => (a < b ? -1 : 1))
-    .map(
-      ([reason, { code, meaning, next }]) =>
-        `### ${reason}\n\n- Status: \`${code}\`\n- Meaning: ${meaning}\n- Next step: ${linked(next)}\n`,
-    );
+    .map(([reason, { code, meaning, next }]) => `### ${reason}\n\n\`${code}\`. ${meaning}\n${linked(next)}\n`);
 }
 
 /** Turns the pages that a sentence names into links. */

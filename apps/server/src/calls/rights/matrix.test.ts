@@ -21,7 +21,7 @@ afterAll(() => inProcess.close());
 const streams = new Set(['WatchSet', 'Watch', 'Pipeline', 'Backup', 'Audit']);
 
 /** The roles for environments come first. */
-const columns = [...scoped, ...roles.filter((role) => !scoped.includes(role))];
+const listedRoles = [...scoped, ...roles.filter((role) => !scoped.includes(role) && role !== 'admin')];
 const denials = new Set(['ACCESS_DENIED', 'GRANT_EXCEEDS', 'UNIDENTIFIED']);
 
 beforeAll(() => prepareMatrix(inProcess));
@@ -36,31 +36,42 @@ async function isAllowed(method: DescMethod, request: object, principal: string)
   }
 }
 
-/** A cell lists where the role allows the request. */
-async function cellOf(method: DescMethod, request: Request, role: Role): Promise<string> {
+/** Where the role allows the request, or null if nowhere. */
+async function reachOf(method: DescMethod, request: Request, role: Role): Promise<string | null> {
   const allowed: string[] = [];
   for (const [where, place] of Object.entries(places)) {
     if (await isAllowed(method, request(place), `a-${role}`)) allowed.push(where);
   }
   const inScope = Object.keys(places).filter((where) => where.startsWith('in'));
   const inNamespace = Object.keys(places).filter((where) => where !== 'other namespace');
-  if (allowed.length === 0) return '–';
-  if (allowed.length === Object.keys(places).length) return 'yes';
+  if (allowed.length === 0) return null;
+  if (allowed.length === Object.keys(places).length) return 'everywhere';
   if (allowed.join() === inNamespace.join()) return 'namespace';
   return allowed.join() === inScope.join() ? 'scope' : `only ${allowed.join(' and ')}`;
+}
+
+/** The roles that allow a request, grouped by their reach. */
+async function rolesOf(method: DescMethod, request: Request): Promise<string> {
+  const byReach = new Map<string, Role[]>();
+  for (const role of listedRoles) {
+    const reach = await reachOf(method, request, role);
+    if (reach !== null) byReach.set(reach, [...(byReach.get(reach) ?? []), role]);
+  }
+  if (byReach.get('everywhere')?.length === listedRoles.length) return 'all';
+  const groups = [...byReach].map(([reach, names]) => names.join(', ') + (reach === 'everywhere' ? '' : ` (${reach})`));
+  return groups.join('; ') || 'admin';
 }
 
 const page = new URL('../../../../../docs/reference/access-matrix.md', import.meta.url);
 const head = `# Rights of each role
 
-The table shows what each role allows while access control is on.
+The table lists the roles that allow each request while access control is on. The role \`admin\` allows all requests.
+A response contains only what the caller can see.
 A test compares it with a member: \`MATRIX=write npm test -- apps/server/src/calls/rights/matrix\` writes the table again.
 
-- \`yes\`: allowed. The response contains only what the caller can see.
-- \`scope\`: allowed for the environments of the grant, also for past revisions and deleted environments. Denied for other names and other namespaces.
-- \`namespace\`: allowed in the namespace of the grant. Mirrors whose environments the caller cannot read look as if they did not exist, and other
+- _scope_: allowed for the environments of the grant, also for past revisions and deleted environments. Denied for other names and other namespaces.
+- _namespace_: allowed in the namespace of the grant. Mirrors whose environments the caller cannot read look as if they did not exist, and other
   calls need the right \`mirror\` for all environments of the mirror. The caller sees only the policies of names that it can read.
-- \`–\`: denied.
 
 \`Environments.CompareSecrets\` compares values only with the right \`reveal\`. Otherwise it only checks that sealed values open.
 The grant of \`maintainer\` names the target of the mirror. Calls of \`Clouds\` also need \`reveal\` for each mirror whose target overlaps their place.
@@ -72,11 +83,10 @@ Calls in a \`Pipeline\` and in a \`Watch\` need the same rights as \`Get\`, \`Ba
 `;
 
 test('each role allows exactly the requests in the table', async () => {
-  const rows: string[][] = [['request', ...columns]];
+  const rows: string[][] = [['request', 'roles']];
   for (const [form, method, request] of requests) {
-    const cells: string[] = [];
-    for (const role of columns) cells.push(await cellOf(method, request, role));
-    rows.push([`\`${method.parent.name}.${method.name}\`${form === '' ? '' : `, ${form}`}`, ...cells]);
+    expect(await reachOf(method, request, 'admin')).toBe('everywhere');
+    rows.push([`\`${method.parent.name}.${method.name}\`${form === '' ? '' : `, ${form}`}`, await rolesOf(method, request)]);
   }
   const widths = rows[0]!.map((_, column) => Math.max(...rows.map((row) => row[column]!.length)));
   const lines = rows.map((row) => `| ${row.map((cell, column) => cell.padEnd(widths[column]!)).join(' | ')} |`);
