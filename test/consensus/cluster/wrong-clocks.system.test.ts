@@ -67,7 +67,7 @@ async function serve(stack: AsyncDisposableStack, member = FakeMember.alone()) {
   return { server, cli: async (line: string) => (await run(line.split(' '), options)).stdout };
 }
 
-/** The rows of "Wrong clocks" in docs/operate/operating.md. Each returns what it finds after the correction. */
+/** What depends on the clock (docs/operate/operating.md, "Wrong clocks"). Each returns what it finds after the correction. */
 const places: [rule: string, expected: unknown, scenario: (jump: Jump) => Promise<unknown>][] = [
   [
     'old and new tokens work',

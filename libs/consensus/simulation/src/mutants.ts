@@ -29,7 +29,25 @@ const voteIsNotStored = edit(
   'effect.hardState && { ...effect.hardState, votedFor: null }',
 );
 
-/** The tests fail if the simulator does not find a bug of this list. */
+/**
+ * The tests fail if the simulator does not find a bug of this list.
+ *
+ * These bugs are absent, because another rule prevents their effect:
+ * - 15, a follower commits entries after those that a message covers: the leader searches from the end of its log, so the
+ *   first accepted append replaces all different entries.
+ * - 30, a snapshot is installed before its term is durable: a snapshot follows a rejected append in the same term, and the
+ *   rejection waits until the term is durable.
+ * - 35, a change of members before a commit in the term: it harms only if configurations take effect when they are appended.
+ * - 37, a removed leader stops too early: a quorum already has the removal, so the others only wait for an election timeout.
+ *
+ * These are absent, because 200 seeds do not reach the events that they need:
+ * - 41, an earlier heartbeat round completes a read: a deposed leader would have to receive late replies after its successor
+ *   has acknowledged a write, but it steps down after at most two election timeouts.
+ * - 15, a commit index is adopted without a check of the term: a member with many uncommitted entries would have to request
+ *   the vote of a recently demoted member before any leader is elected.
+ * - The only incoming voter of a joint configuration campaigns at once: it would have to restart with that configuration in
+ *   its state, and without the next one in its log.
+ */
 export const mutants: readonly Mutant[] = [
   { bug: 1, name: 'a vote is not durable', edits: [voteIsNotStored, peersForgetDisks] },
   { bug: 1, name: 'a vote is not durable, but the peers remember it', edits: [voteIsNotStored] },
