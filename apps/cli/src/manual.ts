@@ -23,7 +23,7 @@ const io: Io = {
 const createProgram = await loadProgram();
 
 /** An option that is equal in this many verbs is described once. */
-const sharingVerbsMin = 4;
+const sharingVerbsMin = 3;
 
 /** Returns the content of docs/reference/cli.md. */
 export function cliPage(): string {
