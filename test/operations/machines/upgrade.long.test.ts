@@ -14,9 +14,9 @@ const step = /(?<===> )\w+( member \d)?/;
 const [released, own] = ['0.8.0', softwareVersion()];
 let lab: Lab;
 
-/** Of the running processes, sorted. */
+/** Of the running processes, sorted. Without `--timeout`, the status leaves out a member that needs more than 2 s. */
 async function versions(): Promise<string[]> {
-  const status = await lab.sh('env-cli cluster status -o json');
+  const status = await lab.sh('env-cli cluster status -o json --timeout 1m');
   return (status.match(/(?<="version": ?")[^"]+/g) ?? []).toSorted();
 }
 
