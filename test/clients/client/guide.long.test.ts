@@ -9,6 +9,9 @@ import { useCluster } from '../../kit/cluster.ts';
 import { useFolder, writeIn } from '../../kit/folder.ts';
 import { atEnd } from '../../kit/lifetime.ts';
 import { runProgram } from '../../kit/program.ts';
+import { cliCommand } from '../../kit/user.ts';
+import { replaced } from '../../support/examples.ts';
+import { blocksOf } from '../../support/page-blocks.ts';
 
 const pages = ['docs/programs/sdk.md', 'libs/clients/client/README.md'];
 /**
@@ -35,19 +38,24 @@ const examples = pages.flatMap((page, at) =>
   ),
 );
 
-const { addresses, processes } = await useCluster({ needs: 'signals' });
+const { admin, processes } = await useCluster({ needs: 'signals', access: true, http: true });
 const home = useFolder();
-/** The output of the last example, which is the argument of the next one. */
-let printed = '';
+const setUp = replaced(blocksOf(pages[0]!, 'Connect, read, write')[0]!.input, { 'env-cli ': `'${cliCommand.join("' '")}' ` });
+const { stdout: connection } = await runProgram(['sh', '-ec', `${setUp}printf %s "$ENV_CLI_CONNECTION"`], { env: admin.env });
+// The example of the README uses another folder.
+await admin.run('access grant service:default/demo/app developer shop/');
 
 writeIn(home, 'env-cli.key', randomBytes(32));
 mkdirSync(folder, { recursive: true });
 atEnd(() => rmSync(folder, { recursive: true }));
-for (const { path, code } of examples) writeFileSync(path, code.replace(/connect\('[^']*'/, `connect('${addresses}'`));
+for (const { path, code } of examples) writeFileSync(path, code.replace(/connect\('[^']*'/, 'connect(undefined'));
 
 async function run(path: string): Promise<string> {
   const flags = ['--conditions=@env-cli/source', '--unhandled-rejections=strict'];
-  const { stdout, stderr } = await runProgram([process.execPath, ...flags, path, printed.trim()], { cwd: home });
+  const { stdout, stderr } = await runProgram([process.execPath, ...flags, path], {
+    cwd: home,
+    env: { ENV_CLI_CONNECTION: connection },
+  });
   expect(stderr).toBe('');
   return stdout;
 }
@@ -61,13 +69,12 @@ const pattern = (output: string): RegExp =>
   );
 
 test('the SDK pages contain examples', () => {
-  expect(examples.length).toBeGreaterThanOrEqual(8);
+  expect(examples.length).toBeGreaterThanOrEqual(5);
   expect(examples.filter(({ output }) => output === '')).toEqual([]);
 });
 
 test.each(examples)('the example "$title" prints the documented output', async ({ path, output }) => {
-  printed = await run(path);
-  expect(printed).toMatch(pattern(output));
+  expect(await run(path)).toMatch(pattern(output));
 });
 
 test('the examples pass the type check', () => {

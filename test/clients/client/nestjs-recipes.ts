@@ -10,7 +10,7 @@ import { cliCommand } from '../../kit/user.ts';
 import { replaced } from '../../support/examples.ts';
 
 const page = readFileSync('docs/programs/nestjs.md', 'utf8');
-const [setup, sdk, grpc, start] = [...page.matchAll(/^```\w+\n(.*?)^```/gms)].map(([, block]) => block!);
+const [connection, sdk, token, grpc, start] = [...page.matchAll(/^```\w+\n(.*?)^```/gms)].map(([, block]) => block!);
 
 /** The packages of the recipes, at the versions of this repository. */
 export const nestPackages: readonly string[] = [
@@ -43,23 +43,29 @@ export function nestjsRecipes(install: () => string): void {
   let folder: string;
 
   const sh = async (command: string): Promise<string> => {
-    const env = { PATH: `${folder}:${process.env['PATH']}`, HOME: folder };
+    // The CA of the cluster takes the place of a public one.
+    const env = {
+      PATH: `${folder}:${process.env['PATH']}`,
+      HOME: folder,
+      NODE_EXTRA_CA_CERTS: 'ca.pem',
+      ENV_CLI_CONNECTION_FILE: 'connection',
+    };
     return (await runProgram(['sh', '-ec', command], { cwd: folder, env })).stdout;
   };
 
   beforeAll(async () => {
     folder = install();
-    const cluster = await useCluster({ access: true });
+    const cluster = await useCluster({ access: true, http: true });
     cpSync(cluster.pem('ca'), join(folder, 'ca.pem'));
     const words = [...Object.entries(cluster.admin.env).map((pair) => pair.join('=')), ...cliCommand];
-    writeIn(folder, 'env-cli', `#!/bin/sh\nexec env '${words.join("' '")}' "$@"\n`, 0o755);
+    writeIn(folder, 'env-cli', `#!/bin/sh\nexec env -u ENV_CLI_CONNECTION_FILE '${words.join("' '")}' "$@"\n`, 0o755);
     await cluster.admin.run('create shop/prod POOL_SIZE=8');
-    await sh(setup!);
-    for (const [name, source] of Object.entries({ sdk, grpc }))
-      writeFileSync(
-        join(folder, `${name}.ts`),
-        replaced(source!, { 'env.example.com:7371': cluster.addresses.replace('127.0.0.1', 'localhost') }),
-      );
+    await sh(connection! + token!);
+    writeFileSync(join(folder, 'sdk.ts'), sdk!);
+    writeFileSync(
+      join(folder, 'grpc.ts'),
+      replaced(grpc!, { 'env.example.com:443': cluster.addresses.replace('127.0.0.1', 'localhost') }),
+    );
     writeFileSync(join(folder, 'main.js'), main);
     const flags =
       '--strict --skipLibCheck --experimentalDecorators --emitDecoratorMetadata --module nodenext --target es2023 --types node';
@@ -76,7 +82,7 @@ export function nestjsRecipes(install: () => string): void {
   );
 
   test('both NestJS recipes fail with the token of a service without a grant', async () => {
-    await sh('env-cli token create blog/api > token');
+    await sh('env-cli token create blog/api > token; env-cli token create blog/api -o connection > connection');
     for (const name of ['sdk', 'grpc'])
       await expect(sh(`exec node main.js ./${name}.js`)).rejects.toThrow('service:default/blog/api');
   }, 180_000);

@@ -12,6 +12,7 @@ import { writeIn } from '../../kit/folder.ts';
 import { atEnd } from '../../kit/lifetime.ts';
 import { cliCommand } from '../../kit/user.ts';
 import { describeWhere, missingOf } from '../../support/capability.ts';
+import { replaced } from '../../support/examples.ts';
 import { commandsBelow, envWith, newProject, page, shell } from './page.ts';
 import { grpcurl, pathOf } from './tools.ts';
 
@@ -28,10 +29,10 @@ const steps: readonly Step[] = [...page.matchAll(/```console\n([^`]+)```/g)]
   .flatMap(([, block]) => block!.split(/^\$ /m).slice(1))
   .map((step) => /^(.+(?:\n {4}.+)*)\n([\s\S]*)$/.exec(step)!)
   .map(([, command, shown]) => ({ command: command!, shown: shown! }));
-const needsTls = ({ command }: Step): boolean => command.includes('-cacert');
+const needsCertificate = ({ command }: Step): boolean => command.includes('-cacert');
 const stepWith = (words: string): Step => steps.find(({ command }) => command.includes(words))!;
-/** The options that the page gives as the replacement of `-plaintext`. */
-const tokenOptions = /-cacert .+'/.exec(stepWith('Bearer').command)![0];
+const setUp = commandsBelow('The gRPC API');
+const callFunction = /^call\(\).*/m.exec(setUp)![0];
 const admin = 'env-cli --cert user-alice.pem --key user-alice-key.pem';
 
 /** A user's terminal, with a cluster in place of the addresses of the page. */
@@ -39,7 +40,7 @@ class Terminal {
   readonly folder = newProject();
   readonly env = envWith(this.folder, dirname(tool!));
   cluster!: Cluster;
-  #options = '-plaintext';
+  #call = '';
 
   async start({ tls }: { readonly tls: boolean }): Promise<void> {
     atEnd(() => rmSync(this.folder, { recursive: true }));
@@ -54,32 +55,29 @@ class Terminal {
     this.env['ENV_CLI_ENDPOINT'] = this.cluster.addresses;
     if (tls) {
       cpSync(join(this.cluster.folder, 'certs'), this.folder, { recursive: true });
-      this.#options = tokenOptions;
       this.env['ENV_CLI_CA'] = 'ca.pem';
-      this.env['ENV_CLI_TOKEN'] = await this.tokenOf('shop/api', 'developer');
     }
-    await this.sh(commandsBelow('The gRPC API'));
+    this.#call = replaced(callFunction, {
+      'env.example.com:443': this.cluster.processes.members.at(-1)!.apiAddress,
+      ...(tls ? { grpcurl: 'grpcurl -cacert ca.pem' } : { "-expand-headers -H 'authorization: Bearer ${TOKEN}'": '-plaintext' }),
+    });
+    const commands = tls ? setUp.replaceAll('env-cli ', `${admin} `) : setUp;
+    this.env['TOKEN'] = await this.sh(`{ ${commands} } >/dev/null 2>&1; printf %s "$TOKEN"`);
   }
 
   sh(commands: string): Promise<string> {
     return shell(commands, this.folder, this.env);
   }
 
-  /** Creates a token for a service that has one role, and only for `shop/`. */
+  /** Creates a token for a service that has one role, and only for `demo/`. */
   async tokenOf(service: string, role: string): Promise<string> {
-    return (await this.cluster.addService(service, `${role} shop/`)).env['ENV_CLI_TOKEN']!;
+    return (await this.cluster.addService(service, `${role} demo/`)).env['ENV_CLI_TOKEN']!;
   }
 
   /** Returns the output as a terminal shows it, and the exit code. The code is null after an interruption. */
   async run({ command, shown }: Step, env: NodeJS.ProcessEnv = {}): Promise<{ output: string; code: number | null }> {
-    const { members } = this.cluster.processes;
-    const line = command
-      .replace('-plaintext', () => this.#options)
-      .replace(
-        /(?:localhost|env\.example\.com):737(\d)/,
-        (_address, id: string) => (members[Number(id) - 1] ?? members[0]!).apiAddress,
-      );
-    const child = spawn('bash', ['-o', 'pipefail', '-c', `exec 2>&1; ${line}`], {
+    const line = command.replace('env.example.com:7371', this.cluster.processes.members[0]!.apiAddress);
+    const child = spawn('bash', ['-o', 'pipefail', '-c', `exec 2>&1; ${this.#call}; ${line}`], {
       cwd: this.folder,
       env: { ...this.env, ...env },
       stdio: ['ignore', 'pipe', 'ignore'],
@@ -110,10 +108,10 @@ class Terminal {
         continue;
       }
       // A member that is behind would report progress before the changes. A strong read waits until it has them.
-      if (shown.includes('progress')) await this.run(stepWith(`${/localhost:\d+/.exec(command)![0]} envcli.v1.Environments/Get`));
+      if (shown.includes('progress')) await this.run(stepWith('Environments/Get'));
       const { output, code } = await this.run(step);
       const pattern = new RegExp(`^${shown.replaceAll(/[$()*+.?[\\\]^{|}]/g, '\\$&').replaceAll('…', '.*')}$`);
-      const succeeds = !/^(ERROR:|\^C)$/m.test(shown);
+      const succeeds = !/^\^C$/m.test(shown);
       if (!pattern.test(output) || (code === 0) !== succeeds) differing.push({ ...step, output, code });
     }
     return differing;
@@ -127,7 +125,7 @@ describeWhere('docs/reference/grpc.md', tool === null ? 'it needs grpcurl' : mis
 
     test('each grpcurl command prints what the page shows', async () => {
       expect(steps).toHaveLength(page.match(/^\$ /gm)!.length);
-      expect(await terminal.replay(steps.filter((step) => !needsTls(step)))).toEqual([]);
+      expect(await terminal.replay(steps.filter((step) => !needsCertificate(step)))).toEqual([]);
     });
 
     test('a member accepts frequent pings on a connection without calls', async () => {
@@ -151,22 +149,28 @@ describeWhere('docs/reference/grpc.md', tool === null ? 'it needs grpcurl' : mis
     });
 
     test('a viewer is refused the full view: a read fails, and a watch gets `ended`', async () => {
-      const env = { ENV_CLI_TOKEN: await terminal.tokenOf('shop/reports', 'viewer') };
-      const run = (words: string) => terminal.run({ command: stepWith(words).command.split(' |')[0]!, shown: '' }, env);
+      const env = { TOKEN: await terminal.tokenOf('shop/reports', 'viewer') };
+      const run = (words: string, view = 'VIEW_FULL') => {
+        const command = stepWith(words).command.split(' |\n')[0]!.replace('VIEW_FULL', view);
+        return terminal.run({ command, shown: '' }, env);
+      };
       const refusal = expect.stringContaining('"reason": "ACCESS_DENIED"');
-      expect(await run('"variables": ["API_KEY"]')).toEqual({ code: 0, output: expect.not.stringContaining('"value"') });
+      expect(await run('Environments/Get', 'VIEW_UNSPECIFIED')).toEqual({
+        code: 0,
+        output: expect.not.stringContaining('sk_demo'),
+      });
       // grpcurl exits with 64 plus the status.
-      expect(await run('"options": {"view": "VIEW_FULL"}')).toEqual({ code: 71, output: refusal });
+      expect(await run('Environments/Get')).toEqual({ code: 71, output: refusal });
       expect(await run('"startRevision": 3')).toEqual({ code: 0, output: refusal });
     });
 
     test.each(['grant', 'revoke'])('the page says to start over after the reason with which a %s ends a watch', async (verb) => {
       const service = `shop/${verb}`;
-      const env = { ENV_CLI_TOKEN: await terminal.tokenOf(service, 'viewer') };
-      const right = verb === 'grant' ? 'viewer billing/' : 'viewer shop/';
-      const watch = `grpcurl -plaintext -d '{"watchId": 1, "start": {"prefix": ""}}' localhost:7371 envcli.v1.Environments/Watch`;
+      const env = { TOKEN: await terminal.tokenOf(service, 'viewer') };
+      const right = verb === 'grant' ? 'viewer billing/' : 'viewer demo/';
+      const watch = `echo '{"watchId": 1, "start": {"prefix": ""}}' | call Environments/Watch`;
       // The first line of the output shows that the watch has started.
-      const command = `${watch} | { read -r _ && env -u ENV_CLI_TOKEN ${admin} access ${verb} service:default/${service} ${right} && cat; }`;
+      const command = `${watch} | { read -r _ && ${admin} access ${verb} service:default/${service} ${right} && cat; }`;
       const { output, code } = await terminal.run({ command, shown: '' }, env);
       expect({ output, code }).toEqual({ code: 0, output: expect.stringContaining('"reason": "RIGHTS_CHANGED"') });
       expect(page).toMatch(/^\| `RIGHTS_CHANGED` .+\| start over +\|$/m);

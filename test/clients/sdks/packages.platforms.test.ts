@@ -5,11 +5,11 @@ import { dirname, join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
 
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { beforeAll, expect, test } from '@jest/globals';
 
 import { pathOf } from '../grpc/tools.ts';
-import { HttpUser } from '../../api/http/requests.ts';
-import { ServedApi } from '../../api/http/served-api.ts';
+import { type Cluster, useCluster } from '../../kit/cluster.ts';
+import { cliCommand } from '../../kit/user.ts';
 import { describeWhere } from '../../support/capability.ts';
 import { go, goEnv, goFindings } from '../../support/go-checks.ts';
 import { pythonEnv, pythonTools, sdksMissing } from './tools.ts';
@@ -64,39 +64,30 @@ describeWhere('the checks of Python and Go', sdksMissing, () => {
 });
 
 describeWhere('the pages of the SDKs', sdksMissing, () => {
-  let api: ServedApi;
+  let cluster: Cluster;
   beforeAll(async () => {
-    api = await ServedApi.start();
-    symlinkSync(resolve('.'), join(api.folder, 'env-cli'));
+    cluster = await useCluster({ access: true, http: true });
+    symlinkSync(resolve('.'), join(cluster.folder, 'env-cli'));
   });
-  afterAll(() => api.close());
-
-  async function write(action: object): Promise<void> {
-    const request = { operations: [{ environment: 'payments/prod', ...action }] };
-    expect((await new HttpUser(api.origin).call('Environments/Write', request)).status).toBe(200);
-  }
 
   /** Installs the SDK into a project beside the clone, and runs all examples as one program. Its last one waits for a deletion. */
   async function outputOf(page: string, file: string, command: string, prelude: string): Promise<string> {
-    const variables = [
-      { name: 'LOG_LEVEL', value: 'info' },
-      { name: 'PORT', value: '8080' },
-      { name: 'STRIPE_KEY', value: 'planted', secret: true },
-    ];
-    await write({ set: { variables, createIfAbsent: true } });
-    const cwd = mkdtempSync(join(api.folder, 'project-'));
+    const cwd = mkdtempSync(join(cluster.folder, 'project-'));
     writeFileSync(join(cwd, file), blocksOf(page, page).join('\n'));
     const inherited = Object.entries(process.env).filter(([name]) => !/^(?:ENV_CLI_|PORT$|LOG_LEVEL$)/.test(name));
     const env = { ...Object.fromEntries(inherited), ...goEnv };
-    const script = [prelude, `{ ${blocksOf(page, 'sh')[0]} } >&2`, `ENV_CLI_URL=${api.origin} exec ${command}`].join('\n');
+    const [connect = '', install = ''] = blocksOf(page, 'sh');
+    const admin = [...Object.entries(cluster.admin.env).map((pair) => pair.join('=')), ...cliCommand];
+    const setUp = connect.replaceAll('env-cli ', `env '${admin.join("' '")}' `) + install;
+    const script = [prelude, `{ ${setUp} } >&2`, `exec ${command}`].join('\n');
     const child = spawn('sh', ['-ec', script], { cwd, env, timeout: buildMsMax });
     const closed = once(child, 'close');
     let [output, log] = ['', ''];
     child.stderr.on('data', (chunk: Buffer) => (log += chunk.toString()));
     for await (const line of createInterface(child.stdout)) {
       output += `${line}\n`;
-      if (line === 'level: info') await write({ set: { variables: [{ name: 'LOG_LEVEL', value: 'debug' }] } });
-      if (line === 'level: debug') await write({ delete: {} });
+      if (line === 'level: info') await cluster.client.environments.set('payments/prod', { LOG_LEVEL: 'debug' });
+      if (line === 'level: debug') await cluster.client.environments.delete('payments/prod');
     }
     return (await closed)[0] === 0 ? output : log;
   }

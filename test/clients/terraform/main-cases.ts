@@ -1,6 +1,5 @@
 import { expect, test } from '@jest/globals';
 
-import { replaced } from '../../support/examples.ts';
 import { examples, useProviderHome } from './machine.ts';
 import { cli, environment, key, machine, resource, revisionOf, valuesOf, variables } from './provider-suite.ts';
 import { hasSecret, secret } from './workspace.ts';
@@ -23,13 +22,12 @@ export function mainCases(): void {
     const workspace = machine.emptyWorkspace();
     workspace.write(machine.ca, 'ca.pem');
     workspace.write(secret, 'signing-key.pem');
-    workspace.write(
-      replaced(configuration!, Object.fromEntries(machine.origins.map((url, i) => [`https://env-${i + 1}:7391`, url]))),
-    );
+    workspace.write(configuration!);
     workspace.write(examples('Secrets')[0]!, 'worker.tf');
     expect(await workspace.run(`${identity}${commands}tofu show -json plan`)).toContain('5 added');
     const log = workspace.read('trace.log');
-    expect([log.includes('tf_rpc=ApplyResourceChange'), log.includes(workspace.read('token').trim())]).toEqual([true, false]);
+    const token = workspace.read('connection').split('.')[4]!;
+    expect([log.includes('tf_rpc=ApplyResourceChange'), log.includes(token)]).toEqual([true, false]);
     expect(await valuesOf('payments/prod')).toEqual({
       DB_HOST: 'db.prod',
       DB_URL: 'postgres://db.prod/pay',
@@ -38,6 +36,10 @@ export function mainCases(): void {
     });
     expect(await cli('can-i reveal payments/prod --as service:default/payments/api')).toMatch(/^yes/);
 
+    // The further commands use the other arguments of the provider in place of the connection.
+    workspace.write(token, 'token');
+    const settings = [`addresses = ${JSON.stringify(machine.origins)}`, 'ca_file = "ca.pem"', 'token_file = "token"'];
+    workspace.write(`provider "envcli" {\n${settings.join('\n')}\n}\n`, 'provider.tf');
     await cli('create payments/legacy PORT=8080 OTHER=1 --generate API_KEY');
     workspace.write(examples('Import')[0]!, 'more.tf');
     expect(await workspace.apply()).toContain('1 imported, 0 added, 0 changed');

@@ -1,4 +1,4 @@
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 
 import { until } from '@env-cli/support/testing';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
@@ -30,11 +30,10 @@ describeWhere('the notifier of docs/environments/notifications.md under systemd'
     'the unit sends the changes of a viewer, also those during its stop, and shows its URL nowhere',
     async () => {
       const machine = lab.machine(1);
-      await lab.sh(`cd prod\n${blockWith('certs user')}`);
-      writeFileSync(lab.path('prod/certs/hook.txt'), `${receiver.url}\n`);
-      for (const file of ['hook.txt', 'ca.pem', 'user-notifier.pem', 'user-notifier-key.pem'])
-        await machine.sh(`cat > /root/${file}`, readFileSync(lab.path(`prod/certs/${file}`), 'utf8'));
-      await machine.sh(`cd /root\n${lab.local(blockWith('systemctl').replaceAll(/,10\.0\.0\.[23]:7371/g, ''))}`);
+      await lab.sh(blockWith('token create'));
+      await machine.sh('cat > /root/hook.txt', `${receiver.url}\n`);
+      await machine.sh('cat > /root/connection', readFileSync(lab.path('connection'), 'utf8'));
+      await machine.sh(`cd /root\n${blockWith('systemctl')}`);
       const journal = (): Promise<string> => machine.sh('journalctl -o cat -u env-cli-notify');
       await until(async () => /notify: ready|exited/.test(await journal()));
       expect(await journal()).toContain('notify: ready');

@@ -51,7 +51,7 @@ export class Example {
   /** Runs a command with the variables of the page, and with `changed` ones. */
   run(command: string, changed: Env = {}): Run {
     const variables = replaced(page.variables, {
-      'env-1.example.com:7371,env-2.example.com:7371,env-3.example.com:7371': this.cluster.addresses,
+      'env.example.com:443': `${this.cluster.addresses} ENV_CLI_CA=ca.pem`,
     });
     const overrides = Object.entries(changed).map(([name, value]) => `export ${name}='${value}'`);
     const script = [variables, ...overrides, `exec ${command.replace(/^java/, java)}`].join('\n');

@@ -22,22 +22,18 @@ const runImage = (image: string, command: string): Promise<string> =>
     `docker run --rm --network host -v "$PWD/secrets:/secrets:ro" -e ENV_CLI_CONNECTION_FILE=/secrets/connection ${image} ${command}`,
   );
 
-// The tests continue with the state of the previous ones. trial-cluster.long.test.ts runs the example without changes.
+// The tests continue with the state of the previous ones. trial-cluster.long.test.ts runs the example with the real image.
 describeWhere('the Dockerfile and Compose of docs/programs/container-recipes.md on a real Docker engine', shopMissing, () => {
   beforeAll(async () => {
     shop = await Shop.start(
       replaced(file, {
-        'networks:\n  default: { name: env-cli_default, external: true }\n': '',
         'read_only: true': 'read_only: true\n    network_mode: host',
       }),
     );
     await importStandIn(shop.engine);
     member = await startMemberIn(shop.engine);
-    const steps = replaced(prepare, {
-      [commandOf('alias env-cli="docker')]: '',
-    });
     // The strictest umask shows whether the user of the container can read the files.
-    await member.asAdmin(`umask 077\n${steps}`);
+    await member.asAdmin(`umask 077\n${prepare}`);
   });
   afterAll(() => shop?.engine.stop());
 
@@ -71,13 +67,13 @@ describeWhere('the Dockerfile and Compose of docs/programs/container-recipes.md 
     const entryPoint = commandOf('ENTRYPOINT ["env-cli-run", "shop/prod", "--", ');
     await shop.sh(`mkdir ../base; cd ../base; echo '${script}' >docker-entrypoint.sh; chmod 755 docker-entrypoint.sh
       echo '${base}' >Dockerfile; docker build -t base .`);
-    await build('based', ['FROM base', commandOf('COPY --from'), entryPoint]);
+    await build('based', ['FROM base', commandOf('COPY --from=env-cli'), entryPoint]);
     expect(await runImage('based', `sh -c 'echo $$'`)).toBe('entry point with info\n1\n');
     expect(await shop.sh(`docker inspect --format '{{json .Config.Cmd}}' based`)).toBe('null\n');
   });
 
   test('an image without an environment gets it from the command of the container', async () => {
-    await build('general', ['FROM busybox:1.37', commandOf('COPY --from'), commandOf('ENTRYPOINT ["env-cli-run"]')]);
+    await build('general', ['FROM busybox:1.37', commandOf('COPY --from=env-cli'), commandOf('ENTRYPOINT ["env-cli-run"]')]);
     expect(await runImage('general', `shop/prod -- sh -c 'echo $LOG_LEVEL'`)).toBe('info\n');
   });
 

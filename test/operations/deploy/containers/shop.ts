@@ -36,6 +36,8 @@ export class Shop {
       writeBusyboxImage(engine.folder, join(programs, 'bin/busybox'));
       const script = 'docker load -i busybox.tar; mkdir -p .docker/cli-plugins; ln -s "$BIN/docker-compose" .docker/cli-plugins';
       await engine.sh(script, { BIN: plugin.bin });
+      // The example copies only the CAs from this image.
+      await engine.sh('tar -ch -C / etc/ssl/certs/ca-certificates.crt | docker import - alpine:3');
       mkdirSync(join(engine.folder, 'shop'));
       writeFileSync(join(engine.folder, 'shop/Dockerfile'), dockerfile);
       writeFileSync(join(engine.folder, 'shop/compose.yaml'), composeFile);

@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
 
 import { describeWhere } from '../../../support/capability.ts';
+import { replaced } from '../../../support/examples.ts';
 import { buildMsMax, prepareBuild } from '../image/build.ts';
 import { commandOf } from './page.ts';
 import { composeExamples, Shop, shopMissing } from './shop.ts';
@@ -16,10 +17,11 @@ const inClone = (script: string): Promise<string> => shop.sh(`${commandOf('alias
 // The tests continue with the state of the previous ones.
 describeWhere('docs/programs/container-recipes.md with the real image and the trial cluster of Compose', shopMissing, () => {
   beforeAll(async () => {
-    shop = await Shop.start(file);
+    shop = await Shop.start(`${file}${commandOf('networks:')}\n`);
     await prepareBuild(shop.engine);
     await inClone(`docker build -f deploy/Containerfile -t env-cli .; ${trial} up --detach`);
-    await shop.sh(prepare, 'sources');
+    // The members can still be starting.
+    await inClone(replaced(prepare, { '--create': '--create --timeout 2m' }));
   }, buildMsMax);
   afterAll(() => shop?.engine.stop());
 
