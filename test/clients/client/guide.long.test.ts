@@ -42,13 +42,11 @@ const { admin, processes } = await useCluster({ needs: 'signals', access: true, 
 const home = useFolder();
 const setUp = replaced(blocksOf(pages[0]!, 'Connect, read, write')[0]!.input, { 'env-cli ': `'${cliCommand.join("' '")}' ` });
 const { stdout: connection } = await runProgram(['sh', '-ec', `${setUp}printf %s "$ENV_CLI_CONNECTION"`], { env: admin.env });
-// The example of the README uses another folder.
-await admin.run('access grant service:default/demo/app developer shop/');
 
 writeIn(home, 'env-cli.key', randomBytes(32));
 mkdirSync(folder, { recursive: true });
 atEnd(() => rmSync(folder, { recursive: true }));
-for (const { path, code } of examples) writeFileSync(path, code.replace(/connect\('[^']*'/, 'connect(undefined'));
+for (const { path, code } of examples) writeFileSync(path, code);
 
 async function run(path: string): Promise<string> {
   const flags = ['--conditions=@env-cli/source', '--unhandled-rejections=strict'];
