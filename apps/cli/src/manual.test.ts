@@ -26,7 +26,7 @@ test('every verb has a section in docs/reference/cli.md, with examples and all i
   for (const verb of verbs) {
     const path = wordsOf(verb);
     const part = section(path).replace('#options-of-a-target', section('Options of a target'));
-    expect(part).toMatch(new RegExp(`env-cli ${path}\\b[^]*Examples:[^]*env-cli ${path}\\b`));
+    expect(part).toMatch(new RegExp(`env-cli ${path}\\b[^]*\\$ [^]*env-cli ${path}\\b`));
     for (const { long } of verb.options.filter(({ hidden }) => !hidden)) expect(part).toContain(long);
   }
 });

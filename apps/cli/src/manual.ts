@@ -36,7 +36,7 @@ export function cliPage(): string {
     '',
     '<!-- Generated from apps/cli/src by `npm run docs`. Do not edit. -->',
     '',
-    'The reference of all verbs. `env-cli help VERB` shows the same for one verb.',
+    'Each verb has its arguments, examples and options. `env-cli help VERB` shows the same.',
     '',
     ...groups.map(({ title, verbs }) => `- **${title}:** ${verbs.map(linkTo).join(', ')}`),
     '',
@@ -176,7 +176,7 @@ function referenceOf(verb: Command, shared: readonly string[]): readonly string[
     `${verb.description()}.`,
     '',
     '```',
-    `env-cli ${wordsOf(verb)} ${verb.usage()}`,
+    `env-cli ${wordsOf(verb)} ${verb.usage().replace('[options]', '').trim()}`.trim(),
     '',
     examplesOf(verb),
     '```',
@@ -194,7 +194,8 @@ function examplesOf(verb: Command): string {
   return parts
     .filter((part) => part.startsWith('\nExamples:\n'))
     .join('')
-    .trim();
+    .replace('\nExamples:\n', '')
+    .trimEnd();
 }
 
 function code(text: string): string {
