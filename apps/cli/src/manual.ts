@@ -159,11 +159,8 @@ function linkTo(verb: Command): string {
 /** The sections of a verb of the top level, and of the verbs below it. */
 function sectionsOf(top: Command, shared: readonly string[]): readonly string[] {
   const verbs = runnableVerbs(top);
-  const index = verbs.includes(top)
-    ? []
-    : ['', `### ${top.name()}`, '', `${top.description()}.`, '', verbs.map(linkTo).join(',\n')];
   return [
-    ...index,
+    ...(verbs.includes(top) ? [] : ['', `### ${top.name()}`, '', `${top.description()}.`]),
     ...verbs.flatMap((verb) => ['', `${verb === top ? '###' : '####'} ${wordsOf(verb)}`, ...referenceOf(verb, shared)]),
   ];
 }
