@@ -31,7 +31,7 @@ describeWhere('the Java example with faults', javaMissing, () => {
     'the example writes, reads and follows at the HTTPS address of one server, and outlasts its restart',
     async () => {
       const { server, admin, token, behind } = await usePublicServer();
-      await admin.run('create shop/prod LEVEL=1');
+      await admin.run('create shop/demo LEVEL=1');
       const ENV_CLI_TOKEN_FILE = writeIn(server.folder, 'token', token);
       const proxies = await Promise.all(proxyNames.map(behind));
       const envs = proxies.map(({ port, caFile }) => ({
@@ -47,7 +47,7 @@ describeWhere('the Java example with faults', javaMissing, () => {
       }
       await server.program.kill();
       await server.start();
-      await admin.run('set shop/prod LEVEL=3');
+      await admin.run('set shop/demo LEVEL=3');
       for (const follower of followers) await follower.waitFor('LEVEL=3\n');
       expect(followers.map(({ levels }) => levels)).toEqual(proxyNames.map(() => ['1', '2', '3']));
     },
@@ -67,7 +67,7 @@ describeWhere('the Java example with faults', javaMissing, () => {
       } finally {
         processes.signal(silentId, 'SIGCONT');
       }
-      await client.environments.set('shop/prod', { LEVEL: 'last' });
+      await client.environments.set('shop/demo', { LEVEL: 'last' });
       for (const each of [run, idle]) await each.waitFor('LEVEL=last\n');
       expect(run.levels).toEqual(['read', 'watched', 'last']);
       expect(idle.stderr).not.toContain('has sent nothing');
@@ -124,7 +124,7 @@ describeWhere('the Java example with faults', javaMissing, () => {
       run.process.kill('SIGSTOP');
       await cluster.kill(memberId);
       for (const level of ['missed', 'also missed', 'newest']) await example.setLevel(level);
-      const { header } = await cluster.client.environments.get('shop/prod', { consistency: 'strong' });
+      const { header } = await cluster.client.environments.get('shop/demo', { consistency: 'strong' });
       await cluster.client.cluster.compact(header.revision);
       const { commitIndex } = await cluster.client.cluster.status({ address: header.leaderAddress });
       for (const { apiAddress: address } of cluster.processes.members.filter(({ id }) => id !== memberId))
@@ -160,9 +160,9 @@ describeWhere('the Java example with faults', javaMissing, () => {
     async () => {
       const { environments } = example.cluster.client;
       const run = await example.follow(1);
-      await environments.unset('shop/prod', ['KEY']);
+      await environments.unset('shop/demo', ['KEY']);
       await run.waitFor(': LEVEL=watched\n');
-      await environments.delete('shop/prod');
+      await environments.delete('shop/demo');
       expect(await run.result()).toMatchObject({ exitCode: 1, stderr: expect.stringMatching(/^ENVIRONMENT_NOT_FOUND: /m) });
     },
     testMsMax,

@@ -42,7 +42,7 @@ describeWhere('the notifier of docs/environments/notifications.md under systemd'
       await lab.sh(blockWith('env-cli set').replace('shop/', 'payments/'));
       await machine.sh('systemctl start env-cli-notify');
       const { shown } = await until(() => receiver.accepted[0]);
-      expect(shown).toMatch(/^alice created payments\/prod at revision \d+: POOL_SIZE\. Reason: More traffic$/);
+      expect(shown).toMatch(/^alice created payments\/demo at revision \d+: POOL_SIZE\. Reason: More traffic$/);
       expect((await journal()) + (await machine.sh('ps axww'))).not.toContain(urlSecret);
     },
     jobMsMax,

@@ -1,4 +1,7 @@
-"""Reads the line of docs/programs/connections.md. Errors are returned, because a traceback can show the variables of its frames."""
+"""Reads the line of docs/programs/connections.md.
+
+Errors are returned, because a traceback can show the variables of its frames.
+"""
 
 import base64
 import codecs

@@ -79,11 +79,11 @@ export class Example {
 
   /** Also sets the secret KEY. */
   setLevel(level: string): Promise<void> {
-    return this.cluster.set('shop/prod', level);
+    return this.cluster.set('shop/demo', level);
   }
 
   async leaderId(): Promise<number> {
-    const { header } = await this.cluster.client.environments.get('shop/prod', { consistency: 'strong' });
+    const { header } = await this.cluster.client.environments.get('shop/demo', { consistency: 'strong' });
     return this.cluster.processes.members.find(({ apiAddress }) => apiAddress === header.leaderAddress)!.id;
   }
 }

@@ -30,11 +30,11 @@ export function testJourney(example: Example): void {
       const namespace = 'staging';
       await example.setLevel('of default');
       await access.change([
-        { give: { subject: 'service:default/shop', role: 'developer', namespace, environments: 'shop/prod' } },
+        { give: { subject: 'service:default/shop', role: 'developer', namespace, environments: 'shop/demo' } },
       ]);
       const operation = {
         kind: 'set',
-        environment: 'shop/prod',
+        environment: 'shop/demo',
         variables: { LEVEL: 'of staging' },
         createIfAbsent: true,
       } as const;
@@ -54,7 +54,7 @@ export function testJourney(example: Example): void {
     async () => {
       const { cluster } = example;
       await example.setLevel('1');
-      const before = await cluster.client.environments.get('shop/prod', { consistency: 'strong' });
+      const before = await cluster.client.environments.get('shop/demo', { consistency: 'strong' });
       // A second execution of the write would replace this value.
       const relay = await startLosingRelay(cluster, 'Write', () => example.setLevel('later'));
       const run = example.run(page.set, { ENV_CLI_ENDPOINT: `${relay},${cluster.processes.member(2).apiAddress}` });
@@ -62,7 +62,7 @@ export function testJourney(example: Example): void {
         exitCode: 0,
         stdout: `revision ${before.header.revision + 1}: written by an earlier attempt\n`,
       });
-      const { environment } = await cluster.client.environments.get('shop/prod', { consistency: 'strong' });
+      const { environment } = await cluster.client.environments.get('shop/demo', { consistency: 'strong' });
       expect(environment.version).toBe(before.environment.version + 2);
     },
     testMsMax,
@@ -102,7 +102,7 @@ export function testJourney(example: Example): void {
         stdout: '',
         stderr: expect.stringMatching(/^TOKEN_REJECTED: .*token/m),
       });
-      expect(await example.run(page.set.replace('shop/prod', 'payroll')).result()).toEqual({
+      expect(await example.run(page.set.replace('shop/demo', 'payroll')).result()).toEqual({
         exitCode: 1,
         stdout: '',
         stderr: expect.stringMatching(/^ACCESS_DENIED: .*payroll/m),

@@ -21,7 +21,7 @@ describeWhere('docs/programs/container-recipes.md with the real image and the tr
     await prepareBuild(shop.engine);
     await inClone(`docker build -f deploy/Containerfile -t env-cli .; ${trial} up --detach`);
     // The members can still be starting.
-    await inClone(replaced(prepare, { '--create': '--create --timeout 2m' }));
+    await inClone(replaced(prepare, { '--if-absent': '--if-absent --timeout 2m' }));
   }, buildMsMax);
   afterAll(() => shop?.engine.stop());
 
