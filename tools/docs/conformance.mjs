@@ -43,10 +43,11 @@ const rules = [...new Set(results.map(({ title }) => title))];
 const providersOf = (title) => providers.filter((name) => results.some((each) => each.provider === name && each.title === title));
 const serversOf = (provider) => [...new Set(results.filter((each) => each.provider === provider).map(({ against }) => against))];
 
+const listOf = (names) => names.map((name) => `\`${name}\``).join(', ');
+
 /** Names a set of providers, by its exceptions if those are fewer. */
 function namesOf(chosen) {
   const others = providers.filter((provider) => !chosen.includes(provider));
-  const listOf = (names) => names.map((name) => `\`${name}\``).join(', ');
   if (others.length === 0) return 'For all providers';
   return others.length < chosen.length ? `For all providers except ${listOf(others)}` : `For ${listOf(chosen)}`;
 }
