@@ -2,7 +2,6 @@ import { expect, test } from '@jest/globals';
 
 import { TestIssuer } from '../../../libs/security/identity/src/testing/test-issuer.ts';
 import { FakeTokenServices, platformSecret } from '../sdks/fake-token-services.ts';
-import { replaced } from '../../support/examples.ts';
 import { examples } from './machine.ts';
 import { cli, environment, key, machine, resource, revisionOf, valuesOf, variables } from './provider-suite.ts';
 import { secret } from './workspace.ts';
@@ -191,13 +190,8 @@ export function rareCases(): void {
       // Another test uses the folder of the manual.
       .map((block) => block.replaceAll('payments/', 'locked/'));
     const workspace = machine.emptyWorkspace();
-    const main = replaced(
-      configuration!,
-      Object.fromEntries(machine.origins.map((url, i) => [`https://env-${i + 1}:7391`, url])),
-    );
-    workspace.write(machine.ca, 'ca.pem');
     workspace.write(secret, 'signing-key.pem');
-    workspace.write(main);
+    workspace.write(configuration!);
     await cli('protect locked/prod locked/base --approvers lea,leo');
     expect(await workspace.run(`${identity}${commands}`, 1)).toMatch(/PROTECTED.*--exempt/);
 
@@ -205,7 +199,7 @@ export function rareCases(): void {
     expect(await workspace.run(`${commands}tofu plan -detailed-exitcode`)).toContain('4 added');
     expect(await valuesOf('locked/prod')).toMatchObject({ DB_URL: 'postgres://db.prod/pay', SIGNING_KEY: 'SECRET' });
     expect(await workspace.run('env-cli set locked/prod A=1', 1)).toContain('is protected');
-    expect(await workspace.run('tofu destroy -auto-approve')).toContain('4 destroyed');
+    expect(await workspace.run('ENV_CLI_CONNECTION_FILE=connection tofu destroy -auto-approve')).toContain('4 destroyed');
   });
 
   test('a job of GitHub Actions applies with its own identity', async () => {

@@ -119,7 +119,8 @@ describeWhere('the growth of a standalone server behind Caddy', labMissing() ?? 
   test('an interrupted restore does not continue while the server runs again', async () => {
     await server.stop();
     copyBackups();
-    expect(await lab.runUntil(restore, (line) => line.includes('==> Restoring member 2'))).toMatchObject({ isKilled: true });
+    // Two members then have data, whether or not the signal arrives before this step has begun.
+    expect(await lab.runUntil(restore, (line) => line.includes('==> Restoring member 3'))).toMatchObject({ isKilled: true });
     await startServer();
     await expect(sh(restore)).rejects.toThrow('still responds');
   });
@@ -138,7 +139,9 @@ describeWhere('the growth of a standalone server behind Caddy', labMissing() ?? 
 
   test('the cluster has the last write of the server, and its logins, passkeys and connections work', async () => {
     copyBackups();
-    const { stderr } = (await run(restore)).expecting(0, restore);
+    const refusal = (await run(restore)).expecting(1, restore).stderr;
+    const proposed = /most members still have their data.* run '(.+ --yes)'/.exec(refusal)![1]!;
+    const { stderr } = (await lab.run(`${proposed} --settle 1ms`)).expecting(0, proposed);
     expect(stderr).toContain(lab.local('point your proxy at 10.0.0.1:7391 10.0.0.2:7391 10.0.0.3:7391'));
     await proxy.reconfigure(lab.local(blockOf('3. Start the cluster', 1)));
     expect(await sh('env-cli get shop/prod LEVEL --timeout 1m')).toBe('last\n');
