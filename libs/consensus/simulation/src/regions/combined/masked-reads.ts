@@ -33,7 +33,7 @@ export class MaskedReads {
     for (const name of names)
       for (let write = history.at(name); write !== null; write = write.replaced) secrets.add(this.#secrets.get(write));
     for (const name of names) {
-      // docs/environments/link-rules.md: a frozen environment "gets no change from any source, not even a new secret mark".
+      // docs/environments/link-rules.md: a frozen environment gets no change from its sources, "not even a new secret mark".
       const served = new Set(this.#shown(cluster, liveIn(cluster, name), cluster.progress.revision));
       for (const revision of new Set(history.steps.get(name)!.map((step) => Math.max(step.revision, cluster.progress.floor)))) {
         const leaked = this.#shown(cluster, stateAt(cluster, name, revision), revision).find(
