@@ -92,6 +92,7 @@ function ruleBrokenByMember({ result: changeResult = (result) => result, second 
       keys: new Random(1),
       access: new Random(1),
       people: new Random(1),
+      team: new Random(1),
     });
     while (timeline.nowMs < 2_000) timeline.step();
     expect(clients.counts.acknowledged).toBeGreaterThan(writesBefore);

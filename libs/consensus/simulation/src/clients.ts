@@ -17,6 +17,7 @@ import { mirrorDefinition, OutboxWorker } from './outbox-worker.ts';
 import { PeopleAdministrators } from './people-administrators.ts';
 import type { Random } from './random.ts';
 import { deadlineMs, Requests } from './requests.ts';
+import { TeamAdministrators } from './team-administrators.ts';
 import type { Timeline } from './timeline.ts';
 import { Watcher } from './watcher.ts';
 
@@ -76,6 +77,7 @@ export class Clients {
   #keyAdministrators: KeyAdministrators | null = null;
   #accessAdministrators: AccessAdministrators | null = null;
   #peopleAdministrators: PeopleAdministrators | null = null;
+  #teamAdministrators: TeamAdministrators | null = null;
   readonly #names: readonly string[];
   /** The read token of each client. */
   readonly #tokens: { index: number; revision: number }[] = [];
@@ -106,7 +108,7 @@ export class Clients {
   }
 
   /** `randoms` are separate sources of random numbers for administrators. */
-  start(members: readonly SimulatedMember[], randoms: Readonly<Record<'keys' | 'access' | 'people', Random>>): void {
+  start(members: readonly SimulatedMember[], randoms: Readonly<Record<'keys' | 'access' | 'people' | 'team', Random>>): void {
     this.#members = members;
     this.#requests.start(members);
     for (const { id } of members) this.#fresh.set(id, new FreshReads());
@@ -130,6 +132,10 @@ export class Clients {
       this.#requests.sendTo(member, { body, session: null }, () => undefined),
     );
     this.#peopleAdministrators.run(() => this.#stopped);
+    this.#teamAdministrators = new TeamAdministrators(administratorsBy(randoms.team), randoms.team, (member, body) =>
+      this.#requests.sendTo(member, { body, session: null }, () => undefined),
+    );
+    this.#teamAdministrators.run(() => this.#stopped);
     this.#createMirror();
     for (let client = 0; client < this.#settings.clients; client++) {
       this.#tokens.push({ index: 0, revision: 0 });
@@ -237,6 +243,7 @@ export class Clients {
     this.#keyAdministrators!.check(id, member.tables);
     this.#accessAdministrators!.check(id, member.tables);
     this.#peopleAdministrators!.check(id, member.tables);
+    this.#teamAdministrators!.check(id, member.tables);
     for (const { counter, index, result } of batch.results) this.#requests.complete(counter, result, index);
     if (batch.hashes !== null) this.#reportHashes(member, batch.hashes);
     this.#finishReads(member);

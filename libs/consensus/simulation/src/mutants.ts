@@ -450,4 +450,24 @@ export const mutants: readonly Mutant[] = [
     name: 'a login does not use up its login link',
     edits: [edit('access', 'PeopleEditor.#logIn', 'each.id !== edit.parent', 'true')],
   },
+  {
+    bug: null,
+    name: 'an environment is deleted before its time',
+    edits: [edit('environments', 'ScheduledDeletions.execute', 'order.timeMs > nowMs', 'false')],
+  },
+  {
+    bug: null,
+    name: 'personal values stay after the deletion of their environment',
+    edits: [edit('environments', 'endValuesOfEnvironments', "kind === 'updated'", 'true')],
+  },
+  {
+    bug: null,
+    name: 'a removed person stays in a group',
+    edits: [edit('access', 'groupsAfter', "edit.kind === 'remove-identity'", 'false')],
+  },
+  {
+    bug: null,
+    name: 'the record of an earlier leader replaces that of a channel',
+    edits: [edit('environments', 'recordChannel', 'body.term !== term', 'false')],
+  },
 ];

@@ -84,7 +84,7 @@ export class OutboxWorker {
     const { tables } = member;
     const mirror = tables === null ? null : readMirror(tables, namespace, mirrorDefinition.name);
     if (tables === null || mirror === null) return;
-    for (const { environment, revision, enqueuedIndex } of readOutbox(tables, mirror.id, '', rowsAtOnce)) {
+    for (const { kind, environment, revision, enqueuedIndex } of readOutbox(tables, mirror.id, '', rowsAtOnce)) {
       const flight = `${member.id} ${environment}`;
       if (this.#inFlight.has(flight)) continue;
       this.#inFlight.add(flight);
@@ -94,7 +94,7 @@ export class OutboxWorker {
         const report = { mirror: mirror.id, environment, revision, enqueuedIndex, term };
         const empty = new Uint8Array(0);
         const body = { kind: 'delivered', ...report, contentHash: empty, remoteVersion: empty, detail: empty } as const;
-        this.#propose(member, body, () => this.#inFlight.delete(flight));
+        this.#propose(member, kind === 'deliver' ? body : { kind: 'withdrawn', ...report }, () => this.#inFlight.delete(flight));
       });
     }
   }

@@ -170,6 +170,7 @@ export function simulate(options: RunOptions): Run {
       keys: Random.of(seed, 'custody'),
       access: Random.of(seed, 'access'),
       people: Random.of(seed, 'people'),
+      team: Random.of(seed, 'team'),
     });
     if (settings.closesConnections)
       checkFailover(faultContext, connectionDraws, {
