@@ -43,6 +43,15 @@ describeWhere('a standalone member', process.platform === 'linux' ? null : 'it n
     for (const secret of [key, secretOf(stdout.trim())]) expect(server.program.output).not.toContain(secret);
   });
 
+  test('a token that was used just before a restart is not listed as unused', async () => {
+    const server = await useServer();
+    const alice = await server.firstAdmin();
+    await (await server.service(alice)).run('who-am-i');
+    await server.program.stop();
+    await server.start();
+    expect((await alice.run('token list')).stdout).toMatch(/shop\/web .*Z +\d{4}-\d\d-\d\d +alice/);
+  });
+
   const steps = ['lock', 'master.key', 'identity', 'founding', 'log', 'CURRENT', 'audit', 'access.sock'];
   test('a kill after each file of the first start keeps the key, and the next start completes it', async () => {
     const server = await Server.prepare();

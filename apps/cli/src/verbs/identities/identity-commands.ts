@@ -180,7 +180,11 @@ A connection is one line with the token, the addresses and the CA. See docs/prog
     await (await import('./new-token.ts')).createToken(invocation, one(0), flags);
   });
   const list = token.command('list [service]').description('List the tokens of services, without their secrets');
-  addExamples(addOutputOption(list), ['env-cli token list', 'env-cli token list payments/api']);
+  addExamples(
+    addOutputOption(list),
+    ['env-cli token list', 'env-cli token list payments/api'],
+    'A use at another member can take ten minutes to appear.',
+  );
   setAction(
     list,
     state,

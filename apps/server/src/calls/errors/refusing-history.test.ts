@@ -34,7 +34,7 @@ test('a refusal names the epoch until an administrator has removed a grant of th
     ]);
     expect(await named()).toEqual(['cluster_id', 'cluster_id']);
   } finally {
-    proofs.close();
+    await proofs.close();
     access.close();
   }
 });

@@ -126,10 +126,10 @@ export class TokenProofs {
     return this.#verifier.verify(token, 'test');
   }
 
-  close(): void {
-    this.uses.stop();
+  async close(): Promise<void> {
     this.#unsubscribe();
     this.#verifier.stop();
+    await this.uses.stop();
   }
 
   /** Applies the limits that administrators set for identities. */

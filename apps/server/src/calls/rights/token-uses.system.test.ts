@@ -44,6 +44,7 @@ test('the list of tokens shows the day on which a service last used its token', 
   await api.call(Access.method.whoAmI, {}, token);
   // The calls themselves write nothing.
   expect(member.view().appliedIndex).toBe(appliedIndex);
+  expect(await usedDays()).toEqual([expect.any(Number), null]);
   await api.modules.get(TokenProofs).uses.write();
   expect(await usedDays()).toEqual([nowMs() - (nowMs() % dayMs), null]);
 });
@@ -60,7 +61,7 @@ test('a member stores the uses of many tokens in one command, and each token onc
   };
   expect([await use(), await use()]).toEqual([1, 0]);
   expect((await usedDays()).includes(null)).toBe(false);
-  uses.stop();
+  await uses.stop();
 });
 
 test('a member stores the uses later if the cluster is not available', async () => {
@@ -73,7 +74,7 @@ test('a member stores the uses later if the cluster is not available', async () 
   expect(await usedDays()).toEqual([null]);
   await uses.write();
   expect(await usedDays()).not.toEqual([null]);
-  uses.stop();
+  await uses.stop();
 });
 
 test('the tokens of a large fleet do not displace each other, which would end their streams', async () => {

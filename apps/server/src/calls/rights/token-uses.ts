@@ -1,4 +1,5 @@
 import { readTokenUse, tokenUsesMax } from '@env-cli/access';
+import type { ReadTables } from '@env-cli/keyspace';
 
 import { type Member, MemberUnavailable } from '../../member/member.ts';
 import { internalProposal } from '../requests/internal-proposal.ts';
@@ -7,6 +8,8 @@ const dayMs = 86_400_000;
 /** Interval in milliseconds at which the member stores new uses. A crash can lose the uses of this time. */
 const writeIntervalMs = 600_000;
 const timeoutMs = 10_000;
+/** A member that stops has no majority if the others stop too. */
+const stopTimeoutMs = 500;
 
 /**
  * Stores the day on which each service token was last used. The cluster gets it once a day for each token, with many tokens in one
@@ -34,14 +37,19 @@ export class TokenUses {
     return this.#used.has(id);
   }
 
+  /** The start of the day of the last use, including the uses that this member has yet to store. */
+  lastDayOf(tables: ReadTables, id: string): number | null {
+    return this.#used.has(id) ? this.#today() : readTokenUse(tables, id);
+  }
+
   /** Stores the uses that the cluster does not have for this day. If it is not available, the next call tries again. */
-  async write(): Promise<void> {
-    const today = Math.floor(this.#nowMs() / dayMs) * dayMs;
+  async write(limitMs = timeoutMs): Promise<void> {
+    const today = this.#today();
     const used = [...this.#used];
     try {
       for (let from = 0; from < used.length; from += tokenUsesMax) {
         const some = used.slice(from, from + tokenUsesMax);
-        const deadline = performance.now() + timeoutMs;
+        const deadline = performance.now() + limitMs;
         const ids = await this.#member.read({ freshness: { kind: 'any' }, appliedIndex: 0, deadline }, (tables) =>
           some.filter((id) => readTokenUse(tables, id) !== today),
         );
@@ -54,7 +62,12 @@ export class TokenUses {
     }
   }
 
-  stop(): void {
+  async stop(): Promise<void> {
     clearInterval(this.#timer);
+    await this.write(stopTimeoutMs);
+  }
+
+  #today(): number {
+    return Math.floor(this.#nowMs() / dayMs) * dayMs;
   }
 }

@@ -1,9 +1,10 @@
 import type { MessageInitShape } from '@bufbuild/protobuf';
 import { timestampFromMs } from '@bufbuild/protobuf/wkt';
-import { type AccessRules, listTokens, type NameRange, readTokenUse, type ServiceToken } from '@env-cli/access';
+import { type AccessRules, listTokens, type NameRange, type ServiceToken } from '@env-cli/access';
 import type { ReadTables } from '@env-cli/keyspace';
 import type { AccessTokenSchema } from '@env-cli/wire';
 
+import type { TokenUses } from '../../calls/rights/token-uses.ts';
 import { placeOfService } from './token-rights.ts';
 
 /** An ended token is listed for this time. The state keeps it longer, but a list must not grow with each replaced token. */
@@ -35,12 +36,11 @@ export function tokenPage(
 }
 
 export function tokenMessageOf(
-  tables: ReadTables,
-  rules: AccessRules,
+  { tables, rules, uses }: { readonly tables: ReadTables; readonly rules: AccessRules; readonly uses: TokenUses },
   token: ServiceToken,
 ): MessageInitShape<typeof AccessTokenSchema> {
   const { id, untilMs, madeBy, madeAtMs, reason } = token;
-  const [usedMs, place] = [readTokenUse(tables, id), placeOfService(token)];
+  const [usedMs, place] = [uses.lastDayOf(tables, id), placeOfService(token)];
   return {
     id,
     namespace: place.namespace,

@@ -147,7 +147,7 @@ export class TokensController {
       }));
       const { page, last } = tokenPage(tables, services, after, rowsMax);
       return responseOf(AccessTokensResponseSchema, header, {
-        tokens: page.map((token) => tokenMessageOf(tables, rights.rules, token)),
+        tokens: page.map((token) => tokenMessageOf({ tables, rules: rights.rules, uses: this.proofs.uses }, token)),
         nextPageToken: last === null ? '' : encodePageToken(issuer, scope, { revision: 1, after: `${last.service} ${last.id}` }),
       });
     });

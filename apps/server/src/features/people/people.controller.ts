@@ -238,7 +238,7 @@ export class PeopleController {
             person: rules.claims.has(name),
             ended: people.flatMap((person) => validAmong(view, person, endedOf(person))),
             revoked: rules.grants.filter((grant) => grant.subject === name).map(grantMessageOf),
-            tokens: tokens.map((token) => tokenMessageOf(tables, rules, token)),
+            tokens: tokens.map((token) => tokenMessageOf(view, token)),
             stoppedMirrors: mirrorsStoppedBy(snapshot, rules, editsOfRemoval(rules, name)),
             invited: people.filter((person) => person.name !== name && isInvited(person)).map((person) => person.name),
             groups: [...rules.ownGroupsOf({ principal: name, groups: [] })],

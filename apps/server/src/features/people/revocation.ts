@@ -161,7 +161,7 @@ function madeMessageOf(
 ): Omit<MessageInitShape<typeof MadeAccessSchema>, '$typeName'> {
   return {
     credentials: credentials.map(({ person, credential }) => credentialMessageOf(view, person, credential)),
-    tokens: tokens.map((token) => tokenMessageOf(view.tables, view.rules, token)),
+    tokens: tokens.map((token) => tokenMessageOf(view, token)),
     grants: grants.map(grantMessageOf),
     groups: [...Map.groupBy(memberships, ({ group }) => group)].map(([name, added]) => ({
       name,
