@@ -54,5 +54,5 @@ export function installAdvice(server: Pick<LoginLink, 'endpoint' | 'ca'> | null)
   if (!endpoint.startsWith('https://')) return [];
   const command = `npm install -g ${shellWord(`${endpoint.split(',')[0]}/env-cli.tgz`)}`;
   const trust = ca === '' ? '' : " If npm does not trust the server's CA, add --cafile FILE.";
-  return [`To install the command line, run '${command}'. With npm 12, add --allow-remote=root.${trust}`];
+  return [`If a machine lacks the command line, run '${command}'. With npm 12, add --allow-remote=root.${trust}`];
 }

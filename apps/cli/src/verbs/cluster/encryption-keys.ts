@@ -76,6 +76,6 @@ export async function rotateMasterKey(
   else
     await printMessage(
       invocation.io,
-      `All data keys are encrypted with the master key ${response.masterKey}. New backups need it, so keep a copy outside the machines. Keep older master keys for older backups.\nTo test the copy, run 'env-cli backup --now' and then 'env-cli backup drill'.`,
+      `All data keys are encrypted with the master key ${response.masterKey}. New backups need it, so keep a copy outside the machines. Keep older master keys for older backups.\nTo test the copy, run 'env-cli backup --now' and then 'env-cli backup drill' with the folder of the cluster, or with --from and --master-key-file.`,
     );
 }
