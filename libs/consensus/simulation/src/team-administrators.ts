@@ -17,7 +17,7 @@ const author = 'simulated';
 const preview = { namespace, name: 'preview' };
 const [person, group, channel] = ['mate', 'devs', 'ops'];
 /** A deletion has a time in whole seconds, and a run lasts for many seconds. */
-const lifeMsMax = 3000;
+const deletionDelayMsMax = 3000;
 const empty = new Uint8Array();
 
 /**
@@ -98,7 +98,7 @@ export class TeamAdministrators {
       ...(hasPreview(tables) ? [] : [{ kind: 'create', environment, labels: [], description: empty, variables: [] } as const]),
       { kind: 'label', environment, set: [], remove: [] } as const,
     ];
-    const times = [{ operation: operations.length - 1, ms: Math.ceil(random.span(1, lifeMsMax)), isRelative: true }];
+    const times = [{ operation: operations.length - 1, ms: Math.ceil(random.span(1, deletionDelayMsMax)), isRelative: true }];
     const options = { isAtomic: false, freezes: false, checks: [], deletions: { times, groups: [] } };
     return { kind: 'write', conditions: [], operations, options };
   }
