@@ -62,9 +62,8 @@ rmSync(folder, { recursive: true, force: true });
 mkdirSync(folder, { recursive: true });
 try {
   packChart();
-  // A missing engine is the most likely failure, so the image comes before the long builds.
-  await packImage();
   buildEnvCliRun();
+  await packImage();
   for (const script of ['tools/packages/pack.mjs', 'tools/packages/pack-client.mjs']) run(process.execPath, [script, folder]);
 } catch (error) {
   rmSync(folder, { recursive: true });
