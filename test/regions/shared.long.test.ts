@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
-import { readdirSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { eventually, until } from '@env-cli/support/testing';
 import { afterAll, afterEach, beforeAll, expect, test } from '@jest/globals';
 
+import { filesContaining } from '../kit/folder.ts';
 import { userAt } from '../kit/user.ts';
 import { hashDifferences, settled } from '../support/equality.ts';
 import { LocalFederation } from './federation.ts';
@@ -71,11 +72,8 @@ test(
       for (const [name, values] of last) await merged(name, [...values.values()]);
     }
     expect(hashDifferences(await settled(federation.cluster('eu')))).toEqual([]);
-    const files = readdirSync(federation.directory, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
-    const containing = (text: string): unknown[] =>
-      files.filter(({ parentPath, name }) => readFileSync(join(parentPath, name)).includes(text));
-    expect(containing('shared/load-0')).not.toEqual([]);
-    expect(containing('planted-')).toEqual([]);
+    expect(filesContaining(federation.directory, 'shared/load-0')).not.toEqual([]);
+    expect(filesContaining(federation.directory, 'planted-')).toEqual([]);
   },
   testMsMax,
 );

@@ -21,13 +21,23 @@ export function isAlive(pid: number): boolean {
   return existsSync(`/proc/${pid}/cwd`);
 }
 
-function descendantsOf(parent: number): number[] {
+/** The children of a process, and theirs. Threads and processes may end meanwhile. Works only on Linux. */
+export function descendantsOf(parent: number): number[] {
+  const threads = unlessEnded(() => readdirSync(`/proc/${parent}/task`)) ?? [];
+  const lists = threads.map((thread) => unlessEnded(() => readFileSync(`/proc/${parent}/task/${thread}/children`, 'utf8')));
+  const children = (lists.join(' ').match(/\d+/g) ?? []).map(Number);
+  return [...children, ...children.flatMap(descendantsOf)];
+}
+
+/** The words of the command line, each followed by a zero byte. Empty for a process that has ended. Works only on Linux. */
+export function commandOf(pid: number): string {
+  return unlessEnded(() => readFileSync(`/proc/${pid}/cmdline`, 'utf8')) ?? '';
+}
+
+function unlessEnded<Result>(read: () => Result): Result | undefined {
   try {
-    const threads = readdirSync(`/proc/${parent}/task`);
-    const lists = threads.map((thread) => readFileSync(`/proc/${parent}/task/${thread}/children`, 'utf8'));
-    const children = lists.flatMap((list) => list.split(' ').map(Number)).filter((pid) => pid > 0);
-    return [...children, ...children.flatMap(descendantsOf)];
+    return read();
   } catch {
-    return [];
+    return undefined;
   }
 }

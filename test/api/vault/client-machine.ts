@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { readdirSync, readFileSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { readFileSync } from 'node:fs';
+import { resolve } from 'node:path';
 
 import { type Cluster, useCluster } from '../../kit/cluster.ts';
-import { useFolder, writeIn } from '../../kit/folder.ts';
+import { filesContaining, useFolder, writeIn } from '../../kit/folder.ts';
 import { atEnd } from '../../kit/lifetime.ts';
 import { attemptProgram, type Result } from '../../kit/program.ts';
 import { offlineVault } from '../../support/offline-vault.ts';
@@ -60,9 +60,8 @@ export class ClientMachine {
     const { processes } = this.cluster;
     await Promise.all(processes.members.map(({ id }) => processes.end(id)));
     const secrets = [mark, this.#env['VAULT_TOKEN'] ?? mark];
-    const leaks = (content: string | Buffer): boolean => secrets.some((secret) => content.includes(secret));
+    const leaks = (content: string): boolean => secrets.some((secret) => content.includes(secret));
     for (const { id, log } of processes.members) assert(!leaks(log), `the log of member ${id} contains a secret`);
-    for (const entry of readdirSync(processes.directory, { recursive: true, withFileTypes: true }))
-      assert(!entry.isFile() || !leaks(readFileSync(join(entry.parentPath, entry.name))), `${entry.name} contains a secret`);
+    assert.deepEqual(filesContaining(processes.directory, ...secrets), [], 'files contain a secret');
   }
 }

@@ -1,11 +1,11 @@
-import { globSync, mkdirSync, readFileSync, statSync } from 'node:fs';
+import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { expect, jest, test } from '@jest/globals';
 
 import { serverOf } from '../../compat/packed-build.ts';
 import { useCluster } from '../../kit/cluster.ts';
-import { useFolder, writeIn } from '../../kit/folder.ts';
+import { filesContaining, useFolder, writeIn } from '../../kit/folder.ts';
 import { Server } from '../../operations/standalone/server.ts';
 import { cacheFlags } from './cache-flags.ts';
 
@@ -17,11 +17,6 @@ const team = [
   'create shop/dev DB_HOST=shared DB_PASSWORD=team-password-1',
   "set shop/dev --template 'DB_URL=postgres://${DB_HOST}/shop'",
 ];
-
-function filesWith(text: string, folder: string): string[] {
-  const paths = globSync('**/*', { cwd: folder }).map((name) => join(folder, name));
-  return paths.filter((path) => statSync(path).isFile() && readFileSync(path).includes(text));
-}
 
 test('her verbs have her values, and no write, mirror, agent, record or file has them', async () => {
   const cluster = await useCluster({ members: 3, access: true, users: { ann: ['developer shop/'] } });
@@ -65,9 +60,9 @@ test('her verbs have her values, and no write, mirror, agent, record or file has
   await ann.runAll('copy shop/dev shop/copy', ['agent', 'shop/dev', '--once', '--file', join(folder, 'agent.env')]);
   await admin.run(['mirror', 'create', 'files', '--file', mirrored, '--scope', 'shop/']);
   await admin.runAll('set shop/dev A=1 --wait mirrored', ['backup', join(folder, 'all.backup')]);
-  expect(filesWith('team-password-1', mirrored)).toHaveLength(2);
+  expect(filesContaining(mirrored, 'team-password-1')).toHaveLength(2);
   expect(await admin.output('audit search --verb personal', { hides: 'DB_HOST' })).toMatch(/ann .*set personal values/);
-  expect(filesWith(secret, folder)).toEqual([]);
+  expect(filesContaining(folder, secret)).toEqual([]);
 
   await cluster.restore(join(folder, 'all.backup'), '--access=keep');
   await ann.waitFor('get shop/dev DB_HOST --mine', 'localhost');

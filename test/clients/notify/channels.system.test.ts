@@ -1,11 +1,10 @@
-import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { until } from '@env-cli/support/testing';
 import { afterEach, expect, test } from '@jest/globals';
 
 import { useCluster } from '../../kit/cluster.ts';
-import { writeIn } from '../../kit/folder.ts';
+import { filesContaining, writeIn } from '../../kit/folder.ts';
 import { closedAtEnd } from '../../kit/lifetime.ts';
 import { ChannelHook } from './channel-hook.ts';
 import { fakeSlack, Receiver, signingSecret, urlSecret } from './receivers.ts';
@@ -115,8 +114,8 @@ test('the URL and the signing secret are in no response, log, audit record, back
   await admin.runAll('channel test ops -o json', 'channel list -o json', 'list', 'backup --now');
   await admin.run('export channel/ops --namespace _server --reveal', { exitCode: 1 });
   expect(await admin.output('audit export')).toContain(`create channel ops to ${new URL(hook.receiver.url).host}`);
-  const files = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
-  const contents = [Buffer.from(processes.member(1).log), ...files.map((file) => readFileSync(join(file.parentPath, file.name)))];
-  const occurs = (text: string): boolean => contents.some((content) => content.includes(text));
-  expect(['channel/ops', urlSecret, signingSecret.slice(6)].map(occurs)).toEqual([true, false, false]);
+  expect(filesContaining(folder, 'channel/ops')).not.toEqual([]);
+  const secrets = [urlSecret, signingSecret.slice(6)];
+  expect(filesContaining(folder, ...secrets)).toEqual([]);
+  expect(secrets.filter((secret) => processes.member(1).log.includes(secret))).toEqual([]);
 });

@@ -1,5 +1,3 @@
-import { readdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { Readable } from 'node:stream';
 
 import { until } from '@env-cli/support/testing';
@@ -7,6 +5,7 @@ import { describe, expect, test } from '@jest/globals';
 
 import { underTest as github } from '../../../libs/mirrors/providers/lists/src/github/testing/under-test.ts';
 import { underTest as gitlab } from '../../../libs/mirrors/providers/lists/src/gitlab/testing/under-test.ts';
+import { filesContaining } from '../../kit/folder.ts';
 import { atEnd } from '../../kit/lifetime.ts';
 import { usePlatformCluster } from './platform-cluster.ts';
 
@@ -97,8 +96,7 @@ describe('a mirror to a platform', () => {
     writeToken('planted-token');
     await admin.run('set shop/ci LEVEL=debug --wait mirrored');
     expect(values()['LEVEL']).toBe('debug');
-    const files = readdirSync(cluster.folder, { recursive: true, withFileTypes: true }).filter((each) => each.isFile());
-    expect(files.filter(({ parentPath, name }) => readFileSync(join(parentPath, name)).includes('planted-token'))).toEqual([]);
+    expect(filesContaining(cluster.folder, 'planted-token')).toEqual([]);
   });
 });
 

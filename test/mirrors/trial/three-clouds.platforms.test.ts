@@ -4,15 +4,16 @@ import { join } from 'node:path';
 import { until } from '@env-cli/support/testing';
 import { beforeAll, expect, test } from '@jest/globals';
 
+import { filesContaining } from '../../kit/folder.ts';
 import { closedAtEnd } from '../../kit/lifetime.ts';
 import type { StartedCluster } from '../../manual/readme/installation.ts';
-import { filesBelow } from '../../manual/readme/package-size.ts';
 import { cloudsTranscript, replayTranscript } from '../../manual/readme/transcript.ts';
 import { emulator } from '../../support/aws-emulators.ts';
 import { describeWhere, linuxMissing } from '../../support/capability.ts';
+import { commandOf, descendantsOf, isAlive } from '../../support/descendants.ts';
 import { RecordingServer } from '../../support/recording-server.ts';
 import { marker, userWithAccounts } from './real-accounts.ts';
-import { descendantsOf, isRunning, proposedBy, TrialUser } from './user.ts';
+import { proposedBy, TrialUser } from './user.ts';
 
 const moto = emulator('moto');
 
@@ -20,7 +21,7 @@ describeWhere('a trial with three clouds', linuxMissing ?? ('missing' in moto ? 
   let user: TrialUser;
   let decoy: RecordingServer;
   let trial: StartedCluster;
-  const processes = (word: string) => descendantsOf(trial.pid).filter(({ command }) => command.includes(word));
+  const processes = (word: string) => descendantsOf(trial.pid).filter((pid) => commandOf(pid).includes(word));
 
   beforeAll(async () => {
     decoy = closedAtEnd(await RecordingServer.start());
@@ -63,13 +64,13 @@ describeWhere('a trial with three clouds', linuxMissing ?? ('missing' in moto ? 
 
   test('the members of a trial with clouds use no account, login, proxy or setting of the user', async () => {
     // Before any call: these variables keep the calls below on this machine.
-    for (const { pid } of [...processes('--member-id'), ...processes('moto.server')]) {
+    for (const pid of [...processes('--member-id'), ...processes('moto.server')]) {
       const variables = readFileSync(`/proc/${pid}/environ`, 'utf8').split('\0');
       expect(variables.filter((each) => each.includes(marker) || each.endsWith(decoy.url) || each.startsWith('MOTO'))).toEqual(
         [],
       );
     }
-    const ofMember = readFileSync(`/proc/${processes('--member-id')[0]!.pid}/environ`, 'utf8');
+    const ofMember = readFileSync(`/proc/${processes('--member-id')[0]!}/environ`, 'utf8');
     for (const name of ['HTTPS_PROXY', 'AZURE_POD_IDENTITY_AUTHORITY_HOST', 'GCE_METADATA_HOST', 'AWS_ENDPOINT_URL'])
       expect(ofMember).toMatch(new RegExp(`\\0${name}=(http://)?127\\.0\\.0\\.1:`));
 
@@ -97,10 +98,9 @@ describeWhere('a trial with three clouds', linuxMissing ?? ('missing' in moto ? 
   });
 
   test('a trial with clouds writes no secret to the disk in plain text', async () => {
-    const files = filesBelow(join(user.folder, '.data'));
-    const containing = (value: string) => files.filter((path) => readFileSync(path).includes(value));
-    expect(containing('smtp.acme.test')).not.toEqual([]);
-    expect(['sk_demo_1234', 'demo-password'].flatMap(containing)).toEqual([]);
+    const data = join(user.folder, '.data');
+    expect(filesContaining(data, 'smtp.acme.test')).not.toEqual([]);
+    expect(filesContaining(data, 'sk_demo_1234', 'demo-password')).toEqual([]);
   });
 
   test('a second trial with clouds refuses the directory of a running one, and a plain trial refuses its data', async () => {
@@ -112,7 +112,7 @@ describeWhere('a trial with three clouds', linuxMissing ?? ('missing' in moto ? 
   });
 
   test('the emulator of a trial has its own process group, so that Ctrl-C stops the members first', () => {
-    const { pid } = processes('moto.server')[0]!;
+    const pid = processes('moto.server')[0]!;
     const [, , group] = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1]!.split(' ');
     expect(Number(group)).toBe(pid);
   });
@@ -121,7 +121,7 @@ describeWhere('a trial with three clouds', linuxMissing ?? ('missing' in moto ? 
     const all = descendantsOf(trial.pid);
     expect(all).toHaveLength(5);
     process.kill(trial.pid, 'SIGKILL');
-    await until(() => !all.some(isRunning));
+    await until(() => !all.some(isAlive));
     await expect(user.run('env-cli trial drift')).rejects.toThrow('no trial with clouds runs');
 
     trial = await user.startClouds();
@@ -134,12 +134,12 @@ describeWhere('a trial with three clouds', linuxMissing ?? ('missing' in moto ? 
 
   test('a trial with clouds reports the end of its emulator, and Ctrl-C leaves neither a process nor data', async () => {
     const all = descendantsOf(trial.pid);
-    process.kill(processes('moto.server')[0]!.pid, 'SIGKILL');
+    process.kill(processes('moto.server')[0]!, 'SIGKILL');
     await until(() => trial.output.includes('the imitation of AWS has ended'));
     await user.cli.runAll('set shop/prod LOG_LEVEL=warn', 'mirror wait azure google');
     await trial.stop();
     expect(await trial.exitCode()).toBe(0);
-    expect(all.filter(isRunning)).toEqual([]);
+    expect(all.filter(isAlive)).toEqual([]);
     expect(readdirSync(join(user.folder, '.data/clouds'))).toEqual([]);
   });
 });

@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync } from 'node:fs';
+import { mkdirSync, symlinkSync } from 'node:fs';
 import { delimiter, join, resolve } from 'node:path';
 
 import { useFolder } from '../../kit/folder.ts';
@@ -57,18 +57,4 @@ export class TrialUser {
 /** The commands that a trial proposes. */
 export function proposedBy({ output }: StartedCluster): string[] {
   return [...output.matchAll(/^ {2}(env-cli .+)/gm)].map(([, line]) => line!);
-}
-
-/** The processes below a process. */
-export function descendantsOf(parent: number): { readonly pid: number; readonly command: string }[] {
-  const lists = readdirSync(`/proc/${parent}/task`).map((thread) =>
-    readFileSync(`/proc/${parent}/task/${thread}/children`, 'utf8'),
-  );
-  const pids = (lists.join(' ').match(/\d+/g) ?? []).map(Number);
-  return pids.flatMap((pid) => [{ pid, command: readFileSync(`/proc/${pid}/cmdline`, 'utf8') }, ...descendantsOf(pid)]);
-}
-
-/** An ended process stays listed until its new parent has collected it, but has no program. */
-export function isRunning({ pid }: { readonly pid: number }): boolean {
-  return existsSync(`/proc/${pid}/exe`);
 }

@@ -9,7 +9,8 @@ import { oldPython } from '../../manual/demo/clouds.ts';
 import { useFolder } from '../../kit/folder.ts';
 import type { StartedCluster } from '../../manual/readme/installation.ts';
 import { describeWhere, linuxMissing } from '../../support/capability.ts';
-import { descendantsOf, isRunning, proposedBy, TrialUser } from './user.ts';
+import { commandOf, descendantsOf, isAlive } from '../../support/descendants.ts';
+import { proposedBy, TrialUser } from './user.ts';
 
 /** Stands for a Python that cannot install packages. It is the only program on the path. */
 const python = `#!/bin/sh
@@ -33,7 +34,7 @@ test('a trial installs nothing for a Python that is too old for moto', () => {
 describeWhere('a trial with clouds and the example, on a machine that cannot install moto', linuxMissing, () => {
   let user: TrialUser;
   let trial: StartedCluster;
-  const first = () => descendantsOf(trial.pid).find(({ command }) => command.includes('--member-id=1'))!.pid;
+  const first = () => descendantsOf(trial.pid).find((pid) => commandOf(pid).includes('--member-id=1'))!;
 
   beforeAll(async () => {
     user = new TrialUser();
@@ -74,22 +75,22 @@ describeWhere('a trial with clouds and the example, on a machine that cannot ins
 
   test('a trial reports the end of all imitations, and still deletes its data if Ctrl-C arrives twice', async () => {
     const all = descendantsOf(trial.pid);
-    const stores = all.find(({ command }) => command.includes('clouds-process'))!;
+    const stores = all.find((pid) => commandOf(pid).includes('clouds-process'))!;
     // The stores ignore the first signal, which a stop of the whole process group sends.
-    for (const signal of ['SIGTERM', 'SIGKILL']) process.kill(stores.pid, signal);
+    for (const signal of ['SIGTERM', 'SIGKILL']) process.kill(stores, signal);
     await until(() => trial.output.includes('the imitations of all clouds have ended (killed by SIGKILL)'));
     // The suspended member delays the end until the second signal has arrived.
-    const [suspended, ...others] = all.filter(({ command }) => command.includes('--member-id'));
-    process.kill(suspended!.pid, 'SIGSTOP');
+    const [suspended, ...others] = all.filter((pid) => commandOf(pid).includes('--member-id'));
+    process.kill(suspended!, 'SIGSTOP');
     process.kill(trial.pid, 'SIGINT');
     try {
-      await until(() => !others.every(isRunning));
+      await until(() => !others.every(isAlive));
       void trial.stop();
     } finally {
-      process.kill(suspended!.pid, 'SIGCONT');
+      process.kill(suspended!, 'SIGCONT');
     }
     expect(await trial.exitCode()).not.toBeNull();
     expect(readdirSync(join(user.folder, '.data/clouds'))).toEqual([]);
-    expect(all.filter(isRunning)).toEqual([]);
+    expect(all.filter(isAlive)).toEqual([]);
   });
 });

@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { existsSync, mkdirSync, readdirSync, readFileSync, readlinkSync, rmSync, watch } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, watch } from 'node:fs';
 import { join } from 'node:path';
 
 import { describe, expect, jest, test } from '@jest/globals';
@@ -14,11 +14,14 @@ jest.setTimeout(300_000);
 
 /** The TCP ports on which a process listens. */
 function portsOf(pid: number): number[] {
-  const sockets = readdirSync(`/proc/${pid}/fd`).map((file) => readlinkSync(`/proc/${pid}/fd/${file}`));
+  // The process may close a file after the listing.
+  const inodes = readdirSync(`/proc/${pid}/fd`).map(
+    (file) => statSync(`/proc/${pid}/fd/${file}`, { throwIfNoEntry: false })?.ino,
+  );
   return ['tcp', 'tcp6']
     .flatMap((table) => (existsSync(`/proc/net/${table}`) ? readFileSync(`/proc/net/${table}`, 'utf8').split('\n') : []))
     .map((line) => line.trim().split(/\s+/))
-    .filter((fields) => fields[3] === '0A' && sockets.includes(`socket:[${fields[9]}]`))
+    .filter((fields) => fields[3] === '0A' && inodes.includes(Number(fields[9])))
     .map((fields) => Number.parseInt(fields[1]!.split(':')[1]!, 16));
 }
 

@@ -1,6 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { appendFileSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 
 import { create, toBinary } from '@bufbuild/protobuf';
 import { type Client, seal, type SealedUpdate, type SealRequest } from '@env-cli/client';
@@ -9,6 +8,7 @@ import { credentials, Client as GrpcClient } from '@grpc/grpc-js';
 import { beforeAll, expect, jest, test } from '@jest/globals';
 
 import { useCluster } from '../../kit/cluster.ts';
+import { filesContaining } from '../../kit/folder.ts';
 import type { Result } from '../../kit/program.ts';
 import { environmentYaml, objectYaml } from './manifests.ts';
 
@@ -131,10 +131,8 @@ test('a reader gets a plan without a preview, and compares a secret template onl
 });
 
 test('no file and no log of a member contains an opened value', () => {
-  const files = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
-  const isOnDisk = (part: string): boolean =>
-    files.some(({ parentPath, name }) => readFileSync(join(parentPath, name)).includes(part));
-  expect([isOnDisk('shop/a'), isOnDisk(secret)]).toEqual([true, false]);
+  expect(filesContaining(folder, 'shop/a')).not.toEqual([]);
+  expect(filesContaining(folder, secret)).toEqual([]);
   expect(cluster.members.map(({ log }) => log).join()).not.toContain(secret);
 });
 

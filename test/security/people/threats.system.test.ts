@@ -1,7 +1,7 @@
 // One test for each row of "Threats to people" in docs/security/encryption.md, and for the rights of a login.
 
 import { randomBytes } from 'node:crypto';
-import { globSync, readFileSync, statSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { until } from '@env-cli/support/testing';
@@ -10,7 +10,7 @@ import { describe, expect, test } from '@jest/globals';
 import { changesPerMinuteMax } from '../../../apps/server/src/features/people/people-changes.ts';
 import { Page } from '../../api/http/page.ts';
 import { HttpUser } from '../../api/http/requests.ts';
-import { useFolder } from '../../kit/folder.ts';
+import { readEachFile, useFolder } from '../../kit/folder.ts';
 import type { Result } from '../../kit/program.ts';
 import { MemberClock } from '../../support/member-clock.ts';
 import { FakeAuthenticator } from './authenticator.ts';
@@ -324,13 +324,9 @@ test('no secret of a login link or a login is in a log, an audit file, the data 
   await sam.client.people.remove(secretOf(unused)).catch(() => undefined);
   await admin.run(['backup', join(cluster.folder, 'people.backup')]);
   await admin.waitFor('audit search --who sam', /authenticate .*login /);
-  const files = globSync(join(cluster.folder, '**')).filter((path) => statSync(path).isFile());
-  const texts = [
-    ['log', cluster.processes.member(1).log],
-    ['audit', await admin.output('audit search')],
-    ...files.map((path) => [path, readFileSync(path, 'latin1')]),
-  ];
-  expect(files.filter((path) => /\.jsonl$|\.backup$/.test(path)).length).toBeGreaterThan(1);
+  const files = readEachFile(cluster.folder, (path) => readFileSync(path, 'latin1'));
+  const texts = [['log', cluster.processes.member(1).log], ['audit', await admin.output('audit search')], ...files];
+  expect([...files.keys()].filter((path) => /\.jsonl$|\.backup$/.test(path)).length).toBeGreaterThan(1);
   for (const secret of [secretOf(url), secretOf(unused), sam.token])
     expect(texts.flatMap(([place, text]) => (text!.includes(secret.slice(18, 60)) ? place : []))).toEqual([]);
 });

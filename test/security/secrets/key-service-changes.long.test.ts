@@ -1,12 +1,10 @@
 import { randomBytes } from 'node:crypto';
-import { readdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
 
 import { connect } from '@env-cli/client';
 import { until } from '@env-cli/support/testing';
 import { expect, test } from '@jest/globals';
 
-import { useFolder, writeIn } from '../../kit/folder.ts';
+import { filesContaining, useFolder, writeIn } from '../../kit/folder.ts';
 import { userAt } from '../../kit/user.ts';
 import { describeKms, keyIdOf } from './key-service.ts';
 
@@ -72,13 +70,12 @@ describeKms(({ createKey, startCluster }) => {
       await client.close();
     }
     expect(kms.masterKeys.size).toBeGreaterThan(2);
-    const files = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
-    const contents = files.map(({ parentPath, name }) => readFileSync(join(parentPath, name)));
-    for (const masterKey of kms.masterKeys) {
+    const forms = [...kms.masterKeys].flatMap((masterKey) => {
       const raw = Buffer.from(masterKey, 'base64');
-      for (const form of [raw, Buffer.from(masterKey), Buffer.from(raw.toString('hex'))])
-        expect([...contents, Buffer.from(processes.member(1).log)].some((bytes) => bytes.includes(form))).toBe(false);
-    }
+      return [raw, masterKey, raw.toString('hex')];
+    });
+    expect(filesContaining(folder, ...forms)).toEqual([]);
+    expect(forms.some((form) => Buffer.from(processes.member(1).log).includes(form))).toBe(false);
   });
 
   test('a recovery key replaces a lost key service', async () => {

@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
-import { closeSync, openSync, readdirSync, readFileSync, readSync } from 'node:fs';
-import { join } from 'node:path';
+import { closeSync, openSync, readFileSync, readSync } from 'node:fs';
 
+import { readEachFile } from '../../kit/folder.ts';
 import { isStateCopy, withDecompressedRows } from './decompressed-rows.ts';
 
 /** Number of bytes to search at a time. */
@@ -67,24 +67,8 @@ export class PlantedSecrets {
 
   /** Searches all files in a folder. Returns the secrets of each file. */
   inFolder(folder: string): Map<string, Set<string>> {
-    const found = new Map<string, Set<string>>();
-    for (const entry of readdirSync(folder, { withFileTypes: true, recursive: true })) {
-      if (!entry.isFile()) continue;
-      const path = join(entry.parentPath, entry.name);
-      const values = this.#inFileIfThere(path);
-      if (values.size > 0) found.set(path, values);
-    }
-    return found;
-  }
-
-  /** The members run during the search. A file that was renamed is found under its other name. */
-  #inFileIfThere(path: string): Set<string> {
-    try {
-      return this.inFile(path);
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
-      return new Set();
-    }
+    const found = readEachFile(folder, (path) => this.inFile(path));
+    return new Map([...found].filter(([, values]) => values.size > 0));
   }
 
   /** Searches the command line and the environment of a process. */
