@@ -1,6 +1,7 @@
 import { type DescMessage, fromBinary, mergeFromBinary, type MessageShape } from '@bufbuild/protobuf';
 import { BinaryReader } from '@bufbuild/protobuf/wire';
 
+import { EnvCliError } from '../errors/error.ts';
 import { numberOf } from './numbers.ts';
 
 /** Up to this length, an ASCII string is created faster from its character codes than by a call of the runtime. */
@@ -13,7 +14,17 @@ const smallIntegerBytesMax = 4;
 
 const withoutUnknownFields = { readUnknownFields: false } as const;
 
-/** Reads the frequent fields of a watch message directly, and passes the others to generated code. All methods throw if the bytes are not valid. */
+/** Calls `read` with a reader of the bytes. Throws MALFORMED_ANSWER if they are not valid. */
+export function decode<T>(bytes: Buffer, read: (reader: ResponseReader) => T): T {
+  try {
+    return read(new ResponseReader(bytes));
+  } catch (cause) {
+    if (cause instanceof EnvCliError) throw cause;
+    throw new EnvCliError({ reason: 'MALFORMED_ANSWER', message: 'the response cannot be decoded', cause });
+  }
+}
+
+/** Reads the frequent fields of a response directly, and passes the others to generated code. All methods throw if the bytes are not valid. */
 export class ResponseReader extends BinaryReader {
   readonly #bytes: Buffer;
   /** The position of the tag of the current field. */

@@ -1,25 +1,20 @@
 import type { Timestamp } from '@bufbuild/protobuf/wkt';
-import { ChangeSchema, VariableSchema, type Change as WireChange } from '@env-cli/wire';
+import { ChangeSchema, type Change as WireChange } from '@env-cli/wire';
 
 import { type Change, changeWith, type VariableChange } from '../environments/change.ts';
-import { typeNames, type Variable, variableOf } from '../environments/environment.ts';
-import { EnvCliError } from '../errors/error.ts';
-import { ResponseReader } from './response-reader.ts';
+import { readLabel, readVariable } from './environment-fields.ts';
+import { decode, type ResponseReader } from './response-reader.ts';
 
 /** Decodes `envcli.v1.WatchChanges`. With `onlyNames`, each `before` and `after` is null. Throws MALFORMED_ANSWER. */
 export function decodeWatchChanges(bytes: Buffer, onlyNames = false): Change[] {
-  try {
-    const reader = new ResponseReader(bytes);
+  return decode(bytes, (reader) => {
     const changes: Change[] = [];
     while (reader.hasField(reader.len)) {
       if (reader.field() === 1) changes.push(readChange(reader, onlyNames));
       else reader.skipField();
     }
     return changes;
-  } catch (cause) {
-    if (cause instanceof EnvCliError) throw cause;
-    throw new EnvCliError({ reason: 'MALFORMED_ANSWER', message: 'the response cannot be decoded', cause });
-  }
+  });
 }
 
 function readChange(reader: ResponseReader, onlyNames: boolean): Change {
@@ -82,49 +77,4 @@ function readTime(reader: ResponseReader): Timestamp {
     else reader.skipField();
   }
   return time;
-}
-
-function readLabel(reader: ResponseReader, labels: Record<string, string>): void {
-  const end = reader.end();
-  let key = '';
-  let value = '';
-  while (reader.hasField(end)) {
-    const field = reader.field();
-    if (field === 1) key = reader.string();
-    else if (field === 2) value = reader.string();
-    else reader.skipField();
-  }
-  // An assignment would call an inherited setter, such as that of `__proto__`.
-  if (key in labels) Object.defineProperty(labels, key, { value, enumerable: true, writable: true, configurable: true });
-  else labels[key] = value;
-}
-
-/** Returns the result of {@link variableOf}, with the same order of properties, but creates only one object. */
-function readVariable(reader: ResponseReader): Variable {
-  const end = reader.end();
-  const start = reader.pos;
-  const variable: { -readonly [Key in keyof Variable]: Variable[Key] } = {
-    name: '',
-    value: null,
-    secret: false,
-    valueBytes: 0,
-    valueHash: '',
-    type: null,
-    comment: '',
-    modifyRevision: 0,
-  };
-  while (reader.hasField(end)) {
-    const field = reader.field();
-    if (field === 1) variable.name = reader.string();
-    else if (field === 2) variable.value = reader.string();
-    else if (field === 3) variable.secret = reader.bool();
-    else if (field === 4) variable.valueBytes = reader.natural();
-    else if (field === 5) variable.valueHash = reader.string();
-    else if (field === 6) variable.type = typeNames[reader.int32()] ?? null;
-    else if (field === 7) variable.comment = reader.string();
-    else if (field === 8) variable.modifyRevision = reader.natural();
-    else if (field === 9) variable.origin = reader.string();
-    else return variableOf(reader.message(VariableSchema, { start, end }));
-  }
-  return variable;
 }

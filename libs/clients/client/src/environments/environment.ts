@@ -131,11 +131,16 @@ export function variableOf(variable: WireVariable): Variable {
 }
 
 export function environmentOf(environment: WireEnvironment): Environment {
+  return environmentWith(environment, environment.variables.map(variableOf));
+}
+
+/** Ignores the variables of `environment`. */
+export function environmentWith(environment: WireEnvironment, variables: readonly Variable[]): Environment {
   const { links, home, deletion, personalVersion, scheduledDeletion: end } = environment;
   return {
     namespace: environment.namespace,
     name: environment.name,
-    variables: environment.variables.map(variableOf),
+    variables,
     labels: { ...environment.labels },
     description: environment.description,
     createRevision: numberOf(environment.createRevision),

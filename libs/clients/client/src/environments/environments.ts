@@ -19,6 +19,7 @@ import { exactHeaders, headerOf, type Header } from '../calls/header.ts';
 import { Listing } from '../calls/listing.ts';
 import { wireViews, type CallOptions, type ReadOptions, type WriteOptions } from '../calls/options.ts';
 import { numberOf, wireNumber } from '../encoding/numbers.ts';
+import { decodeBatchGet, decodeGet } from '../encoding/read-results.ts';
 import { EnvCliError } from '../errors/error.ts';
 import { Watch, watchLimitsDefault, type WatchTransport } from '../watch/watch.ts';
 import { unwritten } from './adapted-writes.ts';
@@ -92,13 +93,11 @@ export class Environments {
         bounds,
         read.began,
       );
-      if (response.environment === undefined)
-        throw new EnvCliError({ reason: 'MALFORMED_ANSWER', message: 'the response contains no environment' });
       const { home } = read.options;
-      const environment = environmentOf(response.environment);
+      const { environment, lag } = decodeGet(response);
       const answer = { header: headerOf(header, home), environment: home === undefined ? environment : { ...environment, home } };
       if (isAlone) exactHeaders.add(answer.header);
-      return { ...answer, ...lagProperty(response.lag) };
+      return { ...answer, ...lagProperty(lag) };
     });
   }
 
@@ -110,11 +109,11 @@ export class Environments {
       if (read.options.home === anyHome) return await this.#readParts(names, { ...options, home: anyHome });
       const request = toBinary(BatchGetRequestSchema, this.#batchRequest(names, options, read));
       const { header, response } = await this.#calls.pipelined('batchGet', request, bounds, read.began);
-      const { environments, missing, remaining, mixed, lag } = response;
+      const { environments, missing, remaining, mixed, lag } = decodeBatchGet(response);
       if (remaining.length > 0) return null;
       return {
         header: headerOf(header, read.options.home),
-        environments: environments.map(environmentOf),
+        environments,
         missing,
         ...(mixed && { mixed }),
         ...lagProperty(lag),

@@ -1,14 +1,14 @@
-import type { BatchGetResponse, GetResponse, ResponseHeader, WriteResponse } from '@env-cli/wire';
+import type { ResponseHeader, WriteResponse } from '@env-cli/wire';
 
 import type { Bounds } from '../calls/bounds.ts';
 import type { EnvCliError } from '../errors/error.ts';
 import type { CallKind } from './pipeline-codec.ts';
 import type { Session } from './session.ts';
 
-/** The response type of each kind of call. */
+/** The response type of each kind of call. A read gets the bytes of its response. */
 export interface ResponseByKind {
-  readonly get: GetResponse;
-  readonly batchGet: BatchGetResponse;
+  readonly get: Buffer;
+  readonly batchGet: Buffer;
   readonly write: WriteResponse;
 }
 

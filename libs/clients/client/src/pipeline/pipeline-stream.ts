@@ -1,11 +1,11 @@
-import { fromBinary } from '@bufbuild/protobuf';
-import { Environments, type PipelineResponse, PipelineResponseSchema } from '@env-cli/wire';
+import { Environments } from '@env-cli/wire';
 import { status, type ClientDuplexStream, type ServiceError, type StatusObject } from '@grpc/grpc-js';
 
 import type { Channel } from '../connection/channel.ts';
 import { EnvCliError } from '../errors/error.ts';
 import { errorOfCall } from '../errors/grpc-errors.ts';
 import { type EncodedCall, encodePipelineRequest } from './pipeline-codec.ts';
+import { decodePipelineResponse, type PipelineResponse } from './pipeline-response.ts';
 import { InFlightCalls } from './in-flight-calls.ts';
 
 /** Callbacks of a stream. */
@@ -36,11 +36,7 @@ export class PipelineStream {
   constructor(channel: Channel, generation: number, events: PipelineStreamEvents) {
     this.channel = channel;
     this.generation = generation;
-    this.#stream = channel.stream(
-      Environments.method.pipeline,
-      (bytes: Buffer) => bytes,
-      (bytes) => fromBinary(PipelineResponseSchema, bytes, { readUnknownFields: false }),
-    );
+    this.#stream = channel.stream(Environments.method.pipeline, (bytes: Buffer) => bytes, decodePipelineResponse);
     this.#stream.on('data', (response: PipelineResponse) => {
       if (this.#ended) return;
       this.lastReceivedMs = performance.now();

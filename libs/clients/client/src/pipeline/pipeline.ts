@@ -1,5 +1,5 @@
 import { unreachable } from '@env-cli/support';
-import type { PipelineResponse, PipelineResult, Remedy, ResponseHeader } from '@env-cli/wire';
+import type { Remedy, ResponseHeader } from '@env-cli/wire';
 
 import { backoffMs, type BackoffOptions } from '../connection/backoff.ts';
 import { boundsFrom, expiredError, type Bounds } from '../calls/bounds.ts';
@@ -11,6 +11,7 @@ import { closedError, type Members } from '../connection/members.ts';
 import { CallDeadlines } from './call-deadlines.ts';
 import type { ResponseWithHeader, ResponseByKind, PendingCall } from './pending-call.ts';
 import { callOverheadBytes, type CallKind, type EncodedCall } from './pipeline-codec.ts';
+import type { PipelineResponse, PipelineResult } from './pipeline-response.ts';
 import { PipelineStream } from './pipeline-stream.ts';
 import type { Session } from './session.ts';
 import { pipelineLimits, WaitingCalls } from './waiting-calls.ts';
