@@ -181,7 +181,7 @@ export function revealedRows({ environments }: RevealedSecrets): RevealedRow[] {
       current.length + through.length + earlier.length === 0 && {
         step: 'earlier',
         place,
-        secrets: 'its secrets no longer exist',
+        secrets: 'personal secrets, or secrets that no longer exist',
         note,
       },
     ];
