@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 
+import { until } from '@env-cli/support/testing';
 import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
 
 import { softwareVersion } from '../../../apps/cli/src/version.ts';
@@ -14,10 +15,12 @@ const step = /(?<===> )\w+( member \d)?/;
 const [released, own] = ['0.8.0', softwareVersion()];
 let lab: Lab;
 
-/** Of the running processes, sorted. Without `--timeout`, the status leaves out a member that needs more than 2 s. */
-async function versions(): Promise<string[]> {
-  const status = await lab.sh('env-cli cluster status -o json --timeout 1m');
-  return (status.match(/(?<="version": ?")[^"]+/g) ?? []).toSorted();
+/** Of the running processes, sorted. On a busy machine, a member can miss the 2 s that the status gives it to connect and respond. */
+function versions(): Promise<string[]> {
+  return until(async () => {
+    const found = (await lab.sh('env-cli cluster status -o json')).match(/(?<="version": ?")[^"]+/g);
+    return found?.length === lab.machines.length && found.toSorted();
+  });
 }
 
 // The tests continue with the state of the previous ones.
