@@ -15,9 +15,8 @@ jest.setTimeout(300_000);
 /** The TCP ports on which a process listens. */
 function portsOf(pid: number): number[] {
   // The process may close a file after the listing.
-  const inodes = readdirSync(`/proc/${pid}/fd`).map(
-    (file) => statSync(`/proc/${pid}/fd/${file}`, { throwIfNoEntry: false })?.ino,
-  );
+  const files = readdirSync(`/proc/${pid}/fd`).map((file) => statSync(`/proc/${pid}/fd/${file}`, { throwIfNoEntry: false }));
+  const inodes = files.flatMap((file) => (file?.isSocket() === true ? file.ino : []));
   return ['tcp', 'tcp6']
     .flatMap((table) => (existsSync(`/proc/net/${table}`) ? readFileSync(`/proc/net/${table}`, 'utf8').split('\n') : []))
     .map((line) => line.trim().split(/\s+/))

@@ -1,12 +1,19 @@
 import { inspect } from 'node:util';
 
 import { create, type DescMessage, fromBinary, toBinary } from '@bufbuild/protobuf';
-import { BatchGetResponseSchema, EnvironmentSchema, GetResponseSchema } from '@env-cli/wire';
+import {
+  BatchGetResponseSchema,
+  EnvironmentSchema,
+  GetResponseSchema,
+  PipelineResponseSchema,
+  VariableSchema,
+} from '@env-cli/wire';
 import { expect, test } from '@jest/globals';
 import * as fc from 'fast-check';
 
 import { environmentOf } from '../environments/environment.ts';
-import { few, natural, some, string, variable } from '../testing/arbitrary-fields.ts';
+import { decodePipelineResponse } from '../pipeline/pipeline-response.ts';
+import { few, natural, some, string, variable, variableFields } from '../testing/arbitrary-fields.ts';
 import { decodeBatchGet, decodeGet } from './read-results.ts';
 
 const time = some({ seconds: fc.bigInt(0n, 2n ** 32n) });
@@ -35,6 +42,7 @@ const shown = (value: unknown): string => inspect(value, { depth: null, showHidd
 
 test('the result of a read has the same content as with generated code', () => {
   expect(Object.keys(environmentFields)).toEqual(EnvironmentSchema.fields.map(({ localName }) => localName));
+  expect(variableFields.toSorted()).toEqual(VariableSchema.fields.map(({ localName }) => localName).toSorted());
   const responses = fc.record({ environment, lag: some({}) }, { requiredKeys: ['environment'] });
   fc.assert(
     fc.property(responses, (response) => {
@@ -69,4 +77,13 @@ test('a result without an environment, with invalid text or without its end is m
   const parts = Array.from(whole, (_, length) => whole.subarray(0, length));
   for (const bytes of [invalidText, ...parts])
     expect(() => decodeGet(bytes)).toThrow(expect.objectContaining({ reason: 'MALFORMED_ANSWER' }));
+});
+
+test('a damaged result fails no other read of the same response', () => {
+  const results = ['damaged', 'valid'].map((name) => ({ result: { case: 'get', value: { environment: { name } } } }));
+  const bytes = encoded(PipelineResponseSchema, { results });
+  bytes[bytes.indexOf('damaged')] = 0xff;
+  const [damaged, valid] = decodePipelineResponse(bytes).results.map(({ result }) => result.value as Buffer);
+  expect(() => decodeGet(damaged!)).toThrow('cannot be decoded');
+  expect(decodeGet(valid!).environment.name).toBe('valid');
 });

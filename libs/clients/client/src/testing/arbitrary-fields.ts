@@ -29,5 +29,8 @@ const frequentFields = {
 const rareFields = {
   template: some({ text: string, secret: flag, sources: few(string) }),
   expireTime: some({ seconds: fc.bigInt(0n, 2n ** 32n) }),
+  redacted: flag,
+  personal: flag,
 };
+export const variableFields: readonly string[] = Object.keys({ ...frequentFields, ...rareFields });
 export const variable: fc.Arbitrary<unknown> = fc.oneof(some(frequentFields), some({ ...frequentFields, ...rareFields }));
