@@ -1,10 +1,13 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 
 import { afterEach, expect, test } from '@jest/globals';
 
+import type { BackupJob } from './backup/backup-copy.ts';
 import { setProposal, testDeadline, TestMembers } from './testing/test-members.ts';
 
 const exitCode = 7;
@@ -50,6 +53,23 @@ test('a process exits with its code while it receives messages of its peers', as
   } finally {
     enough.abort();
     await Promise.all(writers);
+  }
+}, 300_000);
+
+test('a process exits with its code while a backup opens the state', async () => {
+  members = await TestMembers.create(1);
+  await members.startAll();
+  await members.leader();
+  await members.stop(1);
+  const { dataDir } = members.options(1);
+  const statePath = join(dataDir, readFileSync(join(dataDir, 'CURRENT'), 'utf8').trim());
+  const mark = { takenAtMs: 1, memberId: 1, version: '0' };
+  // The exit must begin before the native code has returned.
+  for (let attempt = 0; attempt < 10; attempt++) {
+    const path = join(members.directory, `${attempt}.backup`);
+    const job: BackupJob = { statePath, path, mapBytes: null, mark, checked: true, acceptsCompression: true };
+    child = fork(new URL('testing/copying-process.ts', import.meta.url), [JSON.stringify(job), String(exitCode)]);
+    expect(await once(child, 'exit')).toEqual([exitCode, null]);
   }
 }, 300_000);
 

@@ -3,7 +3,9 @@ import { Worker } from 'node:worker_threads';
 import type { BackupMark } from '@env-cli/snapshot-file';
 
 import type { BackupResult } from '../member.ts';
+import type { WorkerCommand } from '../threads/thread-messages.ts';
 import { threadProgramUrl } from '../threads/thread-program.ts';
+import { freezeAtExit } from '../threads/worker-freeze.ts';
 
 /** Options of the backup worker. */
 export interface BackupJob {
@@ -19,6 +21,9 @@ export interface BackupJob {
   readonly requiresEncryption?: boolean;
 }
 
+export type BackupCommand = { readonly kind: 'cancel' } | Extract<WorkerCommand, { kind: 'freeze' }>;
+
+/** The worker sends it after it has closed the state. */
 type BackupOutcome = { readonly copied: BackupResult } | { readonly problem: string };
 
 /** Writes a backup on its own thread. */
@@ -29,12 +34,16 @@ export class BackupCopy {
 
   constructor(job: BackupJob) {
     this.#worker = new Worker(threadProgramUrl('backup-worker'), { workerData: job, name: 'backup-worker' });
-    this.#worker.on('message', (outcome: BackupOutcome) => {
+    const cancelFreezeAtExit = freezeAtExit(this.#worker);
+    this.#worker.once('message', (outcome: BackupOutcome) => {
+      cancelFreezeAtExit();
+      void this.#worker.terminate();
       if ('copied' in outcome) this.#copied.resolve(outcome.copied);
       else this.#copied.reject(new Error(outcome.problem));
     });
     this.#worker.on('error', (error) => this.#copied.reject(error));
     this.#worker.on('exit', () => {
+      cancelFreezeAtExit();
       this.#copied.reject(new Error('the backup thread exited early'));
       this.#ended.resolve();
     });
@@ -49,7 +58,7 @@ export class BackupCopy {
 
   /** Cancels the backup. Resolves once the worker has closed the state. Close the store only after that. */
   async stop(): Promise<void> {
-    this.#worker.postMessage('stop');
+    this.#worker.postMessage({ kind: 'cancel' } satisfies BackupCommand);
     await this.#ended.promise;
   }
 }

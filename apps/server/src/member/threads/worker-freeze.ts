@@ -1,5 +1,6 @@
 // If a worker is terminated during a write transaction, lmdb-js waits for ever for its own lock.
-// A frozen worker has no transaction and cannot begin one.
+// If it is terminated within the native code of lmdb-js, the process can abort.
+// A frozen worker has no write transaction, and runs no code.
 
 import { MessageChannel, type Worker } from 'node:worker_threads';
 
