@@ -133,6 +133,8 @@ test('groups give no second approval and none of an own request, and leaving voi
   await lou.user.run(approve);
   await lou.client.requests.approve(Number(number), (await lou.client.requests.show(Number(number))).nonce);
   expect(await shown()).toMatchObject({ state: 'waiting', approvalsMissing: 1, voidApprovals: [{ principal: 'liv' }] });
+  // Until the void approval is stored, the request is due, and a due request that becomes outdated fails.
+  await until(async () => (await shown()).voidApprovals[0]!.voidTime);
 
   // An administrator who joins the approvers has changed the protection.
   const ida = await joinAs('ida --admin');
