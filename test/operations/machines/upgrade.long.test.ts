@@ -15,11 +15,11 @@ const step = /(?<===> )\w+( member \d)?/;
 const [released, own] = ['0.8.0', softwareVersion()];
 let lab: Lab;
 
-/** Of the running processes, sorted. On a busy machine, a member can miss the 2 s that the status gives it to connect and respond. */
+/** Of the running processes, sorted. Asks again only if a member has missed the time limit, as on a busy machine. */
 function versions(): Promise<string[]> {
   return until(async () => {
-    const found = (await lab.sh('env-cli cluster status -o json')).match(/(?<="version": ?")[^"]+/g);
-    return found?.length === lab.machines.length && found.toSorted();
+    const status = await lab.sh('env-cli cluster status -o json');
+    return !status.includes('no response within 2 s') && (status.match(/(?<="version": ?")[^"]+/g) ?? []).toSorted();
   });
 }
 
